@@ -4,13 +4,16 @@
 //	mutants -n 300 -seed 1 ./exec/... ./expr/...
 //
 // The folder .cache/mutants keeps which tests reach which faults: a second run, with the same code and more tests, begins sooner. It serves one run at a time.
-// Its file overlay/faults.txt lists all faults with their numbers.
+// Its file overlay/faults.txt lists all faults with their numbers, and found.txt the test that found each fault of the last run.
 //
-// It prints the faults that no test found, each with the line and the change. What changes no behaviour is among them. With -unreached it tries none, and lists
-// all that no test reaches: a map of the kinds of code that have no test, for the time of one run of them.
+// It prints the faults that no test found, each with the line and the change. Faults that change no behaviour are among them.
+//
+// A test reaches a fault if it runs the line with values for which the fault makes a difference: for a < that becomes <=, with equal ones. With -unreached
+// the command tries no fault, and lists all that no test reaches. That is a map of the missing tests, for the time of one run of them.
 package main
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"log"
@@ -18,11 +21,9 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 )
 
@@ -93,26 +94,28 @@ func run(work string, o options, in []string) error {
 		return nil
 	}
 	if o.only != "" && len(chosen) == 1 {
-		found, out := suite.try(chosen[0].id, 0)
-		fmt.Printf("%s\n%s\nfound: %v\n", chosen[0], out, found)
+		failure, out := suite.try(chosen[0].id, 0)
+		fmt.Printf("%s\n%s\nfound by: %s\n", chosen[0], out, cmp.Or(failure, "no test"))
 		return nil
 	}
-	beyond := 0
+	unreached := 0
 	for _, f := range chosen {
 		if len(suite.reaching(f.id)) == 0 {
-			beyond++
+			unreached++
 		}
 	}
-	left := suite.tryEach(chosen, o.limit, begun)
+	var found findings
+	suite.tryEach(chosen, o.limit, &found)
 	if !o.quick {
-		log.Printf("%d are left for the longer tests, after %v", len(left), time.Since(begun).Round(time.Second))
-		left = suite.tryTogether(left)
+		log.Printf("%d are left for the longer tests, after %v", len(found.missed(chosen)), time.Since(begun).Round(time.Second))
+		suite.tryTogether(chosen, &found)
 	}
+	left := found.missed(chosen)
 	for _, f := range left {
 		fmt.Println(f)
 	}
-	fmt.Printf("%d of %d faults were found; no test reaches %d of the others\n", len(chosen)-len(left), len(chosen), beyond)
-	return nil
+	fmt.Printf("%d of %d faults were found; no test reaches %d of the others\n", len(chosen)-len(left), len(chosen), unreached)
+	return found.write(filepath.Join(work, "found.txt"), chosen)
 }
 
 // choose returns the faults to try, or with unreached those to look at.
@@ -140,26 +143,16 @@ func (o options) choose(faults []fault) ([]fault, error) {
 	return chosen, nil
 }
 
-// tryEach returns the faults that no test within the limit finds, and logs them: the longer tests take a while.
-func (s suite) tryEach(faults []fault, limit time.Duration, begun time.Time) (left []fault) {
-	var mu sync.Mutex
-	var all sync.WaitGroup
-	turns := make(chan struct{}, runtime.NumCPU())
-	for i, f := range faults {
-		turns <- struct{}{}
-		all.Go(func() {
-			defer func() { <-turns }()
-			if found, _ := s.try(f.id, limit); !found {
-				mu.Lock()
-				defer mu.Unlock()
-				left = append(left, f)
-				log.Print(f)
-			}
-			if (i+1)%50 == 0 {
-				log.Printf("%d of %d tried, after %v", i+1, len(faults), time.Since(begun).Round(time.Second))
-			}
-		})
-	}
-	all.Wait()
-	return left
+// tryEach records the faults that a test within the limit finds, and logs the others: the longer tests take a while.
+func (s suite) tryEach(faults []fault, limit time.Duration, found *findings) {
+	inParallel(len(faults), func(i int) {
+		if failure, _ := s.try(faults[i].id, limit); failure != "" {
+			found.add(faults[i].id, failure)
+		} else {
+			log.Print(faults[i])
+		}
+		if (i+1)%50 == 0 {
+			log.Printf("%d of %d tried", i+1, len(faults))
+		}
+	})
 }

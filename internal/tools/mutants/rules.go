@@ -60,7 +60,8 @@ func pure(x ast.Expr) bool {
 	return false
 }
 
-// binary turns comparisons, moves their bounds by one, leaves out conditions, and is off by one.
+// binary turns comparisons, moves their bounds by one, leaves out conditions, and is off by one. The planted code calls mutant.On only with values
+// for which the fault gives another result, so a test that never has such values does not count as reaching it.
 func (e *editor) binary(n *ast.BinaryExpr) {
 	if t := e.info.Types[n]; t.Value != nil || t.Type == nil {
 		return
@@ -73,12 +74,12 @@ func (e *editor) binary(n *ast.BinaryExpr) {
 	case token.LSS, token.GTR:
 		if pure(n.X) && pure(n.Y) && !(n.Op == token.GTR && e.isLength(n.X) && e.source(n.Y) == "0") { // always true is no bound moved by one
 			id := e.fault(n, n.Op.String()+"=")
-			e.wrap(n, "(", fmt.Sprintf(" || mutant.On(%d) && %s == %s)", id, e.source(n.X), e.source(n.Y)))
+			e.wrap(n, "(", fmt.Sprintf(" || %s == %s && mutant.On(%d))", e.source(n.X), e.source(n.Y), id))
 		}
 	case token.LEQ, token.GEQ:
 		if pure(n.X) && pure(n.Y) {
 			id := e.fault(n, n.Op.String()[:1])
-			e.wrap(n, "(", fmt.Sprintf(" && !(mutant.On(%d) && %s == %s))", id, e.source(n.X), e.source(n.Y)))
+			e.wrap(n, "(", fmt.Sprintf(" && !(%s == %s && mutant.On(%d)))", e.source(n.X), e.source(n.Y), id))
 		}
 	case token.LAND, token.LOR:
 		if e.loops[n] {
@@ -86,9 +87,9 @@ func (e *editor) binary(n *ast.BinaryExpr) {
 		}
 		id := e.fault(n, "without "+e.source(n.Y))
 		if n.Op == token.LAND {
-			e.wrap(n.Y, fmt.Sprintf("(mutant.On(%d) || ", id), ")")
+			e.wrap(n.Y, fmt.Sprintf("(mutant.IsOn(%d) || ", id), fmt.Sprintf(" || mutant.On(%d))", id))
 		} else {
-			e.wrap(n.Y, fmt.Sprintf("(!mutant.On(%d) && ", id), ")")
+			e.wrap(n.Y, fmt.Sprintf("(!mutant.IsOn(%d) && ", id), fmt.Sprintf(" && !mutant.On(%d))", id))
 		}
 	case token.ADD, token.SUB:
 		lit, ok := n.Y.(*ast.BasicLit)

@@ -61,13 +61,33 @@ func compile(work, patterns, tags string) (list []*testPackage, err error) {
 		}
 		list = append(list, &testPackage{path: path, folder: folder, program: filepath.Join(programs, strings.ReplaceAll(path, "/", "_"))})
 	}
-	for _, p := range list {
-		overlay := "-overlay=" + filepath.Join(work, "overlay", "overlay.json")
-		if out, err := exec.Command("go", "test", "-c", "-vet=off", "-tags="+tags, overlay, "-o", p.program, p.path).CombinedOutput(); err != nil {
-			return nil, fmt.Errorf("%s: %w\n%s", p.path, err, out)
-		}
+	overlay := "-overlay=" + filepath.Join(work, "overlay", "overlay.json")
+	errs := make([]error, len(list))
+	// This compiles the packages first: two go commands at once would both compile those that they share.
+	if out, err := exec.Command("go", append([]string{"list", "-export", "-tags=" + tags, overlay}, strings.Fields(patterns)...)...).CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("%w\n%s", err, out)
 	}
-	return list, nil
+	inParallel(len(list), func(i int) {
+		p := list[i]
+		if out, err := exec.Command("go", "test", "-c", "-vet=off", "-tags="+tags, overlay, "-o", p.program, p.path).CombinedOutput(); err != nil {
+			errs[i] = fmt.Errorf("%s: %w\n%s", p.path, err, out)
+		}
+	})
+	return list, errors.Join(errs...)
+}
+
+// inParallel calls f for each number below n, on all processors, and waits for the calls.
+func inParallel(n int, f func(i int)) {
+	turns := make(chan struct{}, runtime.NumCPU())
+	var all sync.WaitGroup
+	for i := range n {
+		turns <- struct{}{}
+		all.Go(func() {
+			defer func() { <-turns }()
+			f(i)
+		})
+	}
+	all.Wait()
 }
 
 func explained(err error) error {
@@ -106,16 +126,7 @@ func observe(packages []*testPackage, faults int, known reached) (s suite, err e
 // observe returns a group of the tests with some names, and those of the long ones among them.
 func (p *testPackage) observe(parent string, names []string, faults int) (s suite, err error) {
 	tests, subtests, errs := make([]*test, len(names)), make([][]string, len(names)), make([]error, len(names))
-	turns := make(chan struct{}, runtime.NumCPU())
-	var all sync.WaitGroup
-	for i, name := range names {
-		turns <- struct{}{}
-		all.Go(func() {
-			defer func() { <-turns }()
-			tests[i], subtests[i], errs[i] = p.observeTest(parent, name, faults)
-		})
-	}
-	all.Wait()
+	inParallel(len(names), func(i int) { tests[i], subtests[i], errs[i] = p.observeTest(parent, names[i], faults) })
 	g := &group{testPackage: p, parent: parent}
 	s = suite{g}
 	for i, t := range tests {
@@ -181,9 +192,9 @@ func (s suite) reaching(id int) suite {
 	return found
 }
 
-// try runs the tests that reach a fault until one fails, the quick ones first. One that does not end has found it, too.
+// try runs the tests that reach a fault until one fails, the quick ones first, and describes that failure. A test that does not end has failed, too.
 // With a limit, tests that would take longer in all are left.
-func (s suite) try(id int, limit time.Duration) (found bool, out []byte) {
+func (s suite) try(id int, limit time.Duration) (failure string, out []byte) {
 	var sum time.Duration
 	for _, g := range s.reaching(id) {
 		slices.SortStableFunc(g.tests, func(a, b *test) int { return cmp.Compare(a.took, b.took) })
@@ -198,13 +209,23 @@ func (s suite) try(id int, limit time.Duration) (found bool, out []byte) {
 			break
 		}
 		if out, err := g.run(patience(tests), g.parent, tests, switchesOn([]int{id}), "-test.failfast"); err != nil {
-			return true, out
+			return g.describeFailure(out, err), out
 		}
 		for _, t := range tests {
 			t.seen[id] = false // it need not run with this fault again
 		}
 	}
-	return false, nil
+	return "", nil
+}
+
+var failedTest = regexp.MustCompile(`--- FAIL: (\S+)`)
+
+// describeFailure names the package and the test that failed, or says how the process ended.
+func (p *testPackage) describeFailure(out []byte, err error) string {
+	if name := failedTest.FindSubmatch(out); name != nil {
+		return p.path + " " + string(name[1])
+	}
+	return p.path + ": " + err.Error()
 }
 
 func (g *group) took() time.Duration { return took(g.tests) }
@@ -243,7 +264,9 @@ func (p *testPackage) run(most time.Duration, parent string, tests []*test, env 
 	cmd.Dir, cmd.Env, cmd.WaitDelay = p.folder, append(os.Environ(), env, "TMPDIR="+folder), time.Second
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
-	err = cmd.Run()
+	if err = cmd.Run(); err != nil && ctx.Err() != nil {
+		err = fmt.Errorf("no end after %v", most.Round(time.Second))
+	}
 	return out.Bytes(), err
 }
 

@@ -3,49 +3,25 @@ package main
 import (
 	"bytes"
 	"fmt"
-	"runtime"
 	"slices"
 	"strings"
-	"sync"
 )
 
-// tryTogether runs the tests that were too long for each fault by itself, with all faults at once, and returns those that no test finds.
+// tryTogether runs the tests that were too long for each fault by itself, with all faults at once, and records those that they find.
 // Most faults that are left are never found, so one run serves for nearly all of them.
-func (s suite) tryTogether(faults []fault) (missed []fault) {
-	found := map[int]bool{}
-	var mu sync.Mutex
-	var all sync.WaitGroup
-	turns := make(chan struct{}, runtime.NumCPU())
-	for _, g := range s {
-		turns <- struct{}{}
-		all.Go(func() {
-			defer func() { <-turns }()
-			mu.Lock()
-			var left []int
-			for _, f := range faults {
-				if !found[f.id] {
-					left = append(left, f.id)
-				}
-			}
-			mu.Unlock()
-			for _, id := range g.search(left) {
-				mu.Lock()
-				found[id] = true
-				mu.Unlock()
-			}
-		})
-	}
-	all.Wait()
-	for _, f := range faults {
-		if !found[f.id] {
-			missed = append(missed, f)
+func (s suite) tryTogether(faults []fault, found *findings) {
+	inParallel(len(s), func(i int) {
+		var left []int
+		for _, f := range found.missed(faults) {
+			left = append(left, f.id)
 		}
-	}
-	return missed
+		s[i].search(left, found)
+	})
 }
 
-// search returns those of some faults that the tests of a group find.
-func (g *group) search(faults []int) (found []int) {
+// search records those of some faults that the tests of a group find.
+func (g *group) search(faults []int, all *findings) {
+	var found []int
 	tests := g.tests
 	for len(tests) > 0 {
 		var on []int
@@ -72,8 +48,11 @@ func (g *group) search(faults []int) (found []int) {
 			case bytes.Contains(out, []byte("--- PASS: "+name+" (")), bytes.Contains(out, []byte("--- SKIP: "+name+" (")):
 			case bytes.Contains(out, []byte("=== RUN   "+name+"\n")):
 				left := slices.DeleteFunc(t.reached(faults), func(id int) bool { return slices.Contains(found, id) })
-				if len(found) == 0 || g.failsWith(t, left) {
-					found = append(found, g.split(t, left)...)
+				if g.failsWith(t, left) { // the test may have passed, or not begun, when another one ended the process
+					for _, id := range g.split(t, left) {
+						found = append(found, id)
+						all.add(id, g.path+" "+name)
+					}
 				}
 			default:
 				tests = append(tests, t)
@@ -83,7 +62,6 @@ func (g *group) search(faults []int) (found []int) {
 			break
 		}
 	}
-	return found
 }
 
 // split returns those of some faults, with which a test fails, that make it fail without the others.
