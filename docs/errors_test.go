@@ -101,7 +101,8 @@ func readSource(t *testing.T) *source {
 			return err
 		}
 		if d.IsDir() {
-			if slices.Contains([]string{".git", "tools", "difftest", "bench", "testdata", "out", "bin", "conntest", "docgen"}, d.Name()) {
+			hidden := strings.HasPrefix(d.Name(), ".") && path != ".." // make mutants keeps copies of the sources in .cache
+			if hidden || slices.Contains([]string{"tools", "difftest", "bench", "testdata", "out", "bin", "conntest", "docgen"}, d.Name()) {
 				return filepath.SkipDir
 			}
 			return nil
