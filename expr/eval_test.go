@@ -320,6 +320,8 @@ func TestColumns(t *testing.T) {
 		{"i + j", "11 22 NULL NULL 55 60"},
 		{"i * 2 - 1", "1 3 NULL -9 9 -1"},
 		{"i > 1", "false true NULL false true false"},
+		{"i > j", "false false NULL NULL false false"},
+		{"f::FLOAT32::FLOAT > 1", "true true false NULL true false"},
 		{"1 < i", "false true NULL false true false"},
 		{"i <= 1.5", "true false NULL true false true"},
 		{"i <> 5", "true true NULL true false true"},
@@ -456,6 +458,7 @@ func TestRowErrors(t *testing.T) {
 		{"coalesce(i, 1 // 0)", []int32{0, 1}, -1},
 		{"coalesce(i, 1 // 0)", nil, 2},
 		{"i in (1, 1 // (j - 20))", nil, 1},
+		{"case when i = 1 then 1 else 10 // i end", nil, 5},
 	} {
 		mem := checked(t)
 		in := testInput(t, mem)
@@ -503,6 +506,8 @@ func TestWrongBatch(t *testing.T) {
 	defer vec.ReleaseAll(in.Cols)
 	for _, e := range []Expr{
 		&Column{ID: 99, Name: "x", T: types.INT},
+		&Column{ID: len(in.Cols), Name: "x", T: types.INT},
+		MustCall("contains", &Column{ID: 99, Name: "x", T: types.STRING}, Constant("a")),
 		&Column{ID: 0, Name: "x", T: types.STRING},
 		&Column{ID: -1, Name: "x", T: types.INT},
 	} {

@@ -163,6 +163,7 @@ func TestEqual(t *testing.T) {
 		"i + 1", "i - 1", "1 + i", "i + j", "upper(s)", "lower(s)", "s::INT", "try_cast(s as INT)", "s::FLOAT", "i = 1 and b", "i = 1 or b", "b and i = 1", "i = 1 and b and b", "i in (1, 2)", "i not in (1, 2)", "i in (1, 2, 3)", "i in (2, 1)",
 		"case when b then 1 end", "case when b then 1 else 2 end", "case when b then 1 when b then 1 end", "case when b then 2 end",
 		"list_transform([i], x -> x > 1)", "list_filter([i], x -> x > 1)", "list_filter([i], (x, y) -> y > 1)", "list_filter([i], x -> i > 1)",
+		"list_filter([b], x -> x)", "list_transform([b], x -> x)", "list_transform([i], x -> list_transform([i], y -> x))", "list_transform([i], x -> list_transform([i], y -> y))",
 	}
 	for i, a := range sources {
 		for j, b := range sources {
@@ -174,6 +175,13 @@ func TestEqual(t *testing.T) {
 	zoned := func(zone string) Expr { return &Cast{Arg: Constant("x"), T: types.TIMESTAMP, Zone: zone} }
 	if Equal(zoned("UTC"), zoned("Asia/Tokyo")) || Equal(Constant(0.0), Constant(math.Copysign(0, -1))) || !Equal(Constant(math.NaN()), Constant(math.Float64frombits(0x7ff8000000000002))) {
 		t.Error("zones, signs of zeros or kinds of NaN are confused")
+	}
+	if hour := parse(t, "hour(now())"); Equal(InZone(hour, "Europe/Berlin"), InZone(hour, "Asia/Tokyo")) {
+		t.Error("calls in two zones are equal")
+	}
+	list := func(values ...any) Expr { return &Literal{Value: values, T: types.ListOf(types.INT)} }
+	if Equal(list(int64(1)), list(int64(2))) || !Equal(list(int64(1), nil), list(int64(1), nil)) {
+		t.Error("constant lists are confused")
 	}
 }
 

@@ -1,0 +1,146 @@
+package expr
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/apache/arrow-go/v18/arrow"
+
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/expr/vec"
+)
+
+// TestBoundariesOfNumbers has the last value that fits and the first that does not, on both sides of zero.
+func TestBoundariesOfNumbers(t *testing.T) {
+	checkConstants(t, []struct{ src, want string }{
+		{"gcd(9223372036854775807, 0)", "9223372036854775807"},
+		{"7 % NULL::INT", "NULL"},
+		{"round(1.5e0, 22)", "1.5"}, {"round(1.5e0, 23)", "1.5"},
+		{"round(1.25, 2)", "1.25"}, {"round(1.25, 2 + 2)", "1.25"}, {"round(1.25, 4)", "1.25"},
+		{"format_bytes(-1)", "-1 byte"}, {"format_bytes(1023)", "1023 bytes"}, {"format_bytes(1024)", "1.0 KiB"},
+		{"ceil(0.0e0, 30)", "0.0"},
+	})
+}
+
+// TestBoundariesOfTexts has the first and last letters, bytes that are no UTF-8, and the character that stands for those.
+func TestBoundariesOfTexts(t *testing.T) {
+	const replacement = "\uFFFD"
+	many := strings.Repeat("0123456789", 7) // more characters than trim looks through one by one
+	checkConstants(t, []struct{ src, want string }{
+		{"'a_z' ilike 'A_Z'", "true"}, {"'A-Z' ilike 'a_z'", "true"}, {"'éa' ilike 'ÉA'", "true"}, {"'éz' ilike 'ÉZ'", "true"}, {"'É@' ilike 'é`'", "false"},
+		{"'x" + replacement + "' like '_" + replacement + "'", "true"}, {"'x\xef' like '_" + replacement + "'", "false"}, {"'x" + replacement + "' like '_\xef'", "false"},
+		{"'x\x80' like '_\x80'", "true"}, {"'x\u0080' like '_\x80'", "false"},
+		{"lower('A" + replacement + "B')", "a" + replacement + "b"}, {"upper('a" + replacement + "b')", "A" + replacement + "B"},
+		{"trim('1a2', '" + many + "')", "a"},
+		{"lpad('a', 40000000, 'éé')", "ERROR: 64"},
+		{`regexp_replace('a', '(a)', '\9')`, "ERROR: the regular expression has no group 9"},
+		{`regexp_replace('abcdefghi', '(a)(b)(c)(d)(e)(f)(g)(h)(i)', '\9\1')`, "ia"},
+		{"message_kind('from 10.0.0. on')", "from <n>. on"},
+	})
+}
+
+// TestBoundariesOfTimes has units and spans that fall on a limit of the calendar, or of TIMESTAMP.
+func TestBoundariesOfTimes(t *testing.T) {
+	const first, last = "make_timestamp(-9223372036854775807)", "make_timestamp(9223372036854775806)"
+	checkConstants(t, []struct{ src, want string }{
+		{"date_sub('yearweek', TIMESTAMP '2026-01-01', TIMESTAMP '2026-01-21')", "2"},
+		{"yearweek(DATE '0001-01-01' - 200)", "-24"}, // the 24th week of the year 0, as DuckDB has it
+		{"date_part('ys', DATE '2026-01-01')", "ERROR: no part of a date is called 'ys'"},
+		{"date_part('mss', DATE '2026-01-01')", "ERROR: no part of a date is called 'mss'"},
+		{"date_trunc('day', INTERVAL '1 month 2 days 30 hours')", "1 month 2 days"},
+		{"age(" + first + ", " + last + ") < INTERVAL '0 days'", "true"},
+		{"time_bucket(INTERVAL '1 day', " + first + ", INTERVAL '0 hours')", "ERROR: range"},
+		{"time_bucket(INTERVAL '106751991 days 20 hours', TIMESTAMP '2026-01-01', TIMESTAMP '2000-01-01')", "ERROR: the width of a bucket"},
+		{"TIMESTAMP '2026-01-01 10:00:00+01:59'", "2026-01-01 08:01:00"}, {"TIMESTAMP '2026-01-01 10:00:00+01:60'", "ERROR: cannot read"},
+		{"INTERVAL '2562047:47:16'", "2562047:47:16"}, {"INTERVAL '2562047:47:17'", "ERROR: cannot read"},
+		{"'2026-01-01 10:00:00 IST'::INT", "ERROR: as INT; TRY_CAST makes it NULL"},
+		{"'01/02/03 04:05:06'::TIMESTAMP", "ERROR: cannot read"},
+	})
+}
+
+// TestBoundariesOfJSON has empty keys, and values that convert in part.
+func TestBoundariesOfJSON(t *testing.T) {
+	checkConstants(t, []struct{ src, want string }{
+		{`json_value('{"a":{"b":1}}', '$.a')`, "NULL"},
+		{`json_extract('{"":{"a":1}}', '$."".a')`, "1"},
+		{`json_extract('{"a":[1]}', '$.a.[0]')`, "ERROR: the JSON path"},
+		{`json_extract('{}', concat('$', '.'))`, "ERROR: the JSON path '$.' is wrong"},
+		{`json_keys('{}', concat('$', '.'))`, "ERROR: the JSON path '$.' is wrong"},
+		{`json_exists('{}', concat('$', '.'))`, "ERROR: the JSON path '$.' is wrong"},
+		{`json_contains('[1.5]', '1e999')`, "false"},
+		{"parse_json('" + strings.Repeat("x", 60) + "')", "ERROR: " + strings.Repeat("x", 60) + "'"},
+		{"case when parse_json('true') then 1 else 2 end", "1"}, {"not parse_json('false')", "true"},
+		{"list_contains([1, 2], parse_json('2'))", "true"},
+		{`struct_extract([{a: parse_json('1')}, {a: parse_json('"x"')}], 'a')`, `[1,"x"]`},
+	})
+}
+
+// TestBoundariesOfLists has pairs with fields in each order, NULL as the second list, and flags that are off.
+func TestBoundariesOfLists(t *testing.T) {
+	checkConstants(t, []struct{ src, want string }{
+		{"list_intersect([1], case when false then [1] end)", "NULL"},
+		{"len(list_zip([1, 2], [3], false))", "2"}, {"len(list_zip([1, 2], [3], true))", "1"},
+		{"list_zip(true)", "ERROR: list_zip takes lists"},
+		{"list_extract([{value: 7, key: 'a'}], 'a')", "7"},
+		{"list_extract([{v: 7, value: 8, key: 'a'}], 'a')", "ERROR"},
+		{"list_extract([{key: 'a', other: 8}], 'a')", "ERROR"},
+		{"list_extract([{key: 1, value: 8}], 'a')", "ERROR: cannot read 'a' as INT"},
+		{"list_transform(['a', 'b'], x -> list_extract([{key: 'a', value: 1}, {key: 'b', value: 2}], x))", "[1,2]"},
+		{"list_transform([['a'], ['b']], x -> list_transform([1], y -> list_extract([{key: 'a', value: 1}, {key: 'b', value: 2}], list_extract(x, y))))", "[[1],[2]]"},
+		{"list_extract([{key: 'a', value: 1}, {key: 'b', value: 2}], list_extract(list_transform(['B'], x -> lower(x)), 1))", "2"},
+		{"len(list_distinct(list_transform(range(50), x -> random())))", "50"},
+		{"list_transform([[1, 2]], l -> len(list_distinct(list_transform(range(50), x -> random() + len(l)))))", "[50]"},
+		{"list_sum([INTERVAL '-2562047 hours', INTERVAL '-2562047 hours'])", "-213503 days -22:00:00"},
+		{"list_sum([INTERVAL '2147483647 days', INTERVAL '2562047 hours'])", "ERROR: does not fit"},
+		{"list_sum([{a: 1}])", "ERROR"},
+		{"generate_series(TIMESTAMP '2026-01-01', TIMESTAMP '2026-01-02', INTERVAL '0 days')", "[]"},
+		{"coalesce({a: 1, b: 2}, {a: 1})", "ERROR: coalesce does not take"},
+		{"struct_pack(1, 2)", "ERROR: the name of a struct's field is a constant text"},
+		{"{a: DATE '2026-01-01'}::STRUCT<a BOOL>", "ERROR"},
+		{"1 between [1] and 2", "ERROR: cannot be compared"}, {"1 between 0 and [1]", "ERROR: cannot be compared"},
+	})
+}
+
+// TestNullsWithinDictionaries filters rows whose codes are valid, and stand for a NULL. Arrow files may have such dictionaries.
+func TestNullsWithinDictionaries(t *testing.T) {
+	mem := checked(t)
+	values, nulls := makeColumn(t, mem, types.STRING, "a", "NULL"), vec.NewNulls(mem, 4)
+	defer values.Release()
+	in := Input{Rows: 4, Cols: []arrow.Array{vec.NewDictionary(mem, []int32{0, 1, 1, 0}, values, &nulls)}}
+	defer vec.ReleaseAll(in.Cols)
+	for src, want := range map[string]string{
+		"contains(k, '')": "true NULL NULL true", "k like '%'": "true NULL NULL true", "starts_with('abc', k)": "true NULL NULL true", "k <> 'b'": "true NULL NULL true",
+	} {
+		e := parse(t, src, types.Field{Name: "k", Type: types.STRING})
+		got, err := show(t, mem, e, in, nil)
+		if err != nil || strings.Join(got, " ") != want {
+			t.Errorf("%s: %v, %v, want %s", src, got, err, want)
+		}
+		checkFilter(t, mem, e, in, nil, strings.Fields(want))
+	}
+}
+
+// TestPatternOfEachBatch: a CASE gives a constant if all rows of a batch take one branch, and another constant in the next batch.
+func TestPatternOfEachBatch(t *testing.T) {
+	mem := checked(t)
+	in := Input{Rows: 2, Cols: []arrow.Array{makeColumn(t, mem, types.STRING, "ab", "ab"), makeColumn(t, mem, types.BOOL, "true", "false")}}
+	defer vec.ReleaseAll(in.Cols)
+	ev, err := NewEvaluator(parse(t, "s like case when b then 'a%' else 'b%' end", types.Field{Name: "s", Type: types.STRING}, types.Field{Name: "b", Type: types.BOOL}), mem, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ev.Close()
+	for _, batch := range []struct {
+		sel  []int32
+		want string
+	}{{[]int32{0}, "true"}, {[]int32{1}, "false"}, {nil, "true false"}, {[]int32{0}, "true"}} {
+		a, err := ev.Eval(in, batch.sel)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(printed(mem, a), " "); got != batch.want {
+			t.Errorf("rows %v: %s, want %s", batch.sel, got, batch.want)
+		}
+		a.Release()
+	}
+}
