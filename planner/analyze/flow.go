@@ -140,10 +140,10 @@ func (a *Analyzer) flowOfSetOp(t, other *boundTable, kind logical.SetKind, out [
 		a.errorf(at, "UNION ALL puts sources that are followed together", "this set operation needs all rows, and a source that is followed has no last one")
 		return streamFlow{}
 	case l == windowed || l == kept || r == windowed || r == kept:
-		a.errorf(at, "put the sources together first, and AGGREGATE behind UNION ALL", "UNION ALL cannot take the groups of a source that is followed")
+		a.errorf(at, "put the sources together first, and AGGREGATE behind UNION ALL", "a UNION cannot take the groups of a source that is followed")
 		return streamFlow{}
 	case l != r:
-		a.errorf(at, "write FOLLOW behind both", "UNION ALL has one source that is followed, and one that is not")
+		a.errorf(at, "write FOLLOW behind both", "this UNION has one source that is followed, and one that is not")
 		return streamFlow{}
 	}
 	both := streamFlow{
