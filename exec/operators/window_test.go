@@ -165,6 +165,7 @@ func testAggregates(t *testing.T) []*expr.AggCall {
 	add("sum", false, nil, f)
 	add("stddev_samp", false, nil, f)
 	add("arg_max", false, nil, v, f)
+	add("arg_min", false, nil, v, f)
 	add("quantile_disc", false, nil, v, expr.Constant(0.3))
 	add("quantile_cont", false, positive, f, expr.Constant(0.7))
 	add("median", true, nil, f)

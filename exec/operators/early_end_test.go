@@ -1,0 +1,57 @@
+package operators_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/apache/arrow-go/v18/arrow/memory"
+
+	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/exec/operators"
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/planner/dag"
+)
+
+// firstBatchOnly answers Enough to each batch, and counts them.
+type firstBatchOnly struct{ batches int }
+
+func (o *firstBatchOnly) Push(context.Context, *op.Batch) (op.Flow, error) {
+	o.batches++
+	return op.Enough, nil
+}
+
+// TestOperatorsStopAtEnough: an operator gives no batch after the answer Enough, from memory or from disk. A LIMIT would else wait for all of them.
+func TestOperatorsStopAtEnough(t *testing.T) {
+	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
+	defer mem.AssertSize(t, 0)
+	few, equal, many := differentRows(mem, 60, 60), differentRows(mem, 400, 1), differentRows(mem, 20_000, 20_000)
+	defer few.Release()
+	defer equal.Release()
+	defer many.Release()
+	check := func(name string, o op.Operator, spillAt int64, inputs ...*op.Batch) {
+		t.Helper()
+		out, most := &firstBatchOnly{}, 1
+		if strings.HasPrefix(name, "aggregate") { // of the groups in memory, and of those on disk
+			most = 2
+		}
+		env := &op.Env{Alloc: mem, Memory: op.NewMemory(0), Eval: &expr.Env{}, SpillAt: spillAt}
+		if err := runOperator(t.Context(), o, env, inputs, out); err != nil || out.batches == 0 || out.batches > most {
+			t.Errorf("%s, on disk from %d bytes on: %d batches, %v", name, spillAt, out.batches, err)
+		}
+	}
+	for _, maker := range everyOperator(t, domains()[2], asItIs) {
+		if strings.HasPrefix(maker.name, "aggregate") && !strings.HasSuffix(maker.name, "steps") || maker.name == "sort" || maker.name == "window" {
+			check(maker.name, maker.make(), 1, few)
+		}
+	}
+	all := []types.Type{types.INT, types.STRING, types.STRING, types.STRING}
+	join := func(kind dag.JoinKind) op.Operator {
+		return operators.NewJoin(&dag.Join{Kind: kind, ProbeTypes: all, BuildTypes: all, Probe: []int{0}, Build: []int{0}, NullSafe: []bool{false}, Out: []int{0, 4}}, true)
+	}
+	check("a join with many partners", join(dag.InnerJoin), 0, equal, equal)
+	check("a join with many rows without a partner", join(dag.RightJoin), 0, &op.Batch{}, many)
+	check("a join", join(dag.InnerJoin), 1, few, few)
+	check("unnest", operators.NewUnnest(call(t, "range", expr.Constant(int64(100))), []int{0}), 0, few)
+}
