@@ -3,6 +3,7 @@ package clusters
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -151,9 +152,19 @@ func TestJobsLeaveNothing(t *testing.T) {
 		c.idle()
 		took := c.WaitUntil("no disk has a block that no file names", 10*time.Minute, func() bool { return c.Leader() != nil && c.strays() == 0 })
 		t.Logf("gone after %v", took)
-		want := strings.Count(string(get(t, files.OpenStore(cl), "numbers.csv")), "\n")
-		if got := strings.Count(string(get(t, files.OpenStore(cl), "out0.csv")), "\n"); got != want {
-			t.Errorf("%d lines, not %d", got, want)
+		want := []string{"n,word,m", ""}
+		for n := range numbersRows {
+			want = append(want, fmt.Sprintf("%d,w%d,%d", n, n%7, 2*n))
+		}
+		slices.Sort(want)
+		s := files.OpenStore(cl)
+		for _, name := range []string{"out0.csv", "out1.csv"} {
+			if got := slices.Sorted(strings.SplitSeq(string(get(t, s, name)), "\n")); !slices.Equal(got, want) {
+				t.Errorf("%s has %d lines of %d, or others", name, len(got), len(want))
+			}
+		}
+		if _, err := s.Stat(t.Context(), "never.csv"); !errors.Is(err, sdfs.ErrNotFound) {
+			t.Errorf("the file of the cancelled jobs: %v", err)
 		}
 	})
 }
