@@ -49,3 +49,21 @@ func TestAbandonedDictionary(t *testing.T) {
 		}
 	}
 }
+
+// TestDistinctFloats32 writes numbers of four bytes that do not repeat. Their codes become plain values before the first page ends.
+func TestDistinctFloats32(t *testing.T) {
+	const rows = dictTrialValues + 1
+	floats := vec.NewFixedBuilder[float32](checked(t), arrow.PrimitiveTypes.Float32, rows)
+	want := make([][]string, rows)
+	for i := range floats.Values {
+		floats.Values[i], want[i] = float32(i), []string{fmt.Sprintf("%d.0", i)}
+	}
+	col := floats.Finish()
+	defer col.Release()
+	src := open(t, writeTable(t, types.Schema{{Name: "f", Type: types.FLOAT32}}, []arrow.Array{col}, rows, 0), connect.Options{})
+	got, err := conntest.Read(src, 0, checkedFor(t, src), conntest.Columns(src), 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	compare(t, got.Rows, want)
+}

@@ -49,6 +49,8 @@ func TestBoundsOfOtherWriters(t *testing.T) {
 		{meta.Int64, meta.None, known, between(int8(5), int8(-3)), whole(9), whole(9), false, false}, // not in order
 		{meta.Int64, meta.None, known, between(int8(-3), int4(5)), whole(9), whole(9), false, false}, // of another size
 		{meta.Int64, meta.None, known, between(int4(-3), int8(5)), whole(9), whole(9), false, false},
+		{meta.Int32, meta.None, known, between(int4(-3), int8(5)), whole(9), whole(9), false, false},
+		{meta.Float, meta.None, known, between(int4(0), double(2)), 2.5, -1.0, false, false},
 		{meta.Int64, meta.None, known, between(nil, int8(5)), whole(9), whole(9), false, false},
 		{meta.Int64, meta.None, known, between(int8(-3), nil), whole(9), whole(9), false, false},
 		{meta.Int64, meta.None, unknown, between(int8(-3), int8(5)), whole(9), whole(9), false, false},

@@ -3,6 +3,7 @@ package parquet
 import (
 	"bytes"
 	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -123,6 +124,21 @@ func TestShrinkingFile(t *testing.T) {
 		_, err = conntest.Read(src, 0, mem, conntest.Columns(src), 7)
 		if err == nil || !strings.Contains(err.Error(), "read failed: unexpected EOF") {
 			t.Fatalf("%d of %d bytes are left: %v", left, len(data), err)
+		}
+	}
+}
+
+// TestPlainPageBehindCodes has NULLs and a plain page in one batch with coded texts.
+func TestPlainPageBehindCodes(t *testing.T) {
+	const dictionary = "\x01\x00\x00\x00x\x02\x00\x00\x00yy"
+	size := int32(len(dictionary))
+	header := meta.AppendPage(nil, meta.Page{Type: meta.DictionaryPage, Values: 2, Compressed: size, Uncompressed: size, CRC: crc32.ChecksumIEEE([]byte(dictionary))})
+	for _, enc := range []meta.Encoding{meta.RLEDictionary, meta.PlainDictionary} {
+		pages := string(header) + dictionary + pageV1(3, enc, levelRuns(1, 0, 1)+"\x01\x03\x01") + pageV1(1, meta.Plain, levelRuns(1)+"\x01\x00\x00\x00z")
+		elems := []meta.Element{value("a", meta.Optional, meta.ByteArray, meta.String)}
+		rows, err := damage.Read(t, Open, assembleFile(1, elems, nil, assembledGroup{4, []assembledChunk{{values: 4, pages: pages}}}))
+		if got := fmt.Sprint(rows); err != nil || got != "[[yy] [∅] [x] [z]]" {
+			t.Errorf("encoding %d: %s, %v", enc, got, err)
 		}
 	}
 }

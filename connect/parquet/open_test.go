@@ -3,9 +3,11 @@ package parquet
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"math"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -72,6 +74,15 @@ func TestSchemas(t *testing.T) {
 		{"tuple", []meta.Element{branch("l", meta.Optional, meta.List, 1), branch("l_tuple", meta.Repeated, meta.None, 1), value("a", meta.Required, meta.Int32, meta.None)}, "LIST<STRUCT<a INT32>>"},
 		{"bare", []meta.Element{value("l", meta.Repeated, meta.Boolean, meta.None)}, "LIST<BOOL>"},
 		{"map", []meta.Element{branch("m", meta.Optional, meta.Map, 1), branch("kv", meta.Repeated, meta.None, 2), value("k", meta.Required, meta.ByteArray, meta.String), value("v", meta.Optional, meta.Int64, meta.None)}, "LIST<STRUCT<key STRING, value INT>>"},
+		{"old list of lists", []meta.Element{branch("l", meta.Optional, meta.List, 1), branch("e", meta.Repeated, meta.List, 1), value("v", meta.Repeated, meta.Int32, meta.None)}, "LIST<LIST<INT32>>"},
+		{"repeated field of an element", []meta.Element{branch("l", meta.Optional, meta.List, 1), branch("e", meta.Repeated, meta.None, 1), value("v", meta.Repeated, meta.Int32, meta.None)}, "LIST<STRUCT<v LIST<INT32>>>"},
+		{"bare structures", []meta.Element{branch("l", meta.Repeated, meta.None, 1), value("v", meta.Required, meta.Int32, meta.None)}, "LIST<STRUCT<v INT32>>"},
+		{"map without values", []meta.Element{branch("m", meta.Optional, meta.Map, 1), branch("kv", meta.Repeated, meta.None, 1), value("k", meta.Required, meta.Int32, meta.None)}, "LIST<STRUCT<k INT32>>"},
+		{"short interval", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.Interval, Length: 11}}, "has a logical type"},
+		{"long half float", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.Float16, Length: 4}}, "has a logical type"},
+		{"short UUID", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.UUID, Length: 8}}, "has a logical type"},
+		{"widest", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Length: 256 << 20}}, "BYTES"},
+		{"two refused fields", []meta.Element{branch("s", meta.Optional, meta.None, 2), value("t", meta.Optional, meta.ByteArray, meta.Date), value("u", meta.Optional, meta.ByteArray, meta.Date)}, "its field t has"},
 		{"json", []meta.Element{value("j", meta.Optional, meta.ByteArray, meta.JSON)}, "JSON"},
 		{"wide decimal", []meta.Element{decimal}, "is a DECIMAL(39,0)"},
 		{"decimal of all digits behind the point", []meta.Element{{Name: "d", IsLeaf: true, Physical: meta.Int32, Logical: meta.Decimal, Precision: 2, Scale: 2}}, "DECIMAL(2,2)"},
@@ -181,5 +192,23 @@ func TestValuesBeyondTheirType(t *testing.T) {
 				t.Errorf("logical type %d takes %d: %t", c.logical, v, got)
 			}
 		}
+	}
+}
+
+// tailOnly is a file of which only the last bytes can be read. It implements scan.Input.
+type tailOnly struct{ conntest.File }
+
+func (f tailOnly) ReadAt(p []byte, off int64) (int, error) {
+	if off < f.Size()-tailBytes {
+		return 0, syscall.EIO
+	}
+	return f.File.ReadAt(p, off)
+}
+
+// TestFailedReadOfLongFooter: a footer that needs a second read is not called damaged if that read fails.
+func TestFailedReadOfLongFooter(t *testing.T) {
+	data := smallFileWith(true, func(f *smallFile) { f.elems[0].Name = strings.Repeat("a", tailBytes) })
+	if _, err := Open(t.Context(), tailOnly{conntest.File{Data: data}}, "f", connect.Options{}); !errors.Is(err, syscall.EIO) {
+		t.Error(err)
 	}
 }

@@ -3,10 +3,12 @@ package parquet
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -151,6 +153,53 @@ func TestPseudoColumns(t *testing.T) {
 			if err != nil || fmt.Sprint(got.Rows) != c.want || !slices.Equal(got.Lines, []int64{1, 2, 3, 4, 5}) {
 				t.Errorf("batches of %d: %v in lines %v, %v, want %s", batch, got.Rows, got.Lines, err, c.want)
 			}
+		}
+	}
+}
+
+// TestCancelledRead ends a read with the cause of its context.
+func TestCancelledRead(t *testing.T) {
+	src := open(t, smallFileWith(true, func(*smallFile) {}), connect.Options{})
+	splits, err := src.Splits(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancelCause(t.Context())
+	defer cancel(nil)
+	r, err := src.Open(ctx, splits[0], connect.Scan{Columns: conntest.Columns(src), BatchRows: 2, Alloc: checkedFor(t, src)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	b, err := r.Next()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Release()
+	for row, want := range []int64{1, 2, 0} { // the third row is not in the batch
+		if _, line := b.Origin.Locate(row); line != want {
+			t.Errorf("row %d of the batch is row %d of the file", row, line)
+		}
+	}
+	cause := errors.New("enough")
+	cancel(cause)
+	if _, err := r.Next(); !errors.Is(err, cause) {
+		t.Error(err)
+	}
+}
+
+// TestSplitOfAnotherFile refuses a split that begins at a row group and ends elsewhere.
+func TestSplitOfAnotherFile(t *testing.T) {
+	src := open(t, smallFileWith(true, func(*smallFile) {}), connect.Options{})
+	splits, err := src.Splits(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, more := range []int64{-1, 1} {
+		split := splits[0]
+		split.Length += more
+		if _, err := src.Open(t.Context(), split, connect.Scan{Alloc: memory.DefaultAllocator}); err == nil || !strings.Contains(err.Error(), "has changed since it was opened") {
+			t.Errorf("%d bytes more: %v", more, err)
 		}
 	}
 }

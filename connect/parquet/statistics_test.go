@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -12,7 +13,9 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/internal/conntest"
 	"github.com/rainsql/rainsql/connect/internal/damage"
+	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 )
@@ -181,6 +184,87 @@ func TestAllNullOfSomeGroups(t *testing.T) {
 	for i, f := range schema {
 		if got := src.AllNull(i); got != (f.Name == "none") {
 			t.Errorf("column %s has no value: %t", f.Name, got)
+		}
+	}
+}
+
+// TestUnusableStatistics has columns whose bounds in the footer are not those of the values that a query sees. They give no range and prune no row.
+func TestUnusableStatistics(t *testing.T) {
+	seven, eight := []byte(plainInt32s(7)), []byte(plainInt32s(8))
+	bounds, flat := meta.Statistics{Min: seven, Max: eight}, pageV1(2, meta.Plain, plainInt32s(7, 8))
+	number := value("a", meta.Required, meta.Int32, meta.None)
+	for _, c := range []struct {
+		name   string
+		elem   meta.Element
+		chunk  assembledChunk
+		as     types.Schema
+		column int
+	}{
+		{"read as another type", number, assembledChunk{2, flat, bounds}, types.Schema{{Name: "a", Type: types.DecimalOf(5, 1)}}, 0},
+		{"no such column", number, assembledChunk{2, flat, bounds}, nil, 1},
+		{"a damaged maximum", number, assembledChunk{2, flat, meta.Statistics{Min: []byte(plainInt32s(-7)), Max: eight[:3]}}, nil, 0},
+		{"a list", value("a", meta.Repeated, meta.Int32, meta.None), assembledChunk{2, pageV1(2, meta.Plain, levelRuns(0, 0)+levelRuns(1, 1)+plainInt32s(7, 8)), bounds}, nil, 0},
+	} {
+		src := open(t, assembleFile(1, []meta.Element{c.elem}, nil, assembledGroup{2, []assembledChunk{c.chunk}}), connect.Options{Columns: c.as}).(*Source)
+		splits, err := src.Splits(0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if least, most, ok := src.ValueRange(c.column); ok {
+			t.Errorf("%s: the file has %v to %v", c.name, least, most)
+		}
+		if least, most, ok := src.SplitRange(splits[0], connect.Column{Index: c.column}); ok {
+			t.Errorf("%s: the split has %v to %v", c.name, least, most)
+		}
+		where := []connect.Condition{{Index: c.column, Op: connect.Greater, Value: int64(70)}}
+		if got, err := conntest.Scan(src, 0, connect.Scan{Columns: conntest.Columns(src), Where: where, Alloc: checkedFor(t, src)}); err != nil || got.Count != 2 {
+			t.Errorf("%s: %d rows, %v", c.name, got.Count, err)
+		}
+	}
+}
+
+// TestRangeBesideNulls: a row group of NULLs has no bounds, and leaves the range of its split known.
+func TestRangeBesideNulls(t *testing.T) {
+	nulls := assembledChunk{1, pageV1(1, meta.Plain, levelRuns(0)), meta.Statistics{Nulls: 1}}
+	seven := assembledChunk{1, pageV1(1, meta.Plain, levelRuns(1)+plainInt32s(7)), meta.Statistics{Min: []byte(plainInt32s(7)), Max: []byte(plainInt32s(7))}}
+	elems := []meta.Element{value("a", meta.Optional, meta.Int32, meta.None)}
+	src := open(t, assembleFile(1, elems, nil, assembledGroup{1, []assembledChunk{nulls}}, assembledGroup{1, []assembledChunk{seven}}), connect.Options{}).(*Source)
+	splits, err := src.Splits(1 << 20)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if least, most, ok := src.SplitRange(splits[0], connect.Column{}); !ok || least != 7 || most != 7 {
+		t.Errorf("%v to %v, %t", least, most, ok)
+	}
+}
+
+// TestAllNullByType: the logical type UNKNOWN has no values, even if the footer does not count its NULLs.
+func TestAllNullByType(t *testing.T) {
+	chunk := assembledChunk{1, pageV1(1, meta.Plain, levelRuns(0)), meta.Statistics{Nulls: -1}}
+	for logical, want := range map[meta.Logical]bool{meta.Unknown: true, meta.None: false} {
+		data := assembleFile(1, []meta.Element{value("a", meta.Optional, meta.Int32, logical)}, nil, assembledGroup{1, []assembledChunk{chunk}})
+		if got := open(t, data, connect.Options{}).(*Source).AllNull(0); got != want {
+			t.Errorf("logical type %d: %t", logical, got)
+		}
+	}
+}
+
+// TestBoundsOfLongTexts: the footer has the bounds of texts only if both are short.
+func TestBoundsOfLongTexts(t *testing.T) {
+	for _, c := range []struct {
+		least, most int // their lengths
+		want        bool
+	}{{maxBound, maxBound, true}, {maxBound + 1, 1, false}, {1, maxBound + 1, false}} {
+		texts := vec.NewViewBuilder(checked(t), arrow.BinaryTypes.StringView, 2)
+		texts.AppendString(strings.Repeat("a", c.least))
+		texts.AppendString(strings.Repeat("b", c.most))
+		col := texts.Finish()
+		src := open(t, writeTable(t, types.Schema{{Name: "s", Type: types.STRING}}, []arrow.Array{col}, 2, 0), connect.Options{})
+		col.Release()
+		where := []connect.Condition{{Op: connect.Equal, Value: "c"}}
+		got, err := conntest.Scan(src, 0, connect.Scan{Columns: conntest.Columns(src), Where: where, Alloc: checkedFor(t, src)})
+		if err != nil || (got.Stats.Pruned == 1) != c.want {
+			t.Errorf("%+v: %d row groups are pruned, %v", c, got.Stats.Pruned, err)
 		}
 	}
 }

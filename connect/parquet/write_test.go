@@ -2,6 +2,7 @@ package parquet
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"testing"
@@ -154,6 +155,9 @@ func TestRefusals(t *testing.T) {
 		if err := Check(schema); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v: %v, want %s", schema, err, want)
 		}
+		if _, err := NewSink(&damage.Out{}, schema, connect.Options{}); err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("a sink of %v: %v, want %s", schema, err, want)
+		}
 	}
 	for _, iv := range []arrow.MonthDayNanoInterval{{Days: -1}, {Months: -1}, {Nanoseconds: -1_000_000}, {Nanoseconds: 1}, {Nanoseconds: (1 << 32) * 1_000_000}} {
 		a, err := vec.FromLiteral(memory.DefaultAllocator, iv, types.INTERVAL, 1)
@@ -220,6 +224,32 @@ func TestColumnsOption(t *testing.T) {
 	}
 	_, err = Open(t.Context(), conntest.File{Data: data}, "f", connect.Options{Columns: types.Schema{{Name: "i", Type: types.ListOf(types.INT)}}})
 	if err == nil || !strings.Contains(err.Error(), "cannot be read as LIST<INT>") {
+		t.Error(err)
+	}
+	_, err = Open(t.Context(), conntest.File{Data: data}, "f", connect.Options{Columns: types.Schema{{Name: "missing", Type: types.INT}}})
+	if err == nil || !strings.Contains(err.Error(), "missing") {
+		t.Errorf("a column that the file lacks: %v", err)
+	}
+}
+
+// TestWrittenLimits writes the deepest structure and the longest interval that can be read again, and one level more.
+func TestWrittenLimits(t *testing.T) {
+	deep := types.INT
+	for range maxColumnDepth - 1 {
+		deep = types.StructOf(types.Field{Name: "f", Type: deep})
+	}
+	longest, err := vec.FromLiteral(memory.DefaultAllocator, arrow.MonthDayNanoInterval{Nanoseconds: math.MaxUint32 * 1_000_000}, types.INTERVAL, 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	schema := types.Schema{{Name: "deep", Type: deep}, {Name: "long", Type: types.INTERVAL}}
+	rows, err := damage.Read(t, Open, writeTable(t, schema, []arrow.Array{array.NewNull(1), longest}, 1, 0))
+	if err != nil {
+		t.Fatal(err)
+	}
+	compare(t, rows, [][]string{{conntest.Null, conntest.Cell(longest, 0)}})
+	_, err = NewSink(&damage.Out{}, types.Schema{{Name: "deeper", Type: types.StructOf(schema[0])}}, connect.Options{})
+	if err == nil || !strings.HasPrefix(err.Error(), `column "deeper": is nested deeper than 100`) {
 		t.Error(err)
 	}
 }

@@ -3,6 +3,7 @@ package encoding
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -160,5 +161,48 @@ func TestDeltaWidths(t *testing.T) {
 		if err := DecodeDelta(&d, got); err != nil || !slices.Equal(got, want) {
 			t.Errorf("%d bits: %v, %v, want %v", width, err, got, want)
 		}
+	}
+}
+
+// TestDeltaHeaders has the sizes of blocks and miniblocks that the format allows, and some that it does not.
+func TestDeltaHeaders(t *testing.T) {
+	for _, c := range []struct {
+		block, miniblocks, values uint64
+		valid                     bool
+	}{
+		{128, 4, 1, true}, {128, 1, 1<<31 - 1, true}, {1 << 20, 4, 1, true},
+		{0, 1, 1, false}, {64, 2, 1, false}, {1 << 40, 4, 1, false}, {128, 0, 1, false}, {128, 256, 1, false}, {128, 15, 1, false},
+		{384, 32, 1, false}, {128, 4, 1 << 31, false},
+	} {
+		header := binary.AppendUvarint(binary.AppendUvarint(binary.AppendUvarint(nil, c.block), c.miniblocks), c.values)
+		var d Delta
+		if n, err := d.Reset(padded(string(header) + "\x00")); c.valid && (err != nil || n != int(c.values)) || !c.valid && !errors.Is(err, errDelta) {
+			t.Errorf("%+v: %d values, %v", c, n, err)
+		}
+	}
+}
+
+// TestDeltaAfterEmptyRead reads no values first, as a batch of NULLs does.
+func TestDeltaAfterEmptyRead(t *testing.T) {
+	var d Delta
+	_, err := d.Reset(padded(string(appendDelta(nil, []int64{7, 9}))))
+	got := make([]int64, 2)
+	if err := errors.Join(err, DecodeDelta(&d, got[:0]), DecodeDelta(&d, got)); err != nil || !slices.Equal(got, []int64{7, 9}) {
+		t.Error(got, err)
+	}
+}
+
+// TestHybridLimits has the widest value, a run that is too long, and a skip beyond the end.
+func TestHybridLimits(t *testing.T) {
+	var h Hybrid
+	got := make([]int32, 1)
+	if err := errors.Join(h.Reset(padded("\x02\x78\x56\x34\x12"), 32), Decode(&h, got)); err != nil || got[0] != 0x12345678 {
+		t.Errorf("32 bits: %x, %v", got, err)
+	}
+	if err := h.Skip(1); !errors.Is(err, ErrEnd) {
+		t.Errorf("a skip beyond the end: %v", err)
+	}
+	if err := errors.Join(h.Reset(padded(string(binary.AppendUvarint(nil, 1<<32))+"\x01"), 1), Decode(&h, got)); !errors.Is(err, ErrEnd) {
+		t.Errorf("a run of 2^31 values: %v", err)
 	}
 }

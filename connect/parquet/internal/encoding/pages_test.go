@@ -2,6 +2,7 @@ package encoding
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -212,5 +213,51 @@ func TestTooManyLengths(t *testing.T) {
 		if err := p.Page(enc, data, 2); err == nil || err.Error() != "the page has 3 lengths for 2 values" {
 			t.Errorf("encoding %d: %v", enc, err)
 		}
+	}
+}
+
+func padded(data string) []byte { return append([]byte(data), make([]byte, Padding)...)[:len(data)] }
+
+// TestWrongLengths reads two values of pages whose lengths or codes do not fit their bytes.
+func TestWrongLengths(t *testing.T) {
+	frontCoded := func(shared, rest []int64) string {
+		return string(appendDelta(appendDelta(nil, shared), rest)) + "abcdef"
+	}
+	var coded Numbers[int32]
+	if err := coded.Dictionary(padded("\x07\x00\x00\x00"), 1); err != nil {
+		t.Fatal(err)
+	}
+	codes := pageReader{page: coded.Page, read: func(n int) ([]string, error) { return nil, coded.Read(make([]int32, n)) }}
+	for _, c := range []struct {
+		name   string
+		reader pageReader
+		enc    meta.Encoding
+		data   string
+		want   error
+	}{
+		{"a whole prefix", stringReader(0, 2), meta.DeltaByteArray, frontCoded([]int64{0, 2}, []int64{2, 1}), nil},
+		{"a prefix longer than the value before", stringReader(0, 2), meta.DeltaByteArray, frontCoded([]int64{0, 3}, []int64{2, 1}), ErrEnd},
+		{"a negative suffix", stringReader(0, 2), meta.DeltaByteArray, frontCoded([]int64{0, 2}, []int64{2, -1}), ErrEnd},
+		{"lengths with a damaged header", stringReader(0, 2), meta.DeltaLengthByteArray, "\x01\x01\x02\x00", errDelta},
+		{"booleans", boolReader(), meta.RLE, "\x02\x00\x00\x00\x04\x01", nil},
+		{"booleans beyond the page", boolReader(), meta.RLE, "\x03\x00\x00\x00\x04\x01", ErrEnd},
+		{"two codes", codes, meta.RLEDictionary, "\x01\x04\x00", nil},
+		{"one code", codes, meta.RLEDictionary, "\x01\x02\x00", ErrEnd},
+	} {
+		err := c.reader.page(c.enc, padded(c.data))
+		if err == nil {
+			_, err = c.reader.read(2)
+		}
+		if !errors.Is(err, c.want) {
+			t.Errorf("%s: %v, want %v", c.name, err, c.want)
+		}
+	}
+}
+
+// TestNoBooleans: a page of NULLs may have the length of its runs, which is 0.
+func TestNoBooleans(t *testing.T) {
+	var p Bools
+	if err := errors.Join(p.Page(meta.RLE, padded("\x00\x00\x00\x00")), p.Read(nil)); err != nil {
+		t.Error(err)
 	}
 }

@@ -137,6 +137,7 @@ func TestWrongValues(t *testing.T) {
 		{"\x00", func(r *Reader) { r.Elements(Struct, nil) }, "metadata holds type 12 where a list belongs"}, {"\x00", func(r *Reader) { r.Skip(14) }, "metadata holds type 14 where a known type belongs"},
 		{"\xfe\xff\xff\xff\x0f", func(r *Reader) { r.Int32(I64) }, ""}, {"\x80\x80\x80\x80\x10", func(r *Reader) { r.Int32(I64) }, "metadata holds 2147483648 where 32 bits are the most"},
 		{strings.Repeat("\xff", 11), func(r *Reader) { r.Int(I64) }, "metadata holds a number of more than 64 bits"}, {deep(maxDepth + 1), func(r *Reader) { r.Skip(Struct) }, "metadata is nested deeper than 32"}, {deep(maxDepth), func(r *Reader) { r.Skip(Struct) }, ""},
+		{strings.Repeat("\x01\x3b\x00", maxDepth+1) + "\x00", func(r *Reader) { r.Skip(Map) }, "metadata is nested deeper than 32"}, // maps as the values of maps
 	} {
 		r := NewReader([]byte(c.bytes))
 		c.read(r)
