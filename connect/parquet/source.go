@@ -225,11 +225,13 @@ func (s *Source) findGroups(split connect.Split) (from, to int) {
 	if from < 0 {
 		return 0, 0
 	}
-	to, end := from, split.Offset+split.Length
-	for to < len(s.groups) && s.groups[to].offset >= split.Offset && s.groups[to].offset+s.groups[to].length <= end {
+	// The row groups of a split ascend. One that the footer lists later may lie between them, and belongs to another split.
+	to, reached, end := from, split.Offset, split.Offset+split.Length
+	for to < len(s.groups) && s.groups[to].offset >= reached && s.groups[to].offset+s.groups[to].length <= end {
+		reached = s.groups[to].offset + s.groups[to].length
 		to++
 	}
-	if to == from || s.groups[to-1].offset+s.groups[to-1].length != end {
+	if to == from || reached != end {
 		return 0, 0
 	}
 	return from, to
