@@ -12,6 +12,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/internal/damage"
+	"github.com/rainsql/rainsql/expr/types"
 )
 
 // TestAllNull: the heads of record batches tell of each column whether it has a value, wherever that stands. Those of a stream are not looked at.
@@ -65,5 +66,19 @@ func TestBytesBelowNull(t *testing.T) {
 		if isNull := valid == 0b01; (err == nil) != isNull || isNull && (len(rows) != 2 || rows[0][0] != "é") {
 			t.Errorf("valid %b: %v, %v", valid, rows, err)
 		}
+	}
+}
+
+// TestAllNullWithoutCounts: the type null has no value even in a stream, and a column may have one if a record batch cannot be read.
+func TestAllNullWithoutCounts(t *testing.T) {
+	if !open(t, streamOf(t, nil, array.NewNull(2)), connect.Options{}).(*Source).AllNull(0) {
+		t.Error("a column of type null has a value")
+	}
+	nulls := columnOf(t, arrow.PrimitiveTypes.Int64, "[null, null]")
+	data := writeTable(t, types.Schema{{Name: "a", Type: types.INT}}, []arrow.Array{nulls}, 2, false)
+	src := open(t, data, connect.Options{}).(*Source)
+	clear(data[src.blocks[0].off:][:src.blocks[0].size])
+	if src.AllNull(0) {
+		t.Error("a damaged record batch has no value")
 	}
 }

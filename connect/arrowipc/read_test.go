@@ -1,17 +1,23 @@
 package arrowipc
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/internal/conntest"
+	"github.com/rainsql/rainsql/connect/internal/damage"
+	"github.com/rainsql/rainsql/connect/scan"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -119,5 +125,97 @@ func compare(t testing.TB, got, want [][]string) {
 		if !slices.Equal(got[i], want[i]) {
 			t.Fatalf("row %d:\n got %q\nwant %q", i, got[i], want[i])
 		}
+	}
+}
+
+// TestColumnsOption refuses a column that the file lacks, and a type that its values cannot have.
+func TestColumnsOption(t *testing.T) {
+	for want, column := range map[string]types.Field{
+		"missing": {Name: "missing", Type: types.INT}, "is INT in the file and cannot be read as DATE": {Name: "n", Type: types.DATE},
+	} {
+		_, err := Open(t.Context(), conntest.File{Data: smallFile(t)}, "f", connect.Options{Columns: types.Schema{column}})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%v, want %s", err, want)
+		}
+	}
+}
+
+// TestCancelledRead ends a read, and the opening of a file, with the cause of its context.
+func TestCancelledRead(t *testing.T) {
+	src := open(t, smallFile(t), connect.Options{})
+	splits, err := src.Splits(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancelCause(t.Context())
+	defer cancel(nil)
+	r, err := src.Open(ctx, splits[0], connect.Scan{Columns: conntest.Columns(src), Alloc: checked(t)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	b, err := r.Next()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Release()
+	for row, want := range []int64{1, 2, 0} { // the third row is not in the batch
+		if _, line := b.Origin.Locate(row); line != want {
+			t.Errorf("row %d of the batch is row %d of the file", row, line)
+		}
+	}
+	cause := errors.New("enough")
+	cancel(cause)
+	if _, err := r.Next(); !errors.Is(err, cause) {
+		t.Errorf("the read: %v", err)
+	}
+	if _, err := Open(ctx, conntest.File{Data: smallFile(t)}, "f", connect.Options{}); !errors.Is(err, cause) {
+		t.Errorf("the opening: %v", err)
+	}
+}
+
+// TestSplitsAtBounds: record batches go together if they have exactly the bytes asked for, and a split that ends within the first is refused.
+func TestSplitsAtBounds(t *testing.T) {
+	src := open(t, smallFile(t), connect.Options{})
+	whole, err := src.Splits(0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for target, want := range map[int64]int{whole[0].Length: 1, whole[0].Length - 1: 2} {
+		if splits, err := src.Splits(target); err != nil || len(splits) != want {
+			t.Errorf("%d bytes: %v, %v", target, splits, err)
+		}
+	}
+	whole[0].Length = 1
+	if _, err := src.Open(t.Context(), whole[0], connect.Scan{Alloc: checked(t)}); err == nil || !strings.Contains(err.Error(), "has changed since it was opened") {
+		t.Error(err)
+	}
+}
+
+// TestLongBodyFromPipe reads a record batch that arrives in several pieces.
+func TestLongBodyFromPipe(t *testing.T) {
+	values := make([]int64, 5*pieceBytes/8)
+	for i := range values {
+		values[i] = int64(i)
+	}
+	body := le64(values...)
+	in := input{in: pipe{scan.NewBufferedStream(bytes.NewReader(body))}, read: new(int64)}
+	buf, err := in.buffer(checked(t), 0, int64(len(body)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer buf.Release()
+	if !bytes.Equal(buf.Bytes(), body) {
+		t.Error("the bytes differ")
+	}
+}
+
+// TestIndexLongerThanFile: the length of the index may not reach into the file's first bytes.
+func TestIndexLongerThanFile(t *testing.T) {
+	data := smallFile(t)
+	n := len(data) - len(magic) - 4
+	copy(data[n:], le32(int32(n)))
+	if _, err := damage.Read(t, Open, data); err == nil || !strings.Contains(err.Error(), fmt.Sprintf("declares an index of %d bytes", n)) {
+		t.Error(err)
 	}
 }

@@ -171,5 +171,9 @@ func TestUnknownRowNumber(t *testing.T) {
 		if _, line := (&origin{src: src, first: -1, block: 1, rows: 10}).Locate(1); line != want {
 			t.Errorf("broken %t: row %d, not %d", broken, line, want)
 		}
+		second := one{src, connect.Split{Offset: src.blocks[1].off, Length: src.blocks[1].size}}
+		if got, err := conntest.Read(second, 0, checked(t), []connect.Column{{Index: -1, Pseudo: connect.PseudoLine}}, 0); (err != nil) != broken {
+			t.Errorf("broken %t: _line is %v, %v", broken, got.Rows, err)
+		}
 	}
 }

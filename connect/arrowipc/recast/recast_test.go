@@ -85,6 +85,7 @@ func TestCast(t *testing.T) {
 		{"BOOL", `[true, null]`, "STRING", "true ∅"}, {"BOOL", `[true]`, "INT", ""}, {"DATE", `["2026-01-31", null]`, "TIMESTAMP", "2026-01-31T00:00:00Z ∅"}, {"TIMESTAMP", `[0]`, "STRING", "1970-01-01 00:00:00"}, {"TIMESTAMP", `[0]`, "INT", ""},
 		{"STRING", `["yes", "F", null]`, "BOOL", "true false ∅"}, {"STRING", `["yes", "maybe"]`, "BOOL", `1: "maybe" cannot be read as BOOL`}, {"STRING", `["7", "x"]`, "INT32", `1: "x" cannot be read as INT32`}, {"STRING", `["1.5", "x"]`, "FLOAT32", `1: "x" cannot be read as FLOAT32`},
 		{"STRING", `["` + strings.Repeat("x", 70) + `"]`, "INT", `0: "` + strings.Repeat("x", 60) + `…" cannot be read as INT`}, {"STRING", `["a"]`, "BYTES", "a"}, {"STRING", `["{}"]`, "LIST<INT>", ""}, {"STRING", `["2 days"]`, "INTERVAL", "2 days"},
+		{"STRING", `["` + strings.Repeat("x", 60) + `"]`, "INT", `0: "` + strings.Repeat("x", 60) + `" cannot be read as INT`},
 		{"LIST<INT>", `[[1, null], null, []]`, "LIST<FLOAT>", "[1.0,null] ∅ []"}, {"LIST<INT>", `[[1], [300]]`, "LIST<INT8>", `1: "300" cannot be read as INT8`}, {"LIST<INT>", `[[1, 2]]`, "STRING", "[1,2]"}, {"LIST<INT>", `[[1]]`, "INT", ""}, {"LIST<INT>", `[[1]]`, "LIST<DATE>", ""}, {"LIST<INT>", `[[1]]`, "STRUCT<a INT>", ""},
 		{"STRUCT<a INT, b INT>", `[{"a": 1, "b": 2}, null]`, "STRUCT<b FLOAT, a INT, c DATE>", `{"b":2.0,"a":1,"c":null} ∅`}, {"STRUCT<a INT>", `[{"a": 300}]`, "STRUCT<a INT8>", `0: "300" cannot be read as INT8`}, {"STRUCT<a INT>", `[{"a": 1}]`, "STRUCT<a DATE>", ""}, {"STRUCT<a INT>", `[{"a": 1}]`, "JSON", `{"a":1}`},
 	} {
@@ -163,4 +164,12 @@ func TestToJSON(t *testing.T) {
 	out.Release()
 	a.Release()
 	mem.AssertSize(t, 0)
+}
+
+// TestNoCastOfNull: the type of a bare NULL is neither read as text nor made of it.
+func TestNoCastOfNull(t *testing.T) {
+	null := types.Type{Kind: types.Null}
+	if CanCast(null, types.STRING) || CanCast(types.STRING, null) {
+		t.Error("there is a way between NULL and STRING")
+	}
 }

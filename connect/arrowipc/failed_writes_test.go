@@ -1,0 +1,42 @@
+package arrowipc
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/apache/arrow-go/v18/arrow"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/internal/damage"
+	"github.com/rainsql/rainsql/expr/types"
+)
+
+// failedCommit is an output that takes all bytes and cannot publish them.
+type failedCommit struct{ damage.Out }
+
+func (*failedCommit) Commit() error { return errFull }
+
+// TestFailedWrites has columns that are not those of the schema, and an output that fails last.
+func TestFailedWrites(t *testing.T) {
+	number, schema := numbersAs(arrow.PrimitiveTypes.Int64, 1), types.Schema{{Name: "a", Type: types.INT}}
+	for _, c := range []struct {
+		cols []arrow.Array
+		want string
+	}{
+		{[]arrow.Array{number}, errFull.Error()},
+		{[]arrow.Array{number, number}, "2 columns where the file has 1"},
+		{[]arrow.Array{columnOf(t, arrow.PrimitiveTypes.Float64, "[1.5]")}, `column "a": an array of float64 where int64 was promised`},
+	} {
+		sink, err := NewSink(&failedCommit{}, schema, connect.Options{}, false)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := errors.Join(sink.Write(c.cols, 1), sink.Commit()); err == nil || !strings.HasPrefix(err.Error(), c.want) {
+			t.Errorf("%v, want %s", err, c.want)
+		}
+	}
+	if _, err := NewSink(&damage.Out{}, append(schema, schema...), connect.Options{}, false); err == nil || !strings.Contains(err.Error(), "is there twice") {
+		t.Errorf("two columns of one name: %v", err)
+	}
+}
