@@ -704,3 +704,12 @@ func TestRemoteFollowsEmptyFile(t *testing.T) {
 		t.Errorf("got %s", h)
 	}
 }
+
+// TestLocalFileFailsAlone: where a query writes nothing but a local file, the error of that file is the whole message.
+func TestLocalFileFailsAlone(t *testing.T) {
+	e, far := client(t)
+	far.after = func() error { return os.WriteFile("out.csv", nil, 0o600) }
+	if _, err := ask(t, e, "FROM 'a.csv' INTO './out.csv' (mode = 'error')"); !errors.Is(err, fs.ErrExist) || isError(err, "was written") {
+		t.Error(err)
+	}
+}

@@ -282,3 +282,15 @@ func TestAbsentTable(t *testing.T) {
 		t.Error("the table was not away:", err)
 	}
 }
+
+// TestNulledCountsOfEpochs: the rows with replaced values of all epochs add up.
+func TestNulledCountsOfEpochs(t *testing.T) {
+	t.Chdir(t.TempDir())
+	check(t, os.WriteFile("n.csv", []byte("n\nx\ny\nz\n"), 0o600))
+	h := &told{}
+	e := engine.New(engine.WithCuts(engine.Config{}, func(string) []int64 { return []int64{6, 8} }))
+	check(t, e.NewSession(nil).Run(t.Context(), "test", "FROM './n.csv' (columns = (n INT), on_error = 'null') FOLLOW", h))
+	if want := "read 3 rows, 3 with values replaced by NULL (on_error = 'null')"; !slices.Contains(h.notices, want) {
+		t.Errorf("%q, without %q", h.notices, want)
+	}
+}

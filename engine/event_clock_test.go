@@ -2,6 +2,7 @@ package engine
 
 import (
 	"errors"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -135,3 +136,38 @@ type notices struct {
 }
 
 func (n *notices) Notice(text string) { n.list = append(n.list, text) }
+
+// TestIdleFiles: a query wakes when the first file that has not ended is idle. An idle file keeps its time, and holds the watermark back once it grows.
+func TestIdleFiles(t *testing.T) {
+	now := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC)
+	c := newClock(analyze.Clock{Event: true, Idle: time.Minute})
+	for i := range 50 {
+		name := strconv.Itoa(i)
+		c.markActiveFiles([]tails.FileRange{{Name: name, To: 1, Last: i == 0}}, now.Add(time.Duration(i)*time.Second))
+		c.advance(name, int64(100+i))
+	}
+	for range 10 { // the files come in any order
+		if d, ok := c.untilNextIdle(now.Add(50 * time.Second)); !ok || d != 11*time.Second {
+			t.Fatalf("the next file is idle in %v, %v", d, ok)
+		}
+	}
+	now = now.Add(time.Hour)
+	if at, waits := c.watermark(now); at != 149 || waits {
+		t.Errorf("all are idle: %d, %v", at, waits)
+	}
+	c.markActiveFiles([]tails.FileRange{{Name: "0", From: 1, To: 2}}, now)
+	if at, waits := c.watermark(now); at != 100 || !waits {
+		t.Errorf("a file whose rows were not read has grown: %d, %v", at, waits)
+	}
+}
+
+// TestEpochsOfProcessingTime: without new rows an epoch runs only when the machine's clock has closed a window.
+func TestEpochsOfProcessingTime(t *testing.T) {
+	last := time.Date(2026, 1, 1, 10, 0, 20, 0, time.UTC)
+	st := &continuousQuery{held: true, info: &analyze.Stream{Step: time.Minute.Microseconds()}, epoch: analyze.Epoch{Time: last, Watermark: analyze.NoWatermark}}
+	for after, want := range map[time.Duration]bool{0: false, 40*time.Second - time.Microsecond: false, 40 * time.Second: true, time.Hour: true} {
+		if got := st.isEpochDue(last.Add(after)); got != want {
+			t.Errorf("after %v: %v", after, got)
+		}
+	}
+}

@@ -21,6 +21,7 @@ func (j writtenTables) Tables(context.Context) (map[string]string, error) { retu
 
 // TestFollowedTable: no query follows a file that a job writes anew, nor one of which the cluster cannot tell.
 func TestFollowedTable(t *testing.T) {
+	t.Chdir(t.TempDir())
 	sums := map[string]string{"sums.csv": "totals"}
 	for _, tt := range []struct {
 		jobs writtenTables
@@ -30,11 +31,13 @@ func TestFollowedTable(t *testing.T) {
 		{writtenTables{tables: sums}, "sums.csv", "sums.csv: job totals writes 'sums.csv' anew for each change"},
 		{writtenTables{tables: sums}, "s*.csv", "s*.csv: job totals writes 'sums.csv' anew for each change"},
 		{writtenTables{tables: sums}, "rows.csv", ""},
+		{writtenTables{tables: map[string]string{"s[1].csv": "totals"}}, "s[1].csv", "job totals writes 's[1].csv' anew for each change"},
+		{writtenTables{err: errors.New("no server answers")}, "./rows.csv", ""},
 		{writtenTables{err: errors.New("no server answers")}, "rows.csv", "no server answers"},
 	} {
 		e := engine.New(engine.Config{Store: sdfs.Config{Dir: t.TempDir()}, Jobs: tt.jobs})
 		s := e.NewSession(nil)
-		if err := s.Run(t.Context(), "test", "FROM range(3) TEE INTO 'sums.csv' INTO 'rows.csv'", &told{}); err != nil {
+		if err := s.Run(t.Context(), "test", "FROM range(3) TEE INTO 'sums.csv' TEE INTO 's1.csv' TEE INTO './rows.csv' INTO 'rows.csv'", &told{}); err != nil {
 			t.Fatal(err)
 		}
 		err := s.Run(t.Context(), "test", "FROM '"+tt.path+"' FOLLOW LIMIT 3", &told{})

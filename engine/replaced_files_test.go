@@ -33,8 +33,13 @@ func TestReplacedFiles(t *testing.T) {
 		write("app.log")
 		read("./app.log")
 	}
+	for range 4 {
+		write("next")
+		rename("next", "stored.csv")
+		read("stored.csv") // which is not the local file of that name
+	}
 	if told != 0 {
-		t.Error("a rotated file counts as replaced")
+		t.Error("a rotated or stored file counts as replaced")
 	}
 	for i := range 4 {
 		write("next")

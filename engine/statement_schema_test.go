@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"errors"
 	"os"
 	"strings"
 	"testing"
@@ -50,5 +51,13 @@ func TestSchema(t *testing.T) {
 	}
 	if files, err := e.Files(t.Context(), ""); len(files) > 0 || err != nil {
 		t.Errorf("%v, %v", files, err)
+	}
+}
+
+// TestSchemaOfBrokenStore: the columns of a listing that cannot be made are an error, and not a statement without rows.
+func TestSchemaOfBrokenStore(t *testing.T) {
+	e := engine.New(engine.Config{Files: sdfs.NewStore(broken{}, sdfs.BlockSizes{Block: 1 << 20, Small: 1 << 10})})
+	if got, err := e.NewSession(nil).Schema(t.Context(), "SHOW FILES"); !errors.Is(err, errBroken) {
+		t.Errorf("%v, %v", got, err)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/follow"
+	"github.com/rainsql/rainsql/engine/tails"
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
@@ -68,5 +69,15 @@ func TestRepeatedEpochs(t *testing.T) {
 		if st.recordFailure(nil, now) || !st.trouble.IsZero() {
 			t.Errorf("%s: the trouble is over", name)
 		}
+	}
+}
+
+// TestBytesOfEpoch: an epoch reads the new bytes of all files of all its sources.
+func TestBytesOfEpoch(t *testing.T) {
+	st := &continuousQuery{info: &analyze.Stream{Paths: []string{"a*", "b"}}, catalog: &catalog{follows: map[string]*followedPath{
+		"a*": {ranges: []tails.FileRange{{From: 10, To: 11}, {To: 20}}}, "b": {ranges: []tails.FileRange{{From: 100, To: 400}}},
+	}}}
+	if got := st.bytesToRead(); got != 321 {
+		t.Errorf("%d bytes", got)
 	}
 }

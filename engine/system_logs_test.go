@@ -44,6 +44,7 @@ func TestSystemLogs(t *testing.T) {
 		{"FILTER node = 'n3' TRANSFORM line", "line\n", 0},
 		{"FILTER line > 1 SORT line TRANSFORM line, _line", "line,_line\n2,2\n3,1\n", 3},
 		{"AGGREGATE count(*) AS c BY node SORT node", "node,c\nn1,3\nn2,1\n", 3},
+		{"FILTER _line = 2 TRANSFORM message", "message\nit broke\n", 3},
 		{"AGGREGATE count(*) AS c", "c\n4\n", 3},
 	} {
 		far.graphs = nil
@@ -94,4 +95,15 @@ func TestSystemLogsOfBrokenStore(t *testing.T) {
 	}
 	gate.SetGate(nil)
 	check(t, errors.Join(store.Close(), own.Close()))
+}
+
+// TestFollowedSystemLogs: FOLLOW reads the shipped lines that are there, too.
+func TestFollowedSystemLogs(t *testing.T) {
+	e, far := client(t)
+	for name, text := range shippedLines {
+		put(t, far.files, name, text, sdfs.Replace)
+	}
+	if got, err := ask(t, e, "SET time_limit = 20s; FROM system.logs FOLLOW FILTER node = 'n2' TRANSFORM text LIMIT 1"); err != nil || got != "text\nsold\n" {
+		t.Errorf("%q, %v", got, err)
+	}
 }

@@ -24,6 +24,9 @@ func TestSameWindows(t *testing.T) {
 			t.Errorf("%s: %v", text, got)
 		}
 	}
+	if sameWindows("FROM a AGGREGATE count(*) BY cumulate(at, 1h, 1m)", "FROM a AGGREGATE count(*) BY cumulate(at, 2h, 1m)") {
+		t.Error("windows that grow to another size are the same")
+	}
 	const sized = "FROM 'a' FOLLOW EVENT TIME at AGGREGATE count(*) BY tumble(at, $size) INTO 'b'"
 	if sameWindows(sized, sized) {
 		t.Error("the value of a parameter may be another")
@@ -55,6 +58,7 @@ func TestKeptGroups(t *testing.T) {
 		"no note of a window":    {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{minutes}, text, ""},
 		"and the text has wider": {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{minutes}, wider, "an earlier rainsql has kept its windows without a note of their size, and the text has others; it has to run with its old text once"},
 		"no note of groups":      {&frontier{Query: text, Clocks: unnamed}, []analyze.Groups{count}, text, "an earlier rainsql has kept its groups without a note of what they are; it has to run with its old text once"},
+		"no clocks":              {&frontier{Query: text}, []analyze.Groups{count}, text, "the rows that were read before are not in count(*) BY k, which is new"},
 		"no groups before":       {&frontier{Query: text, Clocks: []clockState{{Name: "c"}}}, []analyze.Groups{count}, text, "the rows that were read before are not in count(*) BY k, which is new"},
 	} {
 		got := ""
@@ -82,6 +86,9 @@ func TestRestoredClocks(t *testing.T) {
 		if got[i].Clock != want || got[i].latest != int64(5+i) {
 			t.Errorf("clock %d is %+v, at %d", i, got[i].Clock, got[i].latest)
 		}
+	}
+	if short := (&frontier{Clocks: make([]clockState, 2)}).restoreClocks(now, at); len(short) != 1 {
+		t.Errorf("a text with one clock has %d", len(short))
 	}
 	if a := got[0].files["a"]; a == nil || *a != (fileEventClock{latest: 4, ended: true, active: at}) {
 		t.Errorf("a file is at %+v", a)

@@ -1,0 +1,90 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"io"
+	"testing"
+
+	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/array"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/expr/types"
+)
+
+// scriptedSource has two splits, each of one batch of clock notes. One of its calls may fail.
+type scriptedSource struct {
+	connect.Source
+	rows  []int // of each split
+	calls int
+	fails int // the number of the call, from 1; 0: none does
+}
+
+var errSource = errors.New("the source is broken")
+
+func (s *scriptedSource) call() error {
+	if s.calls++; s.calls == s.fails {
+		return errSource
+	}
+	return nil
+}
+
+func (s *scriptedSource) Schema() types.Schema {
+	return types.Schema{{Name: "file", Type: types.STRING}}
+}
+func (s *scriptedSource) Close() error { return nil }
+
+func (s *scriptedSource) Splits(int64) ([]connect.Split, error) {
+	return []connect.Split{{Ordinal: 0}, {Ordinal: 1}}, s.call()
+}
+
+func (s *scriptedSource) Open(_ context.Context, split connect.Split, _ connect.Scan) (connect.Reader, error) {
+	if err := s.call(); err != nil {
+		return nil, err
+	}
+	return &scriptedReader{source: s, rows: s.rows[split.Ordinal]}, nil
+}
+
+type scriptedReader struct {
+	connect.Reader
+	source *scriptedSource
+	rows   int
+	ended  bool
+}
+
+func (r *scriptedReader) Close() error { return r.source.call() }
+
+func (r *scriptedReader) Next() (*connect.Batch, error) {
+	if err := r.source.call(); err != nil {
+		return nil, err
+	}
+	if r.ended {
+		return nil, io.EOF
+	}
+	r.ended = true
+	return &connect.Batch{Rows: r.rows, Columns: []arrow.Array{array.NewNull(r.rows)}}, nil
+}
+
+// TestFailedCallsOfSource has each call of a source fail, in turn, while a stream reads its own files. The error comes out.
+func TestFailedCallsOfSource(t *testing.T) {
+	for name, tc := range map[string]struct {
+		read func(connect.Source) error
+		rows []int
+		want error
+	}{
+		"notes":     {func(src connect.Source) error { return forEachClockNote(src, func(clockNote) {}) }, []int{1, 2}, nil},
+		"some rows": {func(src connect.Source) error { return checkHasRows(t.Context(), src) }, []int{0, 2}, nil},
+		"no rows":   {func(src connect.Source) error { return checkHasRows(t.Context(), src) }, []int{0, 0}, connect.ErrEmpty},
+	} {
+		whole := &scriptedSource{rows: tc.rows}
+		if err := tc.read(whole); !errors.Is(err, tc.want) {
+			t.Errorf("%s: %v, not %v", name, err, tc.want)
+		}
+		for at := 1; at <= whole.calls; at++ {
+			if err := tc.read(&scriptedSource{rows: tc.rows, fails: at}); !errors.Is(err, errSource) {
+				t.Errorf("%s, call %d of %d: %v", name, at, whole.calls, err)
+			}
+		}
+	}
+}

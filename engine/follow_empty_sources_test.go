@@ -1,0 +1,81 @@
+package engine_test
+
+import (
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"io"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/internal/enginetest"
+	"github.com/rainsql/rainsql/sdfs"
+	"github.com/rainsql/rainsql/testing/disks"
+)
+
+// TestAwaitedSources: a query waits until the first rows tell the columns of its source, unless something else is wrong with it.
+func TestAwaitedSources(t *testing.T) {
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, err := io.WriteString(w, "n\n7\n")
+	check(t, errors.Join(err, w.Close()))
+	const row = "n,t\n7,INT\n"
+	for _, tc := range []struct {
+		name, first, later, verbs string
+		want, wrong               string
+	}{
+		{name: "a.csv", first: "n,s\n", later: "7,x\n", want: row},
+		{name: "a.tsv", first: "n\ts\n", later: "7\tx\n", want: row},
+		{name: "a.csv.gz", first: packed.String()[:12], later: packed.String()[12:], want: row},
+		{name: "a.csv", later: "n\n7\n", want: row},
+		{name: "a.odd", wrong: `no file "a.odd"`},
+		{name: "a.csv", verbs: "JOIN 'none.csv' USING (n)", wrong: `no file "none.csv"`},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			e := engine.New(Store(disks.New()))
+			store, err := e.Store(t.Context())
+			check(t, err)
+			if tc.first != "" {
+				put(t, store.Store, tc.name, tc.first, sdfs.Replace)
+			}
+			h, ended := &told{}, make(chan error, 1)
+			go func() {
+				text := "FROM '" + tc.name + "' FOLLOW " + tc.verbs + " TRANSFORM n, typeof(n) AS t LIMIT 1"
+				ended <- e.NewSession(nil).Run(t.Context(), "test", text, h)
+			}()
+			time.Sleep(time.Second)
+			if tc.later != "" {
+				put(t, store.Store, tc.name, tc.later, sdfs.Append)
+			}
+			time.Sleep(time.Second)
+			if len(ended) == 0 {
+				t.Fatalf("%s %s: it still waits", tc.name, tc.verbs)
+			}
+			waits := strings.Count(strings.Join(h.notices, "|"), "FOLLOW waits")
+			if err := <-ended; !isError(err, tc.wrong) || h.String() != tc.want || waits != min(1, len(tc.later)) {
+				t.Errorf("%s %s: %q, %v, told %q", tc.name, tc.verbs, h, err, h.notices)
+			}
+			check(t, e.Close())
+		})
+	}
+}
+
+// TestWaitEndsByTimeLimit: a file that never comes is waited for as long as time_limit says. That is no error.
+func TestWaitEndsByTimeLimit(t *testing.T) {
+	t.Chdir(t.TempDir())
+	synctest.Test(t, func(t *testing.T) {
+		begin := time.Now()
+		got, err := enginetest.Run(t, engine.Config{}, nil, "test", "FROM range(1); SET time_limit = 0s; FROM range(1)")
+		if err != nil || got != "value\n0\nvalue\n0\n" {
+			t.Errorf("0s is no limit: %q, %v", got, err)
+		}
+		s := engine.New(engine.Config{}).NewSession(nil)
+		check(t, s.Set("time_limit", "3s"))
+		if err := s.Run(t.Context(), "test", "FROM './none.csv' FOLLOW", &told{}); err != nil || time.Since(begin) != 3*time.Second {
+			t.Errorf("%v after %v", err, time.Since(begin))
+		}
+	})
+}

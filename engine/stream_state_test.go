@@ -1,0 +1,191 @@
+package engine_test
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/sdfs"
+	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/testing/stores"
+)
+
+// storedStream runs queries and jobs over the present rows of ./n.csv, with a store whose calls may fail.
+type storedStream struct {
+	t     *testing.T
+	own   *sdfs.EmbeddedStore
+	store *sdfs.Store
+	gate  *stores.Gated
+	text  string // of the file
+	last  engine.JobStatus
+}
+
+func newStoredStream(t *testing.T, rows string) *storedStream {
+	t.Chdir(t.TempDir())
+	cfg := Store(disks.New()).Store
+	own, err := sdfs.Open(t.Context(), cfg)
+	check(t, err)
+	s := &storedStream{t: t, own: own}
+	s.store, s.gate = stores.NewGated(own, sdfs.BlockSizes{Block: cfg.BlockBytes, Small: cfg.SmallBytes})
+	t.Cleanup(func() { check(t, errors.Join(s.store.Close(), own.Close())) })
+	return s.add(rows)
+}
+
+func (s *storedStream) add(rows string) *storedStream {
+	s.text += rows
+	check(s.t, os.WriteFile("n.csv", []byte(s.text), 0o600))
+	return s
+}
+
+func (s *storedStream) engine() *engine.Engine {
+	return engine.New(engine.WithCuts(engine.Config{Files: s.store, Parallelism: 1}, func(string) []int64 { return []int64{int64(len(s.text))} }))
+}
+
+func (s *storedStream) query(text string) error {
+	_, err := ask(s.t, s.engine(), text)
+	return err
+}
+
+func (s *storedStream) job(text string) error {
+	return s.engine().RunJob(s.t.Context(), engine.Job{Text: text, Folder: countsFolder, Report: func(now engine.JobStatus) { s.last = now }})
+}
+
+// names lists the files of the store that match a pattern.
+func (s *storedStream) names(pattern string) []string {
+	list, err := s.own.List(s.t.Context(), pattern)
+	check(s.t, err)
+	return each(list, func(f sdfs.FileInfo) string { return f.Name })
+}
+
+// has checks the contents of the files that match a pattern, joined.
+func (s *storedStream) has(pattern, want string) {
+	s.t.Helper()
+	if got := strings.Join(each(s.names(pattern), func(name string) string { return content(s.t, s.own.Store, name) }), ""); got != want {
+		s.t.Errorf("%s has %q, not %q", pattern, got, want)
+	}
+}
+
+// TestLimitedStreamBeginsAnew: a query with a LIMIT keeps no position, so each run has its rows.
+func TestLimitedStreamBeginsAnew(t *testing.T) {
+	s := newStoredStream(t, "n\n1\n2\n3\n")
+	for range 2 {
+		check(t, s.query("FROM './n.csv' FOLLOW LIMIT 2 INTO 'out.csv'"))
+	}
+	s.has("out.csv", "n\n1\n2\n1\n2\n")
+	s.has("system/**", "")
+}
+
+// TestReplacingStreamBeginsAnew: with mode = 'replace' a query has the columns that its source has now, and reads all rows.
+func TestReplacingStreamBeginsAnew(t *testing.T) {
+	const text = "FROM './n.csv' FOLLOW INTO 'out.csv' (mode = 'replace')"
+	s := newStoredStream(t, "n\n1\n")
+	check(t, s.query(text))
+	check(t, s.add("x\n").query(text))
+	s.has("out.csv", "n\n1\nx\n")
+}
+
+// TestOldStateIsRemoved: a query that begins anew fails if its old state stays. A file of it that is gone already does no harm.
+func TestOldStateIsRemoved(t *testing.T) {
+	const text = "FROM './n.csv' FOLLOW INTO 'out.csv' (mode = 'replace')"
+	for _, gone := range []bool{false, true} {
+		s := newStoredStream(t, "n\n1\n")
+		check(t, s.query(text))
+		first := true
+		s.gate.SetGate(func(_ int, call string) error {
+			if call != "Propose" || !first {
+				return nil
+			}
+			if first = false; gone {
+				return s.own.Remove(t.Context(), s.names("system/**")...)
+			}
+			return errBroken
+		})
+		if err := s.add("2\n").query(text); gone && err != nil || !gone && !errors.Is(err, errBroken) {
+			t.Errorf("gone: %t: %v", gone, err)
+		}
+		s.has("out.csv", map[bool]string{false: "n\n1\n", true: "n\n1\n2\n"}[gone])
+	}
+}
+
+// TestDamagedState: a job names the file of its state that it cannot read, and writes no row twice.
+func TestDamagedState(t *testing.T) {
+	const text = "FROM './n.csv' FOLLOW AGGREGATE count(*) AS c BY n INTO 'out.csv'"
+	first := newStoredStream(t, "n\n1\n")
+	check(t, first.job(text))
+	for _, name := range first.names("system/**") {
+		s := newStoredStream(t, "n\n1\n")
+		check(t, s.job(text))
+		put(t, s.own.Store, name, "nonsense", sdfs.Replace)
+		if err := s.add("1\n").job("/* another text */ " + text); !isError(err, name) || isError(err, "later rainsql") || isError(err, "other figures") {
+			t.Errorf("%s: %v", name, err)
+		}
+		s.has("out.csv", "n,c\n1,1\n")
+	}
+}
+
+// TestJobBeginsToRoll: a job that wrote one file goes on with a folder of files. Other files in its outbox are left alone.
+func TestJobBeginsToRoll(t *testing.T) {
+	s := newStoredStream(t, "n\n1\n")
+	check(t, s.job("FROM './n.csv' FOLLOW INTO 'out.csv'"))
+	put(t, s.own.Store, countsFolder+"outbox/notes/a.txt", "mine", sdfs.Replace)
+	check(t, s.add("2\n").job("FROM './n.csv' FOLLOW INTO 'out/' (format = 'csv', roll = '1h')"))
+	s.has("out.csv", "n\n1\n")
+	s.has("out/*", "n\n2\n")
+	s.has(countsFolder+"outbox/**", "mine")
+}
+
+// TestDeliveredFileIsGone: a file of the outbox may be removed by others once its rows are delivered.
+func TestDeliveredFileIsGone(t *testing.T) {
+	s := newStoredStream(t, "n\n1\n")
+	s.gate.SetGate(func(int, string) error {
+		if waiting := s.names(countsFolder + "outbox/**"); len(waiting) > 0 && strings.Contains(content(t, s.own.Store, countsFolder+"frontier"), `"Done":1`) {
+			return s.own.Remove(t.Context(), waiting...)
+		}
+		return nil
+	})
+	check(t, s.job("FROM './n.csv' FOLLOW INTO 'out/' (format = 'csv', roll = '1h')"))
+	s.has("out/*", "n\n1\n")
+}
+
+// TestJobCountsReplacedValues: the count of rows with replaced values lasts over the runs of a job. A job that cannot store it fails.
+func TestJobCountsReplacedValues(t *testing.T) {
+	const text = "FROM './n.csv' (columns = (n INT), on_error = 'null') FOLLOW INTO 'out.csv'"
+	s := newStoredStream(t, "n\n1\n")
+	for _, more := range []string{"x\n", "y\nz\n", "u\n", "2\n"} {
+		check(t, s.add(more).job(text))
+	}
+	if s.last.Read != 6 || s.last.Nulled != 4 {
+		t.Errorf("it tells %+v", s.last)
+	}
+	before := content(t, s.own.Store, "out.csv")
+	s.gate.SetGate(func(_ int, call string) error {
+		if call == "Propose" && content(t, s.own.Store, "out.csv") != before {
+			return errBroken
+		}
+		return nil
+	})
+	if err := s.add("w\n").job(text); !errors.Is(err, errBroken) {
+		t.Errorf("the count is not stored: %v", err)
+	}
+}
+
+// TestGoesOnWithJSONValues: JSON whose values are not one to a line is read in that way again, also with other options.
+func TestGoesOnWithJSONValues(t *testing.T) {
+	s := newStoredStream(t, "{\n\"n\": 1\n}\n{\n\"n\": 2\n}\n")
+	check(t, s.query("FROM './n.csv' (format = 'json') FOLLOW INTO 'out.csv'"))
+	check(t, s.add("{\"n\": 3}\n").query("FROM './n.csv' (format = 'json', on_error = 'skip') FOLLOW INTO 'out.csv'"))
+	s.has("out.csv", "n\n1\n2\n3\n")
+}
+
+// TestLongFirstRow: a file whose first line is very long may have rows behind it, so a query tells that it appends.
+func TestLongFirstRow(t *testing.T) {
+	name := strings.Repeat("n", 70_000)
+	s, h := newStoredStream(t, name+"\n1\n"), &told{}
+	put(t, s.own.Store, "out.csv", s.text, sdfs.Replace)
+	check(t, s.engine().NewSession(nil).Run(t.Context(), "test", "FROM './n.csv' FOLLOW INTO 'out.csv'", h))
+	if !strings.Contains(strings.Join(h.notices, "|"), "begins anew and appends to out.csv") {
+		t.Errorf("told %q", h.notices)
+	}
+}
