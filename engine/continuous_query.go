@@ -212,10 +212,11 @@ func (st *continuousQuery) open(ctx context.Context) (err error) {
 			fl.pipe.SetReading(fl.table.Options, fl.table.Schema, st.h.Notice)
 			fl.tail, st.catalog.opener.Followed[path] = fl.pipe, tails.FileRangePlace{List: &fl.ranges}
 		case connect.IsLocal(path):
-			if fl.tail, err = tails.NewLocalTail(path, fl.table, st.cfg.isStored, from.positions(), st.h.Notice); err != nil {
-				return err
+			tail, err := tails.NewLocalTail(path, fl.table, st.cfg.isStored, from.positions(), st.h.Notice)
+			if err != nil {
+				return err // fl.tail stays nil, or close would take it for open
 			}
-			st.catalog.opener.Followed[path] = tails.FileRangePlace{List: &fl.ranges}
+			fl.tail, st.catalog.opener.Followed[path] = tail, tails.FileRangePlace{List: &fl.ranges}
 		case connect.IsExternal(path):
 			fl.tail = tails.NewExternalTail(st.catalog.opener.Store, path, fl.table, from.positions(), st.h.Notice)
 		default:

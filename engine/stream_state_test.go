@@ -179,6 +179,23 @@ func TestGoesOnWithJSONValues(t *testing.T) {
 	s.has("out.csv", "n\n1\n2\n3\n")
 }
 
+// TestJobLosesHome: a job that follows files in the home folder fails once that is not known.
+func TestJobLosesHome(t *testing.T) {
+	s := newStoredStream(t, "n\n1\n")
+	dir, err := os.Getwd()
+	check(t, err)
+	drain := make(chan struct{})
+	close(drain)
+	for _, step := range []struct{ home, wrong string }{{dir, ""}, {"", "the home directory is not known"}} {
+		t.Setenv("HOME", step.home)
+		job := engine.Job{Text: "FROM '~/n.csv' FOLLOW INTO 'out.csv'", Folder: countsFolder, Drain: drain, Report: func(engine.JobStatus) {}}
+		if err := engine.New(engine.Config{Files: s.store}).RunJob(t.Context(), job); !isError(err, step.wrong) {
+			t.Errorf("at home in %q: %v", step.home, err)
+		}
+	}
+	s.has("out.csv", "n\n1\n")
+}
+
 // TestLongFirstRow: a file whose first line is very long may have rows behind it, so a query tells that it appends.
 func TestLongFirstRow(t *testing.T) {
 	name := strings.Repeat("n", 70_000)
