@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/bmatcuk/doublestar/v4"
+
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/follow"
 	"github.com/rainsql/rainsql/engine/places"
@@ -68,11 +70,18 @@ func (f *frontier) leadsToSameFiles(ctx context.Context, paths []string) (bool, 
 			continue
 		}
 		// They may be copies. The query goes on with them only if the first ones are gone.
-		if there, err := (places.Local{}).Glob(filepath.Join(f.Dir, local)); f.Dir == "" || err != nil || len(there) > 0 {
-			return false, nil //nolint:nilerr // what cannot be read may be there
+		if f.Dir == "" || canHaveMatches(f.Dir, local) {
+			return false, nil
 		}
 	}
 	return true, nil
+}
+
+// canHaveMatches reports whether a relative pattern matches files from a folder, or that cannot be read. The folder's own name is no pattern.
+func canHaveMatches(folder, pattern string) bool {
+	base, rest := doublestar.SplitPattern(filepath.ToSlash(filepath.Clean(pattern)))
+	found, err := doublestar.Glob(os.DirFS(filepath.Join(folder, base)), rest, doublestar.WithFilesOnly(), doublestar.WithNoHidden(), doublestar.WithFailOnIOErrors())
+	return err != nil || slices.ContainsFunc(found, func(name string) bool { return !connect.IsSidecar(pattern, name) })
 }
 
 // workingFolder is the folder from which relative paths lead; "" if it is not known.

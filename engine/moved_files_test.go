@@ -1,0 +1,58 @@
+package engine
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/engine/tails"
+	"github.com/rainsql/rainsql/planner/analyze"
+)
+
+// TestMovedFiles: files in another working folder are those of a query if they have its rows, and the first ones are gone.
+func TestMovedFiles(t *testing.T) {
+	const path, rows = "./x.csv", "id\n1\n2\n"
+	for name, tc := range map[string]struct {
+		first string // the folder in which the query ran
+		stays bool
+		now   string // the rows in the working folder
+		want  bool
+	}{
+		"moved":      {"a", false, rows + "3\n", true},
+		"copied":     {"a", true, rows, false},
+		"other rows": {"a", false, "id\n8\n9\n", false},
+
+		"moved from a name like a pattern":  {"a[1]", false, rows, true},
+		"copied from a name like a pattern": {"a[1]", true, rows, false},
+		"moved from a name like a bad one":  {"a{", false, rows, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			first, second := filepath.Join(t.TempDir(), tc.first), t.TempDir()
+			must := func(err error) {
+				t.Helper()
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			must(errors.Join(os.Mkdir(first, 0o700), os.WriteFile(filepath.Join(first, path), []byte(rows), 0o600)))
+			must(os.WriteFile(filepath.Join(second, path), []byte(tc.now), 0o600))
+			t.Chdir(first)
+			tail, err := tails.NewLocalTail(path, analyze.Table{Options: connect.Options{Format: "csv"}}, true, tails.Positions{}, func(text string) { t.Error(text) })
+			must(err)
+			must(tail.SkipPresent(t.Context()))
+			f := &frontier{Dir: first, Positions: tails.Positions{Local: map[string]tails.Position{}}}
+			tail.SavePosition(path, f.Positions)
+			must(tail.Close())
+			t.Chdir(second)
+			if !tc.stays {
+				must(os.RemoveAll(first))
+			}
+			paths := []string{"stored.csv", filepath.Join(second, "absolute.csv"), path} // only the last depends on the working folder
+			if got, err := f.leadsToSameFiles(t.Context(), paths); got != tc.want || err != nil {
+				t.Errorf("%t, %v", got, err)
+			}
+		})
+	}
+}
