@@ -94,6 +94,12 @@ var completions = []struct{ name, text, want string }{
 
 	{"aggregates first", "FROM './signs.csv' AGGREGATE c▮", "Category corr( count( count_if( covar_pop( covar_samp( …"},
 	{"a function that is called already", "FROM './signs.csv' FILTER lengt▮(Category) > 1", "length"},
+	{"one without arguments that is called already", "FROM './signs.csv' EXTEND row_n▮()", "row_number"},
+	{"NULL is no type", "FROM './signs.csv' EXTEND id::nu▮", "NUMERIC"},
+	{"no function in quotes", "FROM \"ra▮", ""},
+	{"an element of what is no list", "FROM './trips.jsonl' FILTER trip[1].▮", ""},
+	{"a pattern names no table", "FROM './s*s.csv' FILTER ▮", "id Category \"odd name\" posted abs( …"},
+	{"a key of USING by its table", "FROM './signs.csv' AS s JOIN './posts.csv' AS p USING (id) FILTER p.i▮", "id"},
 	{"a function without arguments", "FROM './signs.csv' EXTEND row_n▮", "row_number()"},
 	{"another name of a function", "FROM './signs.csv' EXTEND char_len▮", "char_length("},
 	{"arguments", "FROM './signs.csv' EXTEND lower(cat▮", "Category"},

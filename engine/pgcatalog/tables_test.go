@@ -16,6 +16,9 @@ func TestEachTable(t *testing.T) {
 			t.Errorf("%s.%s: %t, %v", r.Schema, r.Name, ok, err)
 		}
 	}
+	if _, ok, err := Table("information_schema.pg_class", noTables{}); ok || err != nil {
+		t.Errorf("pg_class in another schema: %t, %v", ok, err)
+	}
 	if _, ok, err := Table("pg_catalog.pg_none", noTables{}); ok || err != nil {
 		t.Errorf("pg_none: %t, %v", ok, err)
 	}

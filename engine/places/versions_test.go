@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 
@@ -13,6 +14,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/external"
+	"github.com/rainsql/rainsql/connect/multi"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
@@ -223,4 +225,38 @@ func TestMemoryTables(t *testing.T) {
 			t.Errorf("%d bytes are left", m.Size())
 		}
 	}
+}
+
+// TestMetadataOfTwoScans: a graph carries what planning has found in the files of a pattern only if all scans have found the same.
+func TestMetadataOfTwoScans(t *testing.T) {
+	of := func(length int64) []*multi.FileMetadata { return []*multi.FileMetadata{{Length: length}} }
+	for name, tc := range map[string]struct {
+		second []*multi.FileMetadata
+		kept   int
+	}{"the same": {of(5), 1}, "another length": {of(6), 0}, "nothing": {[]*multi.FileMetadata{nil}, 0}} {
+		v := NewVersions()
+		v.SetParts("*", []dag.InputFile{{Name: "a"}})
+		v.RecordMetadata("*", of(5))
+		v.RecordMetadata("*", tc.second)
+		in, err := v.Inputs([]string{"*"})
+		if err != nil || len(in[0].Looks) != tc.kept {
+			t.Fatalf("%s: %+v, %v", name, in, err)
+		}
+		sent := versionsOf(&dag.Graph{Inputs: in})
+		sent.RecordMetadata("*", of(9))
+		if got := sent.looks["*"]; !slices.Equal(got, in[0].Looks) {
+			t.Errorf("%s: a server has changed the findings to %v", name, got)
+		}
+	}
+}
+
+// TestMatchesOfVersions: versions differ where a pattern matches other files, and a graph needs all of these.
+func TestMatchesOfVersions(t *testing.T) {
+	one, other := NewVersions(), NewVersions()
+	one.recordMatches("*", []string{"a"})
+	other.recordMatches("*", []string{"a", "b"})
+	if one.Equal(other) {
+		t.Error("one more file makes no difference")
+	}
+	wantErrors(t, "* is read, and planning has not looked at a", map[string]error{"inputs": errorOf(one.Inputs([]string{"*"}))})
 }

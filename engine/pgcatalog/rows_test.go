@@ -1,0 +1,41 @@
+package pgcatalog
+
+import (
+	"slices"
+	"testing"
+)
+
+// someTables is a Source with an empty table, one of unknown size, and a view.
+type someTables struct{ noTables }
+
+func (someTables) UserTables(bool) ([]UserTable, error) {
+	return []UserTable{{Name: "empty"}, {Name: "far", Bytes: -1, Rows: -1}, {Name: "few", Definition: "SELECT 1", Bytes: 9}}, nil
+}
+
+// TestTablesAndViews: as in PostgreSQL, statistics are of tables only, and rules and definitions of views only.
+func TestTablesAndViews(t *testing.T) {
+	tables, _ := someTables{}.UserTables(false)
+	numberTables(tables)
+	s := &session{otherClient, tables}
+	for _, tc := range []struct {
+		catalog, column string
+		want            []any
+	}{
+		{"pg_catalog.pg_stat_user_tables", "relname", []any{"empty", "far"}},
+		{"pg_catalog.pg_rewrite", "ev_class", []any{tables[2].oid}},
+		{"pg_catalog.pg_rewrite", "ev_action", []any{"SELECT 1"}},
+		{"pg_catalog.rainsql_view_texts", "definition", []any{"SELECT 1"}},
+		{"information_schema.views", "table_name", []any{"few"}},
+	} {
+		var got []any
+		for _, r := range rowsOf[tc.catalog](s) {
+			got = append(got, r[tc.column])
+		}
+		if !slices.Equal(got, tc.want) {
+			t.Errorf("%s.%s: %v, not %v", tc.catalog, tc.column, got, tc.want)
+		}
+	}
+	if rule := ruleRows(s)[0]; rule["oid"] == rule["ev_class"] {
+		t.Error("a rule has the oid of its view")
+	}
+}

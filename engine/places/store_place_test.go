@@ -1,0 +1,73 @@
+package places
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/planner/dag"
+	"github.com/rainsql/rainsql/sdfs"
+)
+
+// TestNamesInMessages: the path finds a file of the store, and messages call it as the caller does.
+func TestNamesInMessages(t *testing.T) {
+	const logs = "system/logs/n1/var/log/a.log/2026-01-02.jsonl"
+	s, _ := storeWith(t, map[string]string{"a.csv": "n\n1\n", logs: "{\"line\":1}\n"})
+	p := s.Place(t.Context())
+	in, err := p.Open("a.csv", "shown")
+	must(t, err)
+	must(t, in.Close())
+	src, err := openFile(t.Context(), p, logs, "shown", connect.Options{Format: "jsonl"})
+	must(t, err)
+	must(t, src.Close())
+	wantErrors(t, "shown: no such file", map[string]error{"reading": errorOf(p.Open("b.csv", "shown"))})
+	wantErrors(t, "shown: exists already", map[string]error{"writing": errorOf(p.Begin("a.csv", "shown", connect.MustFail))})
+	target, err := p.Create("a.csv", "shown", connect.Append)
+	must(t, err)
+	if in, err = target.Existing(); err != nil || in == nil || in.Size() != 4 {
+		t.Fatalf("the rows before: %v, %v", in, err)
+	}
+	must(t, errors.Join(in.Close(), target.Abort()))
+}
+
+// TestHeadOfGrowingFile: an input names its first bytes only as far as it has them.
+func TestHeadOfGrowingFile(t *testing.T) {
+	s, _ := storeWith(t, map[string]string{"a": "1234"})
+	in, err := s.Place(t.Context()).Open("a", "a")
+	must(t, err)
+	for n, want := range map[int64]bool{3: true, 4: true, 5: false} {
+		if _, ok := in.(connect.HeadIdentifier).IdentifyHead(n); ok != want {
+			t.Errorf("%d bytes: %t", n, ok)
+		}
+	}
+	must(t, in.Close())
+}
+
+// TestReplacementOfChangedFile: a part of a query does not begin to replace a file that was written anew since planning, even with the same size.
+func TestReplacementOfChangedFile(t *testing.T) {
+	s, open := storeWith(t, map[string]string{"a": "old"})
+	info, err := open.Stat(t.Context(), "a")
+	must(t, err)
+	planned := dag.InputFile{Name: "a", ID: info.ID, Generation: info.Generation, Size: info.Size}
+	p := StorePlace{ctx: t.Context(), store: s, seen: versionsOf(&dag.Graph{Inputs: []dag.Input{{Path: "a", Files: []dag.InputFile{planned}}}})}
+	w, err := open.Create(t.Context(), "a", sdfs.Replace)
+	must(t, err)
+	must(t, errors.Join(errorOf(w.Write([]byte("new"))), w.Commit(t.Context())))
+	if _, err := p.Create("a", "a", connect.Replace); !errors.Is(err, dag.ErrChanged) {
+		t.Error(err)
+	}
+	info.Size--
+	if _, err := p.seen.CheckUnchanged(info); !errors.Is(err, dag.ErrChanged) {
+		t.Errorf("a file with fewer bytes than were planned: %v", err)
+	}
+}
+
+// TestRolledFolderWithUnknownColumns: a target is checked as far as it can be while its columns are not known.
+func TestRolledFolderWithUnknownColumns(t *testing.T) {
+	s, _ := storeWith(t, nil)
+	for _, format := range []string{"csv", "parquet", "text"} {
+		if o, err := CheckTarget(s.Place(t.Context()), "out/", connect.Options{Format: format, Roll: "1h"}, nil); err != nil || o.Format != format {
+			t.Errorf("%s: %q, %v", format, o.Format, err)
+		}
+	}
+}
