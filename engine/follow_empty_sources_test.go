@@ -3,6 +3,7 @@ package engine_test
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"errors"
 	"io"
 	"strings"
@@ -11,7 +12,6 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/engine"
-	"github.com/rainsql/rainsql/internal/enginetest"
 	"github.com/rainsql/rainsql/sdfs"
 	"github.com/rainsql/rainsql/testing/disks"
 )
@@ -68,14 +68,16 @@ func TestWaitEndsByTimeLimit(t *testing.T) {
 	t.Chdir(t.TempDir())
 	synctest.Test(t, func(t *testing.T) {
 		begin := time.Now()
-		got, err := enginetest.Run(t, engine.Config{}, nil, "test", "FROM range(1); SET time_limit = 0s; FROM range(1)")
-		if err != nil || got != "value\n0\nvalue\n0\n" {
-			t.Errorf("0s is no limit: %q, %v", got, err)
-		}
 		s := engine.New(engine.Config{}).NewSession(nil)
 		check(t, s.Set("time_limit", "3s"))
 		if err := s.Run(t.Context(), "test", "FROM './none.csv' FOLLOW", &told{}); err != nil || time.Since(begin) != 3*time.Second {
 			t.Errorf("%v after %v", err, time.Since(begin))
+		}
+		check(t, s.Set("time_limit", "0s"))
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if err := s.Run(ctx, "test", "FROM './none.csv' FOLLOW", &told{}); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("0s is no limit: %v", err)
 		}
 	})
 }

@@ -30,6 +30,7 @@ func TestStatementOutcomes(t *testing.T) {
 	put(t, store.Store, "system/logs/a.jsonl", "{\"own\":1}\n", sdfs.Replace)
 	for _, tc := range []struct{ text, want, wrong string }{
 		{text: "SELECT sum(n) AS s FROM sales", want: "s\n3\n"},
+		{text: "SELECT * FROM nothing", wrong: "\"nothing\""},
 		{text: "FROM './a[1].csv'", want: "n\n5\n"},
 		{text: "FROM system.functions FILTER name = 'lower' TRANSFORM name, category", want: "name,category\nlower,text\n"},
 		{text: "FROM system.logs", wrong: "system.logs"},

@@ -218,3 +218,36 @@ func TestFirstRowsOfPipe(t *testing.T) {
 		<-written
 	}
 }
+
+// TestUnreadablePipe: an error of reading is not taken for the end of the rows.
+func TestUnreadablePipe(t *testing.T) {
+	t.Setenv("HOME", "")
+	if _, err := tails.NewPipeTail("~/p"); err == nil || !strings.Contains(err.Error(), "the home directory is not known") {
+		t.Error(err)
+	}
+	p, err := tails.NewPipeTail(t.TempDir()) // a folder can be opened, and not read
+	must(t, err)
+	_, err = p.WaitForFirstRows(t.Context(), connect.Options{Format: "csv"}, 0)
+	must(t, err)
+	if list, err := p.FindNewRanges(t.Context()); !errors.Is(err, syscall.EISDIR) {
+		t.Errorf("%v, %v", list, err)
+	}
+	must(t, p.Close())
+}
+
+// TestPipeWithoutRowEnds: a look fails if it cannot tell where the rows of a pipe end.
+func TestPipeWithoutRowEnds(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "p")
+	if err := syscall.Mkfifo(path, 0o600); err != nil {
+		t.Skip("no pipes here:", err)
+	}
+	writer, err := os.OpenFile(path, os.O_RDWR, 0)
+	must(t, err)
+	p, err := tails.NewPipeTail(path)
+	must(t, err)
+	p.SetReading(connect.Options{Format: "parquet"}, nil, nil)
+	if list, err := p.FindNewRanges(t.Context()); err == nil {
+		t.Errorf("%v", list)
+	}
+	must(t, errors.Join(p.Close(), writer.Close()))
+}

@@ -1,0 +1,95 @@
+package tails_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/follow"
+	"github.com/rainsql/rainsql/engine/tails"
+	"github.com/rainsql/rainsql/planner/analyze"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// wantRanges checks what a look finds, and marks it as read.
+func wantRanges(t *testing.T, tail tails.Tail, want ...string) {
+	t.Helper()
+	list, err := tail.FindNewRanges(t.Context())
+	var got []string
+	for _, r := range list {
+		text := fmt.Sprintf("%s %d-%d", r.Name, r.From, r.To)
+		if r.Last {
+			text += " last"
+		}
+		if r.Growing != nil {
+			text += " unchecked"
+		}
+		got = append(got, text)
+	}
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("%q, %v, not %q", got, err, want)
+	}
+	tail.MarkRead()
+}
+
+// followLocal follows a path in a new working folder. The ends of its ranges need not be exact.
+func followLocal(t *testing.T, path, format string) *tails.LocalTail {
+	t.Helper()
+	t.Chdir(t.TempDir())
+	tail, err := tails.NewLocalTail(path, analyze.Table{Options: connect.Options{Format: format}}, false, tails.Positions{}, func(text string) { t.Log(text) })
+	must(t, err)
+	t.Cleanup(func() { must(t, tail.Close()) })
+	return tail
+}
+
+// TestRemovedFile: all of a file that was removed is read, with a last row that has no line end, before the next file of its name.
+func TestRemovedFile(t *testing.T) {
+	for _, lines := range []int{1, 5 << 10} { // the ends of large files that still grow are not looked for
+		synctest.Test(t, func(t *testing.T) {
+			tail := followLocal(t, "./a.log", "text")
+			text := strings.Repeat(strings.Repeat("x", 1023)+"\n", lines) + "y"
+			must(t, os.WriteFile("a.log", []byte(text), 0o600))
+			look(t, tail)
+			must(t, errors.Join(os.Remove("a.log"), os.WriteFile("a.log", []byte("new\n"), 0o600)))
+			look(t, tail)
+			wantRanges(t, tail, fmt.Sprintf("./a.log 0-%d last", len(text)))
+			wantRanges(t, tail, "./a.log 0-4")
+		})
+	}
+}
+
+// look finds ranges that no epoch reads, and lets a minute pass.
+func look(t *testing.T, tail tails.Tail) {
+	t.Helper()
+	_, err := tail.FindNewRanges(t.Context())
+	must(t, err)
+	time.Sleep(time.Minute)
+}
+
+// TestWholeLocalFile: a file that cannot be read in parts is one range, once it is still. A query that passes over such files ends with its context.
+func TestWholeLocalFile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		tail := followLocal(t, "./*.txt.gz", "")
+		must(t, os.WriteFile("a.txt.gz", []byte("12345"), 0o600))
+		look(t, tail)
+		wantRanges(t, tail, "./a.txt.gz 0-5 last")
+		ctx, cancel := context.WithTimeout(t.Context(), 3*follow.Still) // within its second wait
+		defer cancel()
+		if err := tail.SkipPresent(ctx); !errors.Is(err, context.DeadlineExceeded) {
+			t.Error(err)
+		}
+	})
+}
