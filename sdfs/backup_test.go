@@ -503,3 +503,55 @@ func TestBackupPassesOverLostFile(t *testing.T) {
 		}
 	}
 }
+
+// TestIncompleteBackup: a folder with nothing but the blocks of an incomplete backup is completed, and not restored. With other files it is a store.
+func TestIncompleteBackup(t *testing.T) {
+	for _, names := range [][]string{{incomingName}, {incomingName, "own"}} {
+		disk, incomplete := disks.New(), len(names) == 1
+		begun, err := Open(t.Context(), tiny(disk))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range names {
+			if err := putStep(name, "", Replace).do(t.Context(), begun); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s := openTiny(t)
+		if _, err := s.Restore(t.Context(), begun.Store, RestoreOptions{}); (err != nil) != incomplete || err != nil && !strings.Contains(err.Error(), "never completed") {
+			t.Errorf("a restore of %q: %v", names, err)
+		}
+		if err := begun.Close(); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := Backup(t.Context(), s.Store, tiny(disk), BackupOptions{}); (err == nil) != incomplete || err != nil && !strings.Contains(err.Error(), "files of its own") {
+			t.Errorf("a backup to %q: %v", names, err)
+		}
+	}
+}
+
+// TestDamagedFilesInOrder: a backup lists the files that it cannot read by their names.
+func TestDamagedFilesInOrder(t *testing.T) {
+	disk, names := disks.New(), []string{"a", "b", "c"}
+	s, err := Open(t.Context(), tiny(disk))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close() //nolint:errcheck // its blocks are gone
+	for _, name := range names {
+		if err := putStep(name, text(name, 9000), Replace).do(t.Context(), s); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, name := range disk.Files() {
+		if strings.HasPrefix(name, "blocks/") {
+			if err := disk.Remove(name); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	report, err := Backup(t.Context(), s.Store, tiny(disks.New()), BackupOptions{})
+	if err != nil || !slices.EqualFunc(report.Damaged, names, func(e *CorruptError, name string) bool { return e.File == name }) {
+		t.Errorf("%v, %v", report.Damaged, err)
+	}
+}

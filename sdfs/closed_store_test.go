@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/rainsql/rainsql/sdfs/namespace"
 	"github.com/rainsql/rainsql/testing/disks"
 )
 
@@ -103,5 +104,39 @@ func TestCancelledCalls(t *testing.T) {
 	}, "Close", "List", "OpenFiles", "Commit", "CombineOutputs") // they have it in memory, or nothing to do
 	if got, err := readAllFiles(s); err != nil || !maps.Equal(got, want) {
 		t.Errorf("the store holds %s: %v", sizes(got), err)
+	}
+}
+
+// closedBackend is a backend with a cache that may not be asked any more.
+type closedBackend struct {
+	Backend
+	t *testing.T
+}
+
+func (closedBackend) Close() error { return nil }
+
+func (b closedBackend) OpenCached(string) (Content, bool) {
+	b.t.Error("a file is opened")
+	return Content{}, false
+}
+
+func (b closedBackend) Prefetch(context.Context, []namespace.Block, int) {
+	b.t.Error("blocks are fetched")
+}
+
+// TestClosedStoreHasNothing: the methods without an error give nothing once the store is closed, and leave its backend alone.
+func TestClosedStoreHasNothing(t *testing.T) {
+	s, _ := smallStore(t, disks.New())
+	f, err := s.OpenFile(t.Context(), "small")
+	if err != nil {
+		t.Fatal(err)
+	}
+	far := NewStore(closedBackend{t: t}, s.sizes)
+	if err := errors.Join(far.Close(), s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	far.PrefetchEnds(t.Context(), []*File{f, f})
+	if far.OpenCached("small") != nil || s.Usage() != (Usage{}) {
+		t.Errorf("it has %+v", s.Usage())
 	}
 }

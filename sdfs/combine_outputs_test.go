@@ -380,3 +380,39 @@ func TestFoldersTogether(t *testing.T) {
 		}
 	}
 }
+
+// TestConditionsOfPieces: only a plain append joins the entry before it. Another would lose its kind or its condition.
+func TestConditionsOfPieces(t *testing.T) {
+	first := WriterOutput{Entry: namespace.Entry{Kind: namespace.Append, Name: "a"}}
+	for name, tc := range map[string]struct {
+		second  namespace.Entry
+		entries int
+	}{
+		"an append":       {namespace.Entry{Kind: namespace.Append}, 1},
+		"a replacement":   {namespace.Entry{Kind: namespace.Replace}, 2},
+		"to a file":       {namespace.Entry{Kind: namespace.Append, File: 1}, 2},
+		"to a generation": {namespace.Entry{Kind: namespace.Append, Generation: 1}, 2},
+		"to a version":    {namespace.Entry{Kind: namespace.Append, Version: 1}, 2},
+	} {
+		tc.second.Name = "a"
+		if got := joinPieces([]WriterOutput{first, {Entry: tc.second}}); len(got) != tc.entries {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}
+
+// TestWriterEndsOnce: a second End is refused, and the file can still be committed.
+func TestWriterEndsOnce(t *testing.T) {
+	s := openTiny(t)
+	w, err := s.Create(t.Context(), "a", Replace)
+	if err := fill(t, w, err, "rows").End(); err != nil {
+		t.Fatal(err)
+	}
+	if err := w.End(); !errors.Is(err, ErrClosed) {
+		t.Errorf("the second end: %v", err)
+	}
+	err = w.Commit(t.Context())
+	if got, rerr := readAllFiles(s); err != nil || rerr != nil || got["a"] != "rows" {
+		t.Errorf("%q, %v, %v", got, err, rerr)
+	}
+}

@@ -20,6 +20,7 @@ func TestMatch(t *testing.T) {
 		{"a/**/b", []string{"a/b", "a/x/b", "a/x/y/b"}, []string{"ab", "a/xb"}},
 		{"**", []string{"", "a", "a/b"}, nil},
 		{"a**c", []string{"ac", "abc", "a/b/c"}, []string{"ab"}},
+		{"a**/b", []string{"a/b", "ax/y/b"}, []string{"ab"}},
 		{"?", []string{"a", "ü"}, []string{"", "/", "ab"}},
 		{"[a-c]x", []string{"ax", "cx"}, []string{"dx", "x"}},
 		{"[^a-c]x", []string{"dx"}, []string{"ax", "/x"}},

@@ -2,6 +2,7 @@ package sdfs
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"strings"
 	"testing"
@@ -73,5 +74,17 @@ func TestOpenOnFailingDisk(t *testing.T) {
 				t.Errorf("opening goes on after these errors: %v, not %v", ignored, want)
 			}
 		})
+	}
+}
+
+// TestUnknownEntry: a store whose log has an entry that cannot be decoded is not opened without it.
+func TestUnknownEntry(t *testing.T) {
+	disk := disks.New()
+	s, _ := smallStore(t, disk)
+	if err := errors.Join(s.local.log.Append([]byte{0xff}), s.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if s, err := Open(t.Context(), tiny(disk)); err == nil {
+		t.Error("it is opened", s.Close())
 	}
 }

@@ -348,3 +348,12 @@ func TestAllocations(t *testing.T) {
 		}
 	}
 }
+
+// TestNoBlocksForMemberThatLeaves: a member that was asked to leave gets no new blocks, though it is still active.
+func TestNoBlocksForMemberThatLeaves(t *testing.T) {
+	members := inZones("", "")
+	members[0].AskedToLeave = true
+	if got := slices.Collect(NewMap(1, members, 2).WriteTargets(7)); !slices.Equal(got, [][16]byte{members[1].ID}) {
+		t.Error(got)
+	}
+}
