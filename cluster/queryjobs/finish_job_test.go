@@ -128,6 +128,7 @@ func TestStopJob(t *testing.T) {
 		"cut off":          {errCutOff, nil, []string{aborted + "the server that was asked has lost the others"}},
 		"other error":      {errNoAnswer, nil, []string{"error: no answer"}},
 		"server has ended": {errClientGone, stopped, []string{aborted + "the server is stopping"}},
+		"a user is sooner": {byUser, stopped, []string{"client: cancelled: bob ended it", `log: end cancelled "bob ended it" n1`}},
 		"silent log": {byUser, func(_ *testing.T, r *recordedJob) {
 			r.record.answer = func(state.Entry) (client.Outcome, error) { return client.Outcome{}, errNoAnswer }
 		}, []string{`log: end cancelled "bob ended it" n1`, aborted + "no answer"}},
@@ -215,5 +216,16 @@ func TestDetachedContext(t *testing.T) {
 		}
 		cancel()
 		cut()
+	}
+}
+
+// TestChangedFilesOfCancelledJob: a client is told to plan again only if its job has failed.
+func TestChangedFilesOfCancelledJob(t *testing.T) {
+	r := recordJob(t, rowsGraph(), 1)
+	r.attempt.filesChanged = true
+	for end, want := range map[state.JobStatus]string{state.Failed: StatusFilesChanged, state.Cancelled: "cancelled"} {
+		if got := r.endMessage(&state.Job{Status: end}, r.attempt).GetStatus(); got != want {
+			t.Errorf("%s: %s", end, got)
+		}
 	}
 }

@@ -6,6 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/rainsql/rainsql/api"
 	"github.com/rainsql/rainsql/cluster/state"
 )
@@ -112,5 +115,29 @@ client: cancelled: ann ended it with 'rainsql job cancel'
 `
 	if got := jobNumber.ReplaceAllString(<-ended, "N"); !strings.Contains(got, want) {
 		t.Errorf("the client is told\n%s\nnot\n%s", got, want)
+	}
+}
+
+// TestShowContinuousJob: the tasks of a continuous job are asked of its driver, if it has one.
+func TestShowContinuousJob(t *testing.T) {
+	r := recordJob(t, rowsGraph(), 1)
+	r.gateway.gatewayCfg.Client = connectLeader(t, r.record)
+	job := r.record.must(t, state.Entry{Kind: state.StreamCreate, Key: state.ID{3}, Spec: state.ContinuousJobSpec{Name: "hot", User: "ann", Text: "FROM t FOLLOW"}})
+	if resp, err := r.gateway.Show(t.Context(), &api.ShowRequest{Job: job}); err != nil || resp.GetNote() != "" {
+		t.Errorf("without a driver: %v, %v", resp, err)
+	}
+	r.record.must(t, state.Entry{Kind: state.StreamDrive, Stream: job, Attempt: job, Servers: []state.Holder{nodeOf(2)}})
+	if resp, err := r.gateway.Show(t.Context(), &api.ShowRequest{Job: job}); err != nil || !strings.Contains(resp.GetNote(), "node n2 only, which does not answer") {
+		t.Errorf("with one: %v, %v", resp, err)
+	}
+}
+
+// TestCancelIsNotSeen: a server that has not applied the end of a job asks its caller to try again.
+func TestCancelIsNotSeen(t *testing.T) {
+	r := recordJob(t, rowsGraph(), 1)
+	r.gateway.logged.client = connectLeader(t, r.record)
+	r.record.waitErr = errNoAnswer
+	if resp, err := r.gateway.Cancel(t.Context(), &api.CancelRequest{Job: r.id}); status.Code(err) != codes.Aborted {
+		t.Errorf("%v, %v", resp, err)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rainsql/rainsql/cluster/identity"
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
@@ -97,5 +98,31 @@ func TestUnloggedIDs(t *testing.T) {
 			}
 			last = id
 		}
+	}
+}
+
+// TestSlotsThatOthersSee: a job whose client does not read has no slots in use, and one that has ended is not remembered as such.
+func TestSlotsThatOthersSee(t *testing.T) {
+	g := aloneGateway(t, identity.Node)
+	l, job := g.unlogged, submitJob(t, g, 1, 1)
+	for _, idle := range []bool{true, false} {
+		if l.setIdle(job, idle); (len(l.runningJobs()) == 0) != idle {
+			t.Errorf("idle: %t: %d jobs have slots", idle, len(l.runningJobs()))
+		}
+	}
+	l.record(state.Entry{Kind: state.JobEnd, Job: job, Outcome: state.Done}, false)
+	l.setIdle(job, true)
+	if o := l.record(state.Entry{Kind: state.JobSubmit}, true); o.Err == nil || len(l.idle)+len(l.low) > 0 {
+		t.Errorf("%v; %v and %v are left", o.Err, l.idle, l.low)
+	}
+}
+
+// TestNoSlotsOnEarlierVersion: a server that cannot run unlogged jobs gets none.
+func TestNoSlotsOnEarlierVersion(t *testing.T) {
+	g := aloneGateway(t, identity.Node)
+	g.unlogged.recordEarlierVersion(g.cfg.Self)
+	job := submitJob(t, g, 1, 1)
+	if j, _ := g.unlogged.state().Job(job); j.Status != state.Queued {
+		t.Error(j.Status)
 	}
 }

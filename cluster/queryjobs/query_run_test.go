@@ -7,7 +7,11 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
 	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/client"
 	"github.com/rainsql/rainsql/cluster/state"
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/exec/task"
@@ -142,5 +146,27 @@ func TestRunOnTwoServers(t *testing.T) {
 		if got = meterCount.ReplaceAllString(got, "meters"); got != begun+strings.Join(want, "\n") {
 			t.Errorf("%s:\n%s\nnot\n%s", query, got, strings.Join(want, "\n"))
 		}
+	}
+}
+
+// TestClientDoesNotTakeResult: a result from memory that does not reach its client ends the stream at once, and is not counted.
+func TestClientDoesNotTakeResult(t *testing.T) {
+	r := recordJob(t, rowsGraph(), 1)
+	r.client.err = errNoAnswer
+	if err := r.sendKnown(&cachedResult{end: &api.JobOver{Status: "done"}}); status.Code(err) != codes.Aborted || countDurations(r.gateway) {
+		t.Error(r.outcome(err))
+	}
+}
+
+// TestSubmissionFails: a query that writes does not run if the log does not take it.
+func TestSubmissionFails(t *testing.T) {
+	r := recordJob(t, rowsGraph(), 2)
+	r.gateway.logged.client = connectLeader(t, r.record)
+	r.record.answer = func(state.Entry) (client.Outcome, error) { return client.Outcome{Err: state.ErrAttempt}, nil }
+	key := make([]byte, 16)
+	key[0] = 5
+	got := runQuery(t, r, requestOf(&api.Run{}, key, planQuery(t, "FROM range(5) INTO 'out.csv'"))...)
+	if !strings.Contains(got, "error: ") || !strings.Contains(got, state.ErrAttempt.Error()) {
+		t.Error(got)
 	}
 }

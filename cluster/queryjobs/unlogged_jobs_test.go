@@ -85,6 +85,10 @@ func TestKill(t *testing.T) {
 			t.Errorf("task %d.%d.%d ends with %v: %v", tt.job, tt.stage, tt.task, killed, resp)
 		}
 	}
+	killed = nil
+	if resp := g.worker.killTask(&api.KillTaskRequest{Attempt: p.attempt, Task: &api.KillRequest{Job: waiting}}); killed != nil || resp.GetNode() != nil {
+		t.Errorf("a task of another job ends with %v: %v", killed, resp)
+	}
 	if _, err := g.Kill(t.Context(), &api.KillRequest{Job: job, ForwardedFor: "eve"}); err == nil {
 		t.Error("somebody who is no server names another user")
 	}

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rainsql/rainsql/api"
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
@@ -48,4 +49,13 @@ func TestSharedReads(t *testing.T) {
 			t.Error("a read is left")
 		}
 	})
+}
+
+// TestValidationWithoutLeader: files count as changed if the state of now cannot be read.
+func TestValidationWithoutLeader(t *testing.T) {
+	r := recordJob(t, rowsGraph(), 1)
+	r.gateway.gatewayCfg.ReadState = func(context.Context) (*state.State, error) { return nil, errNoAnswer }
+	if r.validateFiles([]*api.File{{Name: "t.csv"}}) {
+		t.Error("they are valid")
+	}
 }

@@ -1,0 +1,60 @@
+package queryjobs
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/apache/arrow-go/v18/arrow/memory"
+
+	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/exec/op"
+)
+
+// TestMemoryOfManyTasks: the tasks of a part count as memory of the query only if they, or the ways between them, are very many.
+func TestMemoryOfManyTasks(t *testing.T) {
+	for _, tc := range []struct {
+		from, to int // tasks of two stages
+		fits     bool
+	}{{freeTasks - 1, 1, true}, {freeTasks, 1, false}, {freeTasks / 2, freeTasks / 2, true}} {
+		g := fileGraph()
+		g.Stages[0].Tasks, g.Stages[1].Tasks = tc.from, tc.to
+		self := nodeOf(1)
+		p := &part{worker: &Worker{cfg: Config{Self: self}}, memory: op.NewMemory(1 << 20), placement: newPlacement(g, []state.Holder{self}, self.Node)}
+		if err := p.holdTasks(); (err == nil) != tc.fits || err != nil && !strings.Contains(err.Error(), "SET parallelism") {
+			t.Errorf("%+v: %v", tc, err)
+		}
+	}
+}
+
+// TestWaysToOtherServers: few tasks on this server may have very many ways to those on others, which count as memory.
+func TestWaysToOtherServers(t *testing.T) {
+	g := fileGraph()
+	g.Stages[0].Tasks, g.Stages[1].Tasks = freeTasks, freeTasks
+	p := &part{
+		worker: &Worker{cfg: Config{Self: nodeOf(1), Alloc: memory.DefaultAllocator}}, memory: op.NewMemory(1 << 20), graph: g, taskCtx: t.Context(),
+		placement: newPlacement(g, []state.Holder{nodeOf(1), nodeOf(2)}, nodeOf(1).Node),
+	}
+	if err := p.runTasks(nil, nil); !errors.As(err, new(*op.ExhaustedError)) {
+		t.Error(err)
+	}
+}
+
+// TestProgressOfUnknownTasks: figures of tasks that the graph does not have are left out.
+func TestProgressOfUnknownTasks(t *testing.T) {
+	r := recordJob(t, rowsGraph(), 1, 2)
+	r.attempt.parts[nodeOf(2).Node].progress.Tasks = []*api.TaskProgress{
+		{Stage: -1, Over: true}, {Stage: 2, Over: true}, {Task: -1, Over: true}, {Task: 2, Over: true}, {Task: 1, Over: true},
+	}
+	var over []bool
+	for _, st := range r.attempt.summary().stages {
+		for _, one := range st.GetTasks() {
+			over = append(over, one.GetDone().GetOver())
+		}
+	}
+	if !slices.Equal(over, []bool{false, true, false}) {
+		t.Error(over)
+	}
+}
