@@ -2,6 +2,7 @@ package task
 
 import (
 	"context"
+	"errors"
 	"io"
 	"testing"
 
@@ -71,6 +72,9 @@ func TestPlannedClocks(t *testing.T) {
 		if got := string(values.AppendValue(nil, b.Columns[i], 0)); got != want {
 			t.Errorf("%s, not %s", got, want)
 		}
+	}
+	if _, err := r.Next(); !errors.Is(err, io.EOF) {
+		t.Errorf("behind the last row: %v", err)
 	}
 	if err := q.close(); err != nil {
 		t.Error(err)

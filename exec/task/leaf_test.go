@@ -1,16 +1,19 @@
 package task
 
 import (
+	"context"
 	"errors"
 	"io"
 	"math"
 	"slices"
+	"strconv"
 	"testing"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/planner/dag"
 )
 
 // TestRangeLeaf counts up and down, over more numbers than a batch has, and up to the last ones that there are.
@@ -75,6 +78,39 @@ func TestValuesLeaf(t *testing.T) {
 		}
 		if n != rows {
 			t.Errorf("%d rows, want %d", n, rows)
+		}
+	}
+}
+
+// TestListingLeaf has each row of a long listing once.
+func TestListingLeaf(t *testing.T) {
+	spec := &dag.Listing{Schema: one, Chosen: []int{0}}
+	var want, got []int64
+	for i := range int64(2*generatedRows + 1) {
+		text := strconv.FormatInt(i, 10)
+		spec.Cells, want = append(spec.Cells, []*string{&text}), append(want, i)
+	}
+	l := &listingLeaf{spec: spec, mem: memory.DefaultAllocator}
+	for len(got) <= len(want) {
+		m, err := l.next(t.Context())
+		if err != nil {
+			break
+		}
+		got = append(got, vec.Values[int64](m.Batch.Cols[0])...)
+		m.Batch.Release()
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("%d rows of %d", len(got), len(want))
+	}
+}
+
+// TestLeavesEndWithContext: a leaf that is stopped says so, which is not the end of its rows.
+func TestLeavesEndWithContext(t *testing.T) {
+	ctx, cancel := context.WithCancelCause(t.Context())
+	cancel(errShut)
+	for _, l := range []leaf{&listingLeaf{spec: &dag.Listing{}}, &nexmarkLeaf{spec: &dag.Nexmark{}}} {
+		if _, err := l.next(ctx); !errors.Is(err, errShut) {
+			t.Errorf("%T: %v", l, err)
 		}
 	}
 }

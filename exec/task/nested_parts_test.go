@@ -3,6 +3,7 @@ package task
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
@@ -54,6 +55,17 @@ func TestWithParts(t *testing.T) {
 	for i := range asked {
 		if columns[0][i] != columns[1][i] {
 			t.Errorf("%s, not %s", columns[1][i], columns[0][i])
+		}
+	}
+}
+
+// TestPartsThatAreNotMade: a source of whole columns refuses a field, or another type, and does not give the whole column in its place.
+func TestPartsThatAreNotMade(t *testing.T) {
+	for _, c := range []connect.Column{{Path: []string{"a"}}, {Type: &types.STRING}} {
+		asked := []connect.Column{c}
+		_, err := withPartColumns(&numbers{}, asked).Open(t.Context(), connect.Split{}, connect.Scan{Columns: asked})
+		if err == nil || !strings.Contains(err.Error(), "has no parts of column 0") {
+			t.Errorf("%+v: %v", c, err)
 		}
 	}
 }
