@@ -593,3 +593,12 @@ func TestSalvage(t *testing.T) {
 		}
 	}
 }
+
+// TestErrorsOfDisk: a file that is gone, or a lack in the process, is no sign of a bad sector.
+func TestErrorsOfDisk(t *testing.T) {
+	for errno, want := range map[syscall.Errno]bool{syscall.EIO: true, syscall.ENOENT: false, syscall.EACCES: false, syscall.EMFILE: false} {
+		if got := isDiskError(fmt.Errorf("read: %w", errno)); got != want {
+			t.Errorf("%v: %t", errno, got)
+		}
+	}
+}

@@ -3,8 +3,11 @@ package block
 import (
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
+
+	"github.com/rainsql/rainsql/testing/disks"
 )
 
 func TestTrashDelay(t *testing.T) {
@@ -76,5 +79,25 @@ func TestTrashDelay(t *testing.T) {
 	inTrash()
 	must(t, s.Free(idOf(3)))
 	inTrash(3)
+	must(t, s.Close())
+}
+
+// TestTrashIsGone: a file that another has taken out of the trash counts as removed.
+func TestTrashIsGone(t *testing.T) {
+	disk := newDisk(t)
+	s := openAll(t, tiny(disk))
+	_, err := writeFile(s, idOf(1), dataOf(1, 1000))
+	must(t, err, s.Free(idOf(1)))
+	removed := 0
+	disk.SetHook(func(op disks.Op) disks.Fault {
+		if op.Kind != "remove" {
+			return disks.Fault{}
+		}
+		removed++
+		return disks.Fault{Err: syscall.ENOENT, Done: true}
+	})
+	if err := s.EmptyTrash(); err != nil || removed != 1 || s.Usage().TrashBytes != 0 {
+		t.Errorf("%v, after %d removals: %+v", err, removed, s.Usage())
+	}
 	must(t, s.Close())
 }
