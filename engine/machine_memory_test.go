@@ -14,7 +14,7 @@ func TestGroupMemory(t *testing.T) {
 		"none":             {map[string]string{}, 0},
 		"a unit":           {map[string]string{"proc/self/cgroup": "0::/system.slice/load.service\n", "sys/fs/cgroup/system.slice/load.service/memory.max": "1000000\n", "sys/fs/cgroup/system.slice/memory.max": "max\n"}, 1000000},
 		"its slice":        {map[string]string{"proc/self/cgroup": "0::/user.slice/a.scope\n", "sys/fs/cgroup/user.slice/a.scope/memory.max": "max\n", "sys/fs/cgroup/user.slice/memory.max": "5000\n"}, 5000},
-		"the lower of two": {map[string]string{"proc/self/cgroup": "0::/a\n", "sys/fs/cgroup/a/memory.max": "3000\n", "sys/fs/cgroup/memory.max": "7000\n"}, 3000},
+		"the lower of two": {map[string]string{"proc/self/cgroup": "0::/a\n", "sys/fs/cgroup/a/memory.max": "7000\n", "sys/fs/cgroup/memory.max": "3000\n"}, 3000},
 		"a container":      {map[string]string{"proc/self/cgroup": "0::/\n", "sys/fs/cgroup/memory.max": "7000\n"}, 7000},
 		"version 1":        {map[string]string{"proc/self/cgroup": "5:cpu,cpuacct:/x\n4:memory:/docker/ab\n0::/\n", "sys/fs/cgroup/memory/memory.limit_in_bytes": "9223372036854771712\n", "sys/fs/cgroup/memory/docker/ab/memory.limit_in_bytes": "6000\n"}, 6000},
 		"seen from within": {map[string]string{"proc/self/cgroup": "4:memory:/docker/ab\n", "sys/fs/cgroup/memory/memory.limit_in_bytes": "6000\n"}, 6000},

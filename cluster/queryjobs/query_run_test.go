@@ -170,3 +170,12 @@ func TestSubmissionFails(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// TestClientIsGoneBeforeAttempt: an attempt of which the client cannot be told does not begin.
+func TestClientIsGoneBeforeAttempt(t *testing.T) {
+	r := recordJob(t, rowsGraph(), 2)
+	r.client.err = errNoAnswer
+	if err := r.runAttempt(r.job(t)); !errors.Is(err, errClientGone) || r.lastAttempt != r.attempt {
+		t.Error(r.outcome(err))
+	}
+}

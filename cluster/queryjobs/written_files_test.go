@@ -3,7 +3,10 @@ package queryjobs
 import (
 	"testing"
 
+	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/files"
 	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
 // growing is a log that has a newer state whenever somebody waits for one.
@@ -55,5 +58,18 @@ func TestBlocksOfAttempts(t *testing.T) {
 				t.Errorf("attempt %d, whose part ends at entry %d: %v, not %v", attempt, states[from].Index(), got, want)
 			}
 		}
+	}
+}
+
+// TestBlockOfUnknownHolder: a file of a part is refused if a holder of one of its blocks has no valid id.
+func TestBlockOfUnknownHolder(t *testing.T) {
+	entry, err := namespace.Encode(namespace.Entry{Kind: namespace.Replace, Name: "out.csv"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	staged := files.EncodeStaged(namespace.Block{ID: namespace.BlockID{1}, Length: 1}, []state.Holder{nodeOf(1)})
+	staged.Holders[0].Node = []byte{1}
+	if list, _, err := adoptBlocks(nil, []*api.WrittenFile{{Entry: entry, Blocks: []*api.StagedBlock{{Staged: staged}}}}); err == nil {
+		t.Error(list)
 	}
 }

@@ -93,3 +93,32 @@ func TestWholeLocalFile(t *testing.T) {
 		}
 	})
 }
+
+// TestHugeLocalFile: an epoch takes a bounded part of a huge file. Of a file that has ended, only the last part says so.
+func TestHugeLocalFile(t *testing.T) {
+	const part = 256 << 20
+	for _, tc := range []struct {
+		size    int64
+		removed bool
+	}{{5 * part, false}, {part + 2, true}} {
+		synctest.Test(t, func(t *testing.T) {
+			tail := followLocal(t, "./a.log", "text")
+			f, err := os.Create("a.log") // with holes, which take no room
+			must(t, err)
+			for _, at := range []int64{0, part - 2, tc.size - 2} {
+				_, err = f.WriteAt([]byte("x\n"), at)
+				must(t, err)
+			}
+			must(t, f.Close())
+			if tc.removed {
+				look(t, tail)
+				must(t, os.Remove("a.log"))
+				look(t, tail)
+			}
+			wantRanges(t, tail, fmt.Sprintf("./a.log 0-%d", part))
+			if tc.removed {
+				wantRanges(t, tail, fmt.Sprintf("./a.log %d-%d last", part, tc.size))
+			}
+		})
+	}
+}
