@@ -103,6 +103,9 @@ func TestErrors(t *testing.T) {
 		{"ends early", `{"a":`, []string{"t.jsonl:1:", "a value is missing at byte 6"}},
 		{"deep", `{"a":` + strings.Repeat("[", 2000) + strings.Repeat("]", 2000) + "}", []string{"nesting deeper than 1000"}},
 		{"empty", "\n\n", []string{"columns = (name TYPE"}},
+		{"late lone continuation byte", long + "{\"a\":1,\"z\":\"\x80\"}", []string{"t.jsonl:21001:", "UTF-8"}},
+		{"late comma for a colon", long + `{"a",1}`, []string{"t.jsonl:21001:", "expected : after a key"}},
+		{"deep objects", strings.Repeat(`{"a":`, 1001) + "1" + strings.Repeat("}", 1001), []string{"nesting deeper than 1000"}},
 		{"not UTF-8", "{\"a\":\"\xff\"}", []string{"t.jsonl:1:", "UTF-8"}},
 	}
 	for _, tt := range tests {

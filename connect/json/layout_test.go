@@ -31,6 +31,8 @@ func TestLayouts(t *testing.T) {
 		rows       [][]string
 	}{
 		{"objects on several lines", "{\n \"a\": 1\n}\n{\n \"a\": 2\n}\n", "json jsonl", connect.Options{}, "a", rows("1", "2")},
+		{"a long list on several lines", "{\"a\": [" + strings.Repeat("\n", 5000) + "1]}\n", "json jsonl", connect.Options{}, "a", rows("[1]")},
+		{"a broken first line", "{\"a\":1,\n{\"a\":2}\n" + strings.Repeat("\n", 5000), "jsonl", connect.Options{OnError: "skip"}, "a", rows("2")},
 		{"several on a line", "{\"a\":1}{\"a\":2}\n{\"a\":3}", "json jsonl", connect.Options{}, "a", rows("1", "2", "3")},
 		{"several on a later line", "{\"a\":1}\n{\"a\":2} {\"a\":3}\n", "json jsonl", connect.Options{}, "a", rows("1", "2", "3")},
 		{"arrays of objects", "[{\"a\":1},{\"a\":2}]\n[{\"a\":3}] [] [{\"a\":4}]", "json jsonl", connect.Options{}, "a", rows("1", "2", "3", "4")},

@@ -36,6 +36,10 @@ func TestMerge(t *testing.T) {
 				few = append(few, fmt.Sprintf(`{"a":{"id%d":1}}`, i))
 			}
 		}
+		if rnd.IntN(100) == 0 { // too deep for a type
+			few = append(few, `{"deep":`+strings.Repeat("[", maxTypeDepth)+strings.Repeat("]", maxTypeDepth)+"}")
+			few = append(few, `{"deep":`+strings.Repeat("[", maxTypeDepth+1)+strings.Repeat("]", maxTypeDepth+1)+"}")
+		}
 		all, parts := newFields(), newFields()
 		for from := 0; from < len(few); {
 			part := newFields()

@@ -116,3 +116,18 @@ func TestSiftedLongRows(t *testing.T) {
 		}
 	}
 }
+
+// TestSiftedScalars: a row that is the sought text and no more is found, also as the first of a chunk.
+func TestSiftedScalars(t *testing.T) {
+	o := connect.Options{PlanningNotes: connect.PlanningNotes{Canonical: true}}
+	for format, data := range map[string]string{"jsonl": "\"a\"\n\"a\"\n\"b\"\n\"a\"\n", "json": "[\"a\",\n\"a\", \"b\",\n\"a\"]"} {
+		src, err := json.Open(t.Context(), conntest.File{Data: []byte(data)}, "t", format, o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		found, err := conntest.Scan(src, 0, connect.Scan{Columns: conntest.Columns(src), OneOf: []connect.OneOf{{Values: []string{"a"}}}, Alloc: memory.DefaultAllocator})
+		if err != nil || strings.Count(fmt.Sprint(found.Rows), "[a]") != 3 {
+			t.Errorf("%s: %q, %v", format, found.Rows, err)
+		}
+	}
+}
