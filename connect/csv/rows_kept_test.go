@@ -113,3 +113,21 @@ func TestBytesOfText(t *testing.T) {
 		}
 	}
 }
+
+// TestNoticesOfOutliers: the option null is advised for a short word only, and types only for columns that they can read.
+func TestNoticesOfOutliers(t *testing.T) {
+	for text, want := range map[string]string{
+		"a\n1\n2\n3\n4\n" + strings.Repeat("x", 39) + "\n":                     "(null = 'xxx",
+		"a\n1\n2\n3\n4\n" + strings.Repeat("x", 40) + "\n":                     "(columns = (a INT), on_error = 'null')",
+		"a,b\n1,13.02.2026\n2,14.02.2026\n3,15.02.2026\n4,16.02.2026\nn/a,-\n": "(null = 'n/a')",
+	} {
+		src, err := open(t, text, connect.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if told := strings.Join(src.UserNotices(), "\n"); !strings.Contains(told, want) {
+			t.Errorf("%q: %s", text, told)
+		}
+		src.Close()
+	}
+}

@@ -26,7 +26,7 @@ func TestUsualLayout(t *testing.T) {
 		{"\"a\"\"\",\"x\ny\"\n1,2\n", nil, "a\" x\ny [[1 2]]"}, {"a\rb,c\n1,2\n", nil, "a\rb c [[1 2]]"},
 		{"1,2\n3,4", &no, "a b [[1 2] [3 4]]"}, {"", &no, "a b []"},
 		{"", nil, "t: is empty, so there is no header"}, {"a,\"b\n1,2\n", nil, "t:1: a quote that opens here is never closed"}, {"\"a\nb\",c\"\n", nil, "t:2: a quote opens within a field"}, {"a,\"b\"c\n", nil, "t:1: text follows a closing quote within a field"},
-		{"a,b\r1,2\r", nil, "t:1: its lines end in CR alone"},
+		{"a,b\r1,2\r", nil, "t:1: its lines end in CR alone"}, {"\ra,b", nil, "t:1: its lines end in CR alone"}, {"a,b\n\x00\x01", nil, "t:2: "},
 	} {
 		o := connect.Options{Header: c.header, PlanningNotes: connect.PlanningNotes{UsualLayout: true}}
 		if c.header != nil {
@@ -46,5 +46,14 @@ func TestUsualLayout(t *testing.T) {
 		if err == nil && got != c.want || !strings.HasPrefix(got, c.want) {
 			t.Errorf("%q: %s, want %s", c.text, got, c.want)
 		}
+	}
+}
+
+// TestUsualLayoutBelowLongLines skips lines that are longer than the first look at a file.
+func TestUsualLayoutBelowLongLines(t *testing.T) {
+	text := "title\n" + strings.Repeat("x", 100_000) + "\na,b\n1,2\n"
+	notes := connect.PlanningNotes{UsualLayout: true, Reading: &connect.Reading{Written: &connect.TextLayout{Delimiter: ",", Header: true, Skip: 2}}}
+	if got := show(t, text, connect.Options{PlanningNotes: notes}); got != "a|b\n1|2" {
+		t.Errorf("%.100s", got)
 	}
 }

@@ -92,7 +92,9 @@ func TestTitlesAboveNarrowTable(t *testing.T) {
 }
 
 func TestIsComment(t *testing.T) {
-	for text, want := range map[string]bool{"#": true, "# x": true, "##": true, "#!": true, "#x": false, "#Z": false, "#a": false, "#0": false, "#9": false, "#{": true, "#ä": false} {
+	for text, want := range map[string]bool{
+		"#": true, "# x": true, "##": true, "#!": true, "#x": false, "#Z": false, "#a": false, "#0": false, "#9": false, "#{": true, "#ä": false, "#\x80": false,
+	} {
 		if got := (&row{fields: [][]byte{[]byte(text)}}).isComment(); got != want {
 			t.Errorf("%q: %t", text, got)
 		}

@@ -1,0 +1,40 @@
+package csv_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/csv"
+	"github.com/rainsql/rainsql/connect/internal/conntest"
+)
+
+// TestWholeRowsOfRewrittenText: no row is whole before the header is.
+func TestWholeRowsOfRewrittenText(t *testing.T) {
+	written := &connect.TextLayout{Delimiter: ",", Quote: `"`, Header: true, Odd: true, Comment: "#"}
+	for text, want := range map[string]string{"": "", "# first\n": "", "# first\na,b\n1,2\n3": "# first\na,b\n1,2\n"} {
+		to, err := csv.WholeRowsEndRewritten(t.Context(), conntest.File{Data: []byte(text)}, 0, 0, "t", "csv", written)
+		if err != nil || text[:to] != want {
+			t.Errorf("%q: %q, %v", text, text[:to], err)
+		}
+	}
+}
+
+// TestEscapeOfLaterRows: rows that are added are read with the escape of the option, though no row has needed it yet.
+func TestEscapeOfLaterRows(t *testing.T) {
+	src, err := open(t, "a,b\n1,2\n", connect.Options{Escape: ptr(`\`)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer src.Close()
+	if w, err := src.Written(); err != nil || !w.Odd || w.Escape != `\` {
+		t.Errorf("%+v, %v", w, err)
+	}
+}
+
+func TestRowEndFinderWithWrongOption(t *testing.T) {
+	_, err := csv.NewRowEndFinder("t", "csv", connect.Options{Delimiter: ptr("ab")})
+	if err == nil || !strings.HasPrefix(err.Error(), "t: delimiter = 'ab' is not one byte") {
+		t.Error(err)
+	}
+}
