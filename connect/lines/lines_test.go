@@ -60,3 +60,10 @@ func TestOneTextAsLines(t *testing.T) {
 		}
 	}
 }
+
+func TestTypeOfOtherColumn(t *testing.T) {
+	_, err := Open(t.Context(), conntest.File{Data: []byte("a\n")}, "t", connect.Options{Columns: types.Schema{{Name: "lines", Type: types.BYTES}}})
+	if err == nil || !strings.Contains(err.Error(), `did you mean "line"?`) {
+		t.Error(err)
+	}
+}

@@ -3,6 +3,8 @@ package program_test
 import (
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -162,6 +164,40 @@ func TestErrors(t *testing.T) {
 		_, err := pass(t, script(text), many)
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", text, err, want)
+		}
+	}
+}
+
+// TestFailedStart has a program that is not there, and a file that may be executed and is no program.
+func TestFailedStart(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.WriteFile(filepath.Join(dir, "text"), []byte("no program\n"), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]string{"missing": "no such file", "text": "cannot be run: "} {
+		p := script("")
+		p.Path = filepath.Join(dir, name)
+		if _, err := pass(t, p, 100); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", name, err, want)
+		}
+	}
+}
+
+// TestFormatsOfPrograms has rows that the format cannot hold, output that is not of the format, and a header that the options ask for.
+func TestFormatsOfPrograms(t *testing.T) {
+	yes := true
+	for _, c := range []struct {
+		options    connect.Options
+		text, want string
+	}{
+		{connect.Options{Format: "text"}, "cat", "exactly one STRING column"},
+		{connect.Options{Format: "csv"}, `cat > /dev/null; echo '"n'`, "a quote that opens here is never closed"},
+		{connect.Options{Format: "csv", Header: &yes}, "cat > /dev/null; echo other; echo 1", "other"},
+	} {
+		p := script(c.text)
+		p.Options = c.options
+		if rows, err := pass(t, p, 100); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "columns = ") {
+			t.Errorf("%s: %d rows, %v, want %q", c.text, rows, err, c.want)
 		}
 	}
 }
