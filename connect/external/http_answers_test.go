@@ -2,6 +2,7 @@ package external
 
 import (
 	"context"
+	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -66,7 +67,9 @@ func TestTransportErrors(t *testing.T) {
 		"cut":         {io.ErrUnexpectedEOF, true, false, "h: unexpected EOF", ""},
 		"closed":      {io.EOF, true, false, "h: EOF", ""},
 		"certificate": {x509.UnknownAuthorityError{}, false, false, "h: x509: certificate signed by unknown authority", "the connection is not safe: check the address; SSL_CERT_FILE names further authorities to trust"},
-		"other":       {errors.New("odd"), false, false, "h: odd", ""},
+		"no TLS": {tls.RecordHeaderError{Msg: "no handshake"}, false, false, "h: tls: no handshake",
+			"the connection is not safe: check the address; SSL_CERT_FILE names further authorities to trust"},
+		"other": {errors.New("odd"), false, false, "h: odd", ""},
 	} {
 		address := "https://h/a?key=secret"
 		err := TransportError(t.Context(), &url.Error{Op: "Get", URL: address, Err: &url.Error{Op: "Get", URL: address, Err: c.err}})

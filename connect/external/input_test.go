@@ -6,10 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"sync/atomic"
 	"testing"
+	"testing/iotest"
 	"testing/synctest"
 )
 
@@ -200,5 +203,44 @@ func TestDownload(t *testing.T) {
 		if left, err := os.ReadDir(folder); len(left) > 0 || err != nil {
 			t.Errorf("%d bytes: %v is left, %v", length, left, err)
 		}
+	}
+}
+
+// TestResumedStream reads a file of unknown size whose first answer breaks off behind its head. The second breaks off while the known bytes are passed over.
+func TestResumedStream(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const size = 100
+		broken := func(from, to int64) io.ReadCloser {
+			return io.NopCloser(io.MultiReader(&numberedBytes{from, to}, iotest.ErrReader(io.ErrUnexpectedEOF)))
+		}
+		answers := []io.ReadCloser{io.NopCloser(&numberedBytes{0, 20}), io.NopCloser(&numberedBytes{0, size})}
+		head, _ := io.ReadAll(&numberedBytes{0, 30})
+		f := &File{Size: -1, Version: "one", Fetch: func(context.Context, int64, int64) (io.ReadCloser, error) {
+			next := answers[0]
+			answers = answers[1:]
+			return next, nil
+		}}
+		got, err := io.ReadAll(iotest.OneByteReader(&bodyReader{ctx: t.Context(), file: f, head: head, body: broken(30, 50)}))
+		if want, _ := io.ReadAll(&numberedBytes{0, size}); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("%v, %v", got, err)
+		}
+	})
+}
+
+// TestRangesWithoutSize: a file of unknown size is read from its beginning to its end, even if its system sends parts.
+func TestRangesWithoutSize(t *testing.T) {
+	in := NewInput(t.Context(), &File{Size: -1, Ranges: true, Rest: io.NopCloser(&numberedBytes{0, 100})}, "a", nil, func(err error) error { return err })
+	defer in.Close()
+	checkBytes(t, in, 0, 100)
+}
+
+func TestDownloadWithoutFolder(t *testing.T) {
+	in := NewInput(t.Context(), &File{Size: -1, Rest: io.NopCloser(&numberedBytes{0, 100})}, "a", nil, func(err error) error { return err })
+	defer in.Close()
+	missing := filepath.Join(t.TempDir(), "missing")
+	t.Setenv("TMPDIR", missing)
+	t.Setenv("TMP", missing)
+	if _, err := in.(*streamInput).Download(); !errors.Is(err, fs.ErrNotExist) {
+		t.Error(err)
 	}
 }

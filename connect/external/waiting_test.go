@@ -102,3 +102,15 @@ func TestAllowedAddresses(t *testing.T) {
 		}
 	}
 }
+
+func TestAddressesOfTheLink(t *testing.T) {
+	if err := AllowOthers(netip.IPv6LinkLocalAllNodes()); !errors.Is(err, ErrNotAllowed) {
+		t.Error(err)
+	}
+}
+
+func TestInvalidAddressIsNotAllowed(t *testing.T) {
+	if allows("https://h/", "https://h/100%") {
+		t.Error("it is allowed")
+	}
+}
