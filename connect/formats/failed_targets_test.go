@@ -211,6 +211,8 @@ func TestFailedTargets(t *testing.T) {
 		{"one whose last line has no end", "csv", "a,b\n5,z", "\n" + rows, writeAlone},
 		{"packed", "csv.gz", packed(t, compress.Gzip, "a,b\n5,z\n"), rows, writeAlone},
 		{"packed, without the last end", "csv.gz", packed(t, compress.Gzip, "a,b\n5,z"), "\n" + rows, writeAlone},
+		{"packed and long", "csv.gz", packed(t, compress.Gzip, "a,b\n"+strings.Repeat("5,z\n", 1<<15-1)), rows, writeAlone},
+		{"packed and long, without the last end", "csv.gz", packed(t, compress.Gzip, "a,b\n"+strings.Repeat("5,z\n", 50_000)+"5,z"), "\n" + rows, writeAlone},
 		{"packed objects", "jsonl.zst", packed(t, compress.Zstd, "{}\n", "{}"), "\n" + objects, writeAlone},
 		{"in order", "csv", "", "a,b\n" + rows + rows, writeTogether(connect.BySplit, 0, 1)},
 		{"the second part first", "csv", "", "a,b\n" + rows + rows, writeTogether(connect.BySplit, 1, 0)},

@@ -94,3 +94,14 @@ func TestPackedFiles(t *testing.T) {
 		}
 	}
 }
+
+// TestTableAmongOtherFiles: texts and packed files in an archive do not count as its table.
+func TestTableAmongOtherFiles(t *testing.T) {
+	for _, other := range []string{"README.txt", "old.csv.gz"} {
+		content, format, err := formats.OpenPackedFile(conntest.File{Data: []byte(zipOf(t, other, "x", "t.csv", small))}, "t.zip", "shown", connect.Options{})
+		if err != nil || format != "csv" {
+			t.Fatalf("beside %s: %s, %v", other, format, err)
+		}
+		content.Close()
+	}
+}

@@ -167,3 +167,64 @@ func TestFindingsAboutFiles(t *testing.T) {
 		t.Errorf("%v, %d files are open", err, live)
 	}
 }
+
+// TestSearchBesideEmptyFile: a file that is left out has no text, and does not end the search.
+func TestSearchBesideEmptyFile(t *testing.T) {
+	live := 0
+	src, err := multi.Open(t.Context(), []string{"empty", "1.csv"}, connect.Options{}, func(ctx context.Context, name string, o connect.Options) (connect.Source, error) {
+		if name == "empty" {
+			return nil, &connect.Error{Msg: "has nothing", Err: connect.ErrEmpty}
+		}
+		return opener(map[string]string{name: "a\nx\n"}, &live)(ctx, name, o)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer src.Close()
+	if found, err := src.MayContain(t.Context(), "x"); !found || err != nil {
+		t.Error(found, err)
+	}
+}
+
+// TestFailedFileInFolder: the error of a file comes back through the columns of its folders.
+func TestFailedFileInFolder(t *testing.T) {
+	names := []string{"n=1/a"}
+	src, err := multi.Open(t.Context(), names, connect.Options{}, (&disk{}).open)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer src.Close()
+	if _, err := multi.WithFolders(src, names, []string{"n"}, nil).Open(t.Context(), connect.Split{File: names[0]}, connect.Scan{}); !errors.Is(err, errors.ErrUnsupported) {
+		t.Error(err)
+	}
+}
+
+// withdrawals notes the splits that will not be counted. It implements connect.Counts.
+type withdrawals struct {
+	connect.Counts
+	splits []int
+}
+
+func (w *withdrawals) Withdraw(split int) { w.splits = append(w.splits, split) }
+
+// TestCountOfFailedFile: a split whose file cannot be opened is withdrawn, or the readers of later ones would wait for its counts.
+func TestCountOfFailedFile(t *testing.T) {
+	schema := types.Schema{{Name: "x", Type: types.INT}}
+	src, err := multi.OpenWithMetadata(t.Context(), schema, []string{"a"}, []*multi.FileMetadata{{HasTableColumns: true}}, connect.Options{}, (&disk{at: 1}).open)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer src.Close()
+	split, counts := connect.Split{Ordinal: 3, File: "a"}, &withdrawals{}
+	src.CountSplit(t.Context(), split, connect.Scan{}, false) // without counts to share there is nothing to do
+	if src.CountSplit(t.Context(), split, connect.Scan{Counts: counts}, false); !slices.Equal(counts.splits, []int{3}) {
+		t.Errorf("withdrawn: %v", counts.splits)
+	}
+}
+
+func TestUnknownErrorPolicy(t *testing.T) {
+	_, err := multi.Open(t.Context(), []string{"a"}, connect.Options{OnError: "other"}, (&disk{}).open)
+	if err == nil || !strings.Contains(err.Error(), "on_error = 'other'") {
+		t.Error(err)
+	}
+}

@@ -2,6 +2,8 @@ package multi_test
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -152,3 +154,38 @@ func (t typed) Size() int64          { return 1 }
 func (t typed) Splits(int64) ([]connect.Split, error) { return nil, nil }
 
 func (t typed) Close() error { return nil }
+
+// TestPlannedFilesWithHeaders: where the plan is known, the option columns may still name a column that only some files have.
+func TestPlannedFilesWithHeaders(t *testing.T) {
+	yes, live := true, 0
+	schema := types.Schema{{Name: "a", Type: types.INT}, {Name: "b", Type: types.FLOAT}}
+	files := map[string]string{"1.csv": "a\n1\n", "2.csv": "a,b\n2,3\n", "3.csv": "a\n4\n"}
+	o := connect.Options{Header: &yes, Columns: schema[1:]}
+	src, err := multi.OpenWithMetadata(t.Context(), schema, slices.Sorted(maps.Keys(files)), make([]*multi.FileMetadata, 3), o, opener(files, &live))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer src.Close()
+	if got, err := conntest.Read(src, 0, memory.DefaultAllocator, conntest.Columns(src), 0); err != nil || fmt.Sprint(got.Rows) != "[[1 ∅] [2 3.0] [4 ∅]]" {
+		t.Error(got.Rows, err)
+	}
+}
+
+// TestGivenSchemaOfAllRows: the files of a table with known columns are read by these, even after a wrong guess elsewhere has asked for all rows.
+func TestGivenSchemaOfAllRows(t *testing.T) {
+	schema, live := types.Schema{{Name: "a", Type: types.STRING}}, 0
+	o := connect.Options{PlanningNotes: connect.PlanningNotes{SampleAllRows: true}}
+	src, err := multi.OpenWithSchema(t.Context(), schema, []string{"1.csv"}, o, func(ctx context.Context, name string, o connect.Options) (connect.Source, error) {
+		if !o.KnownColumns.Equal(schema) {
+			t.Errorf("the file is told the columns %v", o.KnownColumns)
+		}
+		return opener(map[string]string{name: "a\n1.50\n"}, &live)(ctx, name, o)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer src.Close()
+	if got, err := conntest.Read(src, 0, memory.DefaultAllocator, conntest.Columns(src), 0); err != nil || fmt.Sprint(got.Rows) != "[[1.50]]" {
+		t.Error(got.Rows, err)
+	}
+}

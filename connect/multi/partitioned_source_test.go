@@ -158,3 +158,9 @@ func TestTypesOfFolders(t *testing.T) {
 		alloc.AssertSize(t, 0)
 	}
 }
+
+func TestFolderWithoutKey(t *testing.T) {
+	if keys := multi.FolderKeys([]string{"data/=1/n=2/x=3.csv"}); !slices.Equal(keys, []string{"n"}) {
+		t.Errorf("%q", keys)
+	}
+}

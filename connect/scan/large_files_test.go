@@ -2,6 +2,8 @@ package scan_test
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -98,5 +100,13 @@ func TestFirstRowEnd(t *testing.T) {
 		if err != nil || to != tt.want {
 			t.Errorf("%+v: to %d, %v", tt, to, err)
 		}
+	}
+}
+
+func TestCancelledSearch(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if found, err := linesOf(conntest.File{Data: []byte(threeLines)}).MayContain(ctx, "four"); !errors.Is(err, context.Canceled) {
+		t.Error(found, err)
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/apache/arrow-go/v18/arrow/memory"
+
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 	"github.com/rainsql/rainsql/connect/scan"
@@ -96,5 +98,25 @@ func TestAnnouncedRanges(t *testing.T) {
 			t.Errorf("%s: %d, %v, want %d", tt.what, got, err, tt.want)
 		}
 		stop()
+	}
+}
+
+// TestLinesOfBatch: the rows of a batch have their lines, and a row behind it has none.
+func TestLinesOfBatch(t *testing.T) {
+	src := linesOf(conntest.File{Data: []byte(threeLines)})
+	r, err := src.Open(t.Context(), connect.Split{Length: -1}, connect.Scan{Columns: conntest.Columns(src), BatchRows: 2, Alloc: memory.DefaultAllocator})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	b, err := r.Next()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer b.Release()
+	for row, want := range []int64{1, 2, 0, 0} {
+		if _, line := b.Origin.Locate(row); line != want {
+			t.Errorf("row %d is in line %d, not %d", row, line, want)
+		}
 	}
 }

@@ -146,3 +146,31 @@ func TestFailedCalls(t *testing.T) {
 		}
 	}
 }
+
+// TestLastRowsOfTask has a single task, in a process without the first piece, end without a word about its split. Its rows are written, or the error comes back.
+func TestLastRowsOfTask(t *testing.T) {
+	b := array.NewInt64Builder(memory.DefaultAllocator)
+	b.Append(7)
+	rows := b.NewArray()
+	for _, sharing := range []connect.Sharing{connect.BySplit, connect.ByTask} {
+		for _, beginErr := range []error{nil, errFull} {
+			d := &disk{room: 1 << 30}
+			all := NewJoint(Pieces{Encoder: func() (Encoder, error) { return numbers{}, nil }, Begin: func(at int64) (Piece, error) {
+				if beginErr != nil {
+					return nil, beginErr
+				}
+				return d.begin(at)
+			}}, sharing, []int{1})
+			task, err := all.Task(1)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if err = errors.Join(task.Write([]arrow.Array{rows}, 1, 0), task.End()); err == nil {
+				err = all.Commit()
+			}
+			if !errors.Is(err, beginErr) || err == nil && d.text() != string(appendRow(nil, 7)) {
+				t.Errorf("%s: %q, %v, want %v", sharing, d.text(), err, beginErr)
+			}
+		}
+	}
+}

@@ -414,3 +414,19 @@ func TestPiecesOutOfOrder(t *testing.T) {
 		}
 	}
 }
+
+// TestSplitOfTwoTasks: two tasks that write rows of one split are an error, as their order is not known.
+func TestSplitOfTwoTasks(t *testing.T) {
+	d := &disk{room: 1 << 30}
+	all := NewJoint(Pieces{Encoder: func() (Encoder, error) { return numbers{}, nil }, Begin: d.begin}, connect.BySplit, []int{1, 2, 3})
+	var err error
+	for task := 1; task <= 2 && err == nil; task++ {
+		var share connect.TaskTarget
+		if share, err = all.Task(task); err == nil {
+			err = share.EndSplit(5)
+		}
+	}
+	if err := errors.Join(err, all.Abort()); err == nil || !strings.Contains(err.Error(), "out of order") {
+		t.Error(err)
+	}
+}

@@ -1,0 +1,21 @@
+package scan_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/rainsql/rainsql/connect/scan"
+)
+
+// TestHeadsThatAreNoText has NUL bytes at the very beginning, and few or many in quotes.
+func TestHeadsThatAreNoText(t *testing.T) {
+	for head, want := range map[string]string{
+		"\x00a,b\n":     "f:1: holds NUL bytes",
+		"a\n\"\x00\"\n": "",
+		"a\n\"" + strings.Repeat("\x00", 100) + "\"\n": "f:2: holds NUL bytes",
+	} {
+		if _, err := scan.CheckHead([]byte(head), "f"); (err == nil) != (want == "") || err != nil && !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("%.20q: %v, want %q", head, err, want)
+		}
+	}
+}
