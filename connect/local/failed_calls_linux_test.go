@@ -288,6 +288,7 @@ func TestLesserDisks(t *testing.T) {
 		"no links":             {"link": syscall.EPERM},
 		"no links nor renames": {"link": syscall.EPERM, "rename unless there is one": syscall.EINVAL},
 		"no owners":            {"chown": syscall.EPERM, "chmod": syscall.EPERM},
+		"no permissions":       {"chmod": syscall.ENOTSUP},
 		"cannot be listed":     {"list": syscall.EACCES},
 	} {
 		for how, list := range commits {

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -88,17 +89,20 @@ func TestLeftFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer w.Close()
+	otherMachine := ".a.csv.rainsql-" + map[bool]string{true: "0001", false: "0000"}[machineDigits() == "0000"] // its locks may not show here
+	foreignOld, foreignNew := otherMachine+"abcd.tmp", otherMachine+"abce.tmp"
 	names := map[string]bool{
 		".a.csv.rainsql-" + machineDigits() + "abcd.tmp": false, ".b.csv.rainsql-" + machineDigits() + "abcd.tmp": false,
 		filepath.Base(w.Name()): true, ".a.csv.mine.tmp": true,
 		".a.csv.0123abcd.tmp": false, ".a.csv.0123abce.tmp": true, ".b.csv.0123abcd.tmp": true, // of earlier releases
+		".a.csv.original.tmp": true, foreignOld: false, foreignNew: true,
 	}
 	for name := range names {
 		path := filepath.Join(dir, name)
 		if path != w.Name() {
 			leave(t, path, "x")
 		}
-		if name != ".a.csv.0123abce.tmp" { // that one is new
+		if !strings.HasSuffix(name, "abce.tmp") { // those are new
 			if err := os.Chtimes(path, time.Time{}, time.Now().Add(-2*unknownAge)); err != nil {
 				t.Fatal(err)
 			}
@@ -143,4 +147,16 @@ func TestRenameFresh(t *testing.T) {
 	}
 	holds(t, "old", "2")
 	holds(t, "free", "1")
+}
+
+// TestFilesLeftLater: a process that runs for long looks for left files again. Those of this machine go at once, however new they are.
+func TestFilesLeftLater(t *testing.T) {
+	dir := t.TempDir()
+	left := filepath.Join(dir, ".a.rainsql-"+machineDigits()+"abcd.tmp")
+	leave(t, left, "x")
+	cleanedFolders.Store(dir, time.Now().Add(-2*cleaningInterval))
+	store(t, filepath.Join(dir, "a"), "1\n", connect.Replace)
+	if _, err := os.Stat(left); !errors.Is(err, fs.ErrNotExist) {
+		t.Error("it stays:", err)
+	}
 }

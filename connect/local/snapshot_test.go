@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strconv"
 	"testing"
 )
 
@@ -32,5 +33,24 @@ func TestSnapshotIsCurrent(t *testing.T) {
 		if err := s.Close(); err != nil {
 			t.Error(err)
 		}
+	}
+}
+
+// TestSnapshotOfEverNewFiles: a list that differs at each look does not hold a query up for ever.
+func TestSnapshotOfEverNewFiles(t *testing.T) {
+	t.Chdir(t.TempDir())
+	looks := 0
+	s, names, err := (&Transaction{}).Snapshot(func() ([]string, error) {
+		if looks++; looks > 1000 {
+			return nil, errors.New("too many looks")
+		}
+		leave(t, strconv.Itoa(looks), "x")
+		return []string{strconv.Itoa(looks)}, nil
+	})
+	if err != nil || len(names) != 1 || s.File(names[0]) == nil {
+		t.Fatal(names, err)
+	}
+	if err := s.Close(); err != nil {
+		t.Error(err)
 	}
 }

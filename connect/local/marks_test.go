@@ -1,0 +1,59 @@
+package local
+
+import (
+	"fmt"
+	"os"
+	"testing"
+
+	"github.com/rainsql/rainsql/connect"
+)
+
+// TestMarksOfOthers: a mark of an earlier release counts only if it names a temporary file beside it. The rows of the file stay otherwise.
+func TestMarksOfOthers(t *testing.T) {
+	for rows, want := range map[string]string{".a.0123abcd.tmp": "1\n", "rows.csv": "1\n2\n", "d/rows.tmp": "1\n2\n"} {
+		t.Chdir(t.TempDir())
+		if err := os.Mkdir("d", 0o700); err != nil {
+			t.Fatal(err)
+		}
+		leave(t, "a", "1\n2\n")
+		leave(t, rows, "2\n")
+		leave(t, markPath("a"), "2 "+rows+"\n")
+		store(t, "a", "9\n", connect.Append)
+		holds(t, "a", want+"9\n")
+		if want != "1\n" {
+			holds(t, rows, "2\n")
+		}
+	}
+}
+
+// TestKilledAppendOfNoRows: the rows that another program has added behind a killed append of no rows are read.
+func TestKilledAppendOfNoRows(t *testing.T) {
+	for mark, rows := range map[string]string{fmt.Sprintf(markEnd, 1): "", "1 .a.0123abcd.tmp\n": ".a.0123abcd.tmp"} {
+		t.Chdir(t.TempDir())
+		leave(t, "a", "1\n2\n")
+		leave(t, markPath("a"), mark)
+		if rows != "" {
+			leave(t, rows, "")
+		}
+		f, err := Open("a", "a")
+		if err != nil {
+			t.Fatalf("%q: %v", mark, err)
+		}
+		if err := f.Close(); err != nil || f.Size() != 4 {
+			t.Errorf("%q: %d bytes, %v", mark, f.Size(), err)
+		}
+	}
+}
+
+// TestTemporaryFileOfMark: of the files that earlier releases have left, only that which a mark names is still needed.
+func TestTemporaryFileOfMark(t *testing.T) {
+	t.Chdir(t.TempDir())
+	const named, other = ".a.0123abcd.tmp", ".a.0123abce.tmp"
+	leave(t, named, "2\n")
+	for mark, want := range map[string]bool{"2 " + named + "\n": true, "2\n" + fmt.Sprintf(markEnd, 2): false} {
+		leave(t, markPath("a"), mark)
+		if got := holdsKilledAppend("a", named); got != want || holdsKilledAppend("a", other) {
+			t.Errorf("%q: the named file is needed: %t, or the other one is", mark, got)
+		}
+	}
+}

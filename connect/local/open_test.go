@@ -1,0 +1,26 @@
+package local
+
+import (
+	"testing"
+)
+
+// TestIdentifyHead: bytes that a file did not have when it was opened, or has no longer, have no identity.
+func TestIdentifyHead(t *testing.T) {
+	t.Chdir(t.TempDir())
+	leave(t, "a", "1234")
+	f, err := Open("a", "a")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.Close()
+	for _, c := range []struct {
+		now  string
+		n    int64
+		want bool
+	}{{"1234", 4, true}, {"123456", 5, false}, {"12", 4, false}} {
+		leave(t, "a", c.now)
+		if _, ok := f.IdentifyHead(c.n); ok != c.want {
+			t.Errorf("%d bytes of %q: %t", c.n, c.now, ok)
+		}
+	}
+}
