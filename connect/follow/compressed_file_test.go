@@ -154,3 +154,28 @@ func TestCompressedCopy(t *testing.T) {
 		}
 	}
 }
+
+// TestNoRoomForUnpackedCopy: where the unread rows of a compressed copy cannot be unpacked, the content has that error and does not go on.
+func TestNoRoomForUnpackedCopy(t *testing.T) {
+	const text = "one\ntwo\n"
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, err := w.Write([]byte(text))
+	dir := t.TempDir()
+	path := filepath.Join(dir, "app.log.1.gz")
+	if err := errors.Join(err, w.Close(), os.WriteFile(path, packed.Bytes(), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	head, _ := fingerprintAt(strings.NewReader(text), 4)
+	c := &content{read: 4, head: head, tail: head, gone: true}
+	t.Setenv("TMPDIR", filepath.Join(dir, "missing"))
+	t.Setenv("TMP", filepath.Join(dir, "missing"))
+	if (&Follower{}).continueInCompressed(c, file, int64(packed.Len()), ".gz") || !c.gone || c.trouble == nil {
+		t.Errorf("gone: %t, %v", c.gone, c.trouble)
+	}
+}

@@ -25,7 +25,8 @@ func TestHasNews(t *testing.T) {
 		{content{size: 5, listed: 5, read: 5, again: true}, false},
 		{content{size: 5, listed: 5, read: 5, ended: true}, true},
 		{content{size: 5, listed: 5, read: 5, ended: true, told: true}, false},
-		{content{ended: true}, false}, // it was not reported
+		{content{size: 5, read: 5, ended: true}, true}, // it was read by an earlier process
+		{content{ended: true}, false},                  // it was not reported
 		{content{size: 5, whole: true}, false},
 		{content{size: 5, whole: true, ended: true}, true},
 		{content{size: 5, listed: 5, whole: true, ended: true, told: true}, false},

@@ -14,7 +14,8 @@ func TestOddFingerprints(t *testing.T) {
 		t.Fatal(good, ok)
 	}
 	for _, p := range []FileFingerprint{
-		{End: 16, Len: -1}, {End: 16, Len: 17}, {End: 15, Len: 16, Sum: good.Sum}, {End: 17, Len: 16, Sum: good.Sum}, {End: 16, Len: 16}, {End: math.MaxInt64, Len: math.MaxInt64},
+		{}, {End: 16, Len: -1}, {End: 16, Len: 17}, {End: 15, Len: 16, Sum: good.Sum},
+		{End: 17, Len: 16, Sum: good.Sum}, {End: 16, Len: 16}, {End: math.MaxInt64, Len: math.MaxInt64},
 	} {
 		if p.Matches(in) {
 			t.Errorf("%+v matches", p)

@@ -1,8 +1,11 @@
 package follow
 
 import (
+	"context"
+	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -82,6 +85,19 @@ func TestRecognize(t *testing.T) {
 		if err != nil || same != want[0] || certain != want[1] {
 			t.Errorf("%s: the same: %t, certain: %t, %v", folder, same, certain, err)
 		}
+	}
+	t.Chdir(filepath.Join(dir, "moved"))
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, _, err := Recognize(ctx, "./*.log", state); !errors.Is(err, context.Canceled) {
+		t.Errorf("cancelled: %v", err)
+	}
+	unread := State{Next: state.Next, Files: slices.Clone(state.Files)}
+	for i := range unread.Files {
+		unread.Files[i].Read, unread.Files[i].Tail = 0, FileFingerprint{}
+	}
+	if same, _, err := Recognize(t.Context(), "./*.log", unread); same || err != nil {
+		t.Errorf("files of which nothing was read: the same: %t, %v", same, err)
 	}
 	if _, _, err := Recognize(t.Context(), "[", state); err == nil {
 		t.Error("a pattern that is none")

@@ -2,6 +2,7 @@ package follow
 
 import (
 	"os"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -120,4 +121,54 @@ func TestTruncatedWhileBusy(t *testing.T) {
 		}
 	}
 	r.exactly(l.must)
+}
+
+// TestBeginsLike: a file may become a copy of a content only while all that is known of their beginnings is the same.
+func TestBeginsLike(t *testing.T) {
+	l := newLogger(t)
+	const old = "first line\nsecond line\n"
+	head, _ := fingerprintAt(strings.NewReader(old), int64(len(old)))
+	c := &content{read: 100, first: []byte(old[:5]), head: head}
+	for i, tt := range []struct {
+		text string
+		want bool
+	}{{old[:3], true}, {"other", false}, {old, true}, {old + "more\n", true}, {strings.Replace(old, "second", "latest", 1), false}} {
+		name := strconv.Itoa(i)
+		l.write(name, tt.text)
+		file, err := os.Open(l.path(name))
+		l.check(err)
+		if got := c.beginsLike(&openFileHandle{f: file}, int64(len(tt.text))); got != tt.want {
+			t.Errorf("%q: %t", tt.text, got)
+		}
+		l.check(file.Close())
+	}
+}
+
+// TestCopyOfRemoved: a rotated file goes on with a removed one only if rows of that were reported, and are known to be its first ones.
+func TestCopyOfRemoved(t *testing.T) {
+	l := newLogger(t)
+	l.burst("app.log", 5)
+	f, err := New(l.path("app.log"), Options{})
+	l.check(err)
+	defer f.Close()
+	find(t, f, 1<<20)
+	l.copy("app.log", "app.log.1")
+	stat, err := pathFacts(l.path("app.log.1"))
+	l.check(err)
+	c := f.all[1]
+	known := *c
+	for name, change := range map[string]func(){
+		"":                    func() {},
+		"truncated before":    func() { c.gone = true },
+		"read only whole":     func() { c.whole = true },
+		"not reported":        func() { c.listed, c.read = 0, 0 },
+		"without fingerprint": func() { c.head = FileFingerprint{} },
+	} {
+		*c = known
+		c.removed = true
+		change()
+		if found := f.copyOfRemoved(matchedFile{path: l.path("app.log.1"), fileStat: stat}) == c; found != (name == "") {
+			t.Errorf("%q: it goes on in the copy: %t", name, found)
+		}
+	}
 }

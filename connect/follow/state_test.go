@@ -152,3 +152,23 @@ func TestStateOfRotatedFile(t *testing.T) {
 		})
 	}
 }
+
+// TestStateOfRemovedFile: a file that was removed counts as gone only once all of it is read.
+func TestStateOfRemovedFile(t *testing.T) {
+	l := newLogger(t)
+	l.burst("a.log", 5)
+	f, err := New(l.path("a.log"), Options{})
+	l.check(err)
+	defer f.Close()
+	find(t, f, 0)
+	l.remove("a.log")
+	find(t, f, 0)
+	for _, isRead := range []bool{false, true} {
+		if isRead {
+			f.Read(1, f.State().Files[0].Size)
+		}
+		if files := f.State().Files; len(files) != 1 || files[0].Gone != isRead {
+			t.Errorf("read: %t: %+v", isRead, files)
+		}
+	}
+}
