@@ -35,4 +35,9 @@ func TestDescribe(t *testing.T) {
 	if got := (Column{}).Describe("c", nil); got != "c" {
 		t.Errorf("a whole column is %q", got)
 	}
+	for _, index := range []int{-1, 1} {
+		if got := (Column{Index: index, Type: &types.INT}).Describe("c", types.Schema{{Name: "c", Type: types.INT}}); got != "c" {
+			t.Errorf("column %d, which is not stored, is %q", index, got)
+		}
+	}
 }

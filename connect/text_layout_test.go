@@ -37,3 +37,16 @@ func TestOtherLayouts(t *testing.T) {
 		}
 	}
 }
+
+// TestAdaptTo: a layout takes over the oddities of another file, and keeps its own escape and comment mark.
+func TestAdaptTo(t *testing.T) {
+	odd := connect.TextLayout{Delimiter: ";", Odd: true, Blanks: true, Escape: `\`, Comment: "#", CommentGuessed: true}
+	var plain connect.TextLayout
+	if plain.AdaptTo(&odd); plain != odd {
+		t.Errorf("a plain layout becomes %+v", plain)
+	}
+	own := odd
+	if own.AdaptTo(&connect.TextLayout{Escape: "^", Comment: "%"}); own != odd {
+		t.Errorf("an odd layout becomes %+v", own)
+	}
+}

@@ -192,6 +192,7 @@ func TestWholeGuesses(t *testing.T) {
 		{"1 2 3 4 12a", `STRING`},
 		{"1 2 3 4 5_or_6", `STRING; numbers and other text: TRY_CAST(x AS INT) gives INT, NULL for "5 or 6"`},
 		{"1 2 3 4 #DIV/0!", `STRING, INT but for "#DIV/0!", alone true`},
+		{"1 2 3 4 #REF1?", `STRING, INT but for "#REF1?", alone true`},
 		{"1 2 3 4 #5", `STRING; numbers and other text: TRY_CAST(x AS INT) gives INT, NULL for "#5"`},
 		{"2026-01-02 2026-01-03 2026-01-04 12a", `STRING, DATE but for "12a", alone true`},
 		{"1,5 2,5 3,5 4,5 n/a", `STRING; numbers with a decimal comma: TRY_CAST(replace(replace(x, '.', ''), ',', '.') AS FLOAT) gives FLOAT, NULL for "n/a"`},

@@ -99,7 +99,8 @@ func TestOtherColumns(t *testing.T) {
 		{types.STRING, []arrow.Array{number}, `column "a": an array of int64 where STRING was promised`},
 		{types.ListOf(types.INT), []arrow.Array{number}, `column "a": an array of int64 where LIST<INT> was promised`},
 		{inner, []arrow.Array{text}, `column "a": an array of string_view where STRUCT<x STRING> was promised`},
-		{inner, damage.Table(t, checked(t), 5, types.Schema{{Name: "a", Type: types.StructOf(types.Field{Name: "x", Type: types.INT})}}, 3), `column "a": an array of int64 where STRING`},
+		{inner, damage.Table(t, checked(t), 5, types.Schema{{Name: "a", Type: types.StructOf(types.Field{Name: "x", Type: types.INT})}}, 3),
+			`column "a": an array of int64 where STRING`},
 		{types.ListOf(inner), []arrow.Array{damage.Table(t, checked(t), 5, types.Schema{{Name: "a", Type: types.ListOf(types.INT)}}, 3)[0]}, `column "a": an array of int64 where STRUCT<x STRING> was promised`},
 	} {
 		var out damage.Out

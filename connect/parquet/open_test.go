@@ -74,15 +74,23 @@ func TestSchemas(t *testing.T) {
 		{"tuple", []meta.Element{branch("l", meta.Optional, meta.List, 1), branch("l_tuple", meta.Repeated, meta.None, 1), value("a", meta.Required, meta.Int32, meta.None)}, "LIST<STRUCT<a INT32>>"},
 		{"bare", []meta.Element{value("l", meta.Repeated, meta.Boolean, meta.None)}, "LIST<BOOL>"},
 		{"map", []meta.Element{branch("m", meta.Optional, meta.Map, 1), branch("kv", meta.Repeated, meta.None, 2), value("k", meta.Required, meta.ByteArray, meta.String), value("v", meta.Optional, meta.Int64, meta.None)}, "LIST<STRUCT<key STRING, value INT>>"},
-		{"old list of lists", []meta.Element{branch("l", meta.Optional, meta.List, 1), branch("e", meta.Repeated, meta.List, 1), value("v", meta.Repeated, meta.Int32, meta.None)}, "LIST<LIST<INT32>>"},
-		{"repeated field of an element", []meta.Element{branch("l", meta.Optional, meta.List, 1), branch("e", meta.Repeated, meta.None, 1), value("v", meta.Repeated, meta.Int32, meta.None)}, "LIST<STRUCT<v LIST<INT32>>>"},
+		{"old list of lists", []meta.Element{
+			branch("l", meta.Optional, meta.List, 1), branch("e", meta.Repeated, meta.List, 1), value("v", meta.Repeated, meta.Int32, meta.None),
+		}, "LIST<LIST<INT32>>"},
+		{"repeated field of an element", []meta.Element{
+			branch("l", meta.Optional, meta.List, 1), branch("e", meta.Repeated, meta.None, 1), value("v", meta.Repeated, meta.Int32, meta.None),
+		}, "LIST<STRUCT<v LIST<INT32>>>"},
 		{"bare structures", []meta.Element{branch("l", meta.Repeated, meta.None, 1), value("v", meta.Required, meta.Int32, meta.None)}, "LIST<STRUCT<v INT32>>"},
-		{"map without values", []meta.Element{branch("m", meta.Optional, meta.Map, 1), branch("kv", meta.Repeated, meta.None, 1), value("k", meta.Required, meta.Int32, meta.None)}, "LIST<STRUCT<k INT32>>"},
+		{"map without values", []meta.Element{
+			branch("m", meta.Optional, meta.Map, 1), branch("kv", meta.Repeated, meta.None, 1), value("k", meta.Required, meta.Int32, meta.None),
+		}, "LIST<STRUCT<k INT32>>"},
 		{"short interval", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.Interval, Length: 11}}, "has a logical type"},
 		{"long half float", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.Float16, Length: 4}}, "has a logical type"},
 		{"short UUID", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Logical: meta.UUID, Length: 8}}, "has a logical type"},
 		{"widest", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray, Length: 256 << 20}}, "BYTES"},
-		{"two refused fields", []meta.Element{branch("s", meta.Optional, meta.None, 2), value("t", meta.Optional, meta.ByteArray, meta.Date), value("u", meta.Optional, meta.ByteArray, meta.Date)}, "its field t has"},
+		{"two refused fields", []meta.Element{
+			branch("s", meta.Optional, meta.None, 2), value("t", meta.Optional, meta.ByteArray, meta.Date), value("u", meta.Optional, meta.ByteArray, meta.Date),
+		}, "its field t has"},
 		{"json", []meta.Element{value("j", meta.Optional, meta.ByteArray, meta.JSON)}, "JSON"},
 		{"wide decimal", []meta.Element{decimal}, "is a DECIMAL(39,0)"},
 		{"decimal of all digits behind the point", []meta.Element{{Name: "d", IsLeaf: true, Physical: meta.Int32, Logical: meta.Decimal, Precision: 2, Scale: 2}}, "DECIMAL(2,2)"},

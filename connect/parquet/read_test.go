@@ -198,7 +198,8 @@ func TestSplitOfAnotherFile(t *testing.T) {
 	for _, more := range []int64{-1, 1} {
 		split := splits[0]
 		split.Length += more
-		if _, err := src.Open(t.Context(), split, connect.Scan{Alloc: memory.DefaultAllocator}); err == nil || !strings.Contains(err.Error(), "has changed since it was opened") {
+		_, err := src.Open(t.Context(), split, connect.Scan{Alloc: memory.DefaultAllocator})
+		if err == nil || !strings.Contains(err.Error(), "has changed since it was opened") {
 			t.Errorf("%d bytes more: %v", more, err)
 		}
 	}

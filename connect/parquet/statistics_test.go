@@ -203,7 +203,8 @@ func TestUnusableStatistics(t *testing.T) {
 		{"read as another type", number, assembledChunk{2, flat, bounds}, types.Schema{{Name: "a", Type: types.DecimalOf(5, 1)}}, 0},
 		{"no such column", number, assembledChunk{2, flat, bounds}, nil, 1},
 		{"a damaged maximum", number, assembledChunk{2, flat, meta.Statistics{Min: []byte(plainInt32s(-7)), Max: eight[:3]}}, nil, 0},
-		{"a list", value("a", meta.Repeated, meta.Int32, meta.None), assembledChunk{2, pageV1(2, meta.Plain, levelRuns(0, 0)+levelRuns(1, 1)+plainInt32s(7, 8)), bounds}, nil, 0},
+		{"a list", value("a", meta.Repeated, meta.Int32, meta.None),
+			assembledChunk{2, pageV1(2, meta.Plain, levelRuns(0, 0)+levelRuns(1, 1)+plainInt32s(7, 8)), bounds}, nil, 0},
 	} {
 		src := open(t, assembleFile(1, []meta.Element{c.elem}, nil, assembledGroup{2, []assembledChunk{c.chunk}}), connect.Options{Columns: c.as}).(*Source)
 		splits, err := src.Splits(0)
