@@ -73,7 +73,7 @@ func hasLines(head []byte, eof bool) bool {
 		return true
 	}
 	_, err := scanValue(head, 0, 0)
-	return err != nil && (eof || err.at < len(head))
+	return err != nil && (eof || !err.mayBeCut(head))
 }
 
 // rowKindOf returns what the rows of a file are made of, by those that its head holds. A few that are no objects among objects are faults.

@@ -154,3 +154,15 @@ func TestNamesInFirstArray(t *testing.T) {
 		src.Close()
 	}
 }
+
+// TestLongFirstValue has a first value on several lines, which the look for the layout cuts at each byte of each kind of token.
+func TestLongFirstValue(t *testing.T) {
+	const head, rest = "{\n \"pad\": \"", "\",\n \"a\": \"\\u00e9\\n\",\n \"b\": [true, null, -Infinity, -1.5e+3]\n}\n"
+	for cut := -3; cut < len(rest); cut++ {
+		data := head + strings.Repeat("x", 4096-len(head)-cut) + rest
+		schema, got, err := read(t, data+data, 0, connect.Options{})
+		if names := strings.Join(schema.Names(), " "); err != nil || names != "pad a b" || got.Count != 2 {
+			t.Errorf("cut %d bytes behind the first text: columns %s, %d rows, %v", cut, names, got.Count, err)
+		}
+	}
+}

@@ -18,8 +18,15 @@ type syntaxError struct {
 	msg string
 }
 
+const unclosedString = "a string is not closed"
+
 func (e *syntaxError) Error() string {
 	return fmt.Sprintf("not valid JSON: %s at byte %d of the row", e.msg, e.at+1)
+}
+
+// mayBeCut reports whether the error may come from the end of text alone. That of a cut string, word or escape points to its beginning.
+func (e *syntaxError) mayBeCut(text []byte) bool {
+	return e.msg == unclosedString || len(text)-e.at < len("Infinity") // the longest word
 }
 
 // token has the kind of a value by its first byte: { [ " t f n, or 0 for a number.
@@ -140,7 +147,7 @@ func scanString(b []byte, i int) (end int, err *syntaxError) {
 			i += n - 1
 		}
 	}
-	return 0, &syntaxError{start, "a string is not closed"}
+	return 0, &syntaxError{start, unclosedString}
 }
 
 // plainEnd returns where the first quote, backslash or control character is from i on, or a place behind which fewer than eight bytes are left. It looks at
