@@ -20,7 +20,7 @@ const maxSnapshotFiles = 8192
 // they have grown: some are logs, which always do.
 const snapshotTries, growthTries = 20, 5
 
-// Snapshot opens the files whose paths list returns. It returns nil for too many.
+// Snapshot opens the files whose paths list returns. It returns nil for too many, and if one is missing at each try.
 func (t *Transaction) Snapshot(list func() ([]string, error)) (*Snapshot, []string, error) {
 	names, err := list()
 	if err != nil || len(names) > min(maxSnapshotFiles, descriptorLimit()/4) {
@@ -38,6 +38,9 @@ func (t *Transaction) Snapshot(list func() ([]string, error)) (*Snapshot, []stri
 		now, err := list()
 		if err != nil {
 			return nil, nil, errors.Join(err, s.Close())
+		}
+		if s == nil && try == snapshotTries { // the error is told by the code that reads the missing file
+			return nil, names, nil
 		}
 		if s != nil && slices.Equal(now, names) && s.isCurrent(try < growthTries) || try == snapshotTries {
 			for path, f := range s.files {

@@ -54,3 +54,12 @@ func TestSnapshotOfEverNewFiles(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// TestSnapshotOfVanishingFiles: a listed file that is never there is left to the code that reads it.
+func TestSnapshotOfVanishingFiles(t *testing.T) {
+	t.Chdir(t.TempDir())
+	s, names, err := (&Transaction{}).Snapshot(func() ([]string, error) { return []string{"gone"}, nil })
+	if err != nil || len(names) != 1 || s.File("gone") != nil {
+		t.Error(names, err)
+	}
+}
