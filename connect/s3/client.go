@@ -104,8 +104,13 @@ func (c *client) List(ctx context.Context, pattern string) ([]external.FileInfo,
 				found = append(found, external.FileInfo{Address: "s3://" + bucket + "/" + key, Size: o.Size, Version: strings.Trim(o.ETag, `"`), Modified: o.LastModified})
 			}
 		}
-		if next = page.NextContinuationToken; !page.IsTruncated || next == "" {
+		if !page.IsTruncated {
 			return found, nil
+		}
+		if next = page.NextContinuationToken; next == "" { // as stores do that know only the first version of the request
+			return nil, &connect.Error{
+				File: pattern, Msg: "the store lists only some of the objects, and names no page with the others", Hint: "write more of the name before the first wildcard",
+			}
 		}
 	}
 }

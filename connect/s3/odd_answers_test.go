@@ -179,3 +179,14 @@ func TestUploadEndsAtRefusedPart(t *testing.T) {
 		}
 	})
 }
+
+// TestListWithoutItsRest: a store that cuts a list off and names no next page must not make a table of some of the objects.
+func TestListWithoutItsRest(t *testing.T) {
+	c := clientOf(func(w http.ResponseWriter, _ *http.Request) bool {
+		_, _ = io.WriteString(w, "<ListBucketResult><IsTruncated>true</IsTruncated><Contents><Key>x</Key></Contents></ListBucketResult>")
+		return false
+	}, nil)
+	if list, err := c.List(t.Context(), "s3://b/*"); err == nil || !strings.Contains(err.Error(), "lists only some of the objects") {
+		t.Error(list, err)
+	}
+}
