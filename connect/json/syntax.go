@@ -5,7 +5,9 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math/bits"
+	"strings"
 
+	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/text"
 )
 
@@ -18,10 +20,16 @@ type syntaxError struct {
 	msg string
 }
 
-const unclosedString = "a string is not closed"
+const (
+	syntaxErrorPrefix = "not valid JSON: "
+	unclosedString    = "a string is not closed"
+)
+
+// IsSyntaxError reports whether an error is about a row that is not JSON. Formats that are rewritten to JSON describe such rows themselves.
+func IsSyntaxError(e *connect.Error) bool { return strings.HasPrefix(e.Msg, syntaxErrorPrefix) }
 
 func (e *syntaxError) Error() string {
-	return fmt.Sprintf("not valid JSON: %s at byte %d of the row", e.msg, e.at+1)
+	return fmt.Sprintf("%s%s at byte %d of the row", syntaxErrorPrefix, e.msg, e.at+1)
 }
 
 // mayBeCut reports whether the error may come from the end of text alone. That of a cut string, word or escape points to its beginning.

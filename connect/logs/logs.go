@@ -63,10 +63,12 @@ func Open(ctx context.Context, in scan.Input, display, name string, o connect.Op
 	})
 	src, err := json.Open(ctx, lines, display, "jsonl", o)
 	if err != nil {
-		return nil, err
+		return nil, describeMisfit(err, name)
 	}
-	objects := src.Walker
-	src.Walker = func(cols []int, all bool) scan.Walker { return &walker{objects(cols, all), name} }
+	objects := src.Nested
+	src.Nested = func(wanted []scan.WantedColumn, all bool) scan.Walker {
+		return &walker{objects(wanted, all).(objectWalker), name}
+	}
 	return src, nil
 }
 

@@ -2,6 +2,7 @@ package logs
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/internal/conntest"
+	"github.com/rainsql/rainsql/expr/types"
 )
 
 func TestLines(t *testing.T) {
@@ -93,5 +95,40 @@ func TestLineEndsOfWindows(t *testing.T) {
 	defer src.Close()
 	if got, err := conntest.Read(src, 0, memory.DefaultAllocator, conntest.Columns(src), 0); err != nil || fmt.Sprint(got.Rows) != "[[1] [2]]" {
 		t.Errorf("%q, %v", got.Rows, err)
+	}
+}
+
+// TestLinesOfOtherForms: with on_error = 'fail' such a line is told in the terms of the log, within the sample and behind it, read or counted.
+func TestLinesOfOtherForms(t *testing.T) {
+	const access = `::1 - - [05/Jan/2026:10:00:00 +0000] "GET / HTTP/1.1" 200 5`
+	known := connect.PlanningNotes{KnownColumns: types.Schema{{Name: "n", Type: types.INT}}}
+	for _, c := range []struct {
+		format, line string
+		notes        connect.PlanningNotes
+	}{{format: "combined", line: access}, {format: "syslog", line: "Feb  3 01:02:03 box app: up"}, {format: "logfmt", line: "n=1"}, {"logfmt", "n=1", known}} {
+		for _, columns := range [][]connect.Column{nil, {{}}} {
+			in := conntest.File{Data: []byte(c.line + "\na stack trace\n")}
+			src, err := Open(t.Context(), in, "t", c.format, connect.Options{OnError: "fail", PlanningNotes: c.notes})
+			if err == nil {
+				_, err = conntest.Read(src, 0, memory.DefaultAllocator, columns, 0)
+				src.Close()
+			}
+			if want := "t:2: the line is not one of format " + c.format + "; on_error = 'skip'"; err == nil || !strings.HasPrefix(err.Error(), want) {
+				t.Errorf("%s, %d columns: %v", c.format, len(columns), err)
+			}
+		}
+	}
+}
+
+// TestKeyBehindSample: a new key is a wrong guess, not a line of another form.
+func TestKeyBehindSample(t *testing.T) {
+	o := connect.Options{PlanningNotes: connect.PlanningNotes{KnownColumns: types.Schema{{Name: "n", Type: types.INT}}}}
+	src, err := Open(t.Context(), conntest.File{Data: []byte("n=1 m=2\n")}, "t", "logfmt", o)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer src.Close()
+	if _, err := conntest.Scan(src, 0, connect.Scan{Columns: conntest.Columns(src), All: true, Alloc: memory.DefaultAllocator}); !errors.Is(err, connect.ErrGuess) {
+		t.Error(err)
 	}
 }
