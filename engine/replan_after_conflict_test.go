@@ -19,6 +19,7 @@ import (
 // soon. Rows that have left, and a caller that has gone, allow no second run.
 func TestReplannedStatements(t *testing.T) {
 	const many = 10 // failures: more than a reader tries
+	const piped = "FROM t TEE INTO '" + os.DevNull + "' (format = 'csv') INTO 'out.csv'"
 	unknownPlan := errors.New("not a graph: not a plan: json: unknown field")
 	wrongGuess := &connect.Error{File: "t.csv", Msg: "a row does not fit", Err: connect.ErrGuess}
 	for name, tc := range map[string]struct {
@@ -35,7 +36,7 @@ func TestReplannedStatements(t *testing.T) {
 		"an insert":                {text: "INSERT INTO p VALUES (7)", err: dag.ErrChanged, failures: many, runs: many + 1},
 		"a load by key":            {text: "FROM t INTO 'p.parquet' (key = n)", err: dag.ErrChanged, failures: many, runs: many + 1},
 		"a reader":                 {text: "FROM t INTO 'out.csv'", err: dag.ErrChanged, failures: many, runs: 5, want: dag.ErrChanged.Error()},
-		"a conflict behind a pipe": {text: "FROM t TEE INTO '" + os.DevNull + "' (format = 'csv') INTO 'out.csv'", err: sdfs.ErrConflict, failures: 1, runs: 1, want: sdfs.ErrConflict.Error()},
+		"a conflict behind a pipe": {text: piped, err: sdfs.ErrConflict, failures: 1, runs: 1, want: sdfs.ErrConflict.Error()},
 		"an earlier server":        {text: "FROM p", err: unknownPlan, failures: 1, runs: 2},
 		"rows have left":           {text: "FROM p", err: unknownPlan, failures: 1, late: true, runs: 1, want: unknownPlan.Error()},
 		"the table is gone":        {text: "FROM 't.csv'", err: unknownPlan, failures: 1, drops: true, runs: 1, want: `no file "t.csv"`},

@@ -524,7 +524,8 @@ func TestIncompleteBackup(t *testing.T) {
 		if err := begun.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Backup(t.Context(), s.Store, tiny(disk), BackupOptions{}); (err == nil) != incomplete || err != nil && !strings.Contains(err.Error(), "files of its own") {
+		_, err = Backup(t.Context(), s.Store, tiny(disk), BackupOptions{})
+		if (err == nil) != incomplete || err != nil && !strings.Contains(err.Error(), "files of its own") {
 			t.Errorf("a backup to %q: %v", names, err)
 		}
 	}

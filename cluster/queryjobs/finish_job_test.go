@@ -128,7 +128,6 @@ func TestStopJob(t *testing.T) {
 		"cut off":          {errCutOff, nil, []string{aborted + "the server that was asked has lost the others"}},
 		"other error":      {errNoAnswer, nil, []string{"error: no answer"}},
 		"server has ended": {errClientGone, stopped, []string{aborted + "the server is stopping"}},
-		"a user is sooner": {byUser, stopped, []string{"client: cancelled: bob ended it", `log: end cancelled "bob ended it" n1`}},
 		"silent log": {byUser, func(_ *testing.T, r *recordedJob) {
 			r.record.answer = func(state.Entry) (client.Outcome, error) { return client.Outcome{}, errNoAnswer }
 		}, []string{`log: end cancelled "bob ended it" n1`, aborted + "no answer"}},
@@ -227,5 +226,14 @@ func TestChangedFilesOfCancelledJob(t *testing.T) {
 		if got := r.endMessage(&state.Job{Status: end}, r.attempt).GetStatus(); got != want {
 			t.Errorf("%s: %s", end, got)
 		}
+	}
+}
+
+// TestCancelOnStoppingServer: a job that a user has ended is over by the log, though its server stops. The client may not learn it.
+func TestCancelOnStoppingServer(t *testing.T) {
+	r := recordJob(t, rowsGraph(), 1, 2)
+	r.gateway.cancel(errStopping)
+	if err := r.stopJob(&cancelError{"bob ended it"}); r.job(t).Status != state.Cancelled {
+		t.Error(r.outcome(err))
 	}
 }

@@ -37,7 +37,8 @@ func TestEvictedServerIsNotAsked(t *testing.T) {
 		t.Errorf("%v, %v", jobs, slots)
 	}
 	id := nodeOf(2).Node
-	if _, note := other.fetchTasks(t.Context(), r.record.State(), &api.JobInfo{Gateway: id[:], GatewayName: "n2", Attempts: 1}); !strings.Contains(note, "not there any more") {
+	job := &api.JobInfo{Gateway: id[:], GatewayName: "n2", Attempts: 1}
+	if _, note := other.fetchTasks(t.Context(), r.record.State(), job); !strings.Contains(note, "not there any more") {
 		t.Error(note)
 	}
 }

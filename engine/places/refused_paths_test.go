@@ -83,7 +83,8 @@ func TestWithoutHome(t *testing.T) {
 	epoch.FixedColumns, epoch.KnownColumns = true, oneColumn
 	_, _, following := Open(t.Context(), p, "~/*.csv", epoch)
 	wantErrors(t, "the home directory is not known", map[string]error{
-		"a missing file": p.MissingFileError("~/a.csv"), "a folder": p.CreateFolder("~/d/a.csv"), "a sink": errorOf(newSink(p, "~/a.csv", oneColumn, o)), "an epoch": following,
+		"a missing file": p.MissingFileError("~/a.csv"), "a folder": p.CreateFolder("~/d/a.csv"),
+		"a sink": errorOf(newSink(p, "~/a.csv", oneColumn, o)), "an epoch": following,
 	})
 }
 
