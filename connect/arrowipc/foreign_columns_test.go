@@ -44,7 +44,7 @@ func recordOf(cols ...arrow.Array) arrow.RecordBatch {
 
 func columnOf(t *testing.T, typ arrow.DataType, values string) arrow.Array {
 	t.Helper()
-	col, _, err := array.FromJSON(memory.DefaultAllocator, typ, strings.NewReader(values), array.WithUseNumber())
+	col, _, err := array.FromJSON(memory.DefaultAllocator, typ, strings.NewReader(values))
 	if err != nil {
 		t.Fatalf("%s: %v", typ, err)
 	}
