@@ -96,7 +96,7 @@ func TestBoundariesOfLists(t *testing.T) {
 		{"generate_series(TIMESTAMP '2026-01-01', TIMESTAMP '2026-01-02', INTERVAL '0 days')", "[]"},
 		{"coalesce({a: 1, b: 2}, {a: 1})", "ERROR: coalesce does not take"},
 		{"struct_pack(1, 2)", "ERROR: the name of a struct's field is a constant text"},
-		{"{a: DATE '2026-01-01'}::STRUCT<a BOOL>", "ERROR"},
+		{"list_avg([INTERVAL '-2562047 hours'])", "-106751 days -23:00:00"},
 		{"1 between [1] and 2", "ERROR: cannot be compared"}, {"1 between 0 and [1]", "ERROR: cannot be compared"},
 	})
 }
@@ -142,5 +142,26 @@ func TestPatternOfEachBatch(t *testing.T) {
 			t.Errorf("rows %v: %s, want %s", batch.sel, got, batch.want)
 		}
 		a.Release()
+	}
+}
+
+// TestColumnInErrors: the error of a cast names a column if it is the only one that the value is made of.
+func TestColumnInErrors(t *testing.T) {
+	mem := checked(t)
+	in := testInput(t, mem)
+	defer vec.ReleaseAll(in.Cols)
+	for src, isNamed := range map[string]bool{"s::INT": true, "concat(s, s)::INT": true, "concat(k, s)::INT": false} {
+		_, err := show(t, mem, parse(t, src, testCols...), in, nil)
+		if err == nil || strings.Contains(err.Error(), `"s"`) != isNamed {
+			t.Errorf("%s: %v", src, err)
+		}
+	}
+}
+
+// TestRefusedCastOfField refuses a STRUCT with a field that no value converts to.
+func TestRefusedCastOfField(t *testing.T) {
+	of := func(field types.Type) types.Type { return types.StructOf(types.Field{Name: "a", Type: field}) }
+	if _, err := NewCast(&Column{Name: "s", T: of(types.DATE)}, of(types.BOOL), false); err == nil || !strings.Contains(err.Error(), "DATE") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -19,6 +19,7 @@ func TestNames(t *testing.T) {
 		"FROM 't.csv' AS a TRANSFORM n":                                    "n INT",
 		"FROM 't.csv' TRANSFORM n, k FILTER zzz DROP zzz, k RENAME n AS m": "m INT",
 		"FROM 'missing.csv' TRANSFORM n":                                   "",
+		"FROM 't.csv' TRANSFORM n, n":                                      "n INT, n INT",
 		"TRANSFORM 1 AS x":                                                 "x INT",
 		"FROM (FROM 't.csv' TRANSFORM n, k) AS a JOIN (FROM 'u.csv' TRANSFORM n, at) AS b ON a.n = b.n": "a.n INT twice, a.k STRING, b.n INT twice, b.at TIMESTAMP",
 		"FROM (FROM 't.csv' TRANSFORM n, k) AS a JOIN (FROM 'u.csv' TRANSFORM n, at) AS b USING (n)":    "n INT, a.n INT hidden, a.k STRING, b.n INT hidden, b.at TIMESTAMP",
