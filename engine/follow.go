@@ -129,8 +129,8 @@ func (cat *catalog) tableFromFirstRows(ctx context.Context, p places.Place, path
 		}
 	}
 	if err == nil && cat.canWait && earlier == nil {
-		if err = checkTypesKnown(ctx, src, resolved); err != nil {
-			err = errors.Join(connect.WithFile(err, path), src.Close())
+		if err := checkTypesKnown(ctx, src, resolved); err != nil { // the header has more columns than the options
+			return nil, cat.awaitSource(ctx, p, path, o, errors.Join(connect.WithFile(err, path), src.Close()))
 		}
 	}
 	if err == nil {

@@ -49,12 +49,17 @@ func (cat *catalog) tableWithoutRows(ctx context.Context, p places.Place, path s
 		}
 		return &analyze.Table{Options: resolved, Schema: schema}, nil
 	}
+	return nil, cat.awaitSource(ctx, p, path, o, cause)
+}
+
+// awaitSource notes a source for whose first rows the script may wait. It returns the error until then.
+func (cat *catalog) awaitSource(ctx context.Context, p places.Place, path string, o connect.Options, cause error) error {
 	if cat.canWait {
 		there := p.WithContext(ctx)
 		if stored, ok := there.(places.StorePlace); ok {
 			there = stored.Unversioned()
 		}
-		cat.awaited = append(cat.awaited, awaitedSource{place: there, path: path, options: o, missing: missing})
+		cat.awaited = append(cat.awaited, awaitedSource{place: there, path: path, options: o, missing: errors.Is(cause, fs.ErrNotExist)})
 	}
 	if told, ok := errors.AsType[*connect.Error](cause); ok {
 		more := *told
@@ -62,7 +67,7 @@ func (cat *catalog) tableWithoutRows(ctx context.Context, p places.Place, path s
 		cause = &more
 	}
 	cat.faults = append(cat.faults, cause)
-	return nil, cause
+	return cause
 }
 
 // missingFileNotice is the notice about a file that is waited for, with the name of one that may be meant.

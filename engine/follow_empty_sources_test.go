@@ -24,10 +24,11 @@ func TestAwaitedSources(t *testing.T) {
 	check(t, errors.Join(err, w.Close()))
 	const row = "n,t\n7,INT\n"
 	for _, tc := range []struct {
-		name, first, later, verbs string
-		want, wrong               string
+		name, first, later, options, verbs string
+		want, wrong                        string
 	}{
 		{name: "a.csv", first: "n,s\n", later: "7,x\n", want: row},
+		{name: "a.csv", first: "n,s\n", later: "7,x\n", options: "(columns = (s STRING))", want: row},
 		{name: "a.tsv", first: "n\ts\n", later: "7\tx\n", want: row},
 		{name: "a.csv.gz", first: packed.String()[:12], later: packed.String()[12:], want: row},
 		{name: "a.csv", later: "n\n7\n", want: row},
@@ -43,7 +44,7 @@ func TestAwaitedSources(t *testing.T) {
 			}
 			h, ended := &told{}, make(chan error, 1)
 			go func() {
-				text := "FROM '" + tc.name + "' FOLLOW " + tc.verbs + " TRANSFORM n, typeof(n) AS t LIMIT 1"
+				text := "FROM '" + tc.name + "' " + tc.options + " FOLLOW " + tc.verbs + " TRANSFORM n, typeof(n) AS t LIMIT 1"
 				ended <- e.NewSession(nil).Run(t.Context(), "test", text, h)
 			}()
 			time.Sleep(time.Second)
@@ -80,4 +81,24 @@ func TestWaitEndsByTimeLimit(t *testing.T) {
 			t.Errorf("0s is no limit: %v", err)
 		}
 	})
+}
+
+// TestDeclaredTypesNeedNoRows: a query does not wait for the first row of a csv if the options have the type of each column.
+func TestDeclaredTypesNeedNoRows(t *testing.T) {
+	for columns, want := range map[string]bool{"n INT": true, "n INT, s STRING": false} {
+		synctest.Test(t, func(t *testing.T) {
+			e := engine.New(Store(disks.New()))
+			store, err := e.Store(t.Context())
+			check(t, err)
+			put(t, store.Store, "a.csv", "n,s\n", sdfs.Replace)
+			h := &told{}
+			s := e.NewSession(nil)
+			check(t, s.Set("time_limit", "1s"))
+			check(t, s.Run(t.Context(), "test", "FROM 'a.csv' (columns = ("+columns+")) FOLLOW", h))
+			if strings.Contains(strings.Join(h.notices, "|"), "FOLLOW waits") != want {
+				t.Errorf("%s: %q", columns, h.notices)
+			}
+			check(t, e.Close())
+		})
+	}
 }
