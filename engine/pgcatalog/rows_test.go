@@ -3,6 +3,8 @@ package pgcatalog
 import (
 	"slices"
 	"testing"
+
+	"github.com/rainsql/rainsql/expr/types"
 )
 
 // someTables is a Source with an empty table, one of unknown size, and a view.
@@ -37,5 +39,24 @@ func TestTablesAndViews(t *testing.T) {
 	}
 	if rule := ruleRows(s)[0]; rule["oid"] == rule["ev_class"] {
 		t.Error("a rule has the oid of its view")
+	}
+}
+
+// TestSchemasOfCatalogs: pg_class has each table of the catalog in its own schema.
+func TestSchemasOfCatalogs(t *testing.T) {
+	got := map[any]any{}
+	for _, r := range classRows(&session{otherClient, nil}) {
+		got[r["relname"]] = r["relnamespace"]
+	}
+	if got["pg_class"] != catalogOID || got["columns"] != informationOID {
+		t.Errorf("pg_class is in %v, columns in %v", got["pg_class"], got["columns"])
+	}
+}
+
+// TestPositionsOfColumns: information_schema counts columns from 1.
+func TestPositionsOfColumns(t *testing.T) {
+	r := (&session{otherClient, nil}).newColumnRow("public", "t", 0, types.Field{Name: "n", Type: types.INT})
+	if r["ordinal_position"] != 1 || r["dtd_identifier"] != "1" {
+		t.Error(r)
 	}
 }
