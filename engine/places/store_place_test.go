@@ -7,6 +7,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
+	"github.com/rainsql/rainsql/testing/disks"
 )
 
 // TestNamesInMessages: the path finds a file of the store, and messages call it as the caller does.
@@ -70,4 +71,29 @@ func TestRolledFolderWithUnknownColumns(t *testing.T) {
 			t.Errorf("%s: %q, %v", format, o.Format, err)
 		}
 	}
+}
+
+// TestExistsAsPlanned: a planned query sees the files that planning has seen. A pattern is no file, whatever it matches.
+func TestExistsAsPlanned(t *testing.T) {
+	s, _ := storeWith(t, map[string]string{"later": "1"})
+	a, b := dag.InputFile{Name: "a"}, dag.InputFile{Name: "b"}
+	inputs := []dag.Input{{Path: "a", Files: []dag.InputFile{a}}, {Path: "a*", Files: []dag.InputFile{a}}, {Path: "*", Files: []dag.InputFile{a, b}}}
+	p := StorePlace{ctx: t.Context(), store: s, seen: versionsOf(&dag.Graph{Inputs: inputs})}
+	for path, want := range map[string]bool{"a": true, "a*": false, "*": false, "later": false} {
+		if got := p.Exists(path); got != want {
+			t.Errorf("%s exists: %t", path, got)
+		}
+	}
+}
+
+// TestUnopenedStoreIsNotEmpty: the error of a store that cannot be opened is not taken for a missing file.
+func TestUnopenedStoreIsNotEmpty(t *testing.T) {
+	broken := errors.New("it is broken")
+	disk := disks.New()
+	disk.SetHook(func(disks.Op) disks.Fault { return disks.Fault{Err: broken} })
+	s := NewStore(sdfs.Config{FS: disk}, nil, false)
+	if _, err := s.Place(t.Context()).Open("a", "a"); !errors.Is(err, broken) {
+		t.Error(err)
+	}
+	must(t, s.Close())
 }

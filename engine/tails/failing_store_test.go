@@ -93,3 +93,12 @@ func TestNewFileWithoutFormat(t *testing.T) {
 		t.Errorf("%+v, %v", list, err)
 	}
 }
+
+// TestUnreadRangeIsFoundAgain: rows that no epoch has read are found by the next look, though the file has not changed.
+func TestUnreadRangeIsFoundAgain(t *testing.T) {
+	store, _, tail := followGated(t, "*.csv", "csv")
+	must(t, store.Append(t.Context(), "a.csv", []byte("id\n1\n")))
+	_, err := tail.FindNewRanges(t.Context())
+	must(t, err)
+	wantRanges(t, tail, "a.csv 0-5")
+}
