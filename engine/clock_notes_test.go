@@ -37,3 +37,24 @@ func TestClockNotesOfEarlierVersions(t *testing.T) {
 		})
 	}
 }
+
+// noticeCounter is a handler that counts notices.
+type noticeCounter struct {
+	droppingHandler
+	notices int
+}
+
+func (h *noticeCounter) Notice(string) { h.notices++ }
+
+// TestNoticeOfLateRows: a session is told of late rows once. A job counts them in its status instead.
+func TestNoticeOfLateRows(t *testing.T) {
+	for want, cfg := range []streamConfig{{report: func(*continuousQuery) {}}, {}} {
+		h := &noticeCounter{}
+		st := &continuousQuery{h: h, cfg: cfg}
+		st.reportUnusedRows(clockNote{late: 1})
+		st.reportUnusedRows(clockNote{late: 2})
+		if h.notices != want {
+			t.Errorf("%d notices, not %d", h.notices, want)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/rainsql/rainsql/connect"
@@ -41,6 +42,19 @@ func TestEarlierServers(t *testing.T) {
 		h := &told{}
 		if err := e.NewSession(nil).Run(t.Context(), "test", query, h); err != nil || h.String() != want {
 			t.Errorf("%s: %q, %v; want %q", query, h, err, want)
+		}
+	}
+}
+
+// TestOtherRefusalIsFinal: a query that the cluster refuses for another reason is not sent again, and ends with that reason.
+func TestOtherRefusalIsFinal(t *testing.T) {
+	refused := errors.New("ann may not ask")
+	for _, query := range []string{"FROM 'a.csv' AGGREGATE sum(n)", "FROM 'a.csv' FOLLOW INTO 'out.csv'"} {
+		e, far := client(t)
+		far.before = func(*dag.Graph) error { return refused }
+		err := e.NewSession(nil).Run(t.Context(), "test", query, &told{})
+		if !errors.Is(err, refused) || strings.Contains(err.Error(), "another session") || len(far.graphs) != 1 {
+			t.Errorf("%s: %v after %d graphs", query, err, len(far.graphs))
 		}
 	}
 }

@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -125,5 +126,20 @@ func TestGoesOnAsWritten(t *testing.T) {
 	g.has("out.csv", "who,s\nAnn,1\n\"a,b,c,d,e,f,g,h,i,j\",120\nBob,4\n")
 	if got, err := enginetest.Run(t, engine.Config{}, nil, "test", "FROM './n.csv' LIMIT 1"); err == nil && strings.HasPrefix(got, "who,n\n") {
 		t.Error("the file looks as it did, so this test shows nothing")
+	}
+}
+
+// TestNoticeOfOtherBytes: FOLLOW says that it reads only columns of UTF-8 if a file has others, and only then.
+func TestNoticeOfOtherBytes(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for text, want := range map[string]bool{"a;b\n1;K\xF6ln\n": true, "a;b\n1;Köln\n": false} {
+		check(t, os.WriteFile("f.csv", []byte(text), 0o600))
+		h := &told{}
+		e := engine.New(engine.WithCuts(engine.Config{}, func(string) []int64 { return []int64{int64(len(text))} }))
+		check(t, e.NewSession(nil).Run(t.Context(), "test", "FROM './f.csv' FOLLOW TRANSFORM a", h))
+		check(t, e.Close())
+		if slices.Contains(h.notices, "./f.csv: is not written in UTF-8: FOLLOW reads the columns that are") != want {
+			t.Errorf("%q: %q", text, h.notices)
+		}
 	}
 }

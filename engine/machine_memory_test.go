@@ -57,3 +57,25 @@ func TestUsableMemory(t *testing.T) {
 		}
 	}
 }
+
+// TestMemoryLimitOfSession: the setting comes before the configuration. Without either, the servers of a cluster use their own memory, not the client's.
+func TestMemoryLimitOfSession(t *testing.T) {
+	for _, tc := range []struct {
+		cfg     Config
+		setting string
+		want    int64
+	}{
+		{Config{}, "", defaultMemoryLimit()}, {Config{MemoryLimit: 7}, "", 7}, {Config{MemoryLimit: 7}, "64MiB", 64 << 20},
+		{Config{Remote: true}, "", 0}, {Config{Remote: true, MemoryLimit: 7}, "", 7},
+	} {
+		s := New(tc.cfg).NewSession(nil)
+		if tc.setting != "" {
+			if err := s.Set("memory_limit", tc.setting); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := s.memoryLimit(); got != tc.want {
+			t.Errorf("configured %d, remote %t, set %q: %d, not %d", tc.cfg.MemoryLimit, tc.cfg.Remote, tc.setting, got, tc.want)
+		}
+	}
+}

@@ -1,15 +1,19 @@
 package engine_test
 
 import (
+	"context"
 	"errors"
 	"os"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/internal/enginetest"
 	"github.com/rainsql/rainsql/sdfs"
+	"github.com/rainsql/rainsql/testing/disks"
 )
 
 // growing is a file that a query has read as far as it went when the query began.
@@ -193,4 +197,27 @@ func TestLateAfterRestart(t *testing.T) {
 	}
 	g.has("out.csv", "window_start,window_end,c,s\n2026-01-01T10:00:00Z,2026-01-01T10:01:00Z,1,1\n2026-01-01T10:05:00Z,2026-01-01T10:06:00Z,1,2\n2026-01-01T10:09:00Z,2026-01-01T10:10:00Z,1,4\n")
 	g.has("late.csv", "at,n\n2026-01-01T10:00:20Z,3\n")
+}
+
+// TestJobKeepsColumns: a job that goes on with its own text has the columns that it had, even if the rows that are there now lack one.
+func TestJobKeepsColumns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e := engine.New(Store(disks.New()))
+		store, err := e.Store(t.Context())
+		check(t, err)
+		for _, row := range []string{`{"n":1,"k":"a"}`, `{"n":2}`} {
+			put(t, store.Store, "a.jsonl", row+"\n", sdfs.Replace)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			job := engine.Job{Text: "FROM 'a.jsonl' FOLLOW TRANSFORM n, k INTO 'out.csv'", Folder: "system/jobs/1/", Report: func(engine.JobStatus) {}}
+			if err := e.RunJob(ctx, job); !errors.Is(err, context.DeadlineExceeded) {
+				t.Errorf("%s: %v", row, err)
+			}
+			cancel()
+		}
+		h := &told{}
+		if err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'out.csv'", h); err != nil || h.String() != "n,k\n1,a\n2,\n" {
+			t.Errorf("%q, %v", h, err)
+		}
+		check(t, e.Close())
+	})
 }

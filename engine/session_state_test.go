@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
 	"github.com/rainsql/rainsql/testing/disks"
@@ -77,5 +78,24 @@ func TestWrongGuessOfPlanning(t *testing.T) {
 	}
 	if !cat.wrongGuesses.needsAllRows("any") {
 		t.Error("files that have changed are not read whole")
+	}
+}
+
+// TestRejectedPlanOfChangedFiles: a rejected plan has planning read all rows only if no file has changed, as a change explains the rejection.
+func TestRejectedPlanOfChangedFiles(t *testing.T) {
+	versionsWith := func(generation uint64) *places.Versions {
+		v := places.NewVersions()
+		if _, err := v.CheckUnchanged(sdfs.FileInfo{Name: "a", ID: 1, Generation: generation}); err != nil {
+			t.Fatal(err)
+		}
+		return v
+	}
+	for generation, want := range map[uint64]bool{1: true, 2: false} {
+		cat := newCatalog(New(Config{Store: sdfs.Config{FS: disks.New()}}).NewSession(nil))
+		cat.opener.Seen = versionsWith(generation)
+		if got := cat.invalidateGuesses(dag.ErrChanged, versionsWith(1)); got != want || cat.wrongGuesses.needsAllRows("a") != want {
+			t.Errorf("generation %d after 1: all rows are read: %t", generation, got)
+		}
+		cat.close()
 	}
 }

@@ -26,3 +26,17 @@ func TestStreamDays(t *testing.T) {
 		}
 	}
 }
+
+// TestZoneSetTwice: the statements behind a SET of a script have its zone, not the one that the session had before.
+func TestZoneSetTwice(t *testing.T) {
+	t.Chdir(t.TempDir())
+	check(t, os.WriteFile("t.csv", []byte("t\n2026-01-01 12:00:00\n"), 0o600))
+	e := engine.New(engine.Config{})
+	s, h := e.NewSession(nil), &told{}
+	check(t, s.Set("timezone", "Asia/Tokyo"))
+	const script = "SET timezone = 'Europe/Berlin'; FROM './t.csv' FILTER t = TIMESTAMP '2026-01-01 11:00:00Z' AGGREGATE count(*) AS n"
+	if err := s.Run(t.Context(), "test", script, h); err != nil || h.String() != "n\n1\n" {
+		t.Errorf("%q, %v", h, err)
+	}
+	check(t, e.Close())
+}

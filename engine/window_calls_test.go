@@ -56,6 +56,7 @@ func TestKeptGroups(t *testing.T) {
 		"another window":         {&frontier{Query: text, Groups: []analyze.Groups{minutes}}, []analyze.Groups{hours}, text, "count(*) BY k is kept for windows of tumble(at, 1m), and the pipeline has tumble(at, 1h)"},
 		"no window any more":     {&frontier{Query: text, Groups: []analyze.Groups{minutes}}, []analyze.Groups{count}, text, "count(*) BY k is kept for windows of tumble(at, 1m), and the pipeline has none"},
 		"no note of a window":    {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{minutes}, text, ""},
+		"groups without windows": {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{count}, wider, ""},
 		"and the text has wider": {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{minutes}, wider, "an earlier rainsql has kept its windows without a note of their size, and the text has others; it has to run with its old text once"},
 		"no note of groups":      {&frontier{Query: text, Clocks: unnamed}, []analyze.Groups{count}, text, "an earlier rainsql has kept its groups without a note of what they are; it has to run with its old text once"},
 		"no clocks":              {&frontier{Query: text}, []analyze.Groups{count}, text, "the rows that were read before are not in count(*) BY k, which is new"},

@@ -49,6 +49,7 @@ func TestLateRows(t *testing.T) {
 		"FROM './latin.csv' FILTER id = 30000":                                       "id,who\n30000,Jürgen\n",
 		"FROM './both.csv' FILTER id = 30000":                                        "id,n,who\n30000,0.5,Jürgen\n",
 		"FROM './key.jsonl' FILTER id > 29998":                                       "id,error\n29999,\n30000,disk full\n",
+		"FROM './key.jsonl' FILTER error IS NOT NULL TRANSFORM id":                   "id\n30000\n",
 		"FROM './lines.jsonl' FILTER id > 29998":                                     "id\n29999\n30000\n30001\n",
 		"FROM './lines.jsonl' AGGREGATE count(*) AS n":                               "n\n30002\n",
 		"FROM './key.jsonl' AGGREGATE count(*) AS n":                                 "n\n30001\n",

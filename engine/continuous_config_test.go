@@ -1,0 +1,53 @@
+package engine
+
+import (
+	"testing"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/logical"
+)
+
+// TestPlaceOfStreamState: only a query without LIMIT and without a pipe keeps a state by which it goes on. Others need a folder if servers run their epochs.
+func TestPlaceOfStreamState(t *testing.T) {
+	file, rolled := &logical.Target{Path: "out.csv"}, &logical.Target{Path: "out/", Options: connect.Options{Roll: "1h"}}
+	type place struct{ hasFolder, isStored, isTemporary bool }
+	for name, tc := range map[string]struct {
+		target        *logical.Target
+		stream        analyze.Stream
+		piped, remote bool
+		want          place
+	}{
+		"into the store":        {target: file, stream: analyze.Stream{Limit: -1}, want: place{true, true, false}},
+		"from a pipe":           {target: file, stream: analyze.Stream{Limit: -1}, piped: true},
+		"LIMIT 0":               {target: file},
+		"rolled":                {target: rolled, stream: analyze.Stream{Limit: -1}, want: place{true, true, false}},
+		"rolled from a pipe":    {target: rolled, stream: analyze.Stream{Limit: -1}, piped: true, want: place{true, true, true}},
+		"groups":                {stream: analyze.Stream{Limit: -1, Keeps: true}},
+		"groups on a cluster":   {stream: analyze.Stream{Limit: -1, Keeps: true}, remote: true, want: place{hasFolder: true}},
+		"a filter on a cluster": {stream: analyze.Stream{Limit: -1}, remote: true},
+	} {
+		q := &analyze.Query{Plan: &logical.Sink{Target: tc.target}, Stream: &tc.stream}
+		cfg := New(Config{Remote: tc.remote}).NewSession(nil).streamConfig(q, tc.piped)
+		if got := (place{cfg.folder != "", cfg.isStored, cfg.isTemporary}); got != tc.want {
+			t.Errorf("%s: %+v, not %+v", name, got, tc.want)
+		}
+	}
+}
+
+// TestWithoutOptions: only the parentheses directly behind a path or a parameter are left out of the text by which a query is recognised.
+func TestWithoutOptions(t *testing.T) {
+	for _, tc := range []struct {
+		one, other string
+		same       bool
+	}{
+		{"FROM 'a' FOLLOW", "FROM 'a' (columns = (n INT)) FOLLOW", true},
+		{"FROM $in FOLLOW", "FROM $in (on_error = 'skip') FOLLOW", true},
+		{"FROM $in FILTER (n > 1)", "FROM $in FILTER (n > 2)", false},
+		{"FROM 'a' FILTER (n > 1)", "FROM 'a' FILTER (n > 2)", false},
+	} {
+		if one, other := withoutOptions(tc.one), withoutOptions(tc.other); (one == other) != tc.same {
+			t.Errorf("%s is known as %s, and %s as %s", tc.one, one, tc.other, other)
+		}
+	}
+}
