@@ -556,3 +556,30 @@ func TestDamagedFilesInOrder(t *testing.T) {
 		t.Errorf("%v, %v", report.Damaged, err)
 	}
 }
+
+// TestBlocksOfIncompleteBackup: blocks that an interrupted backup has left are verified before the next one counts on them, and copied again if damaged.
+func TestBlocksOfIncompleteBackup(t *testing.T) {
+	s, disk := openTiny(t), disks.New()
+	want := contents{"a": strings.Repeat("x", 70_000)}
+	if err := putStep("a", want["a"], Replace).do(t.Context(), s); err != nil {
+		t.Fatal(err)
+	}
+	cfg := tiny(disk)
+	cfg.isBackup = true
+	if _, _, err := copyMissingBlocks(t.Context(), s.Store, cfg.withDefaults(), BackupOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	files := disk.Files()
+	if err := disk.FlipBit(files[slices.IndexFunc(files, func(name string) bool { return strings.HasPrefix(name, "blocks/") })], 100); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Backup(t.Context(), s.Store, tiny(disk), BackupOptions{}); err == nil || !strings.Contains(err.Error(), "other bytes than were written") {
+		t.Fatalf("the damaged block: %v", err)
+	}
+	if _, err := Backup(t.Context(), s.Store, tiny(disk), BackupOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	if got := backedUp(t, disk); !maps.Equal(got, want) {
+		t.Error(sizes(got))
+	}
+}

@@ -416,3 +416,14 @@ func TestWriterEndsOnce(t *testing.T) {
 		t.Errorf("%q, %v, %v", got, err, rerr)
 	}
 }
+
+// TestFolderThatExists: the first writer of a folder that must not exist is refused at once, before it has written anything.
+func TestFolderThatExists(t *testing.T) {
+	s := openTiny(t)
+	if err := s.Append(t.Context(), "out/old", []byte("x")); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.CreateInFolder(t.Context(), Folder{Name: "out/", Mode: MustNotExist}, 0, ".csv"); !errors.Is(err, ErrExists) {
+		t.Error(err)
+	}
+}

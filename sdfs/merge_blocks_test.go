@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rainsql/rainsql/sdfs/namespace"
 	"github.com/rainsql/rainsql/testing/disks"
 )
 
@@ -98,5 +99,22 @@ func TestWriteOnFullDisk(t *testing.T) {
 	}
 	if err := w.Commit(t.Context()); err == nil {
 		t.Error("half a file is committed")
+	}
+}
+
+// TestFilesToMerge: a file is looked at for a merge after any entry that writes many blocks to it.
+func TestFilesToMerge(t *testing.T) {
+	s := openTiny(t)
+	for range 2 {
+		if err := s.Append(t.Context(), "f", []byte("x")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for kind, want := range map[namespace.Kind]int{namespace.Create: 1, namespace.Replace: 1, namespace.Append: 1, namespace.Merge: 0} {
+		l := &diskBackend{cfg: Config{MergeBlocks: 2}, mergeable: map[string]struct{}{}}
+		l.recordMergeable(s.local.currentState(), namespace.Entry{Kind: kind, Name: "f", Blocks: make([]namespace.Block, 2)})
+		if len(l.mergeable) != want {
+			t.Errorf("%v: %v", kind, l.mergeable)
+		}
 	}
 }

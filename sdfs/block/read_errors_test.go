@@ -602,3 +602,18 @@ func TestErrorsOfDisk(t *testing.T) {
 		}
 	}
 }
+
+// TestHolesStayInOrder: the holes of a segment are listed by their offsets, each once, in whatever order reads find them.
+func TestHolesStayInOrder(t *testing.T) {
+	var seg segment
+	for _, start := range []int64{20, 40, 0, 30, 20, 10} {
+		seg.addHole(unreadableRange{segmentRange: segmentRange{start, start + 5}})
+	}
+	var got []int64
+	for _, h := range seg.holes {
+		got = append(got, h.start)
+	}
+	if !slices.Equal(got, []int64{0, 10, 20, 30, 40}) {
+		t.Error(got)
+	}
+}

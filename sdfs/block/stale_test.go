@@ -36,3 +36,24 @@ func TestStaleSegment(t *testing.T) {
 	}
 	must(t, holds(s, kept.ID, dataOf(0, 5000)))
 }
+
+// TestStaleMove: a copy that compaction has made of a block does not replace a block that was stored under the same id since.
+func TestStaleMove(t *testing.T) {
+	s := openAll(t, tiny(newDisk(t)))
+	defer func() { must(t, s.Close()) }()
+	write := func(p *pendingPut, data []byte) {
+		t.Helper()
+		p.record, p.blk = encodeRecord(idOf(1), data)
+		p.done = make(chan error, 1)
+		if !s.queue.Put(p) {
+			t.Fatal("the store is closed")
+		}
+		must(t, <-p.done)
+	}
+	write(&pendingPut{hasGivenID: true}, dataOf(1, 100))
+	from, _, _ := s.locate(idOf(1))
+	must(t, s.Free(idOf(1)))
+	write(&pendingPut{hasGivenID: true}, dataOf(2, 200))
+	write(&pendingPut{isMove: true, from: from}, dataOf(1, 100))
+	must(t, holds(s, idOf(1), dataOf(2, 200)))
+}

@@ -65,6 +65,8 @@ func TestRefusals(t *testing.T) {
 		{merge(0, 1, 1, 1, blk(9, 10)), "a 1 [10 20 30]"},
 		{merge(0, 3, 1, 3, blk(9, 60)), "a 1 [60]"},
 		{merge(0, 0, 1, 3, blk(9, 60)), gone},
+		{merge(60, 0, 1, 3, blk(9, 60)), gone},
+		{merge(0, -1, 1, 3, blk(9, 60)), gone},
 		{merge(0, 4, 1, 3, blk(9, 60)), gone},
 		{merge(-1, 3, 1, 3, blk(9, 60)), gone},
 		{merge(10, 2, 1, 3, blk(9, 50)), gone},
