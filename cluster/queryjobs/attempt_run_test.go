@@ -196,3 +196,20 @@ func (silentConn) Invoke(ctx context.Context, _ string, _, _ any, _ ...grpc.Call
 	<-ctx.Done()
 	return status.FromContextError(ctx.Err()).Err()
 }
+
+// TestAttemptOnOtherServersIsReleased: a gateway that is cut off gives up an attempt whose tasks all run on other servers.
+func TestAttemptOnOtherServersIsReleased(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := recordJob(t, fileGraph(), 2, 3)
+		r.gateway.cfg.Dial = func(string) (grpc.ClientConnInterface, error) { return &scriptedPart{}, nil }
+		j, ended := r.job(t), make(chan error)
+		go func() { ended <- r.runAttempt(j) }()
+		synctest.Wait()
+		r.releaseOnCutOff()
+		if cause := context.Cause(r.ctx); !errors.Is(cause, errCutOff) {
+			t.Errorf("the job ends with %v", cause)
+		}
+		r.cancel(nil)
+		<-ended
+	})
+}

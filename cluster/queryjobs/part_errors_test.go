@@ -8,6 +8,7 @@ import (
 
 	"github.com/rainsql/rainsql/api"
 	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/planner/dag"
 )
 
 // TestVerdictOfLimits: a query that passes a server's limit is not tried again, whatever ends along with it.
@@ -21,5 +22,17 @@ func TestVerdictOfLimits(t *testing.T) {
 	}
 	if got := classifyPartError(context.Canceled).GetEnd(); got != api.PartEnd_SURROUNDINGS {
 		t.Errorf("the end of a connection: %v", got)
+	}
+}
+
+// TestErrorsOnLinks: a link passes on the errors of the query itself, and none after which another attempt may succeed.
+func TestErrorsOnLinks(t *testing.T) {
+	r := recordJob(t, rowsGraph(), 1)
+	p := &part{worker: r.gateway.worker, graph: r.graph}
+	sends := p.linkConfig(r.graph.Stages[0].Outputs[0]).SendsError
+	for err, want := range map[error]bool{errors.New("division by zero"): true, &peerError{err: errNoAnswer}: false, dag.ErrChanged: false} {
+		if got := sends(err); got != want {
+			t.Errorf("%v is sent: %t", err, got)
+		}
 	}
 }

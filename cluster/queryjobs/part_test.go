@@ -58,3 +58,18 @@ func TestProgressOfUnknownTasks(t *testing.T) {
 		t.Error(over)
 	}
 }
+
+// TestSplitsOfUnknownScan: a request for the splits of an operator that hands out none is refused, and does not keep the part from closing.
+func TestSplitsOfUnknownScan(t *testing.T) {
+	r := recordJob(t, rowsGraph(), 1)
+	w := r.gateway.worker
+	p := &part{ctx: t.Context(), ready: make(chan struct{})}
+	close(p.ready)
+	w.parts[7] = p
+	defer delete(w.parts, 7)
+	_, err := (&WorkersService{Worker: w}).Count(t.Context(), &api.CountRequest{Scan: &api.ScanName{Attempt: 7, Stage: 1, Op: 2}})
+	if err == nil || !strings.Contains(err.Error(), "operator 2 of stage 1 is no scan whose splits this server hands out") {
+		t.Error(err)
+	}
+	p.remoteCalls.Wait()
+}

@@ -5,6 +5,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rainsql/rainsql/api"
 	"github.com/rainsql/rainsql/cluster/queryjobs/resultqueue"
 )
 
@@ -52,4 +53,16 @@ func TestSharedResult(t *testing.T) {
 			t.Error("something is left")
 		}
 	})
+}
+
+// TestEpochsAreNotCached: only a plain query is answered from memory. An epoch of a continuous job and a measured query always run.
+func TestEpochsAreNotCached(t *testing.T) {
+	g := &Gateway{results: newResultCache()}
+	plain := &gatewayJob{gateway: g}
+	g.results.add(plain.resultKey(), &cachedResult{})
+	for name, r := range map[string]*gatewayJob{"plain": plain, "epoch": {gateway: g, continuous: 3}, "measured": {gateway: g, spec: &api.Run{Measure: true}}} {
+		if found := r.findResult() != nil; found != (r == plain) {
+			t.Errorf("%s: a result is found: %t", name, found)
+		}
+	}
 }

@@ -2,6 +2,7 @@ package queryjobs
 
 import (
 	"context"
+	"slices"
 	"testing"
 	"time"
 
@@ -30,5 +31,35 @@ func TestFailedStepIsNoProgress(t *testing.T) {
 		if job, driver := s.advanceJob(t.Context(), r.record.State()), s.assignDriver(t.Context(), r.record.State()); job != want || driver != want {
 			t.Errorf("%v, %v: a job begins: %t, a driver is found: %t", l.refusal, l.err, job, driver)
 		}
+	}
+}
+
+// TestUnloggedJobsInView: the scheduler asks the servers for their unlogged jobs only while a query that needs several slots waits.
+func TestUnloggedJobsInView(t *testing.T) {
+	for width, want := range map[int]bool{1: false, 2: true} {
+		r := recordJob(t, rowsGraph(), 1)
+		r.record.must(t, state.Entry{Kind: state.JobSubmit, Key: state.ID{8}, Name: "ann", Width: width, Servers: []state.Holder{nodeOf(1)}})
+		unlogged := &state.Job{}
+		s := &Scheduler{isAlive: r.gateway.cfg.IsAlive, isStopping: r.gateway.cfg.IsStopping}
+		s.unlogged = func(context.Context) []*state.Job { return []*state.Job{unlogged} }
+		if got := slices.Contains(s.buildView(t.Context(), r.record.State()).Jobs, unlogged); got != want {
+			t.Errorf("a job of width %d waits: the view has unlogged jobs: %t", width, got)
+		}
+	}
+}
+
+// TestDriverOnNewServer: a continuous job that has no server gets one as soon as one joins, without a pause.
+func TestDriverOnNewServer(t *testing.T) {
+	r := recordJob(t, rowsGraph(), 1)
+	r.record.must(t, state.Entry{Kind: state.StreamCreate, Key: state.ID{3}, Spec: state.ContinuousJobSpec{Name: "hot", User: "ann", Text: "FROM t FOLLOW"}})
+	isAlive := func(id state.ID, _ uint64) bool { return id == nodeOf(4).Node }
+	s := &Scheduler{leader: refusingLeader{}, isAlive: isAlive, isStopping: r.gateway.cfg.IsStopping, logger: zap.NewNop()}
+	if s.assignDriver(t.Context(), r.record.State()) {
+		t.Error("a dead server drives the job")
+	}
+	r.record.must(t, state.Entry{Kind: state.Join, Node: nodeOf(4).Node, Incarnation: 1, Name: "n4", Addr: "n4:1", Gossip: "n4:2", HTTP: "n4:3", Slots: 2})
+	r.record.must(t, state.Entry{Kind: state.Ready, Node: nodeOf(4).Node, Incarnation: 1})
+	if !s.assignDriver(t.Context(), r.record.State()) {
+		t.Error("the job has no driver")
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rainsql/rainsql/api"
 	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
 // TestSharedReads: callers share a read, but none that began before the call.
@@ -57,5 +58,24 @@ func TestValidationWithoutLeader(t *testing.T) {
 	r.gateway.gatewayCfg.ReadState = func(context.Context) (*state.State, error) { return nil, errNoAnswer }
 	if r.validateFiles([]*api.File{{Name: "t.csv"}}) {
 		t.Error("they are valid")
+	}
+}
+
+// TestValidationOfFiles: a file is as planned only with the same id, generation and size. One that was removed and made again has another id.
+func TestValidationOfFiles(t *testing.T) {
+	r := recordJob(t, rowsGraph(), 1)
+	r.gateway.gatewayCfg.ReadState = func(context.Context) (*state.State, error) { return r.record.State(), nil }
+	r.record.must(t, state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Create, Name: "t.csv"}})
+	now, _ := r.record.State().Files().Get("t.csv")
+	for name, f := range map[string]*api.File{
+		"the same":           {Name: "t.csv", Id: now.ID, Generation: now.Generation},
+		"another name":       {Name: "u.csv", Id: now.ID, Generation: now.Generation},
+		"another id":         {Name: "t.csv", Id: now.ID + 1, Generation: now.Generation},
+		"another generation": {Name: "t.csv", Id: now.ID, Generation: now.Generation + 1},
+		"another size":       {Name: "t.csv", Id: now.ID, Generation: now.Generation, Bytes: 1},
+	} {
+		if got := r.validateFiles([]*api.File{f}); got != (name == "the same") {
+			t.Errorf("%s is valid: %t", name, got)
+		}
 	}
 }

@@ -59,6 +59,7 @@ func TestBrief(t *testing.T) {
 		"FROM 'a'":                      "FROM 'a'",
 		"FROM\n\t'a'\r\n  LIMIT 5\n":    "FROM 'a' LIMIT 5",
 		"a\xffb":                        "ab",
+		strings.Repeat("a", 200):        strings.Repeat("a", 200),
 		strings.Repeat("a ", 150):       strings.TrimSpace(strings.Repeat("a ", 100)) + "…",
 		"a" + strings.Repeat(" ", 1000): "a…",
 	} {
