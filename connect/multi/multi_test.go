@@ -55,6 +55,8 @@ func TestReconcile(t *testing.T) {
 		{"another order", [][2]string{{"1.csv", "a,b\n1,x\n"}, {"2.csv", "b,a\ny,2"}}, connect.Options{}, "a INT, b STRING", [][]string{{"1", "x"}, {"2", "y"}}},
 		{"one less, one more", [][2]string{{"1.csv", "a,b\n1,x\n"}, {"2.csv", "c,a\n2020-02-29,2"}}, connect.Options{}, "a INT, b STRING, c DATE",
 			[][]string{{"1", "x", null}, {"2", null, "2020-02-29"}}},
+		{"first values in a later file", [][2]string{{"1.csv", "a,b,c\n,1,\n"}, {"2.csv", "a,b,c\n5,2,true"}}, connect.Options{}, "a INT, b INT, c BOOL",
+			[][]string{{null, "1", null}, {"5", "2", "true"}}},
 		{"keys beyond the first file", [][2]string{{"1.jsonl", `{"a":1}`}, {"2.jsonl", `{"b":2}` + "\n" + `{"a":3}`}}, connect.Options{}, "a INT, b INT", [][]string{{"1", null}, {null, "2"}, {"3", null}}},
 		{"given types", [][2]string{{"1.csv", "a,b\n1,x\n"}, {"2.csv", "a\n2.5"}}, connect.Options{Columns: types.Schema{{Name: "a", Type: types.FLOAT}, {Name: "b", Type: types.STRING}}}, "a FLOAT, b STRING",
 			[][]string{{"1.0", "x"}, {"2.5", null}}},

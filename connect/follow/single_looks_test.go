@@ -1,0 +1,116 @@
+package follow
+
+import (
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// followByLooks returns a follower of app.log for which no time passes, and a function that makes one look and reads all that it lists.
+func (l *logger) followByLooks() (f *Follower, look func() string) {
+	f, err := New(l.path("app.log"), Options{Quiet: time.Hour})
+	l.check(err)
+	l.t.Cleanup(func() { l.check(f.Close()) })
+	return f, func() string {
+		l.t.Helper()
+		list, err := f.FindChanges(l.t.Context())
+		l.check(err)
+		var text strings.Builder
+		for _, x := range list {
+			in, err := x.Open()
+			l.check(err)
+			_, err = io.Copy(&text, io.NewSectionReader(in, x.From, x.Size-x.From))
+			l.check(err)
+			l.check(in.Close())
+			f.Read(x.ID, x.Size)
+		}
+		return text.String()
+	}
+}
+
+// TestNextLook changes a file that was read to its end. The next look lists each new row once, and no old one.
+func TestNextLook(t *testing.T) {
+	old := strings.Repeat("a line of a log\n", 200)
+	otherEnd := old[:len(old)-4] + "LOG\n"
+	replace := func(l *logger, text string) {
+		l.write("new", text)
+		l.rename("new", "app.log")
+	}
+	for name, tt := range map[string]struct {
+		change func(l *logger)
+		want   string
+	}{
+		"replaced by an equal file":             {func(l *logger) { replace(l, old) }, ""},
+		"replaced by one with another last row": {func(l *logger) { replace(l, otherEnd) }, otherEnd},
+		"truncated":                             {func(l *logger) { l.truncate("app.log", 0); l.write("app.log", "new\n") }, "new\n"},
+		"copied and truncated":                  {func(l *logger) { l.copyTruncate(); l.write("app.log", "new\n") }, "new\n"},
+		"grown, copied and truncated": {func(l *logger) {
+			l.write("app.log", "last\n")
+			l.copyTruncate()
+			l.write("app.log", "new\n")
+		}, "last\nnew\n"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := newLogger(t)
+			_, look := l.followByLooks()
+			l.write("app.log", old)
+			if got := look(); got != old {
+				t.Fatalf("%d bytes of %d are read", len(got), len(old))
+			}
+			tt.change(l)
+			for i, want := range []string{tt.want, "", ""} {
+				if got := look(); got != want {
+					t.Errorf("look %d reads %d bytes, not %d: %.40q", i, len(got), len(want), got)
+				}
+			}
+		})
+	}
+}
+
+// TestLateRowsOfMissedFile: a file was rotated away while empty, and its writer adds rows soon after. They are read, however old earlier rotations are.
+func TestLateRowsOfMissedFile(t *testing.T) {
+	l := newLogger(t)
+	f, look := l.followByLooks()
+	for i := range 20 {
+		l.write("app.log", fmt.Sprintln("old", i))
+		look()
+		l.rename("app.log", fmt.Sprint("app.log-", 20260101+i))
+	}
+	l.write("app.log", "one\n")
+	look()
+	for _, c := range f.all {
+		if !c.away.IsZero() {
+			c.away = c.away.Add(-24 * time.Hour)
+		}
+	}
+	for i := range 3 {
+		l.shift()
+		l.write("app.log", "")
+		l.shift()
+		l.write("app.log", fmt.Sprintln("new", i))
+		got := look()
+		l.write("app.log.1", fmt.Sprintln("late", i))
+		if got += look(); got != fmt.Sprintf("new %d\nlate %[1]d\n", i) {
+			t.Errorf("rotation %d: %q", i, got)
+		}
+	}
+}
+
+// TestRotatedFilesIn: the rotated files of a name come from the oldest on.
+func TestRotatedFilesIn(t *testing.T) {
+	l := newLogger(t)
+	for _, name := range []string{"app.log", "app.log.1", "app.log.10", "app.log.2.gz", "other.log.1"} {
+		l.write(name, "a line\n")
+	}
+	var got []string
+	for _, p := range rotatedFilesIn(l.dir, map[string]bool{l.path("app.log"): true}) {
+		got = append(got, filepath.Base(p.path))
+	}
+	if want := []string{"app.log.10", "app.log.2.gz", "app.log.1"}; !slices.Equal(got, want) {
+		t.Errorf("%q, not %q", got, want)
+	}
+}
