@@ -15,6 +15,7 @@ func TestEncodingBehindHead(t *testing.T) {
 	plain := strings.Repeat("1,"+strings.Repeat("x", 1000)+"\n", 300)
 	for _, c := range []struct{ name, rows, encoding, want string }{
 		{"Windows-1252", plain + "2,K\xF6ln\n", "", "Köln"},
+		{"in a last line without its end", plain + "2,K\xF6ln", "", "Köln"},
 		{"behind a long line", plain + "1," + strings.Repeat("x", 600_000) + "\n2,K\xF6ln\n", "", "Köln"},
 		{"of no known encoding", plain + "2,K\xF6ln\n3,\x81\n2,K\xF6ln\n", "", "Köln"},
 		{"named as UTF-8", plain + "2,K\xF6ln\n", "utf-8", "not valid UTF-8"},

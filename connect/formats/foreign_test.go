@@ -16,6 +16,7 @@ func TestForeign(t *testing.T) {
 		{"a.csv", "PK\x03\x04\x14\x00[Content_Types].xml", "is an Excel workbook", "format = 'xlsx'"},
 		{"my book.xls", "", "is an Excel workbook of the old kind", "'my book.xls'"},
 		{"a.csv", "PK\x03\x04\x14\x00a.csv", "is a zip archive", "format = 'csv.zip'"},
+		{"a.csv", "\x28\xB5\x2F\xFD\x24\x04\x21", "is compressed with zstd", "format = 'csv.zst'"},
 		{"a.csv", "BZh9\x00", "is compressed with bzip2", "format = 'csv.bz2'"},
 		{"a.csv", "\xFD7zXZ\x00", "is compressed with xz", "format = 'csv.xz'"},
 		{"a.csv", "SQLite format 3\x00", "is an SQLite database", "sqlite3 -header -csv a.csv"},

@@ -139,6 +139,7 @@ func TestDetectByContent(t *testing.T) {
 func TestGrowingFiles(t *testing.T) {
 	for _, c := range []struct{ format, text, want string }{
 		{"csv", "a,b\n1,x\n2,y", "1 x|"}, {"csv", "a,b\n1,x\n2,y\n", "1 x|2 y|"}, {"tsv", "a\tb\n1\tx\n2\t", "1 x|"}, {"csv", "a,b\n1,\"x\ny\"\n2,\"y\n", "1 x\ny|"}, {"csv", "a,b\r1,x\r2,y", "1 x|2 y|"},
+		{"csv", "a,b\r\n1,x\r\n2,y", "1 x|"}, {"tsv", "a\tb\n1\t\"x\ny\"\n2\t\"y\n", "1 x\ny|"},
 		{"csv", string(encoded("a,b\n1,x\n2,y\n", "utf-16le")), "1 x|2 y|"}, {"jsonl", "{\"a\":1}\n{\"a\":2}", "1|"}, {"json", "[{\"a\":1},{\"a\":2},{\"a\"", "1|2|"}, {"text", "one\ntwo", "one|"}, {"text", "one", ""},
 	} {
 		read := func(at int) (calls int, text string, err error) {

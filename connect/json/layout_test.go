@@ -13,6 +13,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 	"github.com/rainsql/rainsql/connect/json"
+	"github.com/rainsql/rainsql/expr/types"
 )
 
 func TestLayouts(t *testing.T) {
@@ -163,6 +164,22 @@ func TestLongFirstValue(t *testing.T) {
 		schema, got, err := read(t, data+data, 0, connect.Options{})
 		if names := strings.Join(schema.Names(), " "); err != nil || names != "pad a b" || got.Count != 2 {
 			t.Errorf("cut %d bytes behind the first text: columns %s, %d rows, %v", cut, names, got.Count, err)
+		}
+	}
+}
+
+// TestLayoutOfFormat: where the columns are fixed, the format alone tells the layout.
+func TestLayoutOfFormat(t *testing.T) {
+	schema := types.Schema{{Name: "a", Type: types.INT}}
+	o := connect.Options{OnError: "skip", PlanningNotes: connect.PlanningNotes{KnownColumns: schema, FixedColumns: true}}
+	for format, data := range map[string]string{"json": "[{\n\"a\":1},\n{\"a\":2}]", "jsonl": "{\"a\":1}\n{\"a\":\n{\"a\":2}\n"} {
+		src, err := json.Open(t.Context(), conntest.File{Data: []byte(data)}, "t", format, o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := conntest.Read(src, 0, memory.DefaultAllocator, conntest.Columns(src), 0)
+		if err := errors.Join(err, src.Close()); err != nil || fmt.Sprint(got.Rows) != "[[1] [2]]" {
+			t.Errorf("%s: %q, %v", format, got.Rows, err)
 		}
 	}
 }

@@ -60,3 +60,24 @@ func TestMerge(t *testing.T) {
 		}
 	}
 }
+
+// TestMergeWideObjects: many keys that each row has stay fields, though each part has seen few rows.
+func TestMergeWideObjects(t *testing.T) {
+	var members []string
+	for i := range maxFields + 1 {
+		members = append(members, fmt.Sprintf(`"k%d":1`, i))
+	}
+	row := []byte(`{"a":{` + strings.Join(members, ",") + "}}")
+	var c checker
+	all := newFields()
+	for range 2 * rareFields {
+		part := newFields()
+		if err := part.addRow(row, layout{}, &c); err != nil {
+			t.Fatal(err)
+		}
+		all.merge(part)
+	}
+	if got := all.schema()[0].Type.String(); !strings.HasPrefix(got, "STRUCT<k0 INT, k1 INT") {
+		t.Errorf("%.40s", got)
+	}
+}

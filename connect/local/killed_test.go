@@ -95,7 +95,7 @@ func TestLeftFiles(t *testing.T) {
 		".a.csv.rainsql-" + machineDigits() + "abcd.tmp": false, ".b.csv.rainsql-" + machineDigits() + "abcd.tmp": false,
 		filepath.Base(w.Name()): true, ".a.csv.mine.tmp": true,
 		".a.csv.0123abcd.tmp": false, ".a.csv.0123abce.tmp": true, ".b.csv.0123abcd.tmp": true, // of earlier releases
-		".a.csv.original.tmp": true, foreignOld: false, foreignNew: true,
+		".a.csv.2026.tmp": true, ".a.csv.original.tmp": true, foreignOld: false, foreignNew: true,
 	}
 	for name := range names {
 		path := filepath.Join(dir, name)

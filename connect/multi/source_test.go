@@ -64,3 +64,14 @@ func TestKeyOfLaterFile(t *testing.T) {
 		t.Errorf("%q and %q, not 7 and 2", got.Rows[3001], got.Rows[6002])
 	}
 }
+
+// TestDatesOfFirstFile: the first file shows whether the day or the month comes first, and later files are read alike.
+func TestDatesOfFirstFile(t *testing.T) {
+	for first, want := range map[string]string{"31/01/2026": "2026-03-02", "01/31/2026": "2026-02-03"} {
+		src := openTexts(t, "csv", "n,day\n1,"+first+"\n", "n,day\n2,02/03/2026\n")
+		got, err := conntest.Read(src, 0, memory.DefaultAllocator, []connect.Column{{Index: 1}}, 0)
+		if err != nil || fmt.Sprint(got.Rows) != "[[2026-01-31] ["+want+"]]" {
+			t.Errorf("behind %s: %q, %v", first, got.Rows, err)
+		}
+	}
+}

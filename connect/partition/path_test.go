@@ -56,6 +56,9 @@ func TestNamesOfValues(t *testing.T) {
 		check(string(rune(c)))
 		check("a" + string(rune(c)))
 	}
+	if name := string(appendName(nil, []byte("São Paulo-2.x"))); name != "São Paulo-2.x" {
+		t.Errorf("a harmless value becomes %s", name)
+	}
 	for _, value := range []string{"", "..", "a/../b", "%2F", "größe", "x y"} {
 		check(value)
 	}

@@ -16,3 +16,13 @@ func TestRequiredTexts(t *testing.T) {
 		}
 	}
 }
+
+// TestRequiredTextsOfList: a row must have one of the values of a list. A value without a part to look for lets any row pass.
+func TestRequiredTextsOfList(t *testing.T) {
+	for want, values := range map[string][]string{"[ab cd]": {"ab", `cd"e`}, "[]": {"ab", `"`}} {
+		texts := requiredTexts(connect.Scan{OneOf: []connect.OneOf{{Values: values}}})
+		if got := fmt.Sprintf("%s", texts); got != want {
+			t.Errorf("%q: %s, want %s", values, got, want)
+		}
+	}
+}

@@ -45,6 +45,7 @@ func TestWholeLayouts(t *testing.T) {
 		"# first, second\n# third\na,b\n1,2\n":             "delimiter ',', 2 wide; skip 2; names [\"a\" \"b\"]",
 		"#1\n#2\na,b\nx,y\n":                               "delimiter ',', 2 wide; skip 2; names [\"a\" \"b\"]; notice: passed over 2 lines above the table; skip = 2 says so, skip = 0 keeps them",
 		"\"#a\",b\n1,2\n":                                  "delimiter ',', 2 wide; names [\"#a\" \"b\"]",
+		"a,b\n1,2\n\"# in quotes\"\n5,6\n":                 "delimiter ',', 2 wide; names [\"a\" \"b\"]",
 		"#id\n1\n2\n":                                      "delimiter none, 1 wide; names [\"#id\"]; notice: its first line was taken for the names of the columns; skip = 1 passes over it, header = false reads it as a row",
 		"Report\na,b\nx,y\nu,v\n":                          "delimiter ',', 2 wide; skip 1; names [\"a\" \"b\"]; fault: a single field stands above rows of two, as a title or as the name of one column; skip = 1 passes over it, delimiter = '' reads one column; notice: passed over 1 line above the table; skip = 1 says so, skip = 0 keeps them",
 		"Report, 2025\na,b,c\n1,y,z\n2,v,w\n":              "delimiter ',', 3 wide; skip 1; names [\"a\" \"b\" \"c\"]; notice: passed over 1 line above the table; skip = 1 says so, skip = 0 keeps them",
