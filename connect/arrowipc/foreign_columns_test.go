@@ -152,6 +152,7 @@ func TestTypesOfSchemas(t *testing.T) {
 		{&arrow.Decimal128Type{Precision: 2, Scale: 3}, "is a DECIMAL(2,3)"},
 		{&arrow.Decimal128Type{Precision: 2, Scale: -1}, "is a DECIMAL(2,-1)"},
 		{&arrow.FixedSizeBinaryType{}, "BYTES"},
+		{&arrow.FixedSizeBinaryType{ByteWidth: 16}, "BYTES"},
 		{arrow.RunEndEncodedOf(arrow.PrimitiveTypes.Int64, text), "STRING"},
 		{arrow.RunEndEncodedOf(arrow.PrimitiveTypes.Int8, text), `f: has runs in column "a" that do not end at integers`},
 		{nested(maxDepth), "LIST<LIST<"},
@@ -223,5 +224,54 @@ func TestDictionariesOfFiles(t *testing.T) {
 		if got, err := conntest.Read(src, 0, checked(t), conntest.Columns(src), 0); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, %v, want %s", got.Rows, err, want)
 		}
+	}
+}
+
+// TestEmptyValues: a text or a list may have no bytes, so that its column has empty buffers, or none.
+func TestEmptyValues(t *testing.T) {
+	for _, c := range []struct {
+		typ          arrow.DataType
+		values, want string
+	}{
+		{arrow.BinaryTypes.StringView, `["", "a"]`, `[[""] ["a"]]`},
+		{arrow.BinaryTypes.String, `["", ""]`, `[[""] [""]]`},
+		{arrow.ListOf(arrow.PrimitiveTypes.Int64), `[[], []]`, `[["[]"] ["[]"]]`},
+	} {
+		for name, options := range map[string][]ipc.Option{"plain": nil, "lz4": {ipc.WithLZ4()}, "zstd": {ipc.WithZstd()}} {
+			rows, err := damage.Read(t, Open, streamOf(t, options, columnOf(t, c.typ, c.values)))
+			if err != nil || fmt.Sprintf("%q", rows) != c.want {
+				t.Errorf("%s, %s: %q, %v", c.typ, name, rows, err)
+			}
+		}
+	}
+}
+
+// TestRowOfErrorInStream: an error names the row of the whole stream, not that of its record batch.
+func TestRowOfErrorInStream(t *testing.T) {
+	record := recordOf(columnOf(t, arrow.BinaryTypes.String, `["aa", "bb"]`))
+	var out bytes.Buffer
+	w := ipc.NewWriter(&out, ipc.WithSchema(record.Schema()))
+	last := recordOf(columnOf(t, arrow.BinaryTypes.String, `["cc", "d-d"]`))
+	if err := errors.Join(w.Write(record), w.Write(record), w.Write(last), w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	rows, err := damage.Read(t, Open, bytes.Replace(out.Bytes(), []byte("d-d"), []byte("d\xFFd"), 1))
+	if err == nil || !strings.HasPrefix(err.Error(), "broken:6: ") {
+		t.Errorf("%q, %v", rows, err)
+	}
+}
+
+// TestUUIDs: sixteen bytes of the extension type arrow.uuid are read as the text of a UUID.
+func TestUUIDs(t *testing.T) {
+	col := columnOf(t, &arrow.FixedSizeBinaryType{ByteWidth: 16}, `["AAECAwQFBgcICQoLDA0ODw=="]`) // the bytes 0 to 15
+	notes := arrow.NewMetadata([]string{"ARROW:extension:name"}, []string{"arrow.uuid"})
+	schema := arrow.NewSchema([]arrow.Field{{Name: "a", Type: col.DataType(), Metadata: notes}}, nil)
+	var out bytes.Buffer
+	w := ipc.NewWriter(&out, ipc.WithSchema(schema))
+	if err := errors.Join(w.Write(array.NewRecordBatch(schema, []arrow.Array{col}, 1)), w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if rows, err := damage.Read(t, Open, out.Bytes()); err != nil || fmt.Sprint(rows) != "[[00010203-0405-0607-0809-0a0b0c0d0e0f]]" {
+		t.Error(rows, err)
 	}
 }

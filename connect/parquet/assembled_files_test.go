@@ -174,3 +174,17 @@ func TestDamageInSkippedRows(t *testing.T) {
 		}
 	}
 }
+
+// TestNullsOfSeveralPages: a batch has the NULLs of all its pages, also where later pages have none.
+func TestNullsOfSeveralPages(t *testing.T) {
+	pages := pageV1(2, meta.Plain, levelRuns(0, 1)+plainInt32s(1))
+	for n := range int32(2) {
+		pages += pageV1(1, meta.Plain, levelRuns(1)+plainInt32s(2+n))
+	}
+	group := assembledGroup{4, []assembledChunk{{4, pages, meta.Statistics{Nulls: 1}}}}
+	rows, err := damage.Read(t, Open, assembleFile(1, []meta.Element{value("a", meta.Optional, meta.Int32, meta.None)}, nil, group))
+	if err != nil {
+		t.Fatal(err)
+	}
+	compare(t, rows, [][]string{{conntest.Null}, {"1"}, {"2"}, {"3"}})
+}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/internal/conntest"
+	"github.com/rainsql/rainsql/connect/internal/damage"
+	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -53,5 +55,17 @@ func TestErrorsWithinLists(t *testing.T) {
 		if tt.want == "" && (err != nil || len(res.Rows) != len(tt.lists)) || tt.want != "" && (err == nil || !strings.HasPrefix(err.Error(), tt.want)) {
 			t.Errorf("%q: %v, %v, want %q", tt.lists, res.Rows, err, tt.want)
 		}
+	}
+}
+
+// TestErrorInLaterPage: the row of an error counts the lists of all pages before it.
+func TestErrorInLaterPage(t *testing.T) {
+	page := func(text string) string {
+		return pageV1(1, meta.Plain, levelRuns(0)+levelRuns(1)+plainInt32s(int32(len(text)))+text)
+	}
+	chunk := assembledChunk{4, page("a") + page("b") + page("c") + page("\xff"), meta.Statistics{}}
+	data := assembleFile(1, []meta.Element{value("l", meta.Repeated, meta.ByteArray, meta.String)}, nil, assembledGroup{4, []assembledChunk{chunk}})
+	if rows, err := damage.Read(t, Open, data); err == nil || !strings.HasPrefix(err.Error(), "broken:4: ") {
+		t.Errorf("%q, %v", rows, err)
 	}
 }

@@ -19,13 +19,14 @@ func TestPruningAtBounds(t *testing.T) {
 	mem := checked(t)
 	schema := types.Schema{
 		{Name: "dense", Type: types.INT}, {Name: "float", Type: types.FLOAT}, {Name: "same", Type: types.INT}, {Name: "text", Type: types.STRING}, {Name: "decimal", Type: types.DecimalOf(9, 2)},
-		{Name: "missing", Type: types.INT},
+		{Name: "missing", Type: types.INT}, {Name: "same float", Type: types.FLOAT},
 	}
 	values := make([][]any, len(schema))
 	for i := range groups * each {
 		g := i / each
 		values[0], values[1], values[2] = append(values[0], int64(i)), append(values[1], float64(i)), append(values[2], int64(g))
 		values[3], values[4] = append(values[3], string(rune('b'+g))), append(values[4], decimal128.FromI64(int64(g)))
+		values[6] = append(values[6], float64(g))
 		if g%2 == 0 {
 			values[5] = append(values[5], nil)
 		} else {

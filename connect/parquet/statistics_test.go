@@ -269,3 +269,13 @@ func TestBoundsOfLongTexts(t *testing.T) {
 		}
 	}
 }
+
+// TestRangeOfOneValue: a column whose values are all the same has a range.
+func TestRangeOfOneValue(t *testing.T) {
+	seven := []byte(plainInt32s(7))
+	chunk := assembledChunk{2, pageV1(2, meta.Plain, plainInt32s(7, 7)), meta.Statistics{Min: seven, Max: seven}}
+	data := assembleFile(1, []meta.Element{value("a", meta.Required, meta.Int32, meta.None)}, nil, assembledGroup{2, []assembledChunk{chunk}})
+	if least, most, ok := open(t, data, connect.Options{}).(*Source).ValueRange(0); !ok || least != 7 || most != 7 {
+		t.Errorf("%v to %v, %t", least, most, ok)
+	}
+}

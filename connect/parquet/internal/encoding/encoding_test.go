@@ -206,3 +206,13 @@ func TestHybridLimits(t *testing.T) {
 		t.Errorf("a run of 2^31 values: %v", err)
 	}
 }
+
+// TestDictionaryLength: a dictionary of numbers has the bytes of all values that it declares.
+func TestDictionaryLength(t *testing.T) {
+	for n, fits := range map[int]bool{-1: false, 0: true, 2: true, 3: false} {
+		var p Numbers[int32]
+		if err := p.Dictionary(make([]byte, 11, 64), n); (err == nil) != fits {
+			t.Errorf("%d values in 11 bytes: %v", n, err)
+		}
+	}
+}

@@ -1,6 +1,7 @@
 package meta
 
 import (
+	"bytes"
 	"testing"
 
 	"github.com/rainsql/rainsql/connect/parquet/internal/thrift"
@@ -109,5 +110,16 @@ func TestLogicalTypes(t *testing.T) {
 				t.Errorf("integers of %d bits, signed: %t: %d, not %d", bits, signed, got, want[i])
 			}
 		}
+	}
+}
+
+// TestDecimalForOldReaders: scale and precision are also written where readers without logical types look for them, in fields 7 and 8.
+func TestDecimalForOldReaders(t *testing.T) {
+	var got thrift.Writer
+	writeElement(&got, Element{Name: "a", IsLeaf: true, Physical: Int32, Logical: Decimal, Precision: 9, Scale: 2}, false)
+	// In the compact protocol, 0x15 begins an i32 that is the next field, and 0x25 one that is the second next. Numbers are doubled.
+	want := []byte{'a', 0x25, 2 * 5, 0x15, 2 * 2, 0x15, 2 * 9}
+	if !bytes.Contains(got.Buf, want) {
+		t.Errorf("% x lacks % x", got.Buf, want)
 	}
 }

@@ -1,0 +1,24 @@
+package parquet
+
+import (
+	"testing"
+
+	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
+	"github.com/rainsql/rainsql/expr/types"
+)
+
+// TestStorageOfDecimals: a DECIMAL gets the narrowest storage that holds it. INT32 holds 9 digits, INT64 18.
+func TestStorageOfDecimals(t *testing.T) {
+	for _, c := range []struct {
+		typ  types.Type
+		want meta.Physical
+	}{
+		{types.DecimalOf(9, 2), meta.Int32}, {types.DecimalOf(10, 2), meta.Int64},
+		{types.DecimalOf(18, 2), meta.Int64}, {types.DecimalOf(19, 2), meta.FixedByteArray},
+	} {
+		var e meta.Element
+		if chooseStorage(c.typ, &e); e.Physical != c.want {
+			t.Errorf("%s is stored as %v, not %v", c.typ, e.Physical, c.want)
+		}
+	}
+}
