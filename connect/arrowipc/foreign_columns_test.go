@@ -275,3 +275,39 @@ func TestUUIDs(t *testing.T) {
 		t.Error(rows, err)
 	}
 }
+
+// TestNumbersInTypes changes the one byte in which the schemas of two types differ, to a number that Arrow's own library does not write.
+func TestNumbersInTypes(t *testing.T) {
+	streamWithoutRows := func(typ arrow.DataType) []byte {
+		var out bytes.Buffer
+		if err := ipc.NewWriter(&out, ipc.WithSchema(arrow.NewSchema([]arrow.Field{{Name: "a", Type: typ}}, nil))).Close(); err != nil {
+			t.Fatal(err)
+		}
+		return out.Bytes()
+	}
+	number := arrow.PrimitiveTypes.Int64
+	for _, c := range []struct {
+		typ, other arrow.DataType
+		number     byte
+		want       string
+	}{
+		{arrow.FixedSizeListOf(1, number), arrow.FixedSizeListOf(2, number), 0, "LIST<INT>"},
+		{arrow.FixedWidthTypes.Duration_us, arrow.FixedWidthTypes.Duration_ns, 4, `has an unknown unit of time in column "a"`},
+		{arrow.FixedWidthTypes.Timestamp_us, arrow.FixedWidthTypes.Timestamp_ns, 4, `has an unknown unit of time in column "a"`},
+	} {
+		data := streamWithoutRows(c.typ)
+		for i, b := range streamWithoutRows(c.other) {
+			if data[i] != b {
+				data[i] = c.number
+			}
+		}
+		src, err := Open(t.Context(), conntest.File{Data: data}, "f", connect.Options{})
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = cmp.Or(src.(*Source).cols[0].refused, src.Schema()[0].Type.String())
+		}
+		if !strings.Contains(got, c.want) {
+			t.Errorf("%s with %d: %s, want %s", c.typ, c.number, got, c.want)
+		}
+	}
+}

@@ -114,3 +114,21 @@ func TestRotatedFilesIn(t *testing.T) {
 		t.Errorf("%q, not %q", got, want)
 	}
 }
+
+// TestCopyWithMoreRows: a rotated file that has the known rows and more is a copy, though the followed file has lost them since.
+func TestCopyWithMoreRows(t *testing.T) {
+	l := newLogger(t)
+	f, look := l.followByLooks()
+	l.burst("app.log", 5)
+	look()
+	l.burst("app.log", 2)
+	l.copyTruncate()
+	l.burst("app.log.2", 7)
+	for name, want := range map[string]bool{"app.log.1": true, "app.log.2": false} {
+		stat, err := pathFacts(l.path(name))
+		l.check(err)
+		if got := f.isCopy(matchedFile{path: l.path(name), fileStat: stat}); got != want {
+			t.Errorf("%s is a copy: %t", name, got)
+		}
+	}
+}

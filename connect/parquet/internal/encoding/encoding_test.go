@@ -216,3 +216,28 @@ func TestDictionaryLength(t *testing.T) {
 		}
 	}
 }
+
+// TestCutRunHeader: a page that ends within the header of a run is an error, whatever the width of its values.
+func TestCutRunHeader(t *testing.T) {
+	for _, width := range []int{0, 1, 8} {
+		var h Hybrid
+		if err := errors.Join(h.Reset(padded("\x80"), width), h.Skip(1)); !errors.Is(err, ErrEnd) {
+			t.Errorf("width %d: %v", width, err)
+		}
+	}
+}
+
+// TestSkipFrontCoded: values of a fixed width that are stored with common prefixes have no fixed places in their page.
+func TestSkipFrontCoded(t *testing.T) {
+	page := append(appendDelta(appendDelta(nil, []int64{0, 1, 0}), []int64{2, 1, 2}), "abcde"...) // ab, ac, de
+	var p Strings
+	p.SetWidth(2)
+	if err := errors.Join(p.Page(meta.DeltaByteArray, padded(string(page)), 3), p.Skip(1)); err != nil {
+		t.Fatal(err)
+	}
+	spans := make([]Span, 1)
+	arena, err := p.Read(spans, func(n int) []byte { return make([]byte, n) })
+	if err != nil || string(arena[spans[0].Off:][:spans[0].Len]) != "ac" {
+		t.Errorf("%q at %v, %v", arena, spans, err)
+	}
+}

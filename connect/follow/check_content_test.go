@@ -1,0 +1,53 @@
+package follow
+
+import (
+	"strings"
+	"syscall"
+	"testing"
+)
+
+// badSector is a file of ten bytes, one of which the disk does not give.
+type badSector int64
+
+func (bad badSector) ReadAt(p []byte, off int64) (int, error) {
+	if off <= int64(bad) && int64(bad) < off+int64(len(p)) {
+		return 0, syscall.EIO
+	}
+	return strings.NewReader("some text\n").ReadAt(p, off)
+}
+
+// TestNoticeUnreadable: a first or last byte that the disk does not give is told. A file that has merely become shorter is not.
+func TestNoticeUnreadable(t *testing.T) {
+	for _, tt := range []struct {
+		bad     badSector
+		size    int64
+		notices int
+	}{{0, 10, 1}, {9, 10, 1}, {-1, 10, 0}, {-1, 20, 0}} {
+		notices := 0
+		f, err := New("app.log", Options{Notice: func(error) { notices++ }})
+		if err != nil {
+			t.Fatal(err)
+		}
+		f.noticeUnreadable(&content{path: "app.log", size: tt.size}, tt.bad)
+		if err := f.Close(); err != nil || notices != tt.notices {
+			t.Errorf("byte %d of %d is bad: %d notices, %v", tt.bad, tt.size, notices, err)
+		}
+	}
+}
+
+// TestContentOfUnopenedFile: a file that cannot be opened just now does not count as truncated, or its rows would be read again.
+func TestContentOfUnopenedFile(t *testing.T) {
+	l := newLogger(t)
+	f, look := l.followByLooks()
+	l.write("app.log", "one\n")
+	look()
+	l.write("app.log", "two\n")
+	stat, err := pathFacts(l.path("app.log"))
+	l.check(err)
+	c := f.all[1]
+	f.open.drop(c)
+	l.remove("app.log")
+	if !f.hasContent(c, stat) {
+		t.Error("the file has lost its content")
+	}
+}
