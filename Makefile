@@ -238,7 +238,7 @@ fuzz: ## Fuzz each target for FUZZTIME (default 30s)
 MUTATED ?= ./exec/... ./planner/... ./expr/... ./connect/... ./engine/... ./cluster/queryjobs/... ./sdfs/...
 TESTS   ?= ./...
 .PHONY: mutants
-mutants: $(BIN)/mutants ## Plant COUNT (default 300) small faults, one at a time, and list those that no test finds; hours
+mutants: $(BIN)/mutants ## Plant COUNT (default 300) small faults, one at a time, and list those that no test finds; a quarter of an hour
 	$(BIN)/mutants -n $(or $(COUNT),300) -seed $(or $(SEED),1) -tags $(TAGS) -tests '$(TESTS)' \
 		$$($(GO) list $(MUTATED) | grep -xF "$$($(GO) list -deps ./cmd/rainsql)")
 

@@ -54,7 +54,7 @@ func (r reached) file(p *testPackage) (name, all string, err error) {
 }
 
 // load returns nothing where nothing is known.
-func (r reached) load(p *testPackage) (suite, error) {
+func (r reached) load(p *testPackage, faults int) (suite, error) {
 	name, _, err := r.file(p)
 	if err != nil {
 		return nil, err
@@ -75,7 +75,9 @@ func (r reached) load(p *testPackage) (suite, error) {
 	for _, k := range kept {
 		g := &group{testPackage: p, parent: k.Parent}
 		for _, t := range k.Tests {
-			g.tests = append(g.tests, &test{t.Name, t.Took, t.Seen})
+			seen := make([]bool, faults+1) // packages that the program does not have may have more faults now
+			copy(seen, t.Seen)
+			g.tests = append(g.tests, &test{t.Name, t.Took, seen})
 		}
 		s = append(s, g)
 	}

@@ -100,7 +100,7 @@ func explained(err error) error {
 // observe runs each test once by itself and without a fault, and notes how long it takes and which faults it reaches. What is known of a package stays.
 func observe(packages []*testPackage, faults int, known reached) (s suite, err error) {
 	for _, p := range packages {
-		if groups, err := known.load(p); err != nil {
+		if groups, err := known.load(p, faults); err != nil {
 			return nil, err
 		} else if groups != nil {
 			s = append(s, groups...)
