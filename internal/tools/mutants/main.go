@@ -93,7 +93,7 @@ func run(work string, o options, in []string) error {
 		}
 		return nil
 	}
-	if o.only != "" && len(chosen) == 1 {
+	if o.only != "" && len(chosen) == 1 && len(suite.reaching(chosen[0].id)) > 0 {
 		failure, out := suite.try(chosen[0].id, 0)
 		fmt.Printf("%s\n%s\nfound by: %s\n", chosen[0], out, cmp.Or(failure, "no test"))
 		return nil

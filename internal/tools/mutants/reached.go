@@ -25,12 +25,13 @@ type keptGroup struct {
 type keptTest struct {
 	Name string
 	Took time.Duration
-	Seen []bool
+	Seen []byte
 }
 
 // file names the file for a package, which is another one when the program or the test data have changed, and a pattern for all of the package.
 func (r reached) file(p *testPackage) (name, all string, err error) {
 	sum := sha256.New()
+	sum.Write(switches) // they decide the form of the record, also for a program that has none of them
 	add := func(path string) error {
 		f, err := os.Open(path)
 		if err != nil {
@@ -75,7 +76,7 @@ func (r reached) load(p *testPackage, faults int) (suite, error) {
 	for _, k := range kept {
 		g := &group{testPackage: p, parent: k.Parent}
 		for _, t := range k.Tests {
-			seen := make([]bool, faults+1) // packages that the program does not have may have more faults now
+			seen := make([]byte, faults+1) // packages that the program does not have may have more faults now
 			copy(seen, t.Seen)
 			g.tests = append(g.tests, &test{t.Name, t.Took, seen})
 		}

@@ -28,8 +28,14 @@ type testPackage struct {
 type test struct {
 	name string
 	took time.Duration
-	seen []bool // by the number of a fault: the test reaches it
+	seen []byte // by the number of a fault: 0, evaluated or differs
 }
+
+// The ways in which a test comes to a fault.
+const (
+	evaluated = 1 // a condition that the fault leaves out never decides, but a call in it may have an effect
+	differs   = 2 // the fault gives another value: the test reaches it
+)
 
 // group is tests that one process can run: those of a package, or the subtests of a long one.
 type group struct {
@@ -161,13 +167,9 @@ func (p *testPackage) observeTest(parent, name string, faults int) (t *test, sub
 		log.Printf("%s of %s is left out, as it fails without a fault: %v\n%s", name, p.path, err, out)
 		return nil, nil, nil
 	}
-	t = &test{name: name, took: time.Since(begun), seen: make([]bool, faults+1)}
-	seen, err := os.ReadFile(file.Name())
-	if err != nil {
+	t = &test{name: name, took: time.Since(begun)}
+	if t.seen, err = os.ReadFile(file.Name()); err != nil {
 		return nil, nil, err
-	}
-	for i, b := range seen {
-		t.seen[i] = b != 0
 	}
 	for line := range strings.Lines(string(out)) {
 		if sub, ok := strings.CutPrefix(line, "=== RUN   "+name+"/"); ok {
@@ -183,7 +185,7 @@ func (p *testPackage) observeTest(parent, name string, faults int) (t *test, sub
 func (s suite) reaching(id int) suite {
 	var found suite
 	for _, g := range s {
-		tests := slices.DeleteFunc(slices.Clone(g.tests), func(t *test) bool { return !t.seen[id] })
+		tests := slices.DeleteFunc(slices.Clone(g.tests), func(t *test) bool { return t.seen[id] != differs })
 		if len(tests) > 0 {
 			found = append(found, &group{g.testPackage, g.parent, tests})
 		}
@@ -212,7 +214,7 @@ func (s suite) try(id int, limit time.Duration) (failure string, out []byte) {
 			return g.describeFailure(out, err), out
 		}
 		for _, t := range tests {
-			t.seen[id] = false // it need not run with this fault again
+			t.seen[id] = 0 // it need not run with this fault again
 		}
 	}
 	return "", nil

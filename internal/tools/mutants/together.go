@@ -8,6 +8,7 @@ import (
 )
 
 // tryTogether runs the tests that were too long for each fault by itself, with all faults at once, and records those that they find.
+// Tests that only evaluate a condition are among them.
 // Most faults that are left are never found, so one run serves for nearly all of them.
 func (s suite) tryTogether(faults []fault, found *findings) {
 	inParallel(len(s), func(i int) {
@@ -88,7 +89,7 @@ func (g *group) failsWith(t *test, faults []int) bool {
 
 func (t *test) reached(faults []int) (list []int) {
 	for _, id := range faults {
-		if t.seen[id] {
+		if t.seen[id] != 0 {
 			list = append(list, id)
 		}
 	}
