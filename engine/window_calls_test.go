@@ -27,6 +27,9 @@ func TestSameWindows(t *testing.T) {
 	if sameWindows("FROM a AGGREGATE count(*) BY cumulate(at, 1h, 1m)", "FROM a AGGREGATE count(*) BY cumulate(at, 2h, 1m)") {
 		t.Error("windows that grow to another size are the same")
 	}
+	if sameWindows("FROM a AGGREGATE count(*) BY hop(at, 1h, 1m)", "FROM a AGGREGATE count(*) BY hop(at, 1h, 2m)") {
+		t.Error("windows with another step are the same")
+	}
 	const sized = "FROM 'a' FOLLOW EVENT TIME at AGGREGATE count(*) BY tumble(at, $size) INTO 'b'"
 	if sameWindows(sized, sized) {
 		t.Error("the value of a parameter may be another")

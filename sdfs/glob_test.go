@@ -1,6 +1,7 @@
 package sdfs
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/rainsql/rainsql/testing/disks"
@@ -41,6 +42,9 @@ func TestMatch(t *testing.T) {
 				t.Errorf("%q takes %q: %v", test.pattern, name, err)
 			}
 		}
+	}
+	if _, err := Match("[b-a]", "a"); err == nil || !strings.Contains(err.Error(), "the range b-a is empty") {
+		t.Errorf("a range that goes backward: %v", err)
 	}
 	for _, pattern := range []string{"[", "[a", "[b-a]", `a\`, "[]", "\xff"} {
 		if _, err := Match(pattern, "a"); err == nil {

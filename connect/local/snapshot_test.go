@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"testing"
 )
@@ -61,5 +62,12 @@ func TestSnapshotOfVanishingFiles(t *testing.T) {
 	s, names, err := (&Transaction{}).Snapshot(func() ([]string, error) { return []string{"gone"}, nil })
 	if err != nil || len(names) != 1 || s.File("gone") != nil {
 		t.Error(names, err)
+	}
+}
+
+// TestFoldersOfSnapshot has each folder in which a commit may have been interrupted.
+func TestFoldersOfSnapshot(t *testing.T) {
+	if got := foldersOf([]string{"a/1", "a/2", "b/1", "3"}); !slices.Equal(got, []string{"a", "b", "."}) {
+		t.Errorf("the folders are %v", got)
 	}
 }

@@ -191,3 +191,21 @@ func scan(answer string, n *int64) error {
 	_, err := fmt.Sscanf(answer, "n\n%d\n", n)
 	return err
 }
+
+// TestRandomResultsAreNotCached: a query with random() runs each time, though its file is the same.
+func TestRandomResultsAreNotCached(t *testing.T) {
+	three(t, func(t *testing.T, c *Cluster) {
+		s := files.OpenStore(c.Client())
+		defer s.Close()
+		put(t, s, "a.csv", []byte("n\n1\n2\n"))
+		user := newReader(c, 0)
+		defer user.close()
+		answers := map[string]bool{}
+		for range 4 {
+			answers[user.ask(t, "FROM 'a.csv' TRANSFORM n + random() AS x")] = true
+		}
+		if len(answers) != 4 {
+			t.Errorf("four queries have these answers: %v", answers)
+		}
+	})
+}
