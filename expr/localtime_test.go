@@ -66,3 +66,19 @@ func TestInZone(t *testing.T) {
 		}
 	}
 }
+
+// TestCalendarAcrossChangeOfClocks: months and days are those of the calendar, and hours those that pass. Berlin's clocks go forward on 29 March 2026.
+func TestCalendarAcrossChangeOfClocks(t *testing.T) {
+	for src, want := range map[string]string{
+		"hour(TIMESTAMP '2026-03-01 12:00:00' + INTERVAL '1 month')":                         "12",
+		"hour(TIMESTAMP '2026-03-28 12:00:00' + INTERVAL '24 hours')":                        "13",
+		"date_sub('day', TIMESTAMP '2026-03-28 12:00:00', TIMESTAMP '2026-03-29 12:00:00')":  "1",
+		"date_sub('hour', TIMESTAMP '2026-03-28 12:00:00', TIMESTAMP '2026-03-29 12:00:00')": "23",
+		"date_diff('day', TIMESTAMP '2026-03-29 23:30:00', TIMESTAMP '2026-03-30 00:30:00')": "1",
+		"(DATE '2026-03-29'::DATETIME)::STRING":                                              "2026-03-29 00:00:00",
+	} {
+		if got, err := show(t, checked(t), InZone(parse(t, src), "Europe/Berlin"), Input{Rows: 1}, nil); err != nil || got[0] != want {
+			t.Errorf("%s: %v, %v, want %s", src, got, err, want)
+		}
+	}
+}

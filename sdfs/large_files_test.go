@@ -3,6 +3,7 @@ package sdfs
 import (
 	"maps"
 	"slices"
+	"syscall"
 	"testing"
 
 	"github.com/rainsql/rainsql/testing/disks"
@@ -50,5 +51,26 @@ func TestMergeOfLongRun(t *testing.T) {
 	}
 	if got, err := readAllFiles(s); err != nil || !maps.Equal(got, want) || s.Usage().Blocks != 1 {
 		t.Errorf("%s in %d blocks, %v", sizes(got), s.Usage().Blocks, err)
+	}
+}
+
+// TestFailedWriteIsNotCommitted: a file is refused after a write has failed, even if the disk works again.
+func TestFailedWriteIsNotCommitted(t *testing.T) {
+	disk := disks.New()
+	s := openLarge(t, disk)
+	w, err := s.Create(t.Context(), "a", Replace)
+	if err != nil {
+		t.Fatal(err)
+	}
+	disk.SetHook(func(disks.Op) disks.Fault { return disks.Fault{Err: syscall.EIO} })
+	if _, err := w.Write([]byte(text("a", 2*batchBytes))); err == nil {
+		t.Fatal("the write succeeds")
+	}
+	disk.SetHook(nil)
+	if err := w.Commit(t.Context()); err == nil {
+		t.Error("the file is committed")
+	}
+	if got, err := readAllFiles(s); err != nil || len(got) > 0 {
+		t.Errorf("the store has %s, %v", sizes(got), err)
 	}
 }

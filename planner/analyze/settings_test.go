@@ -11,7 +11,7 @@ func TestSettingsAtTheirBounds(t *testing.T) {
 	for name, values := range map[string]struct{ good, bad string }{
 		"parallelism":         {"1 2 1024", "0 -1 1025 2147483648 x 1.5"},
 		"row_limit":           {"0 1 9223372036854775807", "-1 9223372036854775808 many"},
-		"memory_limit":        {"0 1 1B 64MB 1.5GiB 4TB 4_000KB", "-1 5000000TB 1XB MB"},
+		"memory_limit":        {"0 1 1B 64MB 1.5GiB 4TB 4_000KB", "-1 5000000TB 1XB MB nan"},
 		"time_limit":          {"0s 1us 250ms 10s 1.5h 7d 2w", "10 -1s 9000w 1y s"},
 		"checkpoint_interval": {"50ms", "50"},
 		"timezone":            {"UTC Europe/Berlin", "Europe/Ulm"},
