@@ -153,12 +153,13 @@ func (p *testPackage) observe(parent string, names []string, faults int) (s suit
 
 // observeTest returns nil for a test that fails without a fault.
 func (p *testPackage) observeTest(parent, name string, faults int) (t *test, subtests []string, err error) {
-	file, err := os.CreateTemp(filepath.Dir(p.program), "seen")
+	file, err := os.CreateTemp("", "mutants-seen")
 	if err != nil {
 		return nil, nil, err
 	}
-	defer os.Remove(file.Name()) //nolint:errcheck // goes with the folder
-	if err := errors.Join(file.Truncate(int64(faults)+1), file.Close()); err != nil {
+	defer os.Remove(file.Name()) //nolint:errcheck // what is left does no harm
+	// Tests of permissions run as another user, and write the file, too.
+	if err := errors.Join(file.Chmod(0o666), file.Truncate(int64(faults)+1), file.Close()); err != nil {
 		return nil, nil, err
 	}
 	begun := time.Now()
