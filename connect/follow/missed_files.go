@@ -68,10 +68,7 @@ const (
 // classifyRotated returns the kind of a rotated file, given the content that has its first name and the one that had it before; either may be nil.
 func (f *Follower) classifyRotated(p matchedFile, current, previous *content) rotatedFileKind {
 	if current != nil && (previous == nil || f.look.before.Sub(previous.away) > f.o.Quiet) { // by this look: the machine may have had no time for it until now
-		if s, err := pathFacts(current.spot); err != nil || s.key != current.key || !f.hasContent(current, s) {
-			return undecided // files were rotated since the look began
-		}
-		return needless
+		return f.needlessUnlessRotated(current)
 	}
 	switch {
 	case previous == nil || compressionEnding(p.path) != "":
@@ -79,9 +76,20 @@ func (f *Follower) classifyRotated(p matchedFile, current, previous *content) ro
 	case p.size == 0: // it may become a copy
 		return undecided
 	case f.isCopy(p):
-		return needless
+		return f.needlessUnlessRotated(current) // the copy may have taken the name since, with more rows
 	}
 	return missed
+}
+
+// needlessUnlessRotated leaves the decision to the next look if the current content, which may be nil, has lost its name since this look began.
+func (f *Follower) needlessUnlessRotated(current *content) rotatedFileKind {
+	if current == nil {
+		return needless
+	}
+	if s, err := pathFacts(current.spot); err != nil || s.key != current.key || !f.hasContent(current, s) {
+		return undecided
+	}
+	return needless
 }
 
 // noteOlderRotated notes which rotated files lie beside those whose names are new: they are

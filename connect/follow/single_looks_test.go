@@ -132,3 +132,32 @@ func TestCopyWithMoreRows(t *testing.T) {
 		}
 	}
 }
+
+// TestReplacedAndRotatedWithinALook: a copy with more rows takes the file's name, and is rotated, after a look has seen the file and before it lists the folder.
+// The next look has those rows, also if the name was rotated shortly before.
+func TestReplacedAndRotatedWithinALook(t *testing.T) {
+	l := newLogger(t)
+	f, look := l.followByLooks()
+	l.write("app.log", "first\n")
+	got := look()
+	l.shift()
+	l.write("app.log", "second\n")
+	got += look()
+
+	f.round++
+	f.look = scanState{began: time.Now(), before: f.looked}
+	found, err := f.matchingFiles()
+	l.check(err)
+	f.compareFiles(found)
+	l.write("new", "second\nmore\n")
+	l.rename("new", "app.log")
+	l.shift()
+	l.write("app.log", "third\n")
+	if missed := f.findMissedFiles(); len(missed) > 0 {
+		t.Fatalf("the copy is taken for a content of its own: %v", missed)
+	}
+
+	if got += look() + look(); got != "first\nsecond\nmore\nthird\n" {
+		t.Errorf("the rows are %q", got)
+	}
+}
