@@ -143,32 +143,12 @@ func TestColumnsOption(t *testing.T) {
 // TestCancelledRead ends a read, and the opening of a file, with the cause of its context.
 func TestCancelledRead(t *testing.T) {
 	src := open(t, smallFile(t), connect.Options{})
-	splits, err := src.Splits(0)
-	if err != nil {
-		t.Fatal(err)
+	if err := conntest.CheckCancelledRead(t.Context(), src, connect.Scan{Columns: conntest.Columns(src), Alloc: checked(t)}); err != nil {
+		t.Error(err)
 	}
 	ctx, cancel := context.WithCancelCause(t.Context())
-	defer cancel(nil)
-	r, err := src.Open(ctx, splits[0], connect.Scan{Columns: conntest.Columns(src), Alloc: checked(t)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.Close()
-	b, err := r.Next()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer b.Release()
-	for row, want := range []int64{1, 2, 0} { // the third row is not in the batch
-		if _, line := b.Origin.Locate(row); line != want {
-			t.Errorf("row %d of the batch is row %d of the file", row, line)
-		}
-	}
 	cause := errors.New("enough")
 	cancel(cause)
-	if _, err := r.Next(); !errors.Is(err, cause) {
-		t.Errorf("the read: %v", err)
-	}
 	if _, err := Open(ctx, conntest.File{Data: smallFile(t)}, "f", connect.Options{}); !errors.Is(err, cause) {
 		t.Errorf("the opening: %v", err)
 	}

@@ -161,7 +161,7 @@ func TestDamageInSkippedRows(t *testing.T) {
 			{values: rows, pages: pageV1(rows, meta.Plain, plainInt32s(keys...))}, {values: rows, pages: c.first + whole},
 		}}), connect.Options{})
 		mem := checkedFor(t, src)
-		// Small batches are skipped whole. Of a large one, single rows are read if a bound is the only condition.
+		// The reader skips small batches whole. It reads single rows of a large batch if a bound is the only condition.
 		for _, scan := range []struct{ batch, key int }{{8, 1}, {8, 63}, {rows, 1}, {rows, 20}} {
 			bound := &connect.Bound{Sole: true}
 			bound.Tighten(int64(scan.key))

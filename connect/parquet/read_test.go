@@ -3,7 +3,6 @@ package parquet
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -160,30 +159,7 @@ func TestPseudoColumns(t *testing.T) {
 // TestCancelledRead ends a read with the cause of its context.
 func TestCancelledRead(t *testing.T) {
 	src := open(t, smallFileWith(true, func(*smallFile) {}), connect.Options{})
-	splits, err := src.Splits(0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancelCause(t.Context())
-	defer cancel(nil)
-	r, err := src.Open(ctx, splits[0], connect.Scan{Columns: conntest.Columns(src), BatchRows: 2, Alloc: checkedFor(t, src)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.Close()
-	b, err := r.Next()
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer b.Release()
-	for row, want := range []int64{1, 2, 0} { // the third row is not in the batch
-		if _, line := b.Origin.Locate(row); line != want {
-			t.Errorf("row %d of the batch is row %d of the file", row, line)
-		}
-	}
-	cause := errors.New("enough")
-	cancel(cause)
-	if _, err := r.Next(); !errors.Is(err, cause) {
+	if err := conntest.CheckCancelledRead(t.Context(), src, connect.Scan{Columns: conntest.Columns(src), BatchRows: 2, Alloc: checkedFor(t, src)}); err != nil {
 		t.Error(err)
 	}
 }

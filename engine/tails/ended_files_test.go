@@ -94,7 +94,7 @@ func TestWholeLocalFile(t *testing.T) {
 	})
 }
 
-// TestHugeLocalFile: an epoch takes a bounded part of a huge file. Of a file that has ended, only the last part says so.
+// TestHugeLocalFile: an epoch takes a bounded part of a huge file. Only the last part of an ended file is marked as its end.
 func TestHugeLocalFile(t *testing.T) {
 	const part = 256 << 20
 	for _, tc := range []struct {

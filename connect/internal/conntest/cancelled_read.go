@@ -1,0 +1,41 @@
+package conntest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/rainsql/rainsql/connect"
+)
+
+// CheckCancelledRead reads the first batch of a source, which must have two rows, and checks their places in the file. It then cancels the read, which must
+// end with the cause.
+func CheckCancelledRead(ctx context.Context, src connect.Source, scan connect.Scan) (err error) {
+	splits, err := src.Splits(0)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	r, err := src.Open(ctx, splits[0], scan)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, r.Close()) }()
+	b, err := r.Next()
+	if err != nil {
+		return err
+	}
+	defer b.Release()
+	for row, want := range []int64{1, 2, 0} { // the third row is not in the batch
+		if _, line := b.Origin.Locate(row); line != want {
+			return fmt.Errorf("row %d of the batch is row %d of the file, not %d", row, line, want)
+		}
+	}
+	cause := errors.New("enough")
+	cancel(cause)
+	if _, err := r.Next(); !errors.Is(err, cause) {
+		return errors.Join(errors.New("the read does not end with the cause of its context"), err)
+	}
+	return nil
+}
