@@ -3,7 +3,6 @@ package queryjobs
 import (
 	"context"
 	"strings"
-
 	"sync"
 
 	"github.com/rainsql/rainsql/api"
@@ -49,9 +48,11 @@ func IsShutdownFailure(status, reason string) bool {
 	return status == state.Failed.String() && strings.HasSuffix(reason, storeClosedReason)
 }
 
-// correctShutdownFailure returns the end of a part as a server of this version would report it.
+// correctShutdownFailure reclassifies the failures that earlier releases blame on the query although
+// a server has stopped, so that they are retried during a rolling upgrade.
 func correctShutdownFailure(end *api.PartOver) *api.PartOver {
-	if end.GetEnd() == api.PartEnd_QUERY && strings.HasSuffix(end.GetReason(), storeClosedReason) {
+	reason := end.GetReason()
+	if end.GetEnd() == api.PartEnd_QUERY && (strings.HasSuffix(reason, storeClosedReason) || reason == gatewayGoneReason) {
 		end.End = api.PartEnd_SURROUNDINGS
 	}
 	return end

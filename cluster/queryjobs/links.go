@@ -66,7 +66,7 @@ func (p *part) abortLinks(error) {
 func (p *part) linkConfig(e dag.Edge) link.Edge {
 	return link.Edge{
 		Types: edgeTypes(p.graph.Stages[e.To], e.ID), Credit: exchange.Credit(e.Kind), Allocator: p.worker.framePool,
-		SendsError: func(err error) bool { return classifyPartError(err).GetEnd() == api.PartEnd_QUERY }, // else another attempt may do better
+		SendsError: func(err error) bool { return p.classifyError(err).GetEnd() == api.PartEnd_QUERY }, // else another attempt may do better
 	}
 }
 

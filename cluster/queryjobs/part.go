@@ -44,7 +44,8 @@ type part struct {
 	taskCtx   context.Context         // within ctx, of the tasks
 	failTasks context.CancelCauseFunc // ends the tasks
 
-	timeLimit time.Duration // that the tasks may take; 0: without limit
+	timeLimit    time.Duration // that the tasks may take; 0: without limit
+	sawGatewayUp bool          // owned by watchAttempt
 
 	ready   chan struct{} // closed once running is there
 	running *task.Running
@@ -122,7 +123,7 @@ func (p *part) serve(s partSession, result operators.RowReceiver) error {
 			if fault := (*task.InternalError)(nil); errors.As(err, &fault) {
 				p.worker.cfg.Logger.Error("internal error", zap.Uint64("job", p.job), zap.String("reason", fault.Reason), zap.String("stack", fault.Stack))
 			}
-			if over = classifyPartError(err); err == nil {
+			if over = p.classifyError(err); err == nil {
 				over = detached
 			}
 		case <-tick.C:
@@ -210,7 +211,8 @@ func (o timeLimitError) Error() string {
 	return fmt.Sprintf("the query ran longer than --query-time = %v, the most that a server gives one", time.Duration(o))
 }
 
-// watchAttempt ends the part when the log has another attempt for the job or, of an unlogged job, when its gateway is gone.
+// watchAttempt ends the part when the log has another attempt for the job or, for an unlogged job,
+// when its gateway goes down.
 func (p *part) watchAttempt() {
 	for {
 		s, changed := p.worker.cfg.Log.Watch()
@@ -226,14 +228,25 @@ func (p *part) watchAttempt() {
 	}
 }
 
+// gatewayGoneReason is matched in the reports of workers of release 993fb5a; see correctShutdownFailure.
+const gatewayGoneReason = "the server that runs the job is gone"
+
+// checkCurrent returns why the part is obsolete in state s. Only watchAttempt calls it.
+//
+// A gateway that has just joined or restarted can be missing or down in this worker's copy of the
+// log, which may lag. So only a change from up to down counts. If the gateway really was down from
+// the start, the part ends when its stream breaks.
 func (p *part) checkCurrent(s *state.State) error {
 	if !isUnlogged(p.attempt) {
 		_, err := checkCurrentAttempt(s, p.job, p.attempt)
 		return err
 	}
-	if n, ok := s.Node(p.gateway); !ok || n.Status == state.Down || n.Status == state.Evicted {
-		return errors.New("the server that runs the job is gone")
+	n, known := s.Node(p.gateway)
+	isUp := known && n.Status != state.Down && n.Status != state.Evicted
+	if p.sawGatewayUp && !isUp {
+		return errors.New(gatewayGoneReason)
 	}
+	p.sawGatewayUp = isUp
 	return nil
 }
 

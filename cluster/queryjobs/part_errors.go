@@ -59,6 +59,17 @@ func classifyPartError(err error) *api.PartOver {
 	return over
 }
 
+// classifyError is classifyPartError for a running part. Tasks report the cause of a cancellation
+// as their error, and a part is never cancelled because of its query. So that cause fails only the
+// attempt, whatever its type.
+func (p *part) classifyError(err error) *api.PartOver {
+	over := classifyPartError(err)
+	if cause := context.Cause(p.ctx); cause != nil && over.GetEnd() == api.PartEnd_QUERY && errors.Is(err, cause) {
+		over.End = api.PartEnd_SURROUNDINGS
+	}
+	return over
+}
+
 // isTransient reports whether an error comes from the present state of the cluster, and not from the query.
 func isTransient(err error) bool {
 	for _, e := range []error{blocks.ErrTooFewCopies, client.ErrUnreachable, client.ErrUnavailable, client.ErrUnknown, sdfs.ErrClosed, errStopping, context.Canceled, context.DeadlineExceeded} {

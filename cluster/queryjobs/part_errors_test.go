@@ -28,7 +28,7 @@ func TestVerdictOfLimits(t *testing.T) {
 // TestErrorsOnLinks: a link passes on the errors of the query itself, and none after which another attempt may succeed.
 func TestErrorsOnLinks(t *testing.T) {
 	r := recordJob(t, rowsGraph(), 1)
-	p := &part{worker: r.gateway.worker, graph: r.graph}
+	p := &part{worker: r.gateway.worker, graph: r.graph, ctx: t.Context()}
 	sends := p.linkConfig(r.graph.Stages[0].Outputs[0]).SendsError
 	for err, want := range map[error]bool{errors.New("division by zero"): true, &peerError{err: errNoAnswer}: false, dag.ErrChanged: false} {
 		if got := sends(err); got != want {

@@ -3,6 +3,7 @@ package queryjobs
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -126,7 +127,7 @@ func TestPartGoesOn(t *testing.T) {
 	const gone = "the server that runs the job is gone"
 	check(ofLog, "")
 	check(own, "")
-	check(unknown, gone)
+	check(unknown, "") // this server may not have applied the entry by which the gateway joined
 	r.record.must(t, state.Entry{Kind: state.MarkDown, Node: nodeOf(2).Node, Incarnation: 1})
 	check(own, gone)
 	r.record.must(t, state.Entry{Kind: state.Evict, Node: nodeOf(2).Node})
@@ -135,6 +136,22 @@ func TestPartGoesOn(t *testing.T) {
 	check(ofLog, "attempt 9 of job 8 is not under way any more: it is queued")
 	if err := ofLog.endedError(); !strings.Contains(err.Error(), "attempt 9 of job 8 has ended here") {
 		t.Error(err)
+	}
+}
+
+// TestCancelledPartIsRetried: whatever cancels a part, the query is not at fault.
+func TestCancelledPartIsRetried(t *testing.T) {
+	divisionByZero := errors.New("division by zero")
+	for _, cause := range []error{errors.New(gatewayGoneReason), errCutOff, errTakenOver, io.EOF} {
+		ctx, cancel := context.WithCancelCause(t.Context())
+		p := &part{ctx: ctx}
+		cancel(cause)
+		if end := p.classifyError(fmt.Errorf("reading a.csv: %w", cause)).GetEnd(); end != api.PartEnd_SURROUNDINGS {
+			t.Errorf("%v ends the part with %v", cause, end)
+		}
+		if end := p.classifyError(divisionByZero).GetEnd(); end != api.PartEnd_QUERY {
+			t.Errorf("an error of the query, followed by %v, ends the part with %v", cause, end)
+		}
 	}
 }
 
