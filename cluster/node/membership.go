@@ -330,9 +330,12 @@ func (n *Node) saveMembers() {
 // followLog acts on changes of the log: it takes its level from there, and ends a node that has left.
 func (n *Node) followLog() {
 	level := newLogLevel(n.cfg.LogLevel, n.log)
+	previous := state.New()
 	for {
 		s, changed := n.coord.Watch()
 		level.apply(s)
+		n.reconnectToRestarted(previous, s)
+		previous = s
 		if s.Index() > 0 {
 			if err := n.recordLogged(); err != nil {
 				n.reportEnd(err)
@@ -382,6 +385,21 @@ func (n *Node) endAfterLeaving(incarnation uint64) {
 	}
 	n.log.Info("has left the cluster")
 	n.reportEnd(nil)
+}
+
+// reconnectToRestarted ends the reconnect backoff for nodes that have started between two states.
+// During a backoff, calls fail with the error of the last dial, so queries would blame a healthy
+// node and lose an attempt.
+func (n *Node) reconnectToRestarted(before, after *state.State) {
+	if after.SameMembers(before) {
+		return
+	}
+	for other := range after.Nodes() {
+		if old, known := before.Node(other.ID); !known || old.Incarnation != other.Incarnation {
+			n.pool.Reconnect(other.Addr)
+			n.queries.links.Reconnect(other.Addr)
+		}
+	}
 }
 
 // closeOldConnections closes those to nodes that are gone.

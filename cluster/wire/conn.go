@@ -114,6 +114,16 @@ func (c *Conn) releaseDataConn(conn *dataConn) {
 	}
 }
 
+func (c *Conn) resetBackoff() {
+	c.control.ResetConnectBackoff()
+	c.mu.Lock()
+	list := slices.Clone(c.data)
+	c.mu.Unlock()
+	for _, conn := range list {
+		conn.ResetConnectBackoff()
+	}
+}
+
 func (c *Conn) close() {
 	c.mu.Lock()
 	c.closed = true

@@ -40,6 +40,15 @@ func (p *Pool) Get(addr string) (*Conn, error) {
 	return c, nil
 }
 
+// Reconnect makes the failed connections to an address, if there are any, dial again at once.
+func (p *Pool) Reconnect(addr string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if c, ok := p.conns[addr]; ok {
+		c.resetBackoff()
+	}
+}
+
 // CloseOthers closes the connections to all but the addresses named.
 func (p *Pool) CloseOthers(addrs map[string]bool) {
 	p.mu.Lock()

@@ -164,8 +164,8 @@ func TestStopLongQuery(t *testing.T) {
 				t.Errorf("server %d was stopped: %d rows, %v", i, h.n, err)
 			}
 			c.WaitUntil("the log has its end", time.Second, func() bool { return last(t, c.Client(2)).GetStatus() == "done" })
-			// Another gateway begins anew. After the loss of a worker one attempt follows, and a second where gossip of its end is late.
-			if j := last(t, c.Client(2)); j.GetAttempts() < int64(i+1) || j.GetAttempts() > int64(2*i+1) {
+			// After the loss of the gateway, another one starts a new job. After the loss of a worker, one more attempt follows.
+			if j := last(t, c.Client(2)); j.GetAttempts() != int64(i+1) {
 				t.Errorf("server %d was stopped: %v", i, j)
 			}
 			c.Servers[i].Start()
