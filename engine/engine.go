@@ -15,6 +15,7 @@ import (
 	"github.com/rainsql/rainsql/engine/pgcatalog"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/engine/tails"
+	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/exec/task"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
@@ -51,6 +52,15 @@ type Config struct {
 	StoreOnly bool // queries write into Files and nowhere else: who sends them is not who runs this process
 
 	External *places.ExternalClients // what reaches systems outside; default: all, with the secrets of the environment
+
+	// SharedMemory is a budget for the whole process. Parsing and planning count against it, and so does
+	// execution unless the engine is Remote. nil means none.
+	SharedMemory *op.Memory
+
+	// OnPlanning is called at the start of each phase that parses, binds or optimizes a script. text is
+	// the start of the script, with secrets masked. The phase stops with context.Cause when the returned
+	// context ends, and calls the returned function when it is over. nil means no hook.
+	OnPlanning func(ctx context.Context, text string) (context.Context, func())
 
 	tails func(path string, o connect.Options, from tails.Positions) tails.Tail // in tests: replaces the code that follows sources
 }

@@ -1,6 +1,7 @@
 package parser
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"unicode/utf8"
@@ -15,9 +16,10 @@ import (
 // expressions, pipelines, types. It shares participle's token stream.
 type cursor struct {
 	lex   *lexer.PeekingLexer
-	end   lexer.Position // just behind the last token taken
-	depth int            // of recursion into expressions and pipelines
-	types int            // of recursion into types
+	ctx   context.Context // nil in the cursors that participle's rules create
+	end   lexer.Position  // just behind the last token taken
+	depth int             // of recursion into expressions and pipelines
+	types int             // of recursion into types
 }
 
 // syntaxPanic carries a syntax error out of the grammar to parseBody. Participle
@@ -27,6 +29,9 @@ type syntaxPanic struct{ diag *Diagnostic }
 func (c *cursor) peek() *lexer.Token { return c.lex.Peek() }
 
 func (c *cursor) next() *lexer.Token {
+	if c.ctx != nil && c.lex.Cursor()%1024 == 1023 {
+		stopIfDone(c.ctx)
+	}
 	t := c.lex.Next()
 	c.end = after(*t)
 	return t
@@ -172,9 +177,17 @@ func quoteToken(s string) string { return `"` + clip(s) + `"` }
 
 // clip keeps messages short and on one line.
 func clip(s string) string {
-	s = strings.Join(strings.Fields(s), " ")
-	if r := []rune(s); len(r) > 40 {
-		return string(r[:37]) + "…"
+	const most = 40
+	var kept []rune
+	for word := range strings.FieldsSeq(s) {
+		if len(kept) > 0 {
+			kept = append(kept, ' ')
+		}
+		for _, r := range word {
+			if kept = append(kept, r); len(kept) > most {
+				return string(kept[:most-3]) + "…"
+			}
+		}
 	}
-	return s
+	return string(kept)
 }

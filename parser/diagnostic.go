@@ -116,6 +116,9 @@ func clampRange(src string, start, end, limit int) string {
 
 // window cuts a long line to the part around the fault, in so many runes.
 func window(before, marked, behind string, room int) (string, string, string) {
+	// Converting a line of several megabytes to runes would take four times its size.
+	enough := utf8.UTFMax * (room + 2)
+	before, marked, behind = before[max(0, len(before)-enough):], marked[:min(len(marked), enough)], behind[:min(len(behind), enough)]
 	b, m, e := []rune(before), []rune(marked), []rune(behind)
 	if len(b)+len(m)+len(e) <= room {
 		return before, marked, behind

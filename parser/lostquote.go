@@ -14,9 +14,13 @@ import (
 // that is found behind it is its consequence: the one error about it takes the place
 // of the others. from is where they begin, or -1 where there is no such word.
 func findLostQuote(diags []*Diagnostic, toks []lexer.Token) (list []*Diagnostic, from int) {
+	if len(diags) == 0 {
+		return diags, -1
+	}
+	errorsAt := indexByOffset(diags)
 	for i, t := range toks[1:] {
 		s := toks[i]
-		if s.Type != lex.String || t.Type != lex.Ident || after(s) != t.Pos || strings.Contains(s.Value, "\n") || !errorAt(diags, t.Pos.Offset) {
+		if s.Type != lex.String || t.Type != lex.Ident || after(s) != t.Pos || strings.Contains(s.Value, "\n") || errorsAt[t.Pos.Offset] == nil {
 			continue
 		}
 		for _, d := range diags {
@@ -38,11 +42,11 @@ func findLostQuote(diags []*Diagnostic, toks []lexer.Token) (list []*Diagnostic,
 // maxRepeated is how much of a text a hint repeats, in runes.
 const maxRepeated = 30
 
-func errorAt(diags []*Diagnostic, offset int) bool {
-	for _, d := range diags {
-		if d.Start.Offset == offset {
-			return true
-		}
+// indexByOffset returns the indexes of the diagnostics that start at each offset.
+func indexByOffset(diags []*Diagnostic) map[int][]int {
+	index := make(map[int][]int, len(diags))
+	for i, d := range diags {
+		index[d.Start.Offset] = append(index[d.Start.Offset], i)
 	}
-	return false
+	return index
 }

@@ -12,6 +12,10 @@ import (
 // long chains (a AND b AND …) rather than by nesting.
 const maxHeight = 300 * MaxNesting
 
+// maxNestedTokens bounds the sum of the nesting depths of a statement's tokens. The parser looks
+// ahead over a parenthesized query once for each enclosing level.
+const maxNestedTokens = 200_000_000
+
 // bracketLevel is the state of one open bracket or CASE, for tooDeep.
 type bracketLevel struct {
 	isCase  bool // opened by CASE, which END closes
@@ -28,6 +32,7 @@ func tooDeep(toks []lexer.Token) *Diagnostic {
 	open := []bracketLevel{{}}
 	prefixes := 0 // the sum over the open levels
 	dotted := false
+	nestedTokens := 0
 	closeLevel := func() {
 		if n := len(open) - 1; n > 0 {
 			inner := open[n]
@@ -58,8 +63,6 @@ func tooDeep(toks []lexer.Token) *Diagnostic {
 			if top.isCase {
 				closeLevel()
 			}
-		case t.Type == lex.Op && t.Value == ";":
-			open, prefixes = []bracketLevel{{}}, 0
 		case t.Type == lex.Op && t.Value == ",", word == "FROM":
 			top.highest, top.chain, top.run = max(top.highest, top.chain), 0, 0
 		case t.Type == lex.Op && (t.Value == "-" || t.Value == "+"), word == "NOT":
@@ -77,6 +80,10 @@ func tooDeep(toks []lexer.Token) *Diagnostic {
 		}
 		if prefixes > MaxNesting || len(open)-1 > MaxNesting || open[len(open)-1].chain > maxHeight {
 			return diagAt(t.Pos, after(t), fmt.Sprintf("nested deeper than %d", MaxNesting), nestingHint)
+		}
+		if nestedTokens += len(open) - 1; nestedTokens > maxNestedTokens {
+			msg := fmt.Sprintf("the statement is too long for its nesting: tokens times depth exceed %d", maxNestedTokens)
+			return diagAt(t.Pos, after(t), msg, nestingHint)
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@
 package parser
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -27,8 +28,25 @@ func Parse(file, src string) (*ast.Script, error) {
 
 // ParseAt is Parse for a part of a script that begins at a line and column, which errors then name.
 func ParseAt(at lexer.Position, src string) (*ast.Script, error) {
+	return ParseContext(context.Background(), at, src, Options{})
+}
+
+// Options control the resources that ParseContext uses.
+type Options struct {
+	// Reserve is called with an estimate of the memory that parsing is about to use, and with a
+	// negative amount for memory that it no longer needs. What remains reserved afterwards covers the
+	// syntax tree. An error stops parsing. nil means no accounting.
+	Reserve func(bytes int64) error
+	// PackRows keeps most rows of a long VALUES list as text instead of as syntax trees. Use ValueRows
+	// to read them.
+	PackRows bool
+}
+
+// ParseContext is ParseAt with cancellation and memory accounting. If ctx ends or Reserve fails, it
+// returns an empty script and that error instead of *Diagnostics.
+func ParseContext(ctx context.Context, at lexer.Position, src string, o Options) (script *ast.Script, err error) {
 	diags := &Diagnostics{Source: src}
-	script := &ast.Script{}
+	script = &ast.Script{}
 	if !utf8.ValidString(src) || strings.IndexByte(src, 0) >= 0 {
 		n := notText(src)
 		pos := at
@@ -36,26 +54,49 @@ func ParseAt(at lexer.Position, src string) (*ast.Script, error) {
 		diags.List = append(diags.List, diagAt(pos, pos, "bytes that are not text", "a script is UTF-8 text: save it as that, unless this is the wrong file"))
 		return script, diags
 	}
-	toks, lexErrs := lex.TokensAt(at, src)
-	script.Comments = comments(toks)
-	if d := tooDeep(toks); d != nil {
-		diags.List = append(textErrors(lexErrs), d)
-		return script, diags
-	}
-	for _, part := range split(toks) {
-		p := &statementParser{}
-		if st := p.parse(part); st != nil {
-			st.Broken = st.Broken || holdsAny(part, lexErrs)
+	defer func() {
+		if r := recover(); r != nil {
+			stop, ok := r.(stopPanic)
+			if !ok {
+				panic(r)
+			}
+			script, err = &ast.Script{}, stop.err
+		}
+	}()
+	r := &statementReader{ctx: ctx, Options: o, src: src, scanner: lex.NewScanner(at, src)}
+	var lexErrs []*lex.Error
+	for !r.atEnd {
+		l, part, errs := r.readStatement()
+		if d := tooDeep(part); d != nil {
+			diags.List = append(textErrors(append(lexErrs, errs...)), d)
+			return &ast.Script{Comments: r.comments}, diags
+		}
+		if !l.Peek().EOF() {
+			p := &statementParser{}
+			st := p.parse(&cursor{lex: l, ctx: ctx}, part)
+			st.Broken = st.Broken || holdsAny(part, errs)
 			script.Statements = append(script.Statements, st)
+			if p.moot >= 0 {
+				errs = slices.DeleteFunc(errs, func(e *lex.Error) bool { return e.Start.Offset >= p.moot })
+			}
+			diags.List = append(diags.List, p.diags...)
 		}
-		if p.moot >= 0 {
-			end := part[len(part)-1].Pos.Offset
-			lexErrs = slices.DeleteFunc(lexErrs, func(e *lex.Error) bool { return e.Start.Offset >= p.moot && e.Start.Offset <= end })
-		}
-		diags.List = append(diags.List, withoutTextErrors(p.diags, lexErrs)...)
+		lexErrs = append(lexErrs, errs...)
+		r.pending -= int64(len(part)) * tokenBytes
 	}
-	diags.List = append(textErrors(lexErrs), diags.List...)
+	r.settle()
+	script.Comments = r.comments
+	diags.List = append(textErrors(lexErrs), withoutTextErrors(diags.List, lexErrs)...)
 	return script, diags.Err()
+}
+
+// stopPanic carries a cancellation or memory error out of the grammar to ParseContext.
+type stopPanic struct{ err error }
+
+func stopIfDone(ctx context.Context) {
+	if ctx.Err() != nil {
+		panic(stopPanic{context.Cause(ctx)})
+	}
 }
 
 func textErrors(errs []*lex.Error) []*Diagnostic {
@@ -93,40 +134,9 @@ func holdsAny(part []lexer.Token, errs []*lex.Error) bool {
 
 // withoutTextErrors drops syntax errors on a line that already has a text error, which is their cause.
 func withoutTextErrors(list []*Diagnostic, errs []*lex.Error) []*Diagnostic {
-	return slices.DeleteFunc(list, func(d *Diagnostic) bool {
-		return slices.ContainsFunc(errs, func(e *lex.Error) bool {
-			return e.Start.Line == d.Start.Line || e.End.Line == d.Start.Line
-		})
-	})
-}
-
-func comments(toks []lexer.Token) []ast.Comment {
-	var list []ast.Comment
-	lastLine := 0
-	for _, t := range toks {
-		if t.Type == lex.Comment {
-			list = append(list, ast.Comment{Text: t.Value, Start: t.Pos.Offset, Line: t.Pos.Line, Own: t.Pos.Line != lastLine})
-		}
-		lastLine = t.Pos.Line + strings.Count(t.Value, "\n")
+	lines := map[int]bool{}
+	for _, e := range errs {
+		lines[e.Start.Line], lines[e.End.Line] = true, true
 	}
-	return list
-}
-
-// split cuts the tokens into statements at every ";". Each part ends with an
-// EOF token where its ";" (or the end of the text) stood. The parts are the
-// caller's tokens, not a copy: a script may have millions.
-func split(toks []lexer.Token) [][]lexer.Token {
-	var parts [][]lexer.Token
-	from := 0
-	for i, t := range toks {
-		if !t.EOF() && (t.Type != lex.Op || t.Value != ";") {
-			continue
-		}
-		if part := toks[from : i+1 : i+1]; slices.ContainsFunc(part[:i-from], func(t lexer.Token) bool { return t.Type != lex.Comment }) {
-			part[i-from] = lexer.EOFToken(t.Pos)
-			parts = append(parts, part)
-		}
-		from = i + 1
-	}
-	return parts
+	return slices.DeleteFunc(list, func(d *Diagnostic) bool { return lines[d.Start.Line] })
 }

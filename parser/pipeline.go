@@ -2,7 +2,6 @@ package parser
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/alecthomas/participle/v2/lexer"
@@ -99,11 +98,15 @@ func endsSQL(pipe *ast.Pipeline) bool {
 
 // isSQL reports whether a pipeline is a block of SQL or a query in parentheses, and set operations behind it.
 func (p *statementParser) isSQL(pipe *ast.Pipeline) bool {
-	at := slices.IndexFunc(pipe.Verbs, func(v ast.Verb) bool { _, ok := v.(*ast.Select); return ok })
-	if at < 0 && p.nested != pipe {
-		return false
+	for _, v := range pipe.Verbs[p.examined:] {
+		if _, ok := v.(*ast.Select); ok && !p.hasSelect {
+			p.hasSelect, p.hasOtherVerb = true, false
+		} else if _, ok := v.(*ast.SetOp); !ok {
+			p.hasOtherVerb = true
+		}
 	}
-	return !slices.ContainsFunc(pipe.Verbs[at+1:], func(v ast.Verb) bool { _, ok := v.(*ast.SetOp); return !ok })
+	p.examined = len(pipe.Verbs)
+	return (p.hasSelect || p.nested == pipe) && !p.hasOtherVerb
 }
 
 // lastEnd is where the last verb ends, as participle saw it.

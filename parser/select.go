@@ -240,12 +240,20 @@ func (c *cursor) alias(ofColumn bool) *ast.Name {
 func (c *cursor) values() *ast.Values {
 	v := &ast.Values{}
 	start := c.next().Pos
+	c.valueRows(v)
+	v.Span = c.span(start)
+	return v
+}
+
+func (c *cursor) valueRows(v *ast.Values) {
 	for first := true; first || c.acceptOp(","); first = false {
 		open := c.peek().Pos
+		if c.peek().Type == lex.Rows {
+			v.Packed = append(v.Packed, ast.PackedRows{After: len(v.Rows) - 1, Pos: open, Text: c.next().Value})
+			continue
+		}
 		c.expectOp("(", "to begin a row of VALUES")
 		v.Rows = append(v.Rows, c.list("in a row of VALUES"))
 		c.expectClose(")", "to end the row", open)
 	}
-	v.Span = c.span(start)
-	return v
 }

@@ -192,13 +192,17 @@ func addHintsFromTokens(diags []*Diagnostic, toks []lexer.Token) []*Diagnostic {
 	if len(diags) == 0 {
 		return nil
 	}
-	toks = slices.DeleteFunc(slices.Clone(toks), func(t lexer.Token) bool { return t.Type == lex.Comment })
+	errorsAt := indexByOffset(diags)
+	if isComment := func(t lexer.Token) bool { return t.Type == lex.Comment }; slices.ContainsFunc(toks, isComment) {
+		toks = slices.DeleteFunc(slices.Clone(toks), isComment)
+	}
 	var prev lexer.Token
 	for at, t := range toks {
-		for i, d := range diags {
-			if d.Start.Offset != t.Pos.Offset {
-				continue
+		for _, i := range errorsAt[t.Pos.Offset] {
+			if i >= maxErrors { // never shown, and a hint may scan the whole statement
+				return diags
 			}
+			d := diags[i]
 			file := barePathError(d, toks, at)
 			switch {
 			case file != nil:

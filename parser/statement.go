@@ -17,6 +17,10 @@ type statementParser struct {
 	nested *ast.Pipeline // the pipeline that begins with a query in parentheses, without FROM
 	diags  []*Diagnostic
 	moot   int // from this offset on, errors follow from the last of diags; -1 where it does not
+
+	// isSQL examines each verb of the pipeline once.
+	examined                int
+	hasSelect, hasOtherVerb bool
 }
 
 // runGrammar runs a piece of the grammar and turns its error into a diagnostic.
@@ -36,20 +40,14 @@ func runGrammar(word string, f func() error) (d *Diagnostic) {
 	return nil
 }
 
-func (p *statementParser) parse(part []lexer.Token) *ast.Statement {
+func (p *statementParser) parse(c *cursor, part []lexer.Token) *ast.Statement {
 	p.moot = -1
-	l, err := lex.NewParserLexer(part)
-	if err != nil {
-		p.diags = append(p.diags, explainError(err, "the statement"))
-		return nil
-	}
-	c := &cursor{lex: l}
 	st := &ast.Statement{}
 	st.Pos = c.peek().Pos
 	word, parse := bodyFor(c)
 	switch {
 	case parse != nil:
-		d := runGrammar(word, func() (err error) { st.Body, err = parse(l); return err })
+		d := runGrammar(word, func() (err error) { st.Body, err = parse(c.lex); return err })
 		if d == nil && !c.peek().EOF() {
 			d = trailingTextError(c, word)
 		}
@@ -193,15 +191,14 @@ func unmatchedBracketError(c *cursor) *Diagnostic {
 // string has most likely lost its closing quote and ended at the opening one of
 // the next; that is then the only error worth telling.
 func findUnclosedString(diags []*Diagnostic, toks []lexer.Token) []*Diagnostic {
+	if len(diags) == 0 {
+		return diags
+	}
+	errorsAt := indexByOffset(diags)
 	for i, t := range toks[1:] {
 		s := toks[i]
-		if s.Type != lex.String && s.Type != lex.Quoted || !strings.Contains(s.Value, "\n") {
-			continue
-		}
-		for _, d := range diags {
-			if d.Start.Offset == t.Pos.Offset {
-				return []*Diagnostic{diagAt(s.Pos, after(s), fmt.Sprintf("this text in quotes goes on to line %d", t.Pos.Line), "is its closing quote missing?")}
-			}
+		if (s.Type == lex.String || s.Type == lex.Quoted) && strings.Contains(s.Value, "\n") && errorsAt[t.Pos.Offset] != nil {
+			return []*Diagnostic{diagAt(s.Pos, after(s), fmt.Sprintf("this text in quotes goes on to line %d", t.Pos.Line), "is its closing quote missing?")}
 		}
 	}
 	return diags

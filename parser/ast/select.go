@@ -1,5 +1,7 @@
 package ast
 
+import "github.com/alecthomas/participle/v2/lexer"
+
 // Select is a block of SQL: SELECT with its clauses, over the sources and joins before it in the pipeline, which are its FROM.
 type Select struct {
 	Span
@@ -49,7 +51,15 @@ type CommonTable struct {
 // Values is VALUES (a, b), (c, d): a row for each parenthesis.
 type Values struct {
 	Span
-	Rows [][]Expr
+	Rows   [][]Expr
+	Packed []PackedRows // further rows, only with parser.Options.PackRows
+}
+
+// PackedRows is a run of VALUES rows that is kept as text; parser.ValueRows reads it.
+type PackedRows struct {
+	After int // the index in Values.Rows of the preceding row
+	Pos   lexer.Position
+	Text  string
 }
 
 // Insert is INSERT INTO t (columns), the end of a pipeline whose rows it appends to a table: one by name, or the file at Path.

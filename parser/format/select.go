@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
@@ -149,10 +150,11 @@ func (b *builder) groupingKeys(keys []*ast.GroupingKey) []*doc {
 }
 
 func (b *builder) values(v *ast.Values) *doc {
-	rows := make([]*doc, len(v.Rows))
-	at := make([]int, len(v.Rows))
-	for i, row := range v.Rows {
-		rows[i], at[i] = cat(text("("), joined(b.exprs(row)), text(")")), b.toks.before(exprStart(row[0]))
+	var rows []*doc
+	var at []int
+	for row := range parser.ValueRows(v) {
+		rows = append(rows, cat(text("("), joined(b.exprs(row)), text(")")))
+		at = append(at, b.toks.before(exprStart(row[0])))
 	}
 	return b.clause("VALUES", v.Pos.Offset, rows, at)
 }

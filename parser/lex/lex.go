@@ -23,6 +23,7 @@ const (
 	Unit                           // 10s, 64MB: a number and letters
 	Param                          // $name
 	Op                             // operators and punctuation
+	Rows                           // rows of VALUES that the parser has packed; never from the scanner
 	firstWord
 )
 
@@ -115,19 +116,30 @@ func TokensAt(at lexer.Position, src string) (toks []lexer.Token, errs []*Error)
 	s := newScanner(at, src)
 	toks = make([]lexer.Token, 0, len(src)/5+8) // RQL has about five bytes a token, blanks included
 	for {
-		t, err := s.scan()
+		t, err := s.Scan()
 		if err != nil {
-			errs = append(errs, err)
-			if err.Stands != 0 {
-				toks = append(toks, lexer.Token{Type: err.Stands, Value: placeholder[err.Stands], Pos: err.Start})
+			if errs = append(errs, err); err.Stands == 0 {
+				continue
 			}
-			continue
 		}
 		toks = append(toks, t)
 		if t.EOF() {
 			return toks, errs
 		}
 	}
+}
+
+// NewScanner returns a scanner for src, which starts at the given line and column of its file.
+func NewScanner(at lexer.Position, src string) *Scanner { return newScanner(at, src) }
+
+// Scan returns the next token. With an error, the token is a placeholder if the error's Stands
+// field is set, and must be ignored otherwise.
+func (s *Scanner) Scan() (lexer.Token, *Error) {
+	t, err := s.scan()
+	if err != nil {
+		t = lexer.Token{Type: err.Stands, Value: placeholder[err.Stands], Pos: err.Start}
+	}
+	return t, err
 }
 
 // placeholder has the text that the parser gets in place of a wrong token, so that one

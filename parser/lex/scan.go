@@ -112,7 +112,7 @@ func (s *Scanner) scan() (lexer.Token, *Error) {
 		return lexer.Token{}, s.fail(2, `unexpected "&&"`, "write AND")
 	}
 	for _, op := range operators {
-		if strings.HasPrefix(rest, op) {
+		if op[0] == c && strings.HasPrefix(rest, op) {
 			return s.token(Op, len(op)), nil
 		}
 	}
@@ -140,9 +140,8 @@ func (s *Scanner) strayTextError(rest string) *Error {
 	case r == utf8.RuneError && w == 1, r < ' ':
 		return s.fail(n, "bytes that are not text", "a script is UTF-8 text: save it as that, unless this is the wrong file")
 	case r == '“' || r == '”' || r == '‘' || r == '’':
-		line, _, _ := strings.Cut(rest, "\n")
-		if end := strings.IndexAny(line[w:], "“”‘’"); end >= 0 {
-			_, last := utf8.DecodeRuneInString(line[w+end:])
+		if end := strings.IndexAny(rest[w:], "“”‘’\n"); end >= 0 && rest[w+end] != '\n' {
+			_, last := utf8.DecodeRuneInString(rest[w+end:])
 			return s.failAs(String, w+end+last, "typographic quotes", "write 'text' or \"name\" with plain quotes")
 		}
 		return s.fail(w, "a typographic quote", "write 'text' or \"name\" with plain quotes")
@@ -151,7 +150,8 @@ func (s *Scanner) strayTextError(rest string) *Error {
 	case unicode.IsLetter(r):
 		return s.badName(rest[:lettersLen(rest)])
 	case strings.HasPrefix(rest, "@{"):
-		return s.fail(min(1+strings.IndexByte(rest+"}", '}'), len(rest)), "RQL has no hints in @{…}", "leave them out; SET sets parallelism and limits")
+		hints, _, _ := strings.Cut(rest, "}")
+		return s.fail(min(len(hints)+1, len(rest)), "RQL has no hints in @{…}", "leave them out; SET sets parallelism and limits")
 	case r == '@' && len(rest) > 1 && isLetter(rest[1]):
 		return s.failAs(Param, 1+wordLen(rest[1:]), `unexpected "@"`, fmt.Sprintf("a parameter is written $%s and given by --param %[1]s=value", rest[1:1+wordLen(rest[1:])]))
 	case r == '?':

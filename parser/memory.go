@@ -1,0 +1,103 @@
+package parser
+
+import (
+	"strings"
+
+	"github.com/alecthomas/participle/v2/lexer"
+
+	"github.com/rainsql/rainsql/parser/lex"
+)
+
+// Upper estimates of live memory, checked by TestMemoryEstimates.
+const (
+	tokenBytes   = 112 // a lexer.Token in a slice that grows
+	literalBytes = 224 // a literal with the list item around it
+	nameBytes    = 560 // a name, which may be a source with its join
+	nodeBytes    = 352 // any other node
+	errorBytes   = 512 // a lex.Error and its Diagnostic
+	layoutBytes  = 288 // the formatter's index entry and layout nodes for a token
+	indentBytes  = 16  // the formatter's output for a token, for each level of nesting
+)
+
+// treeBytes estimates what a token adds to the syntax tree.
+func treeBytes(t lexer.Token) int64 {
+	switch t.Type {
+	case lex.Op:
+		if t.Value == "," || t.Value == ")" || t.Value == "]" || t.Value == "}" {
+			return 0
+		}
+	case lex.Number, lex.Comment:
+		return literalBytes
+	case lex.Ident, lex.Quoted:
+		return nameBytes + int64(len(t.Value))
+	case lex.String: // removing doubled quotes copies the text
+		return nodeBytes + int64(len(t.Value))
+	}
+	return nodeBytes
+}
+
+// MemoryEstimate returns an upper bound of the memory that Parse or format.Source uses for src at
+// any one time. It reads src once and does not allocate.
+func MemoryEstimate(src string) int64 {
+	const perToken = 2*tokenBytes + layoutBytes // the formatter tokenizes the text a second time
+	total := 4<<10 + 6*int64(len(src))
+	var depth int64
+	for rest := src; rest != ""; {
+		n, node := 1, int64(nodeBytes)
+		switch c := rest[0]; {
+		case c == ' ', c == '\t', c == '\r', c == '\n':
+			rest = rest[1:]
+			continue
+		case isWordByte(c):
+			for n < len(rest) && isWordByte(rest[n]) {
+				n++
+			}
+			if c > '9' {
+				node = nameBytes
+			}
+			if strings.EqualFold(rest[:n], "CASE") {
+				depth++
+			} else if strings.EqualFold(rest[:n], "END") {
+				depth = max(depth-1, 0)
+			}
+		case c == '\'', c == '"', c == '`':
+			n, node = lengthThrough(rest, 1, rest[:1]), nameBytes
+		case strings.HasPrefix(rest, "--"):
+			n = lengthThrough(rest, 2, "\n")
+		case strings.HasPrefix(rest, "/*"):
+			n = lengthThrough(rest, 2, "*/")
+		case strings.HasPrefix(rest, "//"):
+			n = 2
+		case c == '(', c == '[', c == '{':
+			depth++
+		case c == ')', c == ']', c == '}':
+			depth, node = max(depth-1, 0), 0
+		case c == ',':
+			node = 0
+		case c == '@', c >= 0x80:
+			n = 0 // the lexer's error recovery may skip quotes here
+		}
+		if n == 0 { // token boundaries are unknown from here on: assume the worst for each byte
+			return total + int64(len(rest))*(perToken+nameBytes+errorBytes)
+		}
+		total += perToken + node + min(depth, MaxNesting)*indentBytes
+		rest = rest[n:]
+	}
+	return total
+}
+
+func isWordByte(c byte) bool {
+	return c == '_' || c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z'
+}
+
+// lengthThrough returns the length of s up to and including the first end after skip bytes. Without
+// one, it returns len(s) for a line comment and 0 otherwise.
+func lengthThrough(s string, skip int, end string) int {
+	if i := strings.Index(s[skip:], end); i >= 0 {
+		return skip + i + len(end)
+	}
+	if end == "\n" {
+		return len(s)
+	}
+	return 0
+}

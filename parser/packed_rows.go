@@ -1,0 +1,163 @@
+package parser
+
+import (
+	"iter"
+	"strings"
+
+	"github.com/alecthomas/participle/v2/lexer"
+
+	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/parser/lex"
+)
+
+// Tokens and syntax trees take about 100 times the space of their text. With Options.PackRows, a run
+// of VALUES rows is therefore checked, replaced by one lex.Rows token, and parsed again when needed.
+const (
+	unpackedRows  = 16      // at the start of a list, so that short lists are never packed
+	packTokens    = 256     // a run ends with the row that reaches this many tokens
+	maxPackTokens = 1 << 14 // a run with a row that exceeds this is not packed
+)
+
+// rowPacker finds the rows of VALUES lists in the tokens of one statement.
+type rowPacker struct {
+	emitted  int
+	queue    []lexer.Token // scanned, but not yet emitted
+	buffer   []lexer.Token // backs queue
+	previous lexer.Token   // the last emitted token other than a comment
+	inList   bool
+	depth    int // of parentheses within the list
+	rows     int // of the list so far
+}
+
+func (p *rowPacker) next(r *statementReader) lexer.Token {
+	if len(p.queue) == 0 && p.inList && p.depth == 0 && p.rows >= unpackedRows && isOperator(p.previous, ",") {
+		p.readRun(r)
+	}
+	var t lexer.Token
+	if len(p.queue) > 0 {
+		t, p.queue = p.queue[0], p.queue[1:]
+	} else {
+		t = r.scan()
+	}
+	if p.emitted++; r.PackRows && t.Type != lex.Comment {
+		p.track(t)
+		p.previous = t
+	}
+	return t
+}
+
+// track follows the shape VALUES (…), (…), … through the emitted tokens.
+func (p *rowPacker) track(t lexer.Token) {
+	switch {
+	case !p.inList:
+		// In a list of expressions or after an operator, values(x) is a function call.
+		isCall := lex.WordOf(p.previous) == "SELECT" ||
+			p.previous.Type == lex.Op && p.previous.Value != "(" && p.previous.Value != ")"
+		p.inList, p.depth, p.rows = t.Type == lex.Ident && strings.EqualFold(t.Value, "VALUES") && !isCall, 0, 0
+	case isOperator(t, "("):
+		p.depth++
+	case p.depth > 0 && isOperator(t, ")"):
+		if p.depth--; p.depth == 0 {
+			p.rows++
+		}
+	case p.depth == 0:
+		p.inList = t.Type == lex.Rows || isOperator(t, ",") && p.rows > 0
+	}
+}
+
+// readRun scans the next rows into the queue, packed if they are valid and contain no subquery.
+func (p *rowPacker) readRun(r *statementReader) {
+	run, errs := p.buffer[:0], len(r.errs)
+	whole := 0 // the number of tokens up to the end of the last complete row
+	for depth := 0; whole < packTokens && len(run) < maxPackTokens; {
+		t := r.scan()
+		run = append(run, t)
+		if len(r.errs) > errs || !isPackable(t) || depth == 0 && !isOperator(t, "(") && !isOperator(t, ",") {
+			break
+		}
+		if isOperator(t, "(") {
+			depth++
+		} else if isOperator(t, ")") {
+			if depth--; depth == 0 {
+				whole = len(run)
+			}
+		}
+	}
+	stopIfDone(r.ctx)
+	p.buffer, p.queue = run, run
+	if whole == 0 || tooDeep(run[:whole]) != nil {
+		return
+	}
+	valid := false
+	runGrammar("VALUES", func() error {
+		c := newRowCursor(run[:whole])
+		c.valueRows(&ast.Values{})
+		valid = c.peek().EOF()
+		return nil
+	})
+	if valid {
+		start, end := run[0].Pos, run[whole-1].Pos.Offset+len(")")
+		p.queue = run[whole-1:]
+		p.queue[0] = lexer.Token{Type: lex.Rows, Value: r.src[start.Offset:end], Pos: start}
+	}
+}
+
+// isPackable reports whether a token can only be part of an expression without a subquery.
+func isPackable(t lexer.Token) bool {
+	switch t.Type {
+	case lex.Op, lex.Number, lex.String, lex.Unit, lex.Param, lex.Quoted:
+		return true
+	case lex.Ident:
+		return !strings.EqualFold(t.Value, "VALUES") && !strings.EqualFold(t.Value, "TABLE") && !strings.EqualFold(t.Value, "WITH")
+	}
+	switch lex.WordOf(t) {
+	case "NULL", "TRUE", "FALSE", "CAST", "AS":
+		return true
+	}
+	return false
+}
+
+func newRowCursor(toks []lexer.Token) *cursor {
+	l, _ := lexer.Upgrade(&rowTokens{toks}) // Next never fails
+	return &cursor{lex: l}
+}
+
+type rowTokens struct{ rest []lexer.Token }
+
+// Next implements lexer.Lexer.
+func (r *rowTokens) Next() (t lexer.Token, _ error) {
+	if len(r.rest) == 0 {
+		return lexer.EOFToken(lexer.Position{}), nil
+	}
+	t, r.rest = r.rest[0], r.rest[1:]
+	return t, nil
+}
+
+// ValueRows yields all rows of a VALUES list in order, each with whether it is packed. A packed row
+// is parsed again on every iteration and contains no subquery.
+func ValueRows(v *ast.Values) iter.Seq2[[]ast.Expr, bool] {
+	return func(yield func([]ast.Expr, bool) bool) {
+		packed := v.Packed
+		var toks []lexer.Token
+		for i, row := range v.Rows {
+			if !yield(row, false) {
+				return
+			}
+			for ; len(packed) > 0 && packed[0].After == i; packed = packed[1:] {
+				toks = toks[:0]
+				s := lex.NewScanner(packed[0].Pos, packed[0].Text)
+				for t, _ := s.Scan(); !t.EOF(); t, _ = s.Scan() { // readRun found no errors in this text
+					t.Pos.Offset += packed[0].Pos.Offset
+					toks = append(toks, t)
+				}
+				var run ast.Values
+				newRowCursor(toks).valueRows(&run)
+				for _, row := range run.Rows {
+					if !yield(row, true) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
