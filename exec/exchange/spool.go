@@ -76,7 +76,7 @@ func (s *spool) send(ctx context.Context, m Message) (op.Flow, error) {
 
 // reserveMemory takes the memory for so many bytes more, if it may. Three fourths of the query's are left to operators, which may have no disk to turn to.
 func (s *spool) reserveMemory(bytes int64) bool {
-	if all := s.budget.Limit(); all > 0 && s.budget.Used()+bytes > all/4 {
+	if all := s.budget.Limit(); all > 0 && s.budget.Used()+bytes > all/4 || s.budget.IsUnderPressure() {
 		return false
 	}
 	if s.bytes+bytes > s.limit || s.account.Set(s.bytes+bytes) != nil {

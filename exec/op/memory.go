@@ -18,6 +18,10 @@ type Memory struct {
 	all   *Memory   // of all queries together; nil: they have no limit
 	here  memoryUse // by the accounts
 	away  memoryUse // on other nodes, as Report has it
+
+	// Only the budget of a whole process has these.
+	processLimit int64        // 0: the process is not measured
+	overhead     atomic.Int64 // bytes that the process uses and no account covers
 }
 
 type memoryUse struct{ used, peak, spill atomic.Int64 }
@@ -30,6 +34,28 @@ func (m *memoryUse) updatePeak(used int64) {
 
 // NewMemory returns a budget of limit bytes; 0 is without limit.
 func NewMemory(limit int64) *Memory { return &Memory{limit: limit} }
+
+// NewProcessMemory returns the budget that all work of a process shares. Accounts may hold limit
+// bytes together. They also fail when, with the overhead, the process would exceed processLimit.
+func NewProcessMemory(limit, processLimit int64) *Memory {
+	return &Memory{limit: limit, processLimit: processLimit}
+}
+
+// SetProcessUsage records how many bytes the process was measured to use. What the accounts do not
+// explain counts as overhead until the next call.
+func (m *Memory) SetProcessUsage(bytes int64) { m.overhead.Store(max(0, bytes-m.here.used.Load())) }
+
+// ProcessUsage estimates the current usage of the process: the accounts plus the last overhead.
+func (m *Memory) ProcessUsage() int64 { return m.here.used.Load() + m.overhead.Load() }
+
+// IsUnderPressure reports whether the process has used three quarters of its memory, so that
+// whatever can move data to disk should. It is false for a nil budget.
+func (m *Memory) IsUnderPressure() bool {
+	if m != nil && m.all != nil {
+		m = m.all
+	}
+	return m != nil && m.processLimit > 0 && m.ProcessUsage() > m.processLimit-m.processLimit/4
+}
 
 // Share returns the budget of one query of many: what it holds counts towards m, too. A query may request less than maxBytes; 0 is without limit. Close
 // must follow.
@@ -60,7 +86,7 @@ func (m *Memory) adjustHeld(bytes int64, operator string, holds int64) error {
 	case bytes <= 0:
 	case m.limit > 0 && used > m.limit:
 		return &ExhaustedError{Operator: operator, Holds: holds, Limit: m.limit, Most: m.most}
-	case m.all != nil && m.all.limit > 0 && together > m.all.limitForQuery(used):
+	case m.all != nil && m.all.isExceeded(together, used):
 		return &ExhaustedError{Operator: operator, Holds: holds, Limit: m.all.limit, All: true}
 	}
 	return nil
@@ -73,12 +99,22 @@ const (
 	spareMemoryShare = 16
 )
 
-// limitForQuery returns how much all queries may hold together before one that holds used bytes gets no more.
-func (m *Memory) limitForQuery(used int64) int64 {
-	if used <= m.limit/maxLittleShare {
-		return m.limit + m.limit/spareMemoryShare
+// IsSmall reports whether a query that holds so many bytes is exempt from the strict limit.
+func (m *Memory) IsSmall(bytes int64) bool { return bytes <= m.limit/maxLittleShare }
+
+// isExceeded reports whether a query that holds used bytes must not grow while all hold together.
+func (m *Memory) isExceeded(together, used int64) bool {
+	if m.limit <= 0 {
+		return false
 	}
-	return m.limit
+	limit, processLimit, overhead := m.limit, m.processLimit, m.overhead.Load()
+	if m.IsSmall(used) {
+		// Small queries must work even if the overhead alone, such as a large namespace, fills the process.
+		limit += limit / spareMemoryShare
+		overhead = min(overhead, processLimit/2)
+		processLimit += processLimit / spareMemoryShare
+	}
+	return together > limit || processLimit > 0 && together+overhead > processLimit
 }
 
 // Limit is the budget in bytes; 0 is without limit.
@@ -113,7 +149,7 @@ type ExhaustedError struct {
 func (e *ExhaustedError) Error() string {
 	switch {
 	case e.All:
-		return fmt.Sprintf("the queries of a server need more than its --memory = %s, and this one's %s holds %s; run it again when others have ended, or filter earlier",
+		return fmt.Sprintf("the server is out of memory (--memory = %s), and this query's %s needs %s; retry when other queries have finished, or filter earlier",
 			human.Bytes(e.Limit), e.Operator, human.Bytes(e.Holds))
 	case e.Most:
 		return fmt.Sprintf("the query needs more than memory_limit = %s, the most that a server gives one: its %s holds %s; filter earlier, or have the server started with more --query-memory",

@@ -19,5 +19,5 @@ func accountAndCheckSpill(env *op.Env, a *op.Account, bytes int64) bool {
 		return false
 	}
 	limit := env.Memory.Limit()
-	return err != nil || limit > 0 && env.Memory.Used() > limit-limit/4
+	return err != nil || env.Memory.IsUnderPressure() || limit > 0 && env.Memory.Used() > limit-limit/4
 }

@@ -70,9 +70,15 @@ func (a *Allocator) Free(b []byte) {
 	a.under.Free(b)
 }
 
-// count notes that there is a mapping more or less.
+// count adds (n = 1) or removes (n = -1) a mapping.
 func (a *Allocator) count(b []byte, n int32) {
+	mappedBytes.Add(int64(n) * int64(cap(b)))
 	if cap(b) < small {
 		a.smalls.Add(n)
 	}
 }
+
+var mappedBytes atomic.Int64
+
+// MappedBytes returns the memory that all allocators of the process hold outside the Go heap.
+func MappedBytes() int64 { return mappedBytes.Load() }

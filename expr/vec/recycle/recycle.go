@@ -6,6 +6,7 @@ import (
 	"math/bits"
 	"reflect"
 	"sync"
+	"sync/atomic"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
@@ -15,11 +16,25 @@ type Pool struct {
 	under  memory.Allocator
 	keep   int
 	clears bool
+	lent   atomic.Int64 // bytes that callers hold
 
 	mu     sync.Mutex
 	free   [classes][][]byte
 	idle   int // bytes that lie in free
 	closed bool
+}
+
+// Idle memory of all pools in the process, and its limit (0: none).
+var totalIdle, totalIdleLimit atomic.Int64
+
+// LimitTotalIdle bounds the freed memory that all pools of the process keep together. Without it,
+// idle memory grows with the number of concurrent queries. 0 removes the bound.
+func LimitTotalIdle(bytes int64) { totalIdleLimit.Store(bytes) }
+
+// mayKeep reports whether the process has room for more idle memory.
+func mayKeep(bytes int) bool {
+	limit := totalIdleLimit.Load()
+	return limit == 0 || totalIdle.Load()+int64(bytes) <= limit
 }
 
 // OverwriteFreed has what is freed overwritten, so that tests show a use after that. It is set before the first Pool is made.
@@ -51,6 +66,15 @@ func sizeClass(n int) (index, size int, ok bool) {
 
 // Allocate implements memory.Allocator. The capacity of what it returns is the kept size.
 func (p *Pool) Allocate(size int) []byte {
+	b := p.allocate(size)
+	p.lent.Add(int64(cap(b)))
+	return b
+}
+
+// InUse returns how many bytes have been allocated and not freed.
+func (p *Pool) InUse() int64 { return p.lent.Load() }
+
+func (p *Pool) allocate(size int) []byte {
 	i, room, ok := sizeClass(size)
 	if !ok {
 		return p.under.Allocate(size)
@@ -62,6 +86,7 @@ func (p *Pool) Allocate(size int) []byte {
 		p.free[i] = p.free[i][:n-1]
 		p.idle -= room
 		p.mu.Unlock()
+		totalIdle.Add(int64(-room))
 		if p.clears {
 			clear(b)
 		}
@@ -77,7 +102,9 @@ func (p *Pool) Reallocate(size int, b []byte) []byte {
 		return b[:size]
 	}
 	if size > largest && cap(b) > largest {
-		return p.under.Reallocate(size, b)
+		resized := p.under.Reallocate(size, b)
+		p.lent.Add(int64(cap(resized) - cap(b)))
+		return resized
 	}
 	grown := p.Allocate(size)
 	copy(grown, b)
@@ -87,6 +114,7 @@ func (p *Pool) Reallocate(size int, b []byte) []byte {
 
 // Free implements memory.Allocator.
 func (p *Pool) Free(b []byte) {
+	p.lent.Add(int64(-cap(b)))
 	if OverwriteFreed {
 		for i := range b[:cap(b)] {
 			b[:cap(b)][i] = 0xa5
@@ -99,9 +127,10 @@ func (p *Pool) Free(b []byte) {
 	}
 	b = b[:room]
 	p.mu.Lock()
-	if !p.closed && p.idle+room <= p.keep {
+	if !p.closed && p.idle+room <= p.keep && mayKeep(room) {
 		p.free[i] = append(p.free[i], b)
 		p.idle += room
+		totalIdle.Add(int64(room))
 		b = nil
 	}
 	p.mu.Unlock()
@@ -131,6 +160,7 @@ func (p *Pool) Trim() {
 		}
 		p.free[i] = nil
 	}
+	totalIdle.Add(int64(-p.idle))
 	p.idle = 0
 }
 

@@ -1,0 +1,109 @@
+package governor
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/rainsql/rainsql/exec/op"
+)
+
+const mb = 1 << 20
+
+// fakeProcess uses what the test says, plus garbage until that is collected.
+type fakeProcess struct{ used, garbage atomic.Int64 }
+
+func (p *fakeProcess) measure() int64 { return p.used.Load() + p.garbage.Load() }
+
+func (p *fakeProcess) collect(int64) bool {
+	p.garbage.Store(0)
+	return true
+}
+
+// withGovernor runs a test, in simulated time, with a governor whose limit is 256 MB.
+func withGovernor(t *testing.T, test func(t *testing.T, g *Governor, use func(bytes, garbage int64))) {
+	synctest.Test(t, func(t *testing.T) {
+		p := &fakeProcess{}
+		g := newGovernor(256*mb, 256*mb, p)
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		go g.run(ctx)
+		test(t, g, func(bytes, garbage int64) {
+			p.used.Store(bytes)
+			p.garbage.Store(garbage)
+			time.Sleep(sampleInterval)
+			synctest.Wait()
+		})
+	})
+}
+
+func TestOverheadCountsAgainstAccounts(t *testing.T) {
+	withGovernor(t, func(t *testing.T, g *Governor, use func(bytes, garbage int64)) {
+		large, small := g.Memory().Reserve("large"), g.Memory().Reserve("small")
+		use(100*mb, 500*mb)
+		if err := large.Grow(80 * mb); err != nil || g.Memory().IsUnderPressure() {
+			t.Errorf("180 of 256 MB: %v, under pressure: %t", err, g.Memory().IsUnderPressure())
+		}
+		if err := large.Grow(20 * mb); err != nil || !g.Memory().Share(0, 0).IsUnderPressure() {
+			t.Errorf("200 of 256 MB: %v, or no pressure", err)
+		}
+		if err := large.Grow(60 * mb); !errors.As(err, new(*op.ExhaustedError)) || g.Memory().Used() != 100*mb {
+			t.Errorf("260 of 256 MB: %v, and %d MB are held", err, g.Memory().Used()/mb)
+		}
+		large.Release()
+		use(1000*mb, 0)
+		if err := small.Grow(mb); err != nil {
+			t.Errorf("a small request in a process that is over its limit without any queries: %v", err)
+		}
+	})
+}
+
+func TestAdmit(t *testing.T) {
+	withGovernor(t, func(t *testing.T, g *Governor, use func(bytes, garbage int64)) {
+		admit := func(wantWait time.Duration, wantErr bool) {
+			t.Helper()
+			began := time.Now()
+			_, err := g.Admit(t.Context())
+			if waited := time.Since(began).Round(time.Second); waited != wantWait || errors.As(err, new(*op.ExhaustedError)) != wantErr {
+				t.Errorf("waited %v, %v; want %v, error: %t", waited, err, wantWait, wantErr)
+			}
+		}
+		use(300*mb, 0)
+		admit(0, false) // nothing else runs
+		admit(maxAdmissionWait, true)
+		use(240*mb, 0)
+		admit(comfortWait, false)
+		use(100*mb, 0)
+		admit(0, false)
+
+		use(300*mb, 0)
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := g.Admit(ctx); !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("a cancelled wait: %v", err)
+		}
+	})
+}
+
+func TestAbortsLargestQueries(t *testing.T) {
+	withGovernor(t, func(t *testing.T, g *Governor, use func(bytes, garbage int64)) {
+		aborted := make(chan int64, 10)
+		for _, size := range []int64{1, 50, 20} {
+			g.Track(func() int64 { return size * mb }, func(error) { aborted <- size })
+		}
+		g.Track(func() int64 { return 90 * mb }, func(error) { aborted <- 90 })() // it has finished
+		use(260*mb, 100*mb)
+		if len(aborted) != 0 {
+			t.Fatal("a query was aborted for garbage")
+		}
+		for range 5 {
+			use(300*mb, 0)
+		}
+		if n := len(aborted); n != 2 || <-aborted != 50 || <-aborted != 20 {
+			t.Errorf("%d queries were aborted; want those of 50 and 20 MB, in that order", n)
+		}
+	})
+}
