@@ -9,14 +9,14 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// maxCachedBytes is how much of the files that a process has read stays in memory.
-const maxCachedBytes = 128 << 20
+// DefaultCacheBytes is how much of the files that a process has read stays in memory.
+const DefaultCacheBytes = 128 << 20
 
 // Cache keeps pieces of files for the next query that reads them, by version. Safe for concurrent use.
 type Cache struct {
-	mu    sync.Mutex
-	lru   *simplelru.LRU[pieceKey, []byte]
-	bytes int
+	mu              sync.Mutex
+	lru             *simplelru.LRU[pieceKey, []byte]
+	bytes, maxBytes int
 }
 
 // pieceKey is a part of one version of a file.
@@ -25,9 +25,12 @@ type pieceKey struct {
 	off, size        int64
 }
 
-// NewCache returns an empty cache.
-func NewCache() *Cache {
-	c := &Cache{}
+// NewCache returns an empty cache of the default size.
+func NewCache() *Cache { return NewCacheOfSize(DefaultCacheBytes) }
+
+// NewCacheOfSize returns an empty cache that holds up to maxBytes.
+func NewCacheOfSize(maxBytes int) *Cache {
+	c := &Cache{maxBytes: maxBytes}
 	c.lru, _ = simplelru.NewLRU(math.MaxInt, func(_ pieceKey, data []byte) { c.bytes -= len(data) }) // fails for sizes below 1 only
 	return c
 }
@@ -54,7 +57,7 @@ func (c *Cache) add(key pieceKey, data []byte) {
 		return
 	}
 	c.lru.Add(key, data)
-	for c.bytes += len(data); c.bytes > maxCachedBytes; {
+	for c.bytes += len(data); c.bytes > c.maxBytes; {
 		c.lru.RemoveOldest()
 	}
 }

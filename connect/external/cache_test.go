@@ -12,19 +12,19 @@ func TestCache(t *testing.T) {
 	const size = 16 << 20
 	data, c := make([]byte, size), NewCache()
 	key := func(i int) pieceKey { return pieceKey{fmt.Sprint("a", i), "v", 0, size} }
-	for i := range maxCachedBytes/size + 2 {
+	for i := range DefaultCacheBytes/size + 2 {
 		c.add(key(i), data)
 		c.add(key(i), data) // which is there
 		if c.find(key(0)) == nil {
 			t.Errorf("the first piece, which is used each time, is gone behind %d", i)
 		}
 	}
-	for i := range maxCachedBytes/size + 2 {
+	for i := range DefaultCacheBytes/size + 2 {
 		if want := i != 1 && i != 2; (c.find(key(i)) != nil) != want {
 			t.Errorf("piece %d is there: %t", i, !want)
 		}
 	}
-	if c.bytes != maxCachedBytes {
+	if c.bytes != DefaultCacheBytes {
 		t.Errorf("%d MB are kept", c.bytes>>20)
 	}
 	for _, version := range []string{"", connect.InexactVersion + "x"} {

@@ -33,6 +33,8 @@ type Access struct {
 	CheckIP func(netip.Addr) error
 	// Getenv returns the settings and secrets of the process, which are named as the users of each system know them.
 	Getenv func(name string) string
+	// CacheBytes is the size of the cache of downloaded data; 0: DefaultCacheBytes.
+	CacheBytes int
 }
 
 // HeadBytes is how much the first request for a file asks for: enough for a small one, and for a look at the first rows of others.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net"
 	"net/http"
 	"net/netip"
 	"testing"
@@ -78,10 +79,21 @@ func TestRetry(t *testing.T) {
 }
 
 func TestAllowedAddresses(t *testing.T) {
-	for ip, allowed := range map[string]bool{"127.0.0.1": false, "::1": false, "169.254.1.1": false, "fe80::1": false, "0.0.0.0": false, "10.0.0.1": true, "192.0.2.1": true} {
-		if err := AllowOthers(netip.MustParseAddr(ip)); (err == nil) != allowed {
+	own := func() ([]netip.Addr, error) {
+		return []netip.Addr{netip.MustParseAddr("10.0.0.2"), netip.MustParseAddr("2001:db8::2")}, nil
+	}
+	for ip, allowed := range map[string]bool{
+		"127.0.0.1": false, "::1": false, "::ffff:127.0.0.2": false, "169.254.1.1": false, "fe80::1%eth0": false, "0.0.0.0": false, "0.1.2.3": false,
+		"10.0.0.2": false, "::ffff:10.0.0.2": false, "2001:db8::2": false, "2001:db8::2%eth0": false, "fd00:ec2::254": false,
+		"10.0.0.1": true, "192.0.2.1": true, "2001:db8::1": true,
+	} {
+		if err := AllowAllBut(own)(netip.MustParseAddr(ip)); (err == nil) != allowed {
 			t.Errorf("%s: %v", ip, err)
 		}
+	}
+	unknown := func() ([]netip.Addr, error) { return nil, errors.ErrUnsupported }
+	if err := AllowAllBut(unknown)(netip.MustParseAddr("192.0.2.1")); !errors.Is(err, ErrNotAllowed) {
+		t.Errorf("without the machine's addresses: %v", err)
 	}
 	check, err := AllowList([]string{"https://*.example.org/public", "s3://logs", "http://10.0.0.1:8080/"})
 	if err != nil {
@@ -112,5 +124,26 @@ func TestAddressesOfTheLink(t *testing.T) {
 func TestInvalidAddressIsNotAllowed(t *testing.T) {
 	if allows("https://h/", "https://h/100%") {
 		t.Error("it is allowed")
+	}
+}
+
+// The rule is evaluated for each address of this machine; nothing is connected to.
+func TestOwnAddressesAreRefused(t *testing.T) {
+	check := AllowAllBut(MachineAddresses("", "198.51.100.7:7400"))
+	addresses, err := net.InterfaceAddrs()
+	if err != nil {
+		t.Fatal(err)
+	}
+	list := []netip.Addr{netip.MustParseAddr("198.51.100.7")}
+	for _, a := range addresses {
+		list = append(list, netip.MustParsePrefix(a.String()).Addr())
+	}
+	for _, ip := range list {
+		if err := check(ip); !errors.Is(err, ErrNotAllowed) {
+			t.Errorf("%s: %v", ip, err)
+		}
+	}
+	if err := check(netip.MustParseAddr("198.51.100.8")); err != nil {
+		t.Error(err)
 	}
 }

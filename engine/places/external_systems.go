@@ -1,6 +1,7 @@
 package places
 
 import (
+	"cmp"
 	"os"
 	"slices"
 	"strings"
@@ -39,7 +40,7 @@ func NewExternalClients(access external.Access) *ExternalClients {
 	if access.Getenv == nil {
 		access.Getenv = os.Getenv
 	}
-	return &ExternalClients{access: access, cache: external.NewCache(), made: make([]external.Client, len(externalSystems))}
+	return &ExternalClients{access: access, cache: external.NewCacheOfSize(cmp.Or(access.CacheBytes, external.DefaultCacheBytes)), made: make([]external.Client, len(externalSystems))}
 }
 
 // find returns the system of an address, and the client for it.

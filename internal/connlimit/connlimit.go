@@ -1,0 +1,186 @@
+// Package connlimit bounds the connections of a listener, so that strangers can exhaust neither the
+// file descriptors nor the memory of a server, nor lock out its users.
+//
+// A connection is pending until its client has authenticated. Pending and authenticated connections
+// have separate limits. When the pending ones are at their limit, the oldest is closed to make room,
+// so health checks and logins still get through.
+package connlimit
+
+import (
+	"container/list"
+	"errors"
+	"fmt"
+	"net"
+	"sync"
+	"time"
+)
+
+// Limits are the most connections that a listener has open. Both must be positive.
+type Limits struct{ Pending, Authenticated int }
+
+// ForProcess returns the limits for one port of this process. They leave most file descriptors to
+// other uses. memory is the limit of the process in bytes, or 0.
+func ForProcess(memory int64) Limits {
+	const bytesPerConnection = 256 << 10 // four times what an idle one holds
+	files := maxOpenFiles()
+	l := Limits{Pending: max(4, min(256, files/8)), Authenticated: max(4, min(10_000, files/2))}
+	if memory > 0 {
+		l.Authenticated = min(l.Authenticated, max(1000, int(memory/bytesPerConnection)))
+	}
+	return l
+}
+
+// ErrTooMany is found by errors.Is in the error of MarkAuthenticated.
+var ErrTooMany = errors.New("too many connections")
+
+const (
+	// gracePeriod is how long a pending connection is safe from being closed for a newer one.
+	gracePeriod = 500 * time.Millisecond
+	// retryPause is the wait after a failed Accept, and between two looks for a free slot.
+	retryPause = 20 * time.Millisecond
+)
+
+type listener struct {
+	net.Listener
+	limits    Limits
+	closed    chan struct{}
+	closeOnce sync.Once
+
+	mu            sync.Mutex
+	pending       list.List // of *conn, oldest first
+	authenticated int
+}
+
+// Wrap returns a listener that enforces limits. Its Accept, which one goroutine calls, retries after
+// errors such as EMFILE, and fails only when the listener is closed.
+func Wrap(l net.Listener, limits Limits) net.Listener {
+	return &listener{Listener: l, limits: limits, closed: make(chan struct{})}
+}
+
+// Accept implements net.Listener.
+func (l *listener) Accept() (net.Conn, error) {
+	for {
+		accepted, err := l.Listener.Accept()
+		if errors.Is(err, net.ErrClosed) {
+			return nil, err
+		}
+		if err != nil {
+			if !l.pause() {
+				return nil, net.ErrClosed
+			}
+			continue
+		}
+		c := &conn{Conn: accepted, listener: l}
+		for !l.addPending(c) {
+			if !l.pause() {
+				return nil, errors.Join(net.ErrClosed, accepted.Close())
+			}
+		}
+		return c, nil
+	}
+}
+
+// pause waits before a retry. It returns false if the listener was closed.
+func (l *listener) pause() bool {
+	select {
+	case <-l.closed:
+		return false
+	case <-time.After(retryPause):
+		return true
+	}
+}
+
+// addPending gives c a slot, if there is one or the oldest pending connection can be closed for it.
+func (l *listener) addPending(c *conn) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.pending.Len() >= l.limits.Pending {
+		oldest := l.pending.Front().Value.(*conn)
+		if time.Since(oldest.accepted) < gracePeriod {
+			return false
+		}
+		oldest.release()
+		_ = oldest.Conn.Close() // its owner sees the error of its next read
+	}
+	c.accepted = time.Now()
+	c.element = l.pending.PushBack(c)
+	return true
+}
+
+// Close implements net.Listener. Open connections stay open.
+func (l *listener) Close() error {
+	l.closeOnce.Do(func() { close(l.closed) })
+	return l.Listener.Close()
+}
+
+// conn is an accepted connection. The listener's mutex guards the fields after accepted.
+type conn struct {
+	net.Conn
+	listener *listener
+	accepted time.Time
+	element  *list.Element // in listener.pending; nil once authenticated or closed
+	counted  bool          // in listener.authenticated
+}
+
+// release frees the slot of the connection. The caller holds the listener's mutex.
+func (c *conn) release() {
+	if c.element != nil {
+		c.listener.pending.Remove(c.element)
+		c.element = nil
+	}
+	if c.counted {
+		c.listener.authenticated--
+		c.counted = false
+	}
+}
+
+// Close implements net.Conn.
+func (c *conn) Close() error {
+	c.listener.mu.Lock()
+	c.release()
+	c.listener.mu.Unlock()
+	return c.Conn.Close()
+}
+
+// localAddr leads back to its connection. The local address is the one thing that TLS, net/http and
+// gRPC all pass through to the code that authenticates a request.
+type localAddr struct {
+	net.Addr
+	conn *conn
+}
+
+// LocalAddr implements net.Conn.
+func (c *conn) LocalAddr() net.Addr { return localAddr{c.Conn.LocalAddr(), c} }
+
+// MarkAuthenticated records that the client of the connection with this local address has
+// authenticated. If the listener is at its limit, the connection stays pending and the request
+// should be refused. Repeated calls, and addresses of other listeners, have no effect.
+func MarkAuthenticated(local net.Addr) error {
+	addr, ok := local.(localAddr)
+	if !ok {
+		return nil
+	}
+	c, l := addr.conn, addr.conn.listener
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case c.element == nil:
+		return nil
+	case l.authenticated >= l.limits.Authenticated:
+		return fmt.Errorf("%w: the server allows %d; close some and retry", ErrTooMany, l.limits.Authenticated)
+	}
+	c.release()
+	c.counted = true
+	l.authenticated++
+	return nil
+}
+
+// Exempt frees the connection with this local address from all limits. It is for the servers of a
+// cluster, whose connections grow with its size.
+func Exempt(local net.Addr) {
+	if addr, ok := local.(localAddr); ok {
+		addr.conn.listener.mu.Lock()
+		defer addr.conn.listener.mu.Unlock()
+		addr.conn.release()
+	}
+}
