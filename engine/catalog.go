@@ -174,6 +174,9 @@ func withDetectedReading(o connect.Options, src connect.Source) connect.Options 
 
 // CheckTarget implements analyze.Catalog.
 func (cat *catalog) CheckTarget(path string, o connect.Options, columns types.Schema) (connect.Options, error) {
+	if err := cat.checkMayChange(); err != nil {
+		return o, err
+	}
 	o.TimeZone = cat.timeZone()
 	p, err := cat.opener.Place(context.Background(), path) // nothing is opened
 	if err != nil {
@@ -193,8 +196,8 @@ func (cat *catalog) timeZone() string {
 // CheckProgram implements analyze.Catalog. If a query runs on a cluster, only its
 // servers know their programs.
 func (cat *catalog) CheckProgram(path string) error {
-	if cat.opener.Store.Remote {
-		return nil
+	if err := cat.checkMayRunPrograms(); err != nil || cat.opener.Store.Remote {
+		return err
 	}
 	return cat.opener.CheckProgram(path)
 }

@@ -163,8 +163,9 @@ type Session struct {
 	text        string               // of the statement that runs
 	job         *Job                 // that the session runs; nil: none
 	out         statementResult      // of the same
-	stdinTaken  bool                 // standard input has the script
-	postgres    *pgcatalog.Client    // the client that speaks the protocol of PostgreSQL; nil: it is another
+	forbidden   restrictions
+	stdinTaken  bool              // standard input has the script
+	postgres    *pgcatalog.Client // the client that speaks the protocol of PostgreSQL; nil: it is another
 }
 
 // NewSession begins a session. params are the values of $name.

@@ -14,6 +14,8 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/secrets"
+	"github.com/rainsql/rainsql/parser/lex"
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
@@ -154,6 +156,9 @@ var done = map[string]string{"PAUSE": "is paused; RESUME JOB has it go on", "RES
 
 // controlJob does something with a continuous job.
 func (s *Session) controlJob(ctx context.Context, cat *catalog, m *analyze.ControlJob, h Handler) error {
+	if err := cat.checkMayChange(); err != nil {
+		return err
+	}
 	if err := cat.jobs.Control(ctx, m.Action, m.Name); err != nil {
 		return err
 	}
@@ -163,6 +168,9 @@ func (s *Session) controlJob(ctx context.Context, cat *catalog, m *analyze.Contr
 
 // createJob makes a continuous job, or has the one of that name go on with another text.
 func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.CreateJob, h Handler) error {
+	if err := cat.checkMayChange(); err != nil {
+		return err
+	}
 	does, create, begins := "runs", cat.jobs.Create, true
 	if m.Replace {
 		from, err := cat.frontierOfJob(ctx, m.Name)
@@ -181,7 +189,11 @@ func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.Create
 	if begins { // before the job adds rows
 		appends = cat.appendsNotice(ctx, "job "+m.Name+" ", m.Appends)
 	}
-	if err := create(ctx, m.Name, m.Text, s.params, s.settings); err != nil {
+	params, err := paramsToStore(m.Text, s.params)
+	if err != nil {
+		return err
+	}
+	if err := create(ctx, m.Name, m.Text, params, s.settings); err != nil {
 		return err
 	}
 	if appends != "" {
@@ -192,4 +204,18 @@ func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.Create
 	}
 	h.Notice(fmt.Sprintf("job %s %s; rainsql job show %[1]s tells how far it is", m.Name, does))
 	return nil
+}
+
+// paramsToStore returns the parameters to store with a job, where every reader can see them. One with
+// a secret in a URL is an error if the job uses it, and is omitted otherwise.
+func paramsToStore(text string, params map[string]string) (map[string]string, error) {
+	stored := maps.Clone(params)
+	maps.DeleteFunc(stored, func(_, value string) bool { return secrets.Mask(value) != value })
+	tokens, _ := lex.Tokens("job", text)
+	for _, t := range tokens {
+		if name := strings.TrimPrefix(t.Value, "$"); t.Type == lex.Param && stored[name] != params[name] {
+			return nil, fmt.Errorf("the cluster stores a job's parameters, and $%s has a secret in a URL: put the secret into the servers' --secrets file", name)
+		}
+	}
+	return stored, nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/engine/pgcatalog"
+	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/sdfs"
 )
@@ -57,12 +58,16 @@ func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) 
 			}
 		}
 		if withColumns && table.Definition != "" {
-			table.Columns, _ = u.cat.session.engine.NewSession(nil).Schema(u.ctx, table.Definition) // a view of a table that is gone has none
+			s := u.cat.session.engine.NewSession(nil)
+			s.ForbidChanges("a view only reads") // planning runs queries, as for PIVOT
+			s.ReserveStdin()
+			table.Columns, _ = s.Schema(u.ctx, table.Definition) // a view of a table that is gone has none
 		} else if withColumns {
 			if found, err := u.cat.Table(u.ctx, t.path, connect.Options{}); err == nil {
 				table.Columns = found.Schema
 			}
 		}
+		table.Definition = secrets.Mask(table.Definition) // a view file can be uploaded without CREATE VIEW
 		out = append(out, table)
 	}
 	u.cat.userTables[withColumns] = slices.Clone(out)

@@ -28,7 +28,9 @@ func (c *completer) addPaths(ctx context.Context) {
 	if c.want.Quote == '\'' {
 		typed = strings.ReplaceAll(typed, "''", "'")
 	}
-	here := !c.Store.Remote || c.wants(complete.Targets) // what runs elsewhere does not read this machine's disk
+	// A query on a cluster cannot read this machine's disk. It can write to it, unless this machine
+	// is a server.
+	here := (!c.Store.Remote || c.wants(complete.Targets)) && !c.Store.IsConfined()
 	switch {
 	case here && (typed == "." || typed == ".." || typed == "~"):
 		for _, start := range []string{"./", "../", "~/"} {

@@ -139,6 +139,7 @@ type Analyzer struct {
 	nextID     int
 	nodes      int
 	inLet      int
+	viewDepth  int                        // how many views enclose the pipeline being bound
 	outer      []*outerTable              // the tables around the subquery at hand
 	shared     []*logical.Shared          // tables that the statement reads more than once
 	letUses    map[*ast.Pipeline]*usedLet // the LETs that the statement has bound

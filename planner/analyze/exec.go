@@ -15,6 +15,10 @@ import (
 // bindExec binds TRANSFORM USING EXEC 'program' ARGS (…) (options). Without the
 // option columns the program gives rows of the columns that it gets.
 func (a *Analyzer) bindExec(t *boundTable, v *ast.Exec) {
+	if a.refuseInView(v.Program, "run programs") {
+		t.scope = &scope{poison: true}
+		return
+	}
 	before := len(a.diags.List)
 	p := connect.Program{Args: []string{}}
 	path, ok := a.bindPath(v.Program)

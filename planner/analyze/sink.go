@@ -31,7 +31,7 @@ func (a *Analyzer) bindInto(t *boundTable, v *ast.Into) {
 
 func (a *Analyzer) bindSink(t *boundTable, s *ast.Sink, where string) (logical.Target, bool) {
 	p, ok := a.bindPath(s.Path)
-	if !ok {
+	if !ok || a.refuseInView(s, "write files with "+where) {
 		return logical.Target{}, false
 	}
 	if t.flow.kind != bounded && a.isFollowed(p) {

@@ -116,7 +116,7 @@ func (t *boundTable) setAlias(name string) *boundTable {
 // bindFile binds a source that is a path.
 func (a *Analyzer) bindFile(s *ast.Source) *boundTable {
 	p, ok := a.bindPath(s.Path)
-	if !ok {
+	if !ok || a.refuseSecretInView(s.Path, p) {
 		return unknownTable()
 	}
 	before := len(a.diags.List)

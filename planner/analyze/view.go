@@ -5,6 +5,7 @@ import (
 	"path"
 	"strings"
 
+	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
 )
@@ -22,11 +23,10 @@ type CreateView struct {
 func (a *Analyzer) bindCreateView(v *ast.CreateView) *CreateView {
 	env, params, before := *a.env, a.params, len(a.diags.List)
 	a.env.lets, a.env.macros, a.params = nil, nil, nil
+	a.viewDepth++
 	t := a.bindPipeline(v.Value)
+	a.viewDepth--
 	*a.env, a.params = env, params
-	if t.target != nil {
-		a.errorf(v.Value, "leave it out", "a view that ends with INTO has no rows to read")
-	}
 	if len(a.diags.List) > before || !a.refuseStream(t, v.Value, "a view", "name the query with LET") {
 		return nil
 	}
@@ -68,7 +68,9 @@ func (a *Analyzer) bindView(n *ast.Name, file string) *boundTable {
 	}
 	outside := a.diags
 	a.diags = &parser.Diagnostics{Source: view.src}
+	a.viewDepth++
 	t := a.letTable(view)
+	a.viewDepth--
 	err := a.diags.Err()
 	a.diags, a.views[file] = outside, view
 	var found *parser.Diagnostics
@@ -77,4 +79,25 @@ func (a *Analyzer) bindView(n *ast.Name, file string) *boundTable {
 		return unknownTable()
 	}
 	return t
+}
+
+// A view runs with the rights of whoever reads it, but anyone who may write files can store one. So
+// the following rules apply when a view is read as well as when it is created.
+
+// refuseInView reports an error and returns true if the pipeline being bound belongs to a view.
+func (a *Analyzer) refuseInView(at ast.Node, action string) bool {
+	if a.viewDepth > 0 {
+		a.errorf(at, "do that in the query that reads the view", "a view cannot %s", action)
+	}
+	return a.viewDepth > 0
+}
+
+// refuseSecretInView reports an error and returns true if a view names a URL with a secret in it.
+func (a *Analyzer) refuseSecretInView(at ast.Node, url string) bool {
+	hasSecret := a.viewDepth > 0 && secrets.Mask(url) != url
+	if hasSecret {
+		a.errorf(at, "put the password into ~/.netrc or, on a cluster, into the servers' --secrets file",
+			"a view cannot contain a password or key, because every reader can see its text")
+	}
+	return hasSecret
 }

@@ -1,0 +1,43 @@
+package engine
+
+import (
+	"errors"
+	"fmt"
+)
+
+// ErrRestricted is found by errors.Is in the error for a statement that ForbidPrograms or
+// ForbidChanges rules out.
+var ErrRestricted = errors.New("not allowed")
+
+// restrictions limit what a session may do. Each is the reason that errors give, or "".
+type restrictions struct{ programs, changes string }
+
+// ForbidPrograms makes TRANSFORM USING EXEC an error in this session. reason is shown to the user.
+func (s *Session) ForbidPrograms(reason string) { s.forbidden.programs = reason }
+
+// ForbidChanges makes the session read-only: statements that write files, change tables, views or
+// jobs, or run programs are errors. reason is shown to the user.
+func (s *Session) ForbidChanges(reason string) {
+	s.forbidden = restrictions{programs: reason, changes: reason}
+}
+
+func (cat *catalog) checkMayRunPrograms() error {
+	if cat.session == nil {
+		return nil
+	}
+	return cat.refuseFor(cat.session.forbidden.programs)
+}
+
+func (cat *catalog) checkMayChange() error {
+	if cat.session == nil {
+		return nil
+	}
+	return cat.refuseFor(cat.session.forbidden.changes)
+}
+
+func (cat *catalog) refuseFor(reason string) error {
+	if reason == "" {
+		return nil
+	}
+	return cat.recordFault(fmt.Errorf("%w: %s", ErrRestricted, reason))
+}
