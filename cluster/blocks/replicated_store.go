@@ -43,7 +43,7 @@ type ReplicatedConfig struct {
 	ConnectedContext func() context.Context
 	// SlowAfter is for how long a server may keep a writer or a reader waiting until another is asked in its stead. Default 2 s.
 	SlowAfter time.Duration
-	// CacheBytes bounds the memory for data that is read from other servers in small pieces. Default 64 MB.
+	// CacheBytes bounds the memory for data that is read from other servers in small pieces. Default DefaultCacheBytes.
 	CacheBytes int64
 	// HasAllServers reports whether this server's copy of the log has all servers: a server that has just been started, or is cut off, cannot find that no
 	// server has a block. Default: it always has.
@@ -59,7 +59,7 @@ func NewReplicatedStore(cfg ReplicatedConfig) *ReplicatedStore {
 		cfg.SlowAfter = 2 * time.Second
 	}
 	if cfg.CacheBytes <= 0 {
-		cfg.CacheBytes = 64 << 20
+		cfg.CacheBytes = DefaultCacheBytes
 	}
 	if cfg.OnMissing == nil {
 		cfg.OnMissing = func(namespace.Block) {}
@@ -123,3 +123,6 @@ func (p *ReplicatedStore) Local() *LocalStore { return p.local }
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 func checksum(data []byte) uint32 { return crc32.Checksum(data, castagnoli) }
+
+// DefaultCacheBytes is the size of a store's cache of small reads.
+const DefaultCacheBytes = 64 << 20

@@ -44,6 +44,11 @@ type Config struct {
 	// RetryTimeout is how long a call is tried while every node fails; 0: as long as its context lasts. For a long call the time counts from
 	// the last progress.
 	RetryTimeout time.Duration
+	// Headers are sent with every call.
+	Headers map[string]string
+	// StreamWindow is how many bytes of one answer may be buffered unread; 0: wire's default, which
+	// suits a network with latency.
+	StreamWindow int32
 }
 
 // Client is one client of a cluster; the cluster tells it from others by a random number. All methods may be
@@ -72,6 +77,12 @@ func New(cfg Config) *Client {
 	if cfg.Token != "" {
 		opts = append(opts, grpc.WithPerRPCCredentials(bearerToken(cfg.Token)))
 	}
+	if len(cfg.Headers) > 0 {
+		opts = append(opts, grpc.WithPerRPCCredentials(fixedHeaders(cfg.Headers)))
+	}
+	if cfg.StreamWindow > 0 {
+		opts = append(opts, grpc.WithInitialWindowSize(cfg.StreamWindow))
+	}
 	c := &Client{
 		cfg: cfg, id: rand.Uint64() | 1, addrs: slices.Clone(cfg.Addrs), pool: wire.NewPool(cfg.Dialer, opts...),
 	}
@@ -89,6 +100,15 @@ func (b bearerToken) GetRequestMetadata(context.Context, ...string) (map[string]
 func (bearerToken) RequireTransportSecurity() bool { return true }
 
 var _ credentials.PerRPCCredentials = bearerToken("")
+
+// fixedHeaders adds headers without secrets to each call.
+type fixedHeaders map[string]string
+
+func (h fixedHeaders) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
+	return h, nil
+}
+
+func (fixedHeaders) RequireTransportSecurity() bool { return false }
 
 // Close ends all connections.
 func (c *Client) Close() { c.pool.Close() }

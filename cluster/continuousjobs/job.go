@@ -40,7 +40,9 @@ type Job struct {
 type JobFiles struct {
 	Follows  []string // patterns among them
 	Writes   []string // a folder ends with a slash
-	Replaces []string // those of Writes that each epoch writes anew
+	Replaces []string // those of Writes that each epoch replaces
+
+	RunsProgram bool // the text has TRANSFORM USING EXEC
 }
 
 // QueryFunc runs a graph on the cluster.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"go.uber.org/zap"
@@ -45,6 +46,9 @@ func (s *Service) Create(ctx context.Context, req *api.CreateStreamRequest) (*ap
 	if err := state.CheckContinuousJob(spec); err != nil {
 		return &api.CreateStreamResponse{Refusal: encodeRefusal(err)}, nil
 	}
+	if err := s.checkCreatorMayRun(spec); err != nil {
+		return nil, err
+	}
 	e, now, refused, err := s.admitJob(ctx, state.Entry{Kind: state.StreamCreate, Key: state.ID(req.GetKey()), Spec: spec}, req.GetReplace())
 	if err != nil {
 		return nil, err
@@ -64,6 +68,22 @@ func (s *Service) Create(ctx context.Context, req *api.CreateStreamRequest) (*ap
 	}
 	s.Audit(ctx, map[bool]string{false: "create job", true: "replace job"}[e.Stream != 0], zap.String("name", spec.Name))
 	return resp, nil
+}
+
+// checkCreatorMayRun refuses a job whose epochs would all be refused for its creator's role.
+func (s *Service) checkCreatorMayRun(spec state.ContinuousJobSpec) error {
+	parse := s.Supervisor.cfg.ParseFiles
+	if spec.Programs || parse == nil {
+		return nil
+	}
+	files := parse(spec.Text, spec.Params)
+	if files.RunsProgram {
+		return status.Errorf(codes.PermissionDenied, "job %s runs a program, which needs the role admin", spec.Name)
+	}
+	if i := slices.IndexFunc(files.Writes, state.IsProtected); i >= 0 {
+		return queryjobs.ProtectedFileError(files.Writes[i])
+	}
+	return nil
 }
 
 // maxComparisons is how often a new job is compared with the others, if these change meanwhile.

@@ -37,6 +37,8 @@ func (c *answers) Propose(_ context.Context, e state.Entry) (*api.ProposeRespons
 
 func (*answers) Pin(context.Context, *api.PinRequest) (*api.PinResponse, error) { return nil, nil } // never called
 func (*answers) RequireRole(context.Context, identity.Role) error               { return nil }
+func (*answers) RequireAccessTo(context.Context, string) error                  { return nil }
+func (*answers) AuditAppend(context.Context, string)                            {}
 func (*answers) StateWithoutLeader() (*state.State, error)                      { return nil, nil }
 func (*answers) Now() time.Time                                                 { return time.Now() }
 func (*answers) MayReadPrivate() bool                                           { return true }

@@ -25,11 +25,13 @@ type ClusterStore struct {
 	backend *Backend
 }
 
-// cacheBytes bounds a client's cache of data that it reads in small pieces.
-const cacheBytes = 64 << 20
-
 // NewClusterStore leaves the client to the caller; it must outlive the store.
 func NewClusterStore(cl *client.Client) *ClusterStore {
+	return NewClusterStoreWithCache(cl, blocks.DefaultCacheBytes)
+}
+
+// NewClusterStoreWithCache is NewClusterStore with a given size for the cache of small reads.
+func NewClusterStoreWithCache(cl *client.Client, cacheBytes int64) *ClusterStore {
 	g := blocks.NewClientStore(cl.Call, ClientBlockBytes, cacheBytes)
 	b := NewBackend(cl, g)
 	b.cache = newManifestCache()

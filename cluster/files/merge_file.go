@@ -19,6 +19,9 @@ func (s *Service) Merge(ctx context.Context, req *api.MergeRequest) (*api.MergeR
 	if err := s.cluster.RequireRole(ctx, identity.Write); err != nil {
 		return nil, err
 	}
+	if err := s.cluster.RequireAccessTo(ctx, req.GetName()); err != nil {
+		return nil, err
+	}
 	before, err := s.ownStore.Stat(ctx, req.GetName())
 	if err == nil {
 		err = s.ownStore.Merge(ctx, req.GetName())

@@ -34,6 +34,10 @@ type Cluster interface {
 	Now() time.Time
 	// RequireRole returns an error if the caller of a service does not have the needed role.
 	RequireRole(ctx context.Context, need identity.Role) error
+	// RequireAccessTo returns an error if the caller may not change a file, although it may write others.
+	RequireAccessTo(ctx context.Context, name string) error
+	// AuditAppend records that the caller has appended to a file, if appends to it are audited.
+	AuditAppend(ctx context.Context, name string)
 	// MayReadPrivate reports whether an admin may have the server read files of its disk that not every user of the machine may read.
 	MayReadPrivate() bool
 }
@@ -169,7 +173,14 @@ func (s *Service) Append(ctx context.Context, req *api.AppendRequest) (*api.Prop
 	if n := len(req.GetData()); n == 0 || n > ClientBlockSizes.Small {
 		return nil, status.Errorf(codes.InvalidArgument, "an append of %d bytes: 1 to %d are allowed", n, ClientBlockSizes.Small)
 	}
-	return s.appender.append(ctx, req)
+	if err := s.cluster.RequireAccessTo(ctx, req.GetName()); err != nil {
+		return nil, err
+	}
+	resp, err := s.appender.append(ctx, req)
+	if err == nil && resp.GetRefusal() == nil && !resp.GetRepeated() {
+		s.cluster.AuditAppend(ctx, req.GetName())
+	}
+	return resp, err
 }
 
 // Open implements api.FilesServer.

@@ -79,3 +79,17 @@ func (b *Bundle) ReadTicket(text string) (token [32]byte, ok bool) {
 func (b *Bundle) signTicket(token []byte) []byte {
 	return sumHMAC(sumHMAC(b.gossip, "rainsql login ticket"), string(token))
 }
+
+// SignOrigin returns the signature with which a server vouches for the network address of a client.
+// Without certificates (a nil bundle) there is nothing to prove, and it is empty.
+func (b *Bundle) SignOrigin(addr string) string {
+	if b == nil {
+		return ""
+	}
+	return base64.RawURLEncoding.EncodeToString(sumHMAC(sumHMAC(b.gossip, "rainsql request origin"), addr))
+}
+
+// VerifyOrigin reports whether a server of the cluster made the signature for the address.
+func (b *Bundle) VerifyOrigin(addr, signature string) bool {
+	return hmac.Equal([]byte(signature), []byte(b.SignOrigin(addr)))
+}

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"go.uber.org/zap"
-	grpcpeer "google.golang.org/grpc/peer"
 
 	"github.com/rainsql/rainsql/cluster/identity"
 	"github.com/rainsql/rainsql/cluster/state"
@@ -20,11 +19,7 @@ func (n *Node) audit(ctx context.Context, action string, fields ...zap.Field) {
 }
 
 func (n *Node) auditAs(ctx context.Context, user, action string, fields ...zap.Field) {
-	from := ""
-	if p, ok := grpcpeer.FromContext(ctx); ok {
-		from = p.Addr.String()
-	}
-	n.cfg.Audit.Info("audit", append([]zap.Field{zap.String("user", user), zap.String("from", from), zap.String("action", action)}, fields...)...)
+	n.cfg.Audit.Info("audit", append([]zap.Field{zap.String("user", user), zap.String("from", n.originOf(ctx)), zap.String("action", action)}, fields...)...)
 }
 
 // maxAuditedFiles bounds the names in a line; the number of the others is there.
@@ -34,7 +29,9 @@ const maxAuditedFiles = 1000
 func (n *Node) auditEntry(ctx context.Context, before *state.State, e state.Entry) {
 	switch e.Kind {
 	case state.Files:
-		n.auditFiles(ctx, userName(ctx), before, e.Files)
+		if !isHousekeeping(ctx) { // servers replace their own files all the time
+			n.auditFiles(ctx, userName(ctx), before, e.Files)
+		}
 	case state.JobCommit:
 		if j, ok := before.Job(e.Job); ok && j.EpochOf == 0 { // each epoch of a continuous job replaces files
 			n.auditFiles(ctx, j.User, before, e.Files)
@@ -56,7 +53,41 @@ func (n *Node) auditEntry(ctx context.Context, before *state.State, e state.Entr
 	}
 }
 
-// auditFiles writes a line for each kind of change to files that were there.
+// Audited changes of files, in the order of their lines.
+const (
+	removeFiles  = "remove files"
+	renameFiles  = "rename files"
+	replaceFiles = "replace files"
+	createFiles  = "create files"
+	appendFiles  = "append to files"
+)
+
+// auditedAction returns the action under which a change is audited, or "". Changes that destroy
+// data are audited for all files, and other changes for protected files.
+func auditedAction(before *state.State, change namespace.Entry) string {
+	if file, ok := state.StreamStateFile(change.Name); ok && change.Kind != namespace.Rename {
+		// A continuous query replaces its state in every epoch, and empties its outbox subfolder.
+		if change.Kind != namespace.Remove || strings.Contains(file, "/") {
+			return ""
+		}
+	}
+	_, existed := before.Files().Get(change.Name)
+	switch {
+	case change.Kind == namespace.Remove:
+		return removeFiles
+	case change.Kind == namespace.Rename:
+		return renameFiles
+	case change.Kind == namespace.Replace && existed:
+		return replaceFiles
+	case !state.IsProtected(change.Name):
+		return ""
+	case change.Kind == namespace.Append || change.Kind == namespace.Merge:
+		return appendFiles
+	}
+	return createFiles
+}
+
+// auditFiles writes a line for each kind of audited change in an entry.
 func (n *Node) auditFiles(ctx context.Context, user string, before *state.State, e namespace.Entry) {
 	parts := e.List
 	if e.Kind != namespace.Commit {
@@ -64,20 +95,13 @@ func (n *Node) auditFiles(ctx context.Context, user string, before *state.State,
 	}
 	changed := map[string][]string{}
 	for _, part := range parts {
-		if strings.HasPrefix(part.Name, "system/") {
-			continue // servers keep these files, and replace them all the time
+		action, name := auditedAction(before, part), part.Name
+		if action == renameFiles {
+			name = fmt.Sprintf("%s to %s", part.Name, part.To)
 		}
-		_, existed := before.Files().Get(part.Name)
-		switch {
-		case part.Kind == namespace.Remove:
-			changed["remove files"] = append(changed["remove files"], part.Name)
-		case part.Kind == namespace.Rename:
-			changed["rename files"] = append(changed["rename files"], fmt.Sprintf("%s to %s", part.Name, part.To))
-		case part.Kind == namespace.Replace && existed:
-			changed["replace files"] = append(changed["replace files"], part.Name)
-		}
+		changed[action] = append(changed[action], name)
 	}
-	for _, action := range []string{"remove files", "rename files", "replace files"} {
+	for _, action := range []string{removeFiles, renameFiles, replaceFiles, createFiles, appendFiles} {
 		if names := changed[action]; len(names) > 0 {
 			fields := []zap.Field{zap.Strings("files", names[:min(len(names), maxAuditedFiles)])}
 			if more := len(names) - maxAuditedFiles; more > 0 {

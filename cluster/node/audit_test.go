@@ -42,8 +42,11 @@ func TestAudit(t *testing.T) {
 		{file(namespace.Replace, "b", ""), "replace files [b]"},
 		{file(namespace.Rename, "b", "c"), "rename files [b to c]"},
 		{both, "remove files [c], replace files [a]"},
-		{file(namespace.Create, "system/x", ""), ""},
-		{file(namespace.Remove, "system/x", ""), ""},
+		{file(namespace.Create, "system/x", ""), "create files [system/x]"},
+		{file(namespace.Remove, "system/x", ""), "remove files [system/x]"},
+		{file(namespace.Create, "system/streams/0123456789abcdef/frontier", ""), ""},
+		{file(namespace.Replace, "system/streams/0123456789abcdef/frontier", ""), ""},
+		{file(namespace.Remove, "system/streams/0123456789abcdef/frontier", ""), "remove files [system/streams/0123456789abcdef/frontier]"},
 		{file(namespace.Remove, "none", ""), ""},
 		{state.Entry{Kind: state.Set, Name: "replicas", Value: "2"}, "change setting replicas 2"},
 	} {

@@ -3,6 +3,7 @@ package node
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"go.uber.org/zap"
@@ -16,8 +17,9 @@ import (
 
 	"github.com/rainsql/rainsql/api"
 	"github.com/rainsql/rainsql/cluster/identity"
-	"github.com/rainsql/rainsql/cluster/link"
+	"github.com/rainsql/rainsql/cluster/queryjobs"
 	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/internal/connlimit"
 )
 
 // callerKey is the context's key for the caller, and tokenKey that for the state.Token that identifies it; without a token a certificate does.
@@ -26,8 +28,8 @@ type (
 	tokenKey  struct{}
 )
 
-// authorize identifies the caller, for the services to check its role. A call without any role is refused before it is read, so
-// that it cannot fill the memory.
+// authorize identifies the caller and checks the method's least role. It runs before the request is
+// read, so that a caller without that role cannot fill the memory.
 func (n *Node) authorize(ctx context.Context, call *tap.Info) (context.Context, error) {
 	if n.stateDiffers.Load() && readsState(call.FullMethodName) {
 		return nil, status.Error(codes.Aborted, errStateDiffers.Error())
@@ -39,10 +41,25 @@ func (n *Node) authorize(ctx context.Context, call *tap.Info) (context.Context, 
 	if who.Role == identity.None {
 		return nil, status.Error(codes.Unauthenticated, "this needs a client certificate, or a token that is known here")
 	}
+	if p, ok := grpcpeer.FromContext(ctx); ok && who.Role == identity.Node {
+		connlimit.Exempt(p.LocalAddr)
+	} else if ok {
+		if err := connlimit.MarkAuthenticated(p.LocalAddr); err != nil {
+			return nil, status.Error(codes.Aborted, err.Error()) // another server may have room
+		}
+	}
+	required, known := leastRole(call.FullMethodName)
+	if !known {
+		return nil, status.Error(codes.Unimplemented, "no such method") // later releases probe with new methods
+	}
+	ctx = context.WithValue(ctx, callerKey{}, who)
+	if err := requireRole(ctx, required); err != nil {
+		return nil, err
+	}
 	if token != nil {
 		ctx = context.WithValue(ctx, tokenKey{}, *token)
 	}
-	return context.WithValue(ctx, callerKey{}, who), nil
+	return ctx, nil
 }
 
 // readsState reports whether a method answers from this node's copy of the state.
@@ -81,23 +98,35 @@ func (n *Node) identifyCaller(ctx context.Context) (who identity.Peer, token *st
 	}
 	md, _ := metadata.FromIncomingContext(ctx)
 	for _, value := range md.Get("authorization") {
-		text := strings.TrimPrefix(value, "Bearer ")
-		hash, ok := n.cfg.Certs.ReadTicket(text)
-		if !ok {
-			if hash, err = identity.HashToken(text); err != nil {
-				return who, nil, err
-			}
+		found, role, err := n.findToken(strings.TrimPrefix(value, "Bearer "))
+		if err != nil {
+			return who, nil, err
 		}
-		for t := range n.coord.State().Tokens() {
-			if t.Hash != hash { // these are hashes: comparing them tells nothing about the secrets
-				continue
-			}
-			if role, err := identity.ParseRole(t.Role); err == nil && who.Role < role {
-				who, token = identity.Peer{Name: t.Name, Role: role}, &t
-			}
+		if who.Role < role {
+			who, token = identity.Peer{Name: found.Name, Role: role}, &found
 		}
 	}
 	return who, token, nil
+}
+
+// findToken looks up a token, or a ticket that stands for one. The role is None if the cluster does
+// not have it, and an error means that the text is malformed.
+func (n *Node) findToken(text string) (token state.Token, role identity.Role, err error) {
+	hash, isTicket := n.cfg.Certs.ReadTicket(text)
+	if !isTicket {
+		if hash, err = identity.HashToken(text); err != nil {
+			return token, identity.None, err
+		}
+	}
+	for t := range n.coord.State().Tokens() {
+		if t.Hash != hash { // timing reveals nothing: these are hashes of the secrets
+			continue
+		}
+		if has, err := identity.ParseRole(t.Role); err == nil && role < has {
+			token, role = t, has
+		}
+	}
+	return token, role, nil
 }
 
 // requireRole returns an error if the caller of a service does not have the needed role.
@@ -109,42 +138,12 @@ func requireRole(ctx context.Context, required identity.Role) error {
 	return status.Errorf(codes.PermissionDenied, "this needs the role %s, and %s has %s", required, who.Name, who.Role)
 }
 
-// refuseUnknownServices refuses streams to unknown services, so that none gets past authorize, and takes streams of the servers' services
-// from servers only.
-func refuseUnknownServices(srv any, stream grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
-	switch {
-	case strings.HasPrefix(info.FullMethod, "/"+api.Files_ServiceDesc.ServiceName+"/"): // these three check roles themselves
-	case strings.HasPrefix(info.FullMethod, "/"+api.Jobs_ServiceDesc.ServiceName+"/"):
-	case strings.HasPrefix(info.FullMethod, "/"+api.Logs_ServiceDesc.ServiceName+"/"):
-	case info.FullMethod == api.Coordinator_CopyState_FullMethodName:
-	case isServerMethod(info.FullMethod):
-		if err := requireRole(stream.Context(), identity.Node); err != nil {
-			return err
-		}
-	default:
-		return status.Error(codes.Unimplemented, "no such service")
+// requireAccessTo returns an error if the caller may not change one of the files.
+func requireAccessTo(ctx context.Context, names ...string) error {
+	if i := slices.IndexFunc(names, state.IsProtected); i >= 0 && requireRole(ctx, identity.Admin) != nil {
+		return queryjobs.ProtectedFileError(names[i])
 	}
-	return handler(srv, stream)
-}
-
-// isServerMethod tells whether a method is of a service that is for servers only.
-func isServerMethod(method string) bool {
-	for _, service := range []string{api.Blocks_ServiceDesc.ServiceName, api.Workers_ServiceDesc.ServiceName, link.Service} {
-		if strings.HasPrefix(method, "/"+service+"/") {
-			return true
-		}
-	}
-	return false
-}
-
-// requireServer takes calls of the servers' services from servers only.
-func requireServer(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
-	if isServerMethod(info.FullMethod) {
-		if err := requireRole(ctx, identity.Node); err != nil {
-			return nil, err
-		}
-	}
-	return handler(ctx, req)
+	return nil
 }
 
 // convertPanic turns a panic in a call into its error: one bad request must not end the server for all.

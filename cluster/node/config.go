@@ -24,6 +24,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/members"
 	"github.com/rainsql/rainsql/cluster/queryjobs"
 	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/exec/governor"
 	"github.com/rainsql/rainsql/expr/vec/offheap"
 	"github.com/rainsql/rainsql/internal/processors"
 	"github.com/rainsql/rainsql/internal/vfs"
@@ -82,6 +83,8 @@ type Config struct {
 	Slots int
 	// Memory bounds the bytes that all queries hold here together. Default: without limit.
 	Memory int64
+	// Governor enforces Memory for the whole process. nil: only what queries account for is limited.
+	Governor *governor.Governor
 	// QueryMemory bounds those of one query, which may ask for less. Default: without limit.
 	QueryMemory int64
 	// QueryTime is how long one query may run, but for continuous ones. Default: without limit.
@@ -94,9 +97,12 @@ type Config struct {
 	StreamFiles func(text string, params map[string]string) continuousjobs.JobFiles
 	// Queries answers the requests on HTTPListen that the node does not: queries, and the console.
 	Queries http.Handler
-	// ShareHTTPListen takes the connections of HTTPListen, answers those of other protocols, and yields those of HTTP. conf is nil where they come
-	// without TLS. Without it all are of HTTP.
-	ShareHTTPListen func(l net.Listener, conf *tls.Config) net.Listener
+	// ShareHTTPListen takes the connections of HTTPListen, serves those of other protocols, and yields
+	// those of HTTP. conf is nil without certificates. If tlsOptional is set, which it is on loopback,
+	// clients may also connect without TLS. Default: all connections are HTTP.
+	ShareHTTPListen func(l net.Listener, conf *tls.Config, tlsOptional bool) net.Listener
+	// PublicMetrics serves /metrics without a token.
+	PublicMetrics bool
 	// Timing is that of the coordinator.
 	Timing coordinator.Timing
 

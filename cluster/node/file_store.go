@@ -79,10 +79,10 @@ func (l nodeLog) WaitApplied(ctx context.Context, index uint64) (*state.State, e
 func (n *Node) startStore(dialer wire.Dialer) {
 	s := &n.store
 	s.blocks = blocks.NewReplicatedStore(blocks.ReplicatedConfig{
-		Local: s.local, Placements: &blocks.PlacementCache{}, Dial: n.dial, Pinger: n.pinger, ConnectedContext: n.contact.connectedContext, Logger: n.log, HasAllServers: n.hasCompleteLog, OnMissing: func(namespace.Block) { s.wakeUpkeep() },
+		CacheBytes: int64(n.cfg.Governor.CacheBytes(blocks.DefaultCacheBytes)), Local: s.local, Placements: &blocks.PlacementCache{}, Dial: n.dial, Pinger: n.pinger, ConnectedContext: n.contact.connectedContext, Logger: n.log, HasAllServers: n.hasCompleteLog, OnMissing: func(namespace.Block) { s.wakeUpkeep() },
 	})
 	s.pins = files.NewRemovalHorizon(n.coord)
-	s.client = client.New(client.Config{Addrs: []string{n.addr}, Dialer: dialer})
+	s.client = client.New(client.Config{Addrs: []string{n.addr}, Dialer: dialer, Headers: map[string]string{housekeepingHeader: "1"}})
 	own := files.NewServerBackend(s.client, s.blocks)
 	s.backend = own
 	s.files = sdfs.NewStore(own, sdfs.BlockSizes{Block: blocks.MaxBlock, Small: files.ClientBlockSizes.Small, MergeRun: files.ClientBlockSizes.MergeRun})
@@ -196,6 +196,18 @@ func (c storeCluster) Now() time.Time { return c.n.cfg.Now() }
 
 func (c storeCluster) RequireRole(ctx context.Context, required identity.Role) error {
 	return requireRole(ctx, required)
+}
+
+// RequireAccessTo implements files.Cluster.
+func (c storeCluster) RequireAccessTo(ctx context.Context, name string) error {
+	return requireAccessTo(ctx, name)
+}
+
+// AuditAppend implements files.Cluster.
+func (c storeCluster) AuditAppend(ctx context.Context, name string) {
+	if state.IsProtected(name) {
+		c.n.auditEntry(ctx, c.State(), state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Append, Name: name}})
+	}
 }
 
 // MayReadPrivate implements files.Cluster: without certificates everyone is an admin.

@@ -12,49 +12,119 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/cluster/exposition"
+	"github.com/rainsql/rainsql/cluster/identity"
+	"github.com/rainsql/rainsql/internal/connlimit"
+	"github.com/rainsql/rainsql/internal/httpauth"
 )
 
-// startHTTP serves health, metrics and profiles. Beyond loopback it uses TLS if there are certificates.
+// httpRoute is an endpoint that the node itself serves on its HTTP port.
+type httpRoute struct {
+	pattern      string
+	role         identity.Role // None: no token is needed
+	loopbackOnly bool
+	handler      http.HandlerFunc
+}
+
+func (n *Node) httpRoutes() []httpRoute {
+	metricsRole := identity.Read
+	if n.cfg.PublicMetrics {
+		metricsRole = identity.None
+	}
+	return []httpRoute{
+		{pattern: "GET /healthz", handler: func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintln(w, "ok") }},
+		{pattern: "GET /readyz", handler: n.serveReadiness},
+		{pattern: "GET /metrics", role: metricsRole, handler: n.serveMetrics},
+		{pattern: "GET /debug/pprof/", role: identity.Admin, loopbackOnly: true, handler: pprof.Index},
+		{pattern: "GET /debug/pprof/profile", role: identity.Admin, loopbackOnly: true, handler: pprof.Profile},
+		{pattern: "GET /debug/pprof/trace", role: identity.Admin, loopbackOnly: true, handler: pprof.Trace},
+	}
+}
+
+// HTTPRoutes returns the patterns that the node serves itself, without those of Config.Queries.
+func (n *Node) HTTPRoutes() (patterns []string) {
+	for _, route := range n.httpRoutes() {
+		patterns = append(patterns, route.pattern)
+	}
+	return patterns
+}
+
+// GRPCMethods returns the full names of all methods of the cluster port.
+func (n *Node) GRPCMethods() (names []string) {
+	for service, info := range n.server.GetServiceInfo() {
+		for _, method := range info.Methods {
+			names = append(names, "/"+service+"/"+method.Name)
+		}
+	}
+	return names
+}
+
+// guard returns the handler of a route with its access checks.
+func (n *Node) guard(route httpRoute) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if r.ContentLength != 0 {
+			w.Header().Set("Connection", "close") // or net/http would read the body before it responds
+		}
+		token := httpauth.Token(r)
+		who, _ := n.Caller(token)
+		switch {
+		case route.loopbackOnly && !isLoopback(r.RemoteAddr):
+			http.Error(w, "profiles are for this machine only", http.StatusForbidden)
+		case who.Role.Allows(route.role):
+			if who.Role != identity.None && token != "" {
+				_ = connlimit.MarkAuthenticated(httpauth.LocalAddr(r)) // at the limit, monitoring must still work
+			}
+			route.handler(w, r)
+		case token == "":
+			w.Header().Set("WWW-Authenticate", httpauth.Challenge)
+			http.Error(w, "a token is needed: send the header Authorization: Bearer TOKEN", http.StatusUnauthorized)
+		default:
+			http.Error(w, fmt.Sprintf("not allowed: this needs a valid token with the role %s", route.role), http.StatusForbidden)
+		}
+	}
+}
+
+func (n *Node) serveReadiness(w http.ResponseWriter, _ *http.Request) {
+	if ready, why := n.Ready(); !ready {
+		http.Error(w, "not ready: "+why, http.StatusServiceUnavailable)
+		return
+	}
+	if full := n.DiskFullError(); full != nil { // it still reads, and passes on writes
+		_, _ = fmt.Fprintln(w, "ready, but:", full)
+		return
+	}
+	_, _ = fmt.Fprintln(w, "ready")
+}
+
+func (n *Node) serveMetrics(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", exposition.ContentType)
+	_, _ = w.Write(n.metricsPage().Bytes())
+}
+
+// startHTTP serves health checks, metrics, profiles and Config.Queries. With certificates it speaks
+// TLS, which is mandatory unless the port is on loopback.
 func (n *Node) startHTTP(l net.Listener) {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { _, _ = fmt.Fprintln(w, "ok") })
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
-		if ready, why := n.Ready(); !ready {
-			http.Error(w, "not ready: "+why, http.StatusServiceUnavailable)
-			return
-		}
-		if full := n.DiskFullError(); full != nil { // it still reads, and passes on writes
-			_, _ = fmt.Fprintln(w, "ready, but:", full)
-			return
-		}
-		_, _ = fmt.Fprintln(w, "ready")
-	})
-	mux.HandleFunc("GET /metrics", func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", exposition.ContentType)
-		_, _ = w.Write(n.metricsPage().Bytes())
-	})
-	if queries := n.cfg.Queries; queries != nil && n.cfg.Certs != nil {
-		mux.Handle("/", queries)
-	} else if queries != nil { // every sender is admin, and this port may be open to machines that only watch the server
-		mux.HandleFunc("/", loopbackOnly("without certificates, queries by HTTP", queries.ServeHTTP))
+	for _, route := range n.httpRoutes() {
+		mux.HandleFunc(route.pattern, n.guard(route))
 	}
-	// A profile shows what is in memory.
-	mux.HandleFunc("GET /debug/pprof/", loopbackOnly("profiles", pprof.Index))
-	mux.HandleFunc("GET /debug/pprof/profile", loopbackOnly("profiles", pprof.Profile))
-	mux.HandleFunc("GET /debug/pprof/trace", loopbackOnly("profiles", pprof.Trace))
+	if n.cfg.Queries != nil {
+		mux.Handle("/", n.cfg.Queries)
+	}
 	n.web = &http.Server{
 		Handler: mux, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 64 << 10,
 		BaseContext: func(net.Listener) context.Context { return n.ctx },
 	}
 	var conf *tls.Config
-	if n.cfg.Certs != nil && !isLoopback(l.Addr().String()) {
+	if n.cfg.Certs != nil {
 		conf = n.cfg.Certs.ServerTLS()
 		conf.ClientAuth = tls.NoClientCert
 		conf.NextProtos = []string{"http/1.1"}
 	}
+	tlsOptional := isLoopback(l.Addr().String())
+	l = connlimit.Wrap(l, connlimit.ForProcess(n.cfg.Memory))
 	if n.cfg.ShareHTTPListen != nil {
-		l = n.cfg.ShareHTTPListen(l, conf)
-	} else if conf != nil {
+		l = n.cfg.ShareHTTPListen(l, conf, tlsOptional)
+	} else if conf != nil && !tlsOptional {
 		l = tls.NewListener(l, conf)
 	}
 	n.serving.Go(func() {
@@ -63,17 +133,6 @@ func (n *Node) startHTTP(l net.Listener) {
 		}
 	})
 	n.stop.push(n.web.Close)
-}
-
-// loopbackOnly refuses requests from other machines, with a message that begins with subject.
-func loopbackOnly(subject string, h http.HandlerFunc) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		if !isLoopback(r.RemoteAddr) {
-			http.Error(w, subject+" are for this machine only", http.StatusForbidden)
-			return
-		}
-		h(w, r)
-	}
 }
 
 func isLoopback(addr string) bool {

@@ -7,16 +7,8 @@ func (n *Node) Caller(token string) (who identity.Peer, ok bool) {
 	if n.cfg.Certs == nil {
 		return identity.Peer{Name: "anyone", Role: identity.Admin}, true
 	}
-	hash, err := identity.HashToken(token)
-	if err != nil {
-		return who, false
-	}
-	for t := range n.coord.State().Tokens() {
-		if role, err := identity.ParseRole(t.Role); err == nil && t.Hash == hash && who.Role < role {
-			who = identity.Peer{Name: t.Name, Role: role}
-		}
-	}
-	return who, who.Role != identity.None
+	found, role, _ := n.findToken(token) // a malformed token is unknown too
+	return identity.Peer{Name: found.Name, Role: role}, role != identity.None
 }
 
 // LoginKeys returns what checks the token of a name by SCRAM, and the ticket with which a client that passes may be served. ok is false for an unknown

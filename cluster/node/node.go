@@ -26,6 +26,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 	"github.com/rainsql/rainsql/cluster/wire"
 	"github.com/rainsql/rainsql/exec/exchange/frame"
+	"github.com/rainsql/rainsql/internal/connlimit"
 )
 
 // Node is a running server. All methods may be called concurrently.
@@ -162,6 +163,7 @@ func (n *Node) startListening() error {
 	dialer := wire.Dialer{Net: n.cfg.Net.Dial}
 	if c := n.cfg.Certs; c != nil {
 		conf, dialer.TLS = c.ServerTLS(), c.ClientTLS()
+		l = connlimit.Wrap(l, connlimit.ForProcess(n.cfg.Memory))
 	}
 	mux := wire.NewMux(l, n.self.id, conf, requireNodeCertificate)
 	n.stop.push(mux.Close)
@@ -200,7 +202,7 @@ func (n *Node) startListening() error {
 	})
 
 	layer := wire.RaftLayer{Listener: mux.Raft(), Dialer: dialer}
-	n.server = wire.NewServer(append(frame.ServerWindowOptions(), grpc.InTapHandle(n.authorize), grpc.ChainUnaryInterceptor(n.recoverCall, requireServer), grpc.ChainStreamInterceptor(n.recoverStream, refuseUnknownServices, n.endRevokedStreams))...)
+	n.server = wire.NewServer(append(frame.ServerWindowOptions(), grpc.InTapHandle(n.authorize), grpc.ChainUnaryInterceptor(n.recoverCall), grpc.ChainStreamInterceptor(n.recoverStream, n.endRevokedStreams))...)
 	api.RegisterCoordinatorServer(n.server, &coordinatorService{n: n})
 	api.RegisterNodeServer(n.server, &nodeService{n: n})
 	n.cfg.Stores = n.withReserve(n.cfg.Stores)
@@ -307,6 +309,9 @@ func requireNodeCertificate(conn *tls.Conn) error {
 	p, err := identity.PeerOf(conn.ConnectionState())
 	if err == nil && p.Role != identity.Node {
 		err = fmt.Errorf("%s is no server", p.Name)
+	}
+	if err == nil {
+		connlimit.Exempt(conn.LocalAddr())
 	}
 	return err
 }

@@ -32,10 +32,10 @@ func (n *Node) startQueries(dialer wire.Dialer) {
 		Self: n.selfAsHolder(), Log: n.coord, IsAlive: n.isAlive, IsStopping: n.isStopping, Dial: n.dial, Pinger: n.pinger,
 		DialLinks: func(addr string) (grpc.ClientConnInterface, error) { return q.links.Get(addr) },
 		Store:     n.store.files, Backend: n.store.backend, Opener: n.cfg.Opener, Owners: n.store.blocks.Owners,
-		QueryTimeout: n.cfg.QueryTime, QueryMemory: n.cfg.QueryMemory, TotalMemory: n.cfg.Memory, Alloc: n.cfg.Alloc, Logger: n.log,
+		QueryTimeout: n.cfg.QueryTime, QueryMemory: n.cfg.QueryMemory, TotalMemory: n.cfg.Memory, Governor: n.cfg.Governor, Alloc: n.cfg.Alloc, Logger: n.log,
 	})
 	n.stop.push(func() error { q.worker.Close(); return nil })
-	q.gateway = queryjobs.NewGateway(q.worker, queryjobs.GatewayConfig{Client: n.store.client, ConnectedContext: n.contact.connectedContext, ReadState: n.readState, RequireRole: requireRole, UserName: userName, CheckAccess: checkNotRevoked})
+	q.gateway = queryjobs.NewGateway(q.worker, queryjobs.GatewayConfig{Client: n.store.client, ConnectedContext: n.contact.connectedContext, ReadState: n.readState, RequireRole: requireRole, UserName: userName, CheckAccess: checkNotRevoked, OnBehalfOfCaller: n.onBehalfOfCaller})
 	n.stop.push(func() error { q.gateway.Close(); return nil })
 	scheduler := queryjobs.NewScheduler(n.coord, n.canGetWork, n.isStopping, q.gateway.UnloggedSlots, n.log)
 	n.stop.push(func() error { scheduler.Close(); return nil })

@@ -129,6 +129,9 @@ func (s *coordinatorService) Propose(ctx context.Context, req *api.ProposeReques
 	if err := requireRole(ctx, requiredRole(e)); err != nil {
 		return nil, err
 	}
+	if err := requireAccessTo(ctx, state.ChangedFiles(e.Files)...); err != nil {
+		return nil, err
+	}
 	if e.Kind == state.TokenAdd && s.n.cfg.Certs == nil {
 		return nil, status.Error(codes.FailedPrecondition, "tokens need certificates: without them everyone may do everything (rainsql cert)")
 	}

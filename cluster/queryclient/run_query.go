@@ -178,6 +178,8 @@ func (q *query) handleEnd(m *api.JobOver) error {
 		return status.Error(codes.Aborted, m.GetReason())
 	case m.GetStatus() == "cancelled", m.GetStatus() == queryjobs.StatusClientGone:
 		return q.setResult(fmt.Errorf("the job was cancelled: %s", m.GetReason()))
+	case m.GetStatus() == queryjobs.StatusDenied:
+		return q.setResult(fmt.Errorf("%w%s", client.ErrDenied, strings.TrimPrefix(m.GetReason(), client.ErrDenied.Error())))
 	case m.GetStatus() == queryjobs.StatusFilesChanged && q.rows == 0:
 		return q.setResult(&replanError{m.GetReason()})
 	}

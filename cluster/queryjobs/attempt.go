@@ -35,6 +35,7 @@ type attempt struct {
 
 	seenAlive    map[state.Holder]bool // servers that were alive in gossip at some time since the attempt began; of run
 	filesChanged bool                  // it has failed, since a file has changed since the planning; of run
+	denied       bool                  // its commit was refused for lack of rights; of run
 
 	mu         sync.Mutex
 	parts      map[state.ID]*partProgress

@@ -32,6 +32,9 @@ func (g *Gateway) Cancel(ctx context.Context, req *api.CancelRequest) (*api.Canc
 		}
 	}
 	reason := fmt.Sprintf("%s ended it with 'rainsql job cancel'", user)
+	if job := g.cancelPlanning(req.GetJob(), reason); job != nil {
+		return &api.CancelResponse{Ended: true, Job: job}, nil
+	}
 	o, err := log.propose(ctx, state.Entry{Kind: state.JobEnd, Job: req.GetJob(), Outcome: state.Cancelled, Value: reason})
 	switch {
 	case err != nil:

@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -137,7 +138,8 @@ func (r *gatewayJob) completeJob(ctx context.Context, a *attempt) error {
 		}
 		e = state.Entry{Kind: state.JobEnd, Job: r.id, Attempt: a.job.Attempt, Outcome: state.Failed, Value: err.Error()}
 		a.filesChanged = errors.Is(err, namespace.ErrConflict) // as where two queries begin a file
-		if errors.Is(err, namespace.ErrLeaseEnded) {           // of a server that did nothing for long
+		a.denied = errors.Is(err, client.ErrDenied)
+		if errors.Is(err, namespace.ErrLeaseEnded) { // of a server that did nothing for long
 			r.retryIfPossible(&e, a)
 		}
 		return r.proposeEnd(ctx, e, a)
@@ -174,10 +176,16 @@ func (r *gatewayJob) commitFiles(ctx context.Context, e state.Entry, list []*api
 	if err != nil {
 		return 0, err
 	}
+	if onBehalf := r.gateway.gatewayCfg.OnBehalfOfCaller; onBehalf != nil && r.continuous == 0 {
+		ctx = onBehalf(ctx)
+	}
 	for try := 1; ; try++ {
 		whole, err := r.gateway.cfg.Store.CombineOutputs(ctx, written)
 		if err != nil {
 			return 0, err
+		}
+		if err := r.gateway.checkProtectedFiles(ctx, r.continuous, state.ChangedFiles(whole)); err != nil {
+			return 0, fmt.Errorf("%w: %s", client.ErrDenied, status.Convert(err).Message())
 		}
 		if index, err := r.gateway.cfg.Backend.ProposeWithin(ctx, e, whole); try == maxCommits || !isFolderChanged(written, err) {
 			return index, err
@@ -230,6 +238,9 @@ func (r *gatewayJob) endMessage(j *state.Job, a *attempt) *api.JobOver {
 		if a.filesChanged && j.Status == state.Failed {
 			m.Status = StatusFilesChanged
 		}
+		if a.denied && j.Status == state.Failed {
+			m.Status = StatusDenied
+		}
 	} else if endedForLackOfClient(j) {
 		m.Status = StatusClientGone
 	} else if j.Status == state.Done && r.graph.ReturnsRows() {
@@ -249,6 +260,7 @@ const (
 	StatusResultLost   = "lost"    // another gateway has done it, and its rows are gone
 	StatusClientGone   = "unasked" // it was ended, since its client seemed to be gone
 	StatusFilesChanged = "changed" // it has failed: a file that it reads or writes has changed since the query was planned
+	StatusDenied       = "denied"  // it has failed: its user may not change one of the files that it wrote
 	StatusCannotRetry  = "spent"   // it has failed in its surroundings after rows were sent, and gets no further attempt: a client that has passed on none of them may submit it anew
 )
 

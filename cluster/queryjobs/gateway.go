@@ -19,6 +19,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/identity"
 	"github.com/rainsql/rainsql/cluster/queryjobs/resultqueue"
 	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
@@ -34,6 +35,8 @@ type GatewayConfig struct {
 	UserName    func(ctx context.Context) string
 	// CheckAccess returns an error if the caller has lost its access since it was let in, by a later state. nil: it never does.
 	CheckAccess func(ctx context.Context, s *state.State) error
+	// OnBehalfOfCaller returns a context in which changes are audited with the caller's address. nil: they are not.
+	OnBehalfOfCaller func(ctx context.Context) context.Context
 }
 
 // Gateway runs the jobs of clients: it has the leader give them slots, begins their attempts on the workers, and passes rows on. It
@@ -52,6 +55,7 @@ type Gateway struct {
 	registry    jobRegistry
 	history     attemptHistory
 	nextEpochs  nextEpochs
+	planning    planningQueries
 	durations   *exposition.Histogram // seconds of queries that were done here
 
 	ctx        context.Context // of all jobs
@@ -68,7 +72,7 @@ func NewGateway(w *Worker, gatewayCfg GatewayConfig) *Gateway {
 	g := &Gateway{cfg: w.cfg, gatewayCfg: gatewayCfg, worker: w, stopping: make(chan struct{}), durations: newDurationHistogram()}
 	g.logged, g.unlogged = replicatedLog{w.cfg.Log, gatewayCfg.Client}, newMemoryLog(w.cfg)
 	g.resultSpace = resultqueue.NewSpace(resultLimits)
-	g.results = newResultCache()
+	g.results = newResultCache(w.cfg.Governor.CacheBytes(maxCachedResults))
 	g.stateReads.read, g.stateReads.start = g.readState, g.background.Go
 	g.slotUse = &slotUse{gateway: g}
 	g.unlogged.others = g.slotUse.others
@@ -126,23 +130,6 @@ func (g *Gateway) tryBeginJob() bool {
 	return true
 }
 
-// checkPermission returns an error if the caller may not run a graph. An epoch of a continuous job comes from a server, which has every role: so the
-// role of the job's creator counts.
-func (g *Gateway) checkPermission(ctx context.Context, continuous uint64, graph *dag.Graph) error {
-	need := requiredRole(graph)
-	if continuous == 0 {
-		return g.gatewayCfg.RequireRole(ctx, need)
-	}
-	job, ok := g.cfg.Log.State().ContinuousJob(continuous)
-	switch {
-	case !ok:
-		return status.Errorf(codes.FailedPrecondition, "there is no continuous job %d", continuous)
-	case need == identity.Admin && !job.Spec.Programs:
-		return status.Errorf(codes.PermissionDenied, "programs are run for administrators only, and %s, who created the job, is none", job.Spec.User)
-	}
-	return g.gatewayCfg.RequireRole(ctx, identity.Node)
-}
-
 // gatewayJob is a job that this gateway runs.
 type gatewayJob struct {
 	gateway      *Gateway
@@ -186,6 +173,10 @@ type cancelError struct{ reason string }
 
 func (e *cancelError) Error() string { return e.reason }
 
+// decodedGraphFactor is about how many times its wire size a graph takes in memory: the gateway and
+// its worker each keep it encoded and decoded.
+const decodedGraphFactor = 6
+
 // Run implements api.JobsServer.
 func (g *Gateway) Run(stream grpc.BidiStreamingServer[api.RunRequest, api.RunResponse]) error {
 	if err := g.gatewayCfg.RequireRole(stream.Context(), identity.Read); err != nil {
@@ -196,6 +187,11 @@ func (g *Gateway) Run(stream grpc.BidiStreamingServer[api.RunRequest, api.RunRes
 		return err
 	}
 	submit := first.GetSubmit()
+	planMemory := g.cfg.Governor.Memory().Reserve("plan")
+	defer planMemory.Release()
+	if err := planMemory.Grow(decodedGraphFactor * min(max(0, submit.GetRun().GetGraphBytes()), dag.MaxWireBytes)); err != nil {
+		return stream.Send(&api.RunResponse{What: &api.RunResponse_Over{Over: &api.JobOver{Status: state.Failed.String(), Reason: err.Error()}}})
+	}
 	data, err := receiveEncodedGraph(submit.GetRun().GetGraphBytes(), func() ([]byte, error) {
 		m, err := stream.Recv()
 		return m.GetGraph(), err
@@ -413,6 +409,15 @@ func (r *gatewayJob) abandonLastResult() {
 
 // runAttempt runs the attempt that the log has for the job, and finishes it.
 func (r *gatewayJob) runAttempt(j *state.Job) error {
+	release, err := r.gateway.cfg.Governor.Admit(r.ctx)
+	if errors.As(err, new(*op.ExhaustedError)) {
+		ctx, cancel := r.detachedContext()
+		defer cancel()
+		return r.proposeEnd(ctx, state.Entry{Kind: state.JobEnd, Job: r.id, Attempt: j.Attempt, Outcome: state.Failed, Value: err.Error()}, nil)
+	} else if err != nil {
+		return err
+	}
+	defer release()
 	if err := r.send(r.ctx, r.begunMessage(&api.JobBegun{Job: j.ID, Attempt: j.Attempt, Slots: encodeNodes(j.Slots)})); err != nil {
 		return err
 	}
@@ -423,7 +428,7 @@ func (r *gatewayJob) runAttempt(j *state.Job) error {
 	r.localOnly.Store(!slices.ContainsFunc(a.placement.servers(), func(id state.ID) bool { return id != r.gateway.cfg.Self.Node }))
 	end := a.run()
 	r.localOnly.Store(false)
-	err := r.finishAttempt(a, end)
+	err = r.finishAttempt(a, end)
 	a.close()
 	r.gateway.history.recordEnd(a, end.GetEnd() == api.PartEnd_SURROUNDINGS && !a.isSuperseded() && r.ctx.Err() == nil)
 	return err

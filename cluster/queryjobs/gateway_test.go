@@ -85,7 +85,7 @@ func TestRunRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		g := &Gateway{results: newResultCache(), gatewayCfg: GatewayConfig{RequireRole: func(_ context.Context, need identity.Role) error {
+		g := &Gateway{results: newResultCache(maxCachedResults), gatewayCfg: GatewayConfig{RequireRole: func(_ context.Context, need identity.Role) error {
 			if need > tc.role {
 				return status.Error(codes.PermissionDenied, "denied")
 			}

@@ -22,6 +22,7 @@ type memoryLog struct {
 
 	mu       sync.Mutex
 	s        *state.State
+	lastID   uint64
 	watchers map[uint64]chan struct{} // by job
 	earlier  map[state.Holder]bool    // servers whose version knows only the jobs of the cluster's log
 	idle     map[uint64]bool          // jobs that wait for their clients to read: their slots are free
@@ -106,11 +107,20 @@ func (l *memoryLog) record(e state.Entry, low bool) client.Outcome {
 	return client.Outcome{Index: index, Err: res.Err}
 }
 
+// newID returns an id that no job of this log has or will get.
+func (l *memoryLog) newID() uint64 {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.lastID = nextUnloggedID(l.lastID, time.Now(), l.owner)
+	return l.lastID
+}
+
 // apply applies an entry. Called with the lock held.
 func (l *memoryLog) apply(e state.Entry) (state.Result, uint64) {
 	now := time.Now()
 	e.Time = now.UnixMicro()
-	index := nextUnloggedID(l.s.Index(), now, l.owner)
+	index := nextUnloggedID(l.lastID, now, l.owner)
+	l.lastID = index
 	next, res := state.Apply(l.s, index, e)
 	l.s = next
 	if changed := l.watchers[e.Job]; changed != nil {

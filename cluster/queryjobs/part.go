@@ -169,6 +169,7 @@ func (p *part) runTasks(opener Opener, result operators.RowReceiver) (err error)
 	}()
 	pool := recycle.NewCleared(p.worker.cfg.Alloc, op.Recycled)
 	defer pool.Close()
+	defer p.worker.cfg.Governor.Track(func() int64 { return max(p.memory.Used(), pool.InUse()) }, p.failTasks)()
 	rt := &task.Runtime{
 		Opener: opener, SplitBytes: effectiveSplitBytes(p.graph, p.spec.GetSplitBytes()), Measure: p.spec.GetMeasure(), Result: result, RowLimit: p.spec.GetRowLimit(),
 		Env: &op.Env{

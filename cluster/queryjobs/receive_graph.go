@@ -7,7 +7,6 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/rainsql/rainsql/cluster/identity"
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
@@ -66,21 +65,6 @@ func decodeGraph(data []byte) (*dag.Graph, error) {
 		return nil, status.Error(codes.InvalidArgument, fmt.Sprintf("not a graph: %v", err))
 	}
 	return g, nil
-}
-
-// requiredRole returns the role that may run a graph. A program can do what the server can, and read its keys.
-func requiredRole(g *dag.Graph) identity.Role {
-	for _, st := range g.Stages {
-		for _, o := range st.Ops {
-			if _, ok := o.Spec.(*dag.Exec); ok {
-				return identity.Admin
-			}
-		}
-	}
-	if len(g.Targets()) > 0 {
-		return identity.Write
-	}
-	return identity.Read
 }
 
 // Bounds of a graph, for servers that only plan with it. A job has 64 slots: so many tasks of a stage are of use.

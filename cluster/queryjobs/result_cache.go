@@ -26,6 +26,8 @@ const (
 // resultCache has small results of the latest queries, for equal ones that come later, as from a dashboard. A graph names its files by generation and size, so
 // a result is found only while they are as they were. Safe for concurrent use.
 type resultCache struct {
+	maxBytes int
+
 	mu     sync.Mutex
 	bytes  int
 	lru    *simplelru.LRU[resultKey, *cachedResult]
@@ -51,8 +53,8 @@ func (r *cachedResult) size() int {
 	return n
 }
 
-func newResultCache() *resultCache {
-	c := &resultCache{underWay: map[resultKey]chan struct{}{}}
+func newResultCache(maxBytes int) *resultCache {
+	c := &resultCache{maxBytes: maxBytes, underWay: map[resultKey]chan struct{}{}}
 	c.lru, _ = simplelru.NewLRU(math.MaxInt, func(_ resultKey, r *cachedResult) { c.bytes -= r.size() }) // fails for sizes below 1 only
 	return c
 }
@@ -102,7 +104,7 @@ func (c *resultCache) add(k resultKey, r *cachedResult) {
 	defer c.mu.Unlock()
 	c.lru.Remove(k)
 	c.lru.Add(k, r)
-	for c.bytes += r.size(); c.bytes > maxCachedResults; {
+	for c.bytes += r.size(); c.bytes > c.maxBytes; {
 		c.lru.RemoveOldest()
 	}
 }

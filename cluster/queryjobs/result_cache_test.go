@@ -11,7 +11,7 @@ import (
 
 // TestResultCache: the latest results stay, as far as there is room.
 func TestResultCache(t *testing.T) {
-	c := newResultCache()
+	c := newResultCache(maxCachedResults)
 	result := func() *cachedResult {
 		return &cachedResult{frames: []resultqueue.Frame{{Data: make([]byte, maxCachedResult)}}}
 	}
@@ -31,7 +31,7 @@ func TestResultCache(t *testing.T) {
 // TestSharedResult: a query waits for another that is the same, but not for long.
 func TestSharedResult(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := newResultCache()
+		c := newResultCache(maxCachedResults)
 		for _, took := range []time.Duration{100 * time.Millisecond, time.Hour} {
 			began := time.Now()
 			end := c.begin(t.Context(), resultKey{1})
@@ -57,7 +57,7 @@ func TestSharedResult(t *testing.T) {
 
 // TestEpochsAreNotCached: only a plain query is answered from memory. An epoch of a continuous job and a measured query always run.
 func TestEpochsAreNotCached(t *testing.T) {
-	g := &Gateway{results: newResultCache()}
+	g := &Gateway{results: newResultCache(maxCachedResults)}
 	plain := &gatewayJob{gateway: g}
 	g.results.add(plain.resultKey(), &cachedResult{})
 	for name, r := range map[string]*gatewayJob{"plain": plain, "epoch": {gateway: g, continuous: 3}, "measured": {gateway: g, spec: &api.Run{Measure: true}}} {

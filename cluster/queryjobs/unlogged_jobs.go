@@ -63,6 +63,7 @@ func (g *Gateway) Unlogged() *state.State { return g.unlogged.state() }
 func (g *Gateway) localUnloggedJobs(id uint64) []*api.JobInfo {
 	list := report.JobInfos(g.unlogged.state(), &api.JobQuery{Id: id})
 	surplus := len(list) - maxListedJobs
+	list = append(list, g.planningJobs(id)...)
 	return slices.DeleteFunc(list, func(j *api.JobInfo) bool {
 		if surplus <= 0 || j.GetEndedMicros() == 0 {
 			return false

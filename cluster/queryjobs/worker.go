@@ -19,6 +19,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/queryjobs/splits"
 	"github.com/rainsql/rainsql/cluster/state"
 	"github.com/rainsql/rainsql/cluster/wire"
+	"github.com/rainsql/rainsql/exec/governor"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/exec/operators"
 	"github.com/rainsql/rainsql/exec/task"
@@ -63,10 +64,11 @@ type Config struct {
 	Opener  func(*sdfs.Store, *dag.Graph) Opener
 	Owners  func(namespace.Block) []state.ID // the servers on which a block belongs; nil: not known
 
-	QueryTimeout time.Duration    // an attempt that lasts longer fails its query, unless that is an epoch; 0: without limit
-	QueryMemory  int64            // bytes that the tasks of one query may hold here at most, whatever it asks for; 0: without limit
-	TotalMemory  int64            // bytes that all of them may hold together; 0: without limit
-	Alloc        memory.Allocator // of batches
+	QueryTimeout time.Duration      // an attempt that lasts longer fails its query, unless that is an epoch; 0: without limit
+	QueryMemory  int64              // bytes that the tasks of one query may hold here at most, whatever it asks for; 0: without limit
+	TotalMemory  int64              // bytes that all of them may hold together; 0: without limit
+	Governor     *governor.Governor // of the process, whose budget replaces TotalMemory; may be nil
+	Alloc        memory.Allocator   // of batches
 	Logger       *zap.Logger
 }
 
@@ -90,7 +92,14 @@ const framePoolBytes = 64 << 20
 
 // NewWorker is a worker. Close must follow.
 func NewWorker(cfg Config) *Worker {
-	return &Worker{cfg: cfg, framePool: recycle.New(cfg.Alloc, framePoolBytes), countCache: splits.NewCountCache(), memory: op.NewMemory(cfg.TotalMemory), turns: turns.NewPool(processors.Count()), parts: map[uint64]*part{}, partAdded: make(chan struct{})}
+	budget := cfg.Governor.Memory()
+	if budget == nil {
+		budget = op.NewMemory(cfg.TotalMemory)
+	}
+	return &Worker{
+		cfg: cfg, framePool: recycle.New(cfg.Alloc, cfg.Governor.CacheBytes(framePoolBytes)), countCache: splits.NewCountCache(),
+		memory: budget, turns: turns.NewPool(processors.Count()), parts: map[uint64]*part{}, partAdded: make(chan struct{}),
+	}
 }
 
 // errStopping is why parts end when the server does.

@@ -51,6 +51,8 @@ func TestDeployedMetrics(t *testing.T) {
 	}
 	ask("CREATE JOB watched AS FROM 'in.csv' FOLLOW INTO 'out.csv'")
 	page := "http://" + strings.TrimPrefix(ask("FROM system.nodes TRANSFORM http"), "http\n") + "/metrics"
+	_, token, _ := invoke(t, "", "token", "add", "prometheus", "--role", "read", "--connect", addr, "--certs", "certs/boss")
+	page = strings.Replace(page, "//", "//prometheus:"+strings.TrimSpace(token)+"@", 1)
 	var lacks []string
 	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) { // until the job's first epoch has ended
 		resp, err := http.Get(page)

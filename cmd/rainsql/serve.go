@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"net/http"
 	"net/netip"
+	"os"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,50 +21,92 @@ import (
 	"github.com/rainsql/rainsql/doors/httpapi"
 	"github.com/rainsql/rainsql/doors/oneport"
 	"github.com/rainsql/rainsql/doors/postgres"
+	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/exec/governor"
+	"github.com/rainsql/rainsql/exec/task"
+	"github.com/rainsql/rainsql/internal/connlimit"
+	"github.com/rainsql/rainsql/internal/peeruser"
+	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// newServe is the command that answers queries over the files of this machine.
+// serveFlags are the flags of `rainsql serve`.
+type serveFlags struct {
+	*commonFlags
+	listen, tokenFile, memory string
+}
+
+// newServe is the command that serves queries over the files of this machine.
 func newServe(c *commonFlags) *cobra.Command {
-	listen := ""
+	f := &serveFlags{commonFlags: c}
 	cmd := &cobra.Command{
 		Use: "serve", Short: "Answer queries of other programs over the files of this folder", Args: noArgs,
-		Long: `Programs of this machine send queries by HTTP, and get rows as JSON lines, csv,
-Arrow and others, by Arrow Flight SQL, as ADBC and JDBC do, or as clients of
-PostgreSQL. Browsers show a console. All programs of this machine, those of its
-other users too, can read and write your files by it.
+		Long: `Serves HTTP, the PostgreSQL protocol, Arrow Flight SQL and the web console on
+one loopback port. Queries can read and write your files, and can run programs
+as you.
+
+On Linux, only your own processes may connect. Other users need the token of
+--token-file, and cannot run programs. Other systems cannot identify the user
+of a connection: there everyone on the machine may connect or, with
+--token-file, everyone needs the token.
 
   rainsql serve &
   curl localhost:7480/query --data-binary "FROM './logs.csv' LIMIT 10"
   psql -h localhost -p 7480 -c "SELECT * FROM './logs.csv' LIMIT 10"`,
-		RunE: func(cmd *cobra.Command, _ []string) error { return c.serve(cmd.Context(), listen) },
+		RunE: func(cmd *cobra.Command, _ []string) error { return f.serve(cmd.Context()) },
 	}
-	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:7480", "HOST:PORT on loopback")
+	fl := cmd.Flags()
+	fl.StringVar(&f.listen, "listen", "127.0.0.1:7480", "HOST:PORT on loopback")
+	fl.StringVar(&f.tokenFile, "token-file", "", "file with the token that admits other users; created if it does not exist")
+	fl.StringVar(&f.memory, "memory", "", "memory limit for the process, such as 8GB (default 80% of the machine's or container's)")
 	return cmd
 }
 
-func (c *commonFlags) serve(ctx context.Context, listen string) (err error) {
-	l, err := net.Listen("tcp", listen)
+// maxPendingConnections is lower than a server's, since a request here may have a megabyte of URL.
+const maxPendingConnections = 64
+
+func (f *serveFlags) serve(ctx context.Context) (err error) {
+	memory, err := parseMemoryFlag("memory", f.memory, engine.MachineMemory())
 	if err != nil {
 		return err
 	}
-	if at, err := netip.ParseAddrPort(l.Addr().String()); err != nil || !at.Addr().Unmap().IsLoopback() {
-		return errors.Join(usagef("--listen %s: other machines would reach your files; a cluster has logins: rainsql server --help", listen), l.Close())
+	l, err := net.Listen("tcp", f.listen)
+	if err != nil {
+		return err
 	}
-	port := oneport.Split(l, nil)
+	at, err := netip.ParseAddrPort(l.Addr().String())
+	if err != nil || !at.Addr().Unmap().IsLoopback() {
+		return errors.Join(usagef("--listen %s: other machines would reach your files; a cluster has logins: rainsql server --help", f.listen), l.Close())
+	}
+	access, err := f.newAccess(at)
+	if err != nil {
+		return errors.Join(err, l.Close())
+	}
+	limits := connlimit.ForProcess(memory)
+	limits.Pending = min(limits.Pending, maxPendingConnections)
+	port := oneport.Split(connlimit.Wrap(l, limits), nil)
 	defer func() { err = errors.Join(err, port.Close()) }()
-	e := c.engine()
+
+	gov := governor.Start(memory)
+	defer gov.Close()
+	access.Budget = gov.Memory()
+	access.Engine = engine.New(engine.Config{Store: f.storeConfig(), MemoryLimit: memory, SharedMemory: gov.Memory(), Run: governedRunner(gov)})
+
 	requests, endRequests := context.WithCancel(context.Background())
 	defer endRequests()
-	api := httpapi.New(doors.Open(e))
+	api := httpapi.New(access)
 	api.HandlePage(console.Handler())
-	api.Handle("GET /session", func(w http.ResponseWriter, _ *http.Request) error {
-		return httpapi.WriteJSON(w, sessionInfo{User: "you", Role: identity.Admin.String(), Version: thisBuild().version})
+	api.Handle(httpapi.SessionRoute, func(w http.ResponseWriter, r *http.Request) error {
+		who := doors.CallerOf(r.Context())
+		return httpapi.WriteJSON(w, sessionInfo{User: who.Name, Role: who.Role, Version: thisBuild().version})
 	})
 	s := &http.Server{Handler: api, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute, BaseContext: func(net.Listener) context.Context { return requests }}
-	fmt.Fprintf(c.std.err, "rainsql answers at http://%s/ until Ctrl-C: open it in a browser, or send queries to /query\n", l.Addr())
+	fmt.Fprintf(f.std.err, "rainsql answers at http://%s/ until Ctrl-C: open it in a browser, or send queries to /query\n", l.Addr())
+	if access.IsOwner == nil {
+		fmt.Fprintln(f.std.err, "warning: every user of this machine can run queries as you; --token-file FILE prevents that")
+	}
 	postgresEnded, flightEnded := make(chan error, 1), make(chan error, 1)
-	go func() { postgresEnded <- postgres.Serve(requests, port.Postgres, doors.Open(e), nil) }()
-	go func() { flightEnded <- flightsql.Serve(requests, port.GRPC, doors.Open(e)) }()
+	go func() { postgresEnded <- postgres.Serve(requests, port.Postgres, access, nil) }()
+	go func() { flightEnded <- flightsql.Serve(requests, port.GRPC, access) }()
 	defer context.AfterFunc(ctx, func() {
 		endRequests() // queries that never end would be waited for
 		_ = s.Shutdown(context.WithoutCancel(ctx))
@@ -71,5 +116,61 @@ func (c *commonFlags) serve(ctx context.Context, listen string) (err error) {
 		err = nil
 	}
 	endRequests()
-	return errors.Join(err, <-postgresEnded, <-flightEnded, e.Close())
+	return errors.Join(err, <-postgresEnded, <-flightEnded, access.Engine.Close())
+}
+
+// newAccess decides who may connect to the server at an address.
+func (f *serveFlags) newAccess(at netip.AddrPort) (access *doors.LocalAccess, err error) {
+	access = &doors.LocalAccess{}
+	if f.tokenFile != "" {
+		if access.Token, err = readOrCreateToken(f.tokenFile); err != nil {
+			return nil, fmt.Errorf("--token-file: %w", err)
+		}
+	}
+	switch {
+	case peeruser.Check(at) == nil:
+		access.IsOwner = func(c doors.Credentials) bool {
+			client, err := netip.ParseAddrPort(c.RemoteAddr)
+			return err == nil && peeruser.IsSelf(client, at)
+		}
+	case access.Token != "":
+		access.IsOwner = func(doors.Credentials) bool { return false }
+	}
+	return access, nil
+}
+
+// minTokenLength keeps a token from being guessed: nothing slows down wrong attempts.
+const minTokenLength = 16
+
+func readOrCreateToken(path string) (string, error) {
+	text, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		if err != nil {
+			return "", err
+		}
+		token, _ := identity.NewToken()
+		_, err = fmt.Fprintln(file, token)
+		return token, errors.Join(err, file.Close())
+	}
+	token := strings.TrimSpace(string(text))
+	if err == nil && len(token) < minTokenLength {
+		err = fmt.Errorf("the token in %s has fewer than %d characters; remove the file to have one generated", path, minTokenLength)
+	}
+	return token, err
+}
+
+// governedRunner runs graphs in this process, when the governor has room for them.
+func governedRunner(gov *governor.Governor) engine.GraphRunner {
+	return func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
+		release, err := gov.Admit(ctx)
+		if err != nil {
+			return nil, err
+		}
+		defer release()
+		ctx, abort := context.WithCancelCause(ctx)
+		defer abort(nil)
+		defer gov.Track(rt.Env.Memory.Used, abort)()
+		return task.RunGraph(ctx, g, rt, stats)
+	}
 }

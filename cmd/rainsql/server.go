@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -24,10 +23,10 @@ import (
 	"github.com/rainsql/rainsql/cluster/node"
 	"github.com/rainsql/rainsql/cluster/queryjobs"
 	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/doors/console"
 	"github.com/rainsql/rainsql/doors/httpapi"
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/engine/places"
+	"github.com/rainsql/rainsql/exec/governor"
 	"github.com/rainsql/rainsql/internal/processors"
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/dag"
@@ -57,10 +56,15 @@ type serverFlags struct {
 
 	keepLogs   []string
 	logBacklog string // a size
+
+	onStarted func(*node.Node, *httpapi.API) // lets tests find the ports and routes; may be nil
 }
 
 func newServer(c *commonFlags) *cobra.Command {
-	f := &serverFlags{std: c.std, data: &c.data}
+	return (&serverFlags{std: c.std, data: &c.data}).command()
+}
+
+func (f *serverFlags) command() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "server --data DIR", Short: "Run a node of a cluster", Args: noArgs,
 		Long: `A node keeps all its data in the folder --data. Start the first node without
@@ -80,7 +84,7 @@ by its name; flags override the environment, which overrides the file.`,
 	fl := cmd.Flags()
 	fl.StringVar(&f.cfg.Listen, "listen", "127.0.0.1:7400", "HOST:PORT for clients and other nodes")
 	fl.StringVar(&f.cfg.GossipListen, "gossip-listen", "", "HOST:PORT for gossip, UDP and TCP (default --listen's port + 1)")
-	fl.StringVar(&f.cfg.HTTPListen, "http-listen", "", "HOST:PORT for /healthz, /readyz and /metrics (default --listen's port + 2)")
+	fl.StringVar(&f.cfg.HTTPListen, "http-listen", "", "HOST:PORT for queries over HTTP, PostgreSQL and Flight SQL, the console, health checks and metrics (default --listen's port + 2)")
 	fl.StringVar(&f.cfg.Advertise, "advertise", "", "HOST or HOST:PORT where others reach it, if not --listen")
 	fl.StringVar(&f.cfg.GossipAdvertise, "gossip-advertise", "", "like --advertise, for gossip")
 	fl.StringSliceVar(&f.cfg.Join, "join", nil, "HOST:PORT of nodes of the cluster to join; default: start a new cluster")
@@ -92,7 +96,7 @@ by its name; flags override the environment, which overrides the file.`,
 	fl.Int64Var(&f.minFree, "min-free-mb", 256, "free disk space in MB below which no new blocks are taken")
 	fl.Int64Var(&f.repair, "repair-mb", 128, "limit in MB/s for fetching blocks the node lacks")
 	fl.IntVar(&f.cfg.Slots, "slots", 0, "query tasks that the node runs at once; 0: four per core")
-	fl.StringVar(&f.memory, "memory", "", "memory limit for all queries on the node, such as 8GB (default 80% of the machine's or container's)")
+	fl.StringVar(&f.memory, "memory", "", "memory limit for the server process, such as 8GB (default 80% of the machine's or container's)")
 	fl.StringVar(&f.queryMemory, "query-memory", "", "memory limit for one query on the node; SET memory_limit can lower it (default --memory / 4)")
 	fl.DurationVar(&f.cfg.QueryTime, "query-time", 0, "time limit for one query, such as 1h; SET time_limit can lower it; not for continuous jobs (default no limit)")
 	fl.StringArrayVar(&f.cfg.Logs, "watch-logs", nil, "files that 'rainsql grep' searches here, such as '/var/log/app/*.log*'; may be repeated (default the node's own log)")
@@ -108,6 +112,7 @@ by its name; flags override the environment, which overrides the file.`,
 	fl.DurationVar(&f.cfg.EvictAfter, "evict-after", 10*time.Minute, "time from down to permanent removal; negative: never")
 	fl.DurationVar(&f.cfg.Drain, "drain", 30*time.Second, "how long a stopping node waits for open requests")
 	fl.StringVar(&f.certs, "certs", "", "folder of the node's certificate, made by 'rainsql cert node' (default certs in --data, if it is there)")
+	fl.BoolVar(&f.cfg.PublicMetrics, "public-metrics", false, "serve /metrics without a token")
 	fl.BoolVar(&f.cfg.Insecure, "insecure", false, "listen beyond loopback without certificates")
 	fl.StringVar(&f.level, "log-level", "info", "lowest level logged: debug, info, warn or error; 'rainsql set log_level' changes it for all nodes")
 	fl.BoolVar(&f.quiet, "quiet", false, "log to the file in --data only, not to standard error too")
@@ -200,6 +205,8 @@ func (f *serverFlags) run(ctx context.Context) (err error) {
 	if err := f.limitMemory(); err != nil {
 		return err
 	}
+	f.cfg.Governor = governor.Start(f.cfg.Memory)
+	defer f.cfg.Governor.Close()
 	if err := f.limitLogs(); err != nil {
 		return err
 	}
@@ -250,14 +257,10 @@ func (f *serverFlags) run(ctx context.Context) (err error) {
 		os.Exit(exitFailed) // no wait for work under way: the disk may hang
 	}
 	processors.AddThreads()
-	door := &queryDoor{flags: f, clients: map[string]*doorClient{}}
+	door := newQueryDoor(f)
 	defer func() { err = errors.Join(err, door.close()) }()
-	api := httpapi.New(door)
-	api.Handle("/cluster/{command...}", door.serveCommand)
-	api.HandlePage(console.Handler())
-	api.Handle("GET /session", door.describeSession)
-	f.cfg.Queries = api
-	f.cfg.ShareHTTPListen = door.share
+	api := door.newAPI()
+	f.cfg.Queries, f.cfg.ShareHTTPListen = api, door.share
 	n, err := node.Start(f.cfg)
 	var wrong *node.ConfigError
 	if errors.As(err, &wrong) {
@@ -266,9 +269,10 @@ func (f *serverFlags) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	addr := n.Addr()
-	door.addr.Store(&addr)
 	door.node.Store(n)
+	if f.onStarted != nil {
+		f.onStarted(n, api)
+	}
 	var ended error
 	select {
 	case <-ctx.Done():
@@ -280,35 +284,28 @@ func (f *serverFlags) run(ctx context.Context) (err error) {
 	return errors.Join(ended, n.Stop(stopping))
 }
 
-// limitMemory reads what queries may hold. A query has a fourth unless it is said: as many run side by side.
-func (f *serverFlags) limitMemory() error {
-	size := func(flag, text string, otherwise int64) (int64, error) {
-		if text == "" {
-			return otherwise, nil
-		}
-		n, err := analyze.ParseSize(text)
-		if err == nil && n == 0 {
-			err = errors.New("queries need some")
-		}
-		if err != nil {
-			return 0, usagef("--%s: %v", flag, err)
-		}
-		return n, nil
-	}
-	var err error
-	if f.cfg.Memory, err = size("memory", f.memory, engine.MachineMemory()); err != nil {
+// limitMemory reads the memory flags. By default one query gets a quarter, since four run at a time.
+func (f *serverFlags) limitMemory() (err error) {
+	if f.cfg.Memory, err = parseMemoryFlag("memory", f.memory, engine.MachineMemory()); err != nil {
 		return err
 	}
-	f.cfg.QueryMemory, err = size("query-memory", f.queryMemory, f.cfg.Memory/perCore)
-	if _, said := os.LookupEnv("GOMEMLIMIT"); !said && f.cfg.Memory > 0 {
-		debug.SetMemoryLimit(f.cfg.Memory + f.cfg.Memory/8 + ownMemory)
-	}
+	f.cfg.QueryMemory, err = parseMemoryFlag("query-memory", f.queryMemory, f.cfg.Memory/perCore)
 	return err
 }
 
-// ownMemory is about what a server needs beside its queries. Garbage is collected rather than have the process take more than this, --memory and an
-// eighth of that; otherwise the heap may grow to twice what queries hold.
-const ownMemory = 128 << 20
+func parseMemoryFlag(flag, text string, byDefault int64) (int64, error) {
+	if text == "" {
+		return byDefault, nil
+	}
+	n, err := analyze.ParseSize(text)
+	if err == nil && n == 0 {
+		err = errors.New("queries need some")
+	}
+	if err != nil {
+		return 0, usagef("--%s: %v", flag, err)
+	}
+	return n, nil
+}
 
 // logExit tells why the process ends. It waits for nothing long: the log may be on the disk that hangs, and
 // standard error may not be read.

@@ -10,14 +10,19 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rainsql/rainsql/cluster/identity"
 	"github.com/rainsql/rainsql/doors"
 	"github.com/rainsql/rainsql/doors/httpapi"
 )
 
-// clusterCommands are the commands that /cluster/COMMAND runs, for programs and the console. Those that change something need POST.
-var clusterCommands = map[string]bool{
-	"status": false, "nodes": false, "ring": false, "suspects": false, "jobs": false, "job/show": false, "tasks": false, "grep": false, "logs": false, "settings": false,
-	"drain": true, "cordon": true, "uncordon": true, "lead": true, "leave": true, "set": true, "job/cancel": true, "job/pause": true, "job/resume": true, "job/drop": true, "task/kill": true,
+// clusterCommands are the commands that /cluster/COMMAND runs, with the role that each needs. Those
+// that need more than read change something, and are sent with POST.
+var clusterCommands = map[string]identity.Role{
+	"status": identity.Read, "nodes": identity.Read, "ring": identity.Read, "suspects": identity.Read, "jobs": identity.Read,
+	"job/show": identity.Read, "tasks": identity.Read, "grep": identity.Read, "logs": identity.Read, "settings": identity.Read,
+	"job/cancel": identity.Write, "job/pause": identity.Write, "job/resume": identity.Write, "job/drop": identity.Write,
+	"drain": identity.Admin, "cordon": identity.Admin, "uncordon": identity.Admin, "lead": identity.Admin, "leave": identity.Admin,
+	"set": identity.Admin, "task/kill": identity.Admin,
 }
 
 // ownFlags are given by the server, and by no request.
@@ -26,24 +31,25 @@ var ownFlags = []string{"connect", "certs", "token", "data", "wait", "progress",
 // serveCommand runs a command of the cluster with the token of a request. Its parameters are the flags of the command, and arg for each argument.
 func (d *queryDoor) serveCommand(w http.ResponseWriter, r *http.Request) error {
 	name := r.PathValue("command")
-	changes, known := clusterCommands[name]
-	token := httpapi.Token(r)
-	addr := d.addr.Load()
+	required, known := clusterCommands[name]
+	if name == "settings" && r.URL.Query().Has("arg") {
+		required = identity.Admin // with arguments it is the same as set
+	}
+	caller := doors.CallerOf(r.Context())
+	role, _ := identity.ParseRole(caller.Role) // None allows nothing
 	switch {
 	case !known:
 		return httpapi.Refuse(http.StatusNotFound, "no command %q: there are status, nodes, jobs, job/show, tasks, grep, logs and others of 'rainsql --help'", name)
-	case changes && r.Method != http.MethodPost:
+	case required > identity.Read && r.Method != http.MethodPost:
 		w.Header().Set("Allow", http.MethodPost)
 		return httpapi.Refuse(http.StatusMethodNotAllowed, "%s changes the cluster: send it with POST", name)
-	case d.NeedsToken() && token == "":
-		return doors.ErrLogin
-	case addr == nil:
-		return errors.New("the server is starting: try again")
+	case !role.Allows(required):
+		return fmt.Errorf("%w: this needs the role %s, and %s has %s", doors.ErrDenied, required, caller.Name, role)
 	}
 	args := strings.Split(strings.Replace(name, "settings", "set", 1), "/")
-	args = append(args, "--connect="+*addr, "--wait="+httpQueryWait.String())
-	if d.NeedsToken() {
-		args = append(args, "--token="+token, "--certs="+filepath.Join(d.flags.certs, "ca.pem"))
+	args = append(args, "--connect="+d.node.Load().Addr(), "--wait="+httpQueryWait.String())
+	if !d.IsLocalOnly() {
+		args = append(args, "--token="+caller.Token, "--certs="+filepath.Join(d.flags.certs, "ca.pem"))
 	}
 	var words []string
 	for flag, values := range r.URL.Query() {
@@ -63,15 +69,8 @@ func (d *queryDoor) serveCommand(w http.ResponseWriter, r *http.Request) error {
 
 // describeSession tells a client which server it asks, and who it is there.
 func (d *queryDoor) describeSession(w http.ResponseWriter, r *http.Request) error {
-	n := d.node.Load()
-	if n == nil {
-		return errors.New("the server is starting: try again")
-	}
-	who, ok := n.Caller(httpapi.Token(r))
-	if !ok {
-		return doors.ErrLogin
-	}
-	return httpapi.WriteJSON(w, sessionInfo{Cluster: true, Server: n.Name(), User: who.Name, Role: who.Role.String(), Version: thisBuild().version})
+	who := doors.CallerOf(r.Context())
+	return httpapi.WriteJSON(w, sessionInfo{Cluster: true, Server: d.node.Load().Name(), User: who.Name, Role: who.Role, Version: thisBuild().version})
 }
 
 // sessionInfo is what GET /session answers.

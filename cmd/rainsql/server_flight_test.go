@@ -17,20 +17,20 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/rainsql/rainsql/cluster/identity"
-	"github.com/rainsql/rainsql/cluster/node"
 )
 
 // One port of a server answers HTTP and Flight SQL, both by TLS, and a token does in both what its role may.
 func TestQueriesByFlightSQL(t *testing.T) {
 	t.Chdir(t.TempDir())
 	certs := makeCerts(t)
-	addr := servers(t, t.TempDir(), certs, "n1")[0]
+	s := startServer(t, "--certs", "certs/n1")
+	addr := s.Addr()
 	code, token, errs := invoke(t, "", "token", "add", "reader", "--role", "read", "--connect", addr, "--certs", "certs/boss")
 	if code != 0 {
 		t.Fatal(errs)
 	}
-	door := &queryDoor{flags: &serverFlags{certs: "certs/n1", cfg: node.Config{Certs: certs}}, clients: map[string]*doorClient{}}
-	door.addr.Store(&addr)
+	door := newQueryDoor(s.flags) // on a port of its own, which demands TLS as those beyond loopback do
+	door.node.Store(s.Node)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -39,7 +39,7 @@ func TestQueriesByFlightSQL(t *testing.T) {
 	conf.ClientAuth = tls.NoClientCert
 	site := &http.Server{Handler: http.NotFoundHandler(), ReadHeaderTimeout: time.Minute}
 	ended := make(chan error, 1)
-	web := door.share(l, conf)
+	web := door.share(l, conf, false)
 	go func() { ended <- site.Serve(web) }()
 	defer func() {
 		if err := door.close(); err != nil {

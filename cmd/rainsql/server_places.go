@@ -13,7 +13,8 @@ func (f *serverFlags) limitPlaces() (err error) {
 			return err
 		}
 	}
-	access.CheckIP = external.AllowOthers
+	access.CheckIP = external.AllowAllBut(external.MachineAddresses(f.cfg.Advertise, f.cfg.GossipAdvertise))
+	access.CacheBytes = f.cfg.Governor.CacheBytes(external.DefaultCacheBytes)
 	if len(f.allowPlaces) > 0 {
 		access.CheckIP = nil
 		if access.CheckAddress, err = external.AllowList(f.allowPlaces); err != nil {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/rainsql/rainsql/cluster/node"
+	"github.com/rainsql/rainsql/doors"
 	"github.com/rainsql/rainsql/doors/postgres"
 )
 
@@ -18,7 +18,8 @@ import (
 func TestPostgresLogin(t *testing.T) {
 	t.Chdir(t.TempDir())
 	certs := makeCerts(t)
-	addr := servers(t, t.TempDir(), certs, "n1")[0]
+	s := startServer(t, "--certs", "certs/n1")
+	addr := s.Addr()
 	tokens := map[string]string{"stranger": "nobody-has-it"}
 	for _, role := range []string{"read", "write"} {
 		code, out, errs := invoke(t, "", "token", "add", role, "--role", role, "--connect", addr, "--certs", "certs/boss")
@@ -27,8 +28,8 @@ func TestPostgresLogin(t *testing.T) {
 		}
 		tokens[role] = strings.TrimSpace(out)
 	}
-	door := &queryDoor{flags: &serverFlags{certs: "certs/n1", cfg: node.Config{Certs: certs}}, clients: map[string]*doorClient{}}
-	door.addr.Store(&addr)
+	door := newQueryDoor(s.flags) // on a port of its own, which demands TLS as those beyond loopback do
+	door.node.Store(s.Node)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -37,7 +38,7 @@ func TestPostgresLogin(t *testing.T) {
 	conf.ClientAuth = tls.NoClientCert
 	ctx, end := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	go func() { ended <- postgres.Serve(ctx, l, door, conf) }()
+	go func() { ended <- postgres.Serve(ctx, l, door, &doors.TLS{Config: conf}) }()
 	defer func() {
 		end()
 		if err := errors.Join(<-ended, door.close()); err != nil {

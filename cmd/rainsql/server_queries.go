@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/rainsql/rainsql/cluster/blocks"
 	"github.com/rainsql/rainsql/cluster/client"
 	"github.com/rainsql/rainsql/cluster/files"
 	"github.com/rainsql/rainsql/cluster/identity"
@@ -17,10 +18,13 @@ import (
 	"github.com/rainsql/rainsql/cluster/queryclient"
 	"github.com/rainsql/rainsql/cluster/state"
 	"github.com/rainsql/rainsql/doors"
+	"github.com/rainsql/rainsql/doors/console"
 	"github.com/rainsql/rainsql/doors/flightsql"
+	"github.com/rainsql/rainsql/doors/httpapi"
 	"github.com/rainsql/rainsql/doors/oneport"
 	"github.com/rainsql/rainsql/doors/postgres"
 	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/exec/op"
 )
 
 // httpQueryWait is how long a query by HTTP waits for the cluster.
@@ -29,15 +33,27 @@ const httpQueryWait = 30 * time.Second
 // queryDoor opens sessions for other programs. Each is a client of the cluster, with the token of its program: so it may do what the token's role may.
 type queryDoor struct {
 	flags *serverFlags
-	addr  atomic.Pointer[string] // of the server; nil: requests come too early
-	node  atomic.Pointer[node.Node]
-	port  *oneport.Port // nil: the server has not begun to listen
+	node  atomic.Pointer[node.Node] // nil: the server is starting
+	port  *oneport.Port             // nil: the server has not begun to listen
 
 	endConversations context.CancelFunc
 	conversations    sync.WaitGroup // in the protocols of PostgreSQL and Flight SQL
 
 	mu      sync.Mutex
 	clients map[string]*doorClient // by token
+}
+
+func newQueryDoor(f *serverFlags) *queryDoor {
+	return &queryDoor{flags: f, clients: map[string]*doorClient{}}
+}
+
+// newAPI returns the HTTP routes of a server, except those of the node itself.
+func (d *queryDoor) newAPI() *httpapi.API {
+	api := httpapi.New(d)
+	api.Handle("/cluster/{command...}", d.serveCommand)
+	api.HandlePage(console.Handler())
+	api.Handle(httpapi.SessionRoute, d.describeSession)
+	return api
 }
 
 // doorClient is a client of the cluster that the requests with one token share.
@@ -61,17 +77,56 @@ func (c *doorClient) close() error {
 	return err
 }
 
-// NeedsToken implements doors.Access.
-func (d *queryDoor) NeedsToken() bool { return d.flags.cfg.Certs != nil }
+var errStarting = errors.New("the server is starting: try again")
 
-// Open implements doors.Access.
-func (d *queryDoor) Open(ctx context.Context, token string) (*engine.Session, func(error) error, error) {
+// IsLocalOnly implements doors.Access. Without certificates there are no tokens.
+func (d *queryDoor) IsLocalOnly() bool { return d.flags.cfg.Certs == nil }
+
+// Identify implements doors.Access.
+func (d *queryDoor) Identify(c doors.Credentials) (doors.Caller, error) {
+	n := d.node.Load()
 	switch {
-	case !d.NeedsToken():
-		token = ""
-	case token == "":
-		return nil, nil, doors.ErrLogin
+	case d.IsLocalOnly() && !doors.IsLocal(c.RemoteAddr):
+		return doors.Caller{}, doors.ErrRemote
+	case d.IsLocalOnly():
+		c.Token = ""
+	case c.Token == "":
+		return doors.Caller{}, doors.ErrLogin
 	}
+	if n == nil {
+		return doors.Caller{}, errStarting
+	}
+	who, ok := n.Caller(c.Token)
+	if !ok {
+		return doors.Caller{}, doors.ErrUnknownToken
+	}
+	return doors.Caller{Name: who.Name, Role: who.Role.String(), Token: c.Token}, nil
+}
+
+// Recheck implements doors.Access.
+func (d *queryDoor) Recheck(caller doors.Caller) error {
+	if _, ok := d.node.Load().Caller(caller.Token); !ok {
+		return doors.ErrUnknownToken
+	}
+	return nil
+}
+
+// Attribute implements doors.Access.
+func (d *queryDoor) Attribute(ctx context.Context, addr string) context.Context {
+	return d.node.Load().OnBehalfOf(ctx, addr)
+}
+
+// Memory implements doors.Access.
+func (d *queryDoor) Memory() *op.Memory { return d.flags.cfg.Governor.Memory() }
+
+// Open implements doors.Access. It checks the token again, because a long upload may have come first,
+// and because planning reads URLs with the server's secrets without asking the cluster.
+func (d *queryDoor) Open(ctx context.Context) (*engine.Session, func(error) error, error) {
+	caller := doors.CallerOf(ctx)
+	if err := d.Recheck(caller); err != nil {
+		return nil, nil, err
+	}
+	token := caller.Token
 	c, err := d.acquire(ctx, token)
 	if err != nil {
 		return nil, nil, explainDenial(ctx, err)
@@ -133,11 +188,15 @@ func (d *queryDoor) release(token string, c *doorClient) error {
 }
 
 // share implements node.Config.ShareHTTPListen.
-func (d *queryDoor) share(l net.Listener, conf *tls.Config) net.Listener {
-	d.port = oneport.Split(l, conf)
+func (d *queryDoor) share(l net.Listener, conf *tls.Config, tlsOptional bool) net.Listener {
+	var encryption *doors.TLS
+	if conf != nil {
+		encryption = &doors.TLS{Config: conf, Optional: tlsOptional}
+	}
+	d.port = oneport.Split(l, encryption)
 	ctx, end := context.WithCancel(context.Background())
 	d.endConversations = end
-	d.conversations.Go(func() { _ = postgres.Serve(ctx, d.port.Postgres, d, conf) }) // it ends with the port
+	d.conversations.Go(func() { _ = postgres.Serve(ctx, d.port.Postgres, d, encryption) }) // it ends with the port
 	d.conversations.Go(func() { _ = flightsql.Serve(ctx, d.port.GRPC, d) })
 	return d.port.HTTP
 }
@@ -160,12 +219,13 @@ func (d *queryDoor) close() error {
 	return errors.Join(errs...)
 }
 
+// ownStreamWindow is the flow-control window for results that the server reads from itself. There is
+// no latency to cover, and each result that waits for its client holds a full window.
+const ownStreamWindow = 256 << 10
+
 func (d *queryDoor) connect(ctx context.Context, token string) (*doorClient, error) {
-	addr, f := d.addr.Load(), d.flags
-	if addr == nil {
-		return nil, errors.New("the server is starting: try again")
-	}
-	cfg := client.Config{Addrs: []string{*addr}, RetryTimeout: httpQueryWait, Token: token}
+	n, f := d.node.Load(), d.flags
+	cfg := client.Config{Addrs: []string{n.Addr()}, RetryTimeout: httpQueryWait, Token: token, StreamWindow: ownStreamWindow}
 	if f.cfg.Certs != nil {
 		trust, err := identity.TrustOnly(filepath.Join(f.certs, "ca.pem"))
 		if err != nil {
@@ -179,10 +239,13 @@ func (d *queryDoor) connect(ctx context.Context, token string) (*doorClient, err
 		cl.Close()
 		return nil, err
 	}
-	store := files.NewClusterStore(cl)
+	store := files.NewClusterStoreWithCache(cl, int64(f.cfg.Governor.CacheBytes(blocks.DefaultCacheBytes)))
 	e := engine.New(engine.Config{
 		Files: store.Store, Remote: true, MaxTasks: state.MaxSlots, Run: queryclient.NewRunner(cl), Parallelism: tasks, Listings: (&clusterFlags{wait: httpQueryWait}).listings(cl), Jobs: queryclient.ContinuousJobs{Client: cl},
-		External: f.external, StoreOnly: true, Log: f.cfg.Logger,
+		External: f.external, StoreOnly: true, Log: f.cfg.Logger, SharedMemory: d.Memory(),
+		OnPlanning: func(ctx context.Context, text string) (context.Context, func()) {
+			return n.Gateway().BeginPlanning(ctx, doors.CallerOf(ctx).Name, text)
+		},
 	})
 	return &doorClient{cl: cl, store: store, engine: e, made: time.Now(), users: 1}, nil
 }

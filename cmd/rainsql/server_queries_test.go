@@ -3,19 +3,16 @@ package main
 import (
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
-
-	"github.com/rainsql/rainsql/cluster/node"
-	"github.com/rainsql/rainsql/doors/httpapi"
 )
 
 // TestQueriesByHTTP: the role of a token says what a request may do, until the token is removed.
 func TestQueriesByHTTP(t *testing.T) {
 	t.Chdir(t.TempDir())
-	certs := makeCerts(t)
-	addr := servers(t, t.TempDir(), certs, "n1")[0]
+	makeCerts(t)
+	s := startServer(t, "--certs", "certs/n1")
+	addr := s.Addr()
 	boss := func(args string) string {
 		t.Helper()
 		code, out, errs := invoke(t, "", append(strings.Fields(args), "--connect", addr, "--certs", "certs/boss")...)
@@ -25,20 +22,9 @@ func TestQueriesByHTTP(t *testing.T) {
 		return strings.TrimSpace(out)
 	}
 	tokens := map[string]string{"reader": boss("token add reader --role read"), "writer": boss("token add writer --role write"), "stranger": "nobody-has-it", "": ""}
-	door := &queryDoor{flags: &serverFlags{certs: "certs/n1", cfg: node.Config{Certs: certs}}, clients: map[string]*doorClient{}}
-	door.addr.Store(&addr)
-	api := httpapi.New(door)
-	api.Handle("/cluster/{command...}", door.serveCommand)
-	s := httptest.NewServer(api)
-	defer func() {
-		s.Close()
-		if err := door.close(); err != nil {
-			t.Error(err)
-		}
-	}()
 	send := func(who, method, path, body string) (int, string) {
 		t.Helper()
-		r, err := http.NewRequest(method, s.URL+path, strings.NewReader(body))
+		r, err := http.NewRequest(method, "http://"+s.HTTP()+path, strings.NewReader(body))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,7 +13,6 @@ import (
 
 	"github.com/rainsql/rainsql/connect/arrowipc"
 	"github.com/rainsql/rainsql/doors/flightsql/messages"
-	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/analyze"
 )
@@ -34,9 +33,9 @@ func (s *server) act(ctx context.Context, c caller, a *messages.Action) (*messag
 		body = pack("ActionBeginTransactionResult", &messages.Handle{Handle: []byte(rand.Text())})
 	case "EndTransaction", "ClosePreparedStatement": // the server keeps neither
 	case "CancelFlightInfo":
-		body, err = s.cancel(a.Body)
+		body, err = s.cancel(c, a.Body)
 	case "CancelQuery":
-		body, err = s.cancelQuery(a.Body)
+		body, err = s.cancelQuery(c, a.Body)
 	case "SetSessionOptions":
 		body, err = s.setOptions(ctx, c, a.Body)
 	case "GetSessionOptions":
@@ -90,7 +89,7 @@ func (s *server) prepare(ctx context.Context, c caller, body []byte) ([]byte, er
 }
 
 // cancel ends a query, of which the client has the ticket.
-func (s *server) cancel(body []byte) ([]byte, error) {
+func (s *server) cancel(c caller, body []byte) ([]byte, error) {
 	var request messages.CancelFlightInfoRequest
 	if err := messages.Unmarshal(body, &request); err != nil {
 		return nil, invalid("the request is damaged: %v", err)
@@ -106,7 +105,7 @@ func (s *server) cancel(body []byte) ([]byte, error) {
 	if err := cmd.decode(&h); err != nil {
 		return nil, err
 	}
-	r, err := s.find(string(h.Handle), false)
+	r, err := s.find(c, string(h.Handle), false)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +114,7 @@ func (s *server) cancel(body []byte) ([]byte, error) {
 }
 
 // cancelQuery is cancel in the form that Flight SQL had before.
-func (s *server) cancelQuery(body []byte) ([]byte, error) {
+func (s *server) cancelQuery(c caller, body []byte) ([]byte, error) {
 	cmd, err := parseCommand(body)
 	if err != nil {
 		return nil, err
@@ -128,7 +127,7 @@ func (s *server) cancelQuery(body []byte) ([]byte, error) {
 	if err := messages.Unmarshal(request.Info, &info); err != nil {
 		return nil, invalid("the request is damaged: %v", err)
 	}
-	if _, err := s.cancel(messages.Marshal(&messages.CancelFlightInfoRequest{Info: info})); err != nil {
+	if _, err := s.cancel(c, messages.Marshal(&messages.CancelFlightInfoRequest{Info: info})); err != nil {
 		return nil, err
 	}
 	return pack("ActionCancelQueryResult", &messages.CancelResult{Status: messages.Cancelled}), nil
@@ -186,7 +185,7 @@ func textOf(v messages.OptionValue) string {
 }
 
 // encodeOptions tells the options that setOptions has set.
-func (c *client) encodeOptions() []byte {
+func (c *clientSession) encodeOptions() []byte {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	var answer messages.SessionOptions
@@ -194,11 +193,4 @@ func (c *client) encodeOptions() []byte {
 		answer.Options = append(answer.Options, messages.SessionOption{Name: name, Value: c.options[name]})
 	}
 	return messages.Marshal(&answer)
-}
-
-// reset forgets what the calls of the connection have left.
-func (c *client) reset() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.state, c.options = engine.SessionState{}, map[string]messages.OptionValue{}
 }

@@ -5,8 +5,10 @@ import (
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
+	"github.com/rainsql/rainsql/doors"
 	"github.com/rainsql/rainsql/doors/flightsql/messages"
 )
 
@@ -14,12 +16,13 @@ import (
 const service = "/arrow.flight.protocol.FlightService/"
 
 // answer answers a call. It implements grpc.StreamHandler: calls with one message each way are streams, too.
-func (s *server) answer(_ any, stream grpc.ServerStream) error {
-	method, _ := grpc.MethodFromServerStream(stream)
-	c, err := s.identify(stream.Context())
-	if err != nil {
-		return statusOf(err)
-	}
+func (s *server) answer(_ any, raw grpc.ServerStream) (err error) {
+	method, _ := grpc.MethodFromServerStream(raw)
+	p, _ := peer.FromContext(raw.Context()) // authenticate has checked it
+	conn, who := p.Addr.(*client), doors.CallerOf(raw.Context())
+	c := caller{clientSession: conn.sessionOf(who), identity: who, call: raw.Context(), connected: conn.connected}
+	stream := &callStream{ServerStream: raw, inbound: conn.inbound, message: conn.budget.Reserve("request")}
+	defer stream.message.Release()
 	switch method {
 	case service + "Handshake":
 		err = s.handshake(c, stream)
@@ -48,7 +51,7 @@ func (s *server) answer(_ any, stream grpc.ServerStream) error {
 // answerOne answers a call that has one message each way.
 func answerOne[Request any](stream grpc.ServerStream, f func(*Request) (any, error)) error {
 	request := new(Request)
-	if err := receive(stream, request); err != nil {
+	if err := stream.RecvMsg(request); err != nil {
 		return err
 	}
 	answer, err := f(request)

@@ -5,24 +5,72 @@ import (
 	"net"
 	"sync"
 
+	"github.com/rainsql/rainsql/doors"
 	"github.com/rainsql/rainsql/doors/flightsql/messages"
 	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/exec/op"
 )
 
-// client is a connection with what its calls leave for later ones. gRPC gives it to each call, as the address of its peer.
+// client is a connection. gRPC gives it to each call, as the address of its peer.
 type client struct {
 	net.Addr
 	connected context.Context
+	budget    *op.Memory
+	inbound   *inboundMeter
 
-	mu      sync.Mutex
-	state   engine.SessionState             // after the last text without a result, such as SET or LET
-	options map[string]messages.OptionValue // that SetSessionOptions has set
+	mu sync.Mutex
+	// A proxy may send the calls of several identities over one connection, and one must not be able
+	// to define the names that another uses.
+	sessions map[doors.Caller]*clientSession
+}
+
+// clientSession is what the calls of one identity on one connection leave for later ones.
+type clientSession struct {
+	mu          sync.Mutex
+	state       engine.SessionState             // after the last text without a result, such as SET or LET
+	options     map[string]messages.OptionValue // that SetSessionOptions has set
+	definitions *op.Reservation                 // for the names in state
+}
+
+func (c *client) sessionOf(who doors.Caller) *clientSession {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := c.sessions[who]
+	if s == nil {
+		s = &clientSession{options: map[string]messages.OptionValue{}, definitions: c.budget.Reserve("session")}
+		c.sessions[who] = s
+		context.AfterFunc(c.connected, s.reset)
+	}
+	return s
+}
+
+// keepState makes the state after a script that of later calls.
+func (c caller) keepState(script string, state engine.SessionState) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.connected.Err() != nil {
+		return errGone // the session has been reset for the last time
+	}
+	if err := c.definitions.Grow(doors.DefinitionMemory(script)); err != nil {
+		return err
+	}
+	c.state = state
+	return nil
+}
+
+// reset forgets what earlier calls have left.
+func (s *clientSession) reset() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.state, s.options = engine.SessionState{}, map[string]messages.OptionValue{}
+	s.definitions.Release()
 }
 
 // listener yields connections with a client as their address.
 type listener struct {
 	net.Listener
 	served context.Context
+	budget *op.Memory
 }
 
 // Accept implements net.Listener.
@@ -32,10 +80,14 @@ func (l *listener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	ctx, end := context.WithCancel(l.served)
-	return &clientConn{conn, &client{Addr: conn.RemoteAddr(), connected: ctx, options: map[string]messages.OptionValue{}}, end}, nil
+	c := &client{
+		Addr: conn.RemoteAddr(), connected: ctx, budget: l.budget, inbound: newInboundMeter(l.budget),
+		sessions: map[doors.Caller]*clientSession{},
+	}
+	return &clientConn{conn, c, end}, nil
 }
 
-// clientConn ends the queries of its client when it is closed.
+// clientConn meters what its client sends, and ends the client's queries when it is closed.
 type clientConn struct {
 	net.Conn
 	client *client
@@ -44,6 +96,13 @@ type clientConn struct {
 
 // RemoteAddr implements net.Conn.
 func (c *clientConn) RemoteAddr() net.Addr { return c.client }
+
+// Read implements net.Conn.
+func (c *clientConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	c.client.inbound.add(n)
+	return n, err
+}
 
 // Close implements net.Conn.
 func (c *clientConn) Close() error {

@@ -45,8 +45,10 @@ func statusOf(err error) error {
 	case errors.Is(err, doors.ErrLogin):
 		code = codes.Unauthenticated
 		text += ": send the header authorization: Bearer TOKEN, or log in with the token as the password"
-	case errors.Is(err, doors.ErrDenied):
+	case doors.IsDenied(err):
 		code = codes.PermissionDenied
+	case doors.IsOverloaded(err):
+		code = codes.ResourceExhausted
 	case errors.Is(err, context.Canceled):
 		code = codes.Canceled
 	case errors.Is(err, context.DeadlineExceeded):

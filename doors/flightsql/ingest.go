@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"github.com/rainsql/rainsql/doors"
 	"github.com/rainsql/rainsql/doors/flightsql/messages"
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/engine/pgcatalog"
@@ -29,6 +30,14 @@ func (s *server) ingest(c caller, stream grpc.ServerStream, cmd command, first *
 		return 0, invalid("a table has a name, is in the schema %s of the catalog %s, and is not temporary", schemaName, catalogName)
 	}
 	ctx := stream.Context()
+	if err := doors.RequireWriter(ctx); err != nil {
+		return 0, err
+	}
+	memory := s.access.Memory().Reserve("upload")
+	defer memory.Release()
+	if err := memory.Grow(doors.UploadMemory(-1)); err != nil {
+		return 0, err
+	}
 	session, done, err := s.open(ctx, c)
 	if err != nil {
 		return 0, err
@@ -87,7 +96,7 @@ func copyStream(to io.Writer, stream grpc.ServerStream, m *messages.FlightData) 
 			}
 		}
 		m = &messages.FlightData{}
-		if err := receive(stream, m); errors.Is(err, io.EOF) {
+		if err := stream.RecvMsg(m); errors.Is(err, io.EOF) {
 			_, err := to.Write([]byte{0xff, 0xff, 0xff, 0xff, 0, 0, 0, 0}) // the end of the stream
 			return err
 		} else if err != nil {

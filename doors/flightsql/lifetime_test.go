@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -20,6 +21,7 @@ import (
 	"github.com/rainsql/rainsql/doors"
 	"github.com/rainsql/rainsql/doors/flightsql"
 	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/testing/pipes"
 )
 
@@ -30,13 +32,18 @@ type access struct {
 	ended  chan error
 }
 
-func (a access) NeedsToken() bool { return len(a.tokens) > 0 }
-
-func (a access) Open(ctx context.Context, token string) (*engine.Session, func(error) error, error) {
-	if a.NeedsToken() && token != a.tokens[0] {
-		return nil, nil, doors.ErrLogin
+func (a access) Identify(c doors.Credentials) (doors.Caller, error) {
+	switch {
+	case len(a.tokens) == 0:
+		return a.Access.Identify(c)
+	case !slices.Contains(a.tokens, c.Token):
+		return doors.Caller{}, doors.ErrLogin
 	}
-	s, done, err := a.Access.Open(ctx, token)
+	return doors.Caller{Name: "user", Role: "write", Token: c.Token}, nil
+}
+
+func (a access) Open(ctx context.Context) (*engine.Session, func(error) error, error) {
+	s, done, err := a.Access.Open(ctx)
 	return s, func(err error) error {
 		if a.ended != nil {
 			a.ended <- err
@@ -288,5 +295,54 @@ func TestSessionOptions(t *testing.T) {
 	}
 	if err := tx.Commit(t.Context()); err != nil {
 		t.Error(err)
+	}
+}
+
+// Two identities that share a connection, as behind a proxy, share neither results nor names.
+func TestIdentitiesAreSeparate(t *testing.T) {
+	a := newFollowed(t)
+	a.ended, a.tokens = nil, []string{"ann", "bob"}
+	c := connect(t, listen(t, a))
+	ann := metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer ann")
+	bob := metadata.AppendToOutgoingContext(t.Context(), "authorization", "Bearer bob")
+	if _, err := c.ExecuteUpdate(ann, "LET mine = (FROM range(3))"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := c.Execute(bob, "FROM mine"); status.Code(err) != codes.InvalidArgument {
+		t.Errorf("bob reads ann's LET: %v", err)
+	}
+	info, err := c.Execute(ann, "FROM mine")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := c.DoGet(bob, info.Endpoint[0].Ticket); status.Code(err) != codes.NotFound {
+		t.Errorf("bob uses ann's ticket: %v", err)
+	}
+	if _, err := c.CancelFlightInfo(bob, &flight.CancelFlightInfoRequest{Info: info}); status.Code(err) != codes.NotFound {
+		t.Errorf("bob cancels ann's query: %v", err)
+	}
+	r, err := c.DoGet(ann, info.Endpoint[0].Ticket)
+	if err != nil || !r.Next() || r.RecordBatch().NumRows() != 3 {
+		t.Fatalf("ann uses her ticket afterwards: %v", err)
+	}
+	r.Release()
+}
+
+// A request that the memory budget has no room for fails, and leaves the connection and the budget intact.
+func TestRequestBeyondMemory(t *testing.T) {
+	budget := op.NewMemory(4 << 20)
+	a := newFollowed(t)
+	a.ended, a.Access.(*doors.LocalAccess).Budget = nil, budget
+	c := connect(t, listen(t, a))
+	if _, err := c.Execute(t.Context(), "SELECT 1"+strings.Repeat(" ", 8<<20)); status.Code(err) != codes.ResourceExhausted {
+		t.Errorf("a large request: %v", err)
+	}
+	if _, err := c.ExecuteUpdate(t.Context(), "SET parallelism = 1"+strings.Repeat(" ", 100<<10)); err != nil {
+		t.Errorf("a smaller request afterwards: %v", err)
+	}
+	for deadline := time.Now().Add(time.Minute); budget.Used() != 0; time.Sleep(time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("%d bytes are still reserved", budget.Used())
+		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
+	"google.golang.org/grpc/tap"
 
 	"github.com/rainsql/rainsql/doors"
 	"github.com/rainsql/rainsql/engine"
@@ -18,26 +19,23 @@ import (
 // authorization is the header in which clients log in.
 const authorization = "authorization"
 
-// caller is the client of a call, with the token that it has sent.
+// caller is the authenticated sender of a call.
 type caller struct {
-	*client
-	token string
+	*clientSession
+	identity  doors.Caller
+	call      context.Context // carries the identity, and ends with the call
+	connected context.Context // ends with the connection
 }
 
-// identify finds the client of a call. Its token is checked where a session is opened.
-func (s *server) identify(ctx context.Context) (caller, error) {
+// authenticate is a tap handler, which gRPC runs on the headers of each call before it accepts any of
+// the call's messages.
+func (s *server) authenticate(ctx context.Context, _ *tap.Info) (context.Context, error) {
 	p, ok := peer.FromContext(ctx)
 	if !ok {
-		return caller{}, status.Error(codes.Internal, "the call has no connection")
+		return nil, status.Error(codes.Internal, "the call has no connection")
 	}
-	c := caller{p.Addr.(*client), tokenOf(ctx)}
-	switch {
-	case !s.access.NeedsToken() && !doors.IsLocal(c.Addr.String()):
-		return c, status.Error(codes.PermissionDenied, "without certificates this server answers programs of its own machine only")
-	case s.access.NeedsToken() && c.token == "":
-		return c, doors.ErrLogin
-	}
-	return c, nil
+	ctx, err := doors.Authenticate(ctx, s.access, doors.Credentials{Token: tokenOf(ctx), RemoteAddr: p.Addr.String(), LocalAddr: p.LocalAddr})
+	return ctx, statusOf(err)
 }
 
 // tokenOf returns the token of a call: that of Bearer, or the password of Basic.
@@ -58,16 +56,9 @@ func tokenOf(ctx context.Context) string {
 	return ""
 }
 
-// handshake checks a login, and tells the client in a header what to send with its calls.
-func (s *server) handshake(c caller, stream grpc.ServerStream) error {
-	_, done, err := s.access.Open(stream.Context(), c.token)
-	if err != nil {
-		return err
-	}
-	if err := done(nil); err != nil {
-		return err
-	}
-	token := c.token
+// handshake returns the header that the client must send with its calls.
+func (*server) handshake(c caller, stream grpc.ServerStream) error {
+	token := c.identity.Token
 	if token == "" {
 		token = "none" // clients expect one
 	}
@@ -76,7 +67,7 @@ func (s *server) handshake(c caller, stream grpc.ServerStream) error {
 
 // open opens a session in the state that the client's earlier calls have left.
 func (s *server) open(ctx context.Context, c caller) (*engine.Session, func(error) error, error) {
-	session, done, err := s.access.Open(ctx, c.token)
+	session, done, err := s.access.Open(ctx)
 	if err != nil {
 		return nil, nil, err
 	}

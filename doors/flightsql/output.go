@@ -40,17 +40,3 @@ func (o *output) wait() error {
 		return errPause
 	}
 }
-
-// receive reads the next message of a client, which sends it within a minute.
-func receive(stream grpc.ServerStream, m any) error {
-	received := make(chan error, 1)
-	go func() { received <- stream.RecvMsg(m) }()
-	late := time.NewTimer(maxPause)
-	defer late.Stop()
-	select {
-	case err := <-received:
-		return err
-	case <-late.C:
-		return errSilent
-	}
-}

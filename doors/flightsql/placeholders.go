@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
 
+	"github.com/rainsql/rainsql/doors"
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
@@ -27,16 +28,24 @@ type place struct {
 // maxPlaces bounds the number in $1.
 const maxPlaces = 10_000
 
+// maxPlaceholders bounds how often placeholders occur in a statement.
+const maxPlaceholders = 200_000
+
+// maxBoundBytes bounds a statement with its values. A long value can fill many placeholders.
+const maxBoundBytes = 4 * maxRequestBytes
+
 // parseTemplate finds the places for values in a text.
 func parseTemplate(text string) (template, error) {
 	var t template
 	named := map[string]int{}
-	tokens, _ := lex.Tokens("query", text)
 	from := 0
-	for _, token := range tokens {
+	for token := range doors.Tokens(text) {
 		at := token.Pos.Offset
 		if token.Type != lex.Param || text[at] != '?' && text[at] != '$' {
 			continue
+		}
+		if len(t.places) == maxPlaceholders {
+			return t, invalid("a statement can have at most %d placeholders", maxPlaceholders)
 		}
 		p := place{index: t.values}
 		end := at + 1
@@ -63,6 +72,17 @@ func parseTemplate(text string) (template, error) {
 	}
 	t.parts = append(t.parts, text[from:])
 	return t, nil
+}
+
+// boundSize returns the length of the text that withLiterals would return.
+func (t template) boundSize(literals []string) (n int64) {
+	for _, part := range t.parts {
+		n += int64(len(part))
+	}
+	for _, p := range t.places {
+		n += int64(len(literals[p.index]))
+	}
+	return n
 }
 
 // withLiterals returns the text with values in their places.

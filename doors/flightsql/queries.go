@@ -137,7 +137,7 @@ func (s *server) plan(ctx context.Context, c caller, text string) (*arrow.Schema
 // get sends the rows of a ticket.
 func (s *server) get(c caller, stream grpc.ServerStream) error {
 	var t messages.Ticket
-	if err := receive(stream, &t); err != nil {
+	if err := stream.RecvMsg(&t); err != nil {
 		return err
 	}
 	cmd, err := parseCommand(t.Ticket)
@@ -149,7 +149,7 @@ func (s *server) get(c caller, stream grpc.ServerStream) error {
 		if err := cmd.decode(&h); err != nil {
 			return err
 		}
-		r, err := s.find(string(h.Handle), true)
+		r, err := s.find(c, string(h.Handle), true)
 		if err != nil {
 			return err
 		}

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/doors"
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec/recycle"
@@ -22,6 +23,7 @@ import (
 // result is the answer to a text. Its query runs on while the client takes the rows. It implements engine.StreamHandler.
 type result struct {
 	handle  string
+	owner   doors.Caller // the only identity that may take or cancel it
 	ctx     context.Context
 	stop    context.CancelCauseFunc
 	begun   chan struct{}      // closed when the schema is known, or the query has ended
@@ -38,17 +40,24 @@ const maxResults = 1000
 
 // start begins to run a text for a client.
 func (s *server) start(c caller, text string) (*result, error) {
-	r := &result{handle: rand.Text(), begun: make(chan struct{}), rows: make(chan connect.Batch, 1)}
-	r.ctx, r.stop = context.WithCancelCause(c.connected)
+	r := &result{handle: rand.Text(), owner: c.identity, begun: make(chan struct{}), rows: make(chan connect.Batch, 1)}
+	memory := s.access.Memory().Reserve("request") // the text outlives the call
+	if err := memory.Grow(int64(len(text))); err != nil {
+		return nil, err
+	}
+	r.ctx, r.stop = context.WithCancelCause(context.WithoutCancel(c.call))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.results) == maxResults {
 		r.stop(nil)
+		memory.Release()
 		return nil, status.Errorf(codes.ResourceExhausted, "%d results are under way: take those that were asked for, or cancel them", maxResults)
 	}
 	s.results[r.handle] = r
 	s.queries.Go(func() {
 		defer close(r.rows)
+		defer memory.Release()
+		defer context.AfterFunc(c.connected, func() { r.stop(context.Canceled) })()
 		r.err = s.run(r.ctx, c, text, r)
 		if r.schema == nil {
 			r.setSchema(arrow.NewSchema(nil, nil))
@@ -70,19 +79,18 @@ func (s *server) run(ctx context.Context, c caller, text string, r *result) erro
 		return err
 	}
 	if r.schema == nil {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.state = session.State()
+		return c.keepState(text, session.State())
 	}
 	return nil
 }
 
-// find returns a result by its handle. taken means that its client begins to take it, which can be once.
-func (s *server) find(handle string, taken bool) (*result, error) {
+// find returns a result of the caller by its handle. taken means that the caller starts to fetch it,
+// which it can do once.
+func (s *server) find(c caller, handle string, taken bool) (*result, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.results[handle]
-	if r == nil || taken && !r.forget.Stop() {
+	if r == nil || r.owner != c.identity || taken && !r.forget.Stop() {
 		return nil, status.Error(codes.NotFound, "there is no such result: it was taken or cancelled, or has waited for a minute; run the query again")
 	}
 	return r, nil

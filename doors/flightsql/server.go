@@ -23,6 +23,11 @@ const (
 	maxPause = time.Minute
 	// maxCalls is how many calls a connection may have at a time.
 	maxCalls = 100
+	// maxHeaderBytes bounds the headers of a call, which are read before it is authenticated.
+	maxHeaderBytes = 64 << 10
+	// streamWindow is how much of a call gRPC buffers before it is asked for a message. The window
+	// grows to the size of a message while that is being received.
+	streamWindow = 256 << 10
 )
 
 // Serve answers the connections of l, which have no TLS any more, until ctx ends or l is closed. It returns when no query runs.
@@ -33,11 +38,13 @@ func Serve(ctx context.Context, l net.Listener, access doors.Access) error {
 	g := grpc.NewServer(
 		grpc.ForceServerCodecV2(messages.Codec{}), grpc.UnknownServiceHandler(s.answer), grpc.WaitForHandlers(true),
 		grpc.MaxRecvMsgSize(maxRequestBytes), grpc.MaxConcurrentStreams(maxCalls),
+		grpc.InTapHandle(s.authenticate), grpc.MaxHeaderListSize(maxHeaderBytes), grpc.ConnectionTimeout(maxPause),
+		grpc.StaticStreamWindowSize(streamWindow), grpc.StaticConnWindowSize(maxRequestBytes),
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: maxPause / 2, Timeout: maxPause / 3}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 10 * time.Second, PermitWithoutStream: true}),
 	)
 	defer context.AfterFunc(ctx, g.Stop)()
-	err := g.Serve(&listener{l, ctx})
+	err := g.Serve(&listener{l, ctx, access.Memory()})
 	if errors.Is(err, net.ErrClosed) || errors.Is(err, grpc.ErrServerStopped) || ctx.Err() != nil {
 		err = nil
 	}

@@ -2,6 +2,7 @@ package flightsql
 
 import (
 	"errors"
+	"fmt"
 	"io"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -12,15 +13,17 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/rainsql/rainsql/doors/flightsql/messages"
+	"github.com/rainsql/rainsql/exec/op"
 )
 
 // put answers a DoPut: a text that gives no rows, or the values of parameters.
 func (s *server) put(c caller, stream grpc.ServerStream) error {
 	first := &messages.FlightData{}
-	if err := receive(stream, first); err != nil {
+	if err := stream.RecvMsg(first); err != nil {
 		return err
 	}
-	in := &sentMessages{stream: stream, next: *first}
+	in := &sentMessages{stream: stream, next: *first, memory: s.access.Memory().Reserve("request")}
+	defer in.memory.Release()
 	if in.next.FlightDescriptor == nil {
 		return invalid("the first message has no command")
 	}
@@ -104,13 +107,14 @@ func (s *server) update(c caller, stream grpc.ServerStream, text string) (int64,
 type sentMessages struct {
 	stream grpc.ServerStream
 	next   messages.FlightData // which was received already
+	memory *op.Reservation     // for the statement with its values
 }
 
 // Message implements ipc.MessageReader.
 func (m *sentMessages) Message() (*ipc.Message, error) {
 	for len(m.next.DataHeader) == 0 {
 		next := &messages.FlightData{}
-		if err := receive(m.stream, next); err != nil {
+		if err := m.stream.RecvMsg(next); err != nil {
 			return nil, err
 		}
 		m.next = *next
@@ -135,7 +139,7 @@ func (m *sentMessages) bind(st statement, run func(text string) error) error {
 	if t.values == 0 {
 		return run(st.Text)
 	}
-	rows, err := ipc.NewReaderFromMessageReader(m)
+	rows, err := ipc.NewReaderFromMessageReader(m, ipc.WithAllocator(&boundedAllocator{left: maxBoundBytes}))
 	if errors.Is(err, io.EOF) {
 		return invalid("the statement has %d parameters without values", t.values)
 	}
@@ -154,6 +158,14 @@ func (m *sentMessages) bind(st statement, run func(text string) error) error {
 			if err != nil {
 				return err
 			}
+			size := t.boundSize(literals)
+			if size > maxBoundBytes {
+				return invalid("with the values of its parameters, a statement can have at most %d MB", maxBoundBytes>>20)
+			}
+			m.memory.Release()
+			if err := m.memory.Grow(2 * size); err != nil {
+				return err
+			}
 			if err := run(t.withLiterals(literals)); err != nil {
 				return err
 			}
@@ -164,6 +176,24 @@ func (m *sentMessages) bind(st statement, run func(text string) error) error {
 	}
 	return nil
 }
+
+// boundedAllocator limits what Arrow's reader allocates for compressed parameters, whose size the
+// client merely claims. The reader turns the panic into an error.
+type boundedAllocator struct{ left int }
+
+// Allocate implements memory.Allocator.
+func (a *boundedAllocator) Allocate(size int) []byte { return a.Reallocate(size, nil) }
+
+// Reallocate implements memory.Allocator.
+func (a *boundedAllocator) Reallocate(size int, b []byte) []byte {
+	if a.left -= size - len(b); a.left < 0 {
+		panic(fmt.Errorf("they take more than %d MB when decompressed", maxBoundBytes>>20))
+	}
+	return memory.DefaultAllocator.Reallocate(size, b)
+}
+
+// Free implements memory.Allocator.
+func (a *boundedAllocator) Free(b []byte) { a.left += len(b) }
 
 // literalsOf returns the values of a row, whose columns come in another order. Arrow's reader does not check all of what a client has sent.
 func literalsOf(batch arrow.RecordBatch, order []int, row int) (literals []string, err error) {

@@ -16,6 +16,7 @@ import (
 	"github.com/rainsql/rainsql/doors"
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/httpauth"
 	"github.com/rainsql/rainsql/parser"
 )
 
@@ -170,7 +171,10 @@ func (a *answer) fail(err error) {
 	}
 	p := describeError(err)
 	if p.status == http.StatusUnauthorized {
-		a.w.Header().Set("WWW-Authenticate", `Bearer realm="rainsql"`)
+		a.w.Header().Set("WWW-Authenticate", httpauth.Challenge)
+	}
+	if p.status == http.StatusServiceUnavailable {
+		a.w.Header().Set("Retry-After", "1")
 	}
 	a.notices = nil
 	a.setHeader("application/json")
@@ -188,8 +192,10 @@ func describeError(err error) *problem {
 	switch {
 	case errors.As(err, &known):
 		return known
-	case errors.Is(err, doors.ErrDenied):
+	case doors.IsDenied(err):
 		p.status = http.StatusForbidden
+	case doors.IsOverloaded(err):
+		p.status = http.StatusServiceUnavailable
 	case errors.As(err, &diags) && len(diags.List) > 0:
 		first := diags.List[0]
 		p.status = http.StatusBadRequest

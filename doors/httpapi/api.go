@@ -1,20 +1,23 @@
-// Package httpapi lets programs, and the console in the browser, ask by HTTP: queries, files of the store, and what an editor needs.
+// Package httpapi serves queries, files of the store and editor support over HTTP, for programs and
+// for the console.
 package httpapi
 
 import (
+	"errors"
 	"fmt"
-	"net"
 	"net/http"
-	"net/netip"
-	"strings"
+	"slices"
 
 	"github.com/rainsql/rainsql/doors"
+	"github.com/rainsql/rainsql/internal/httpauth"
 )
 
-// API has the paths. Where its access asks for no login, it takes requests under this machine's addresses only: the name of another site could lead here, too.
+// API routes requests. Every route except the console's static page is authenticated before its
+// handler runs.
 type API struct {
 	access  doors.Access
 	mux     *http.ServeMux
+	routes  []string
 	running runningQueries
 }
 
@@ -33,20 +36,43 @@ func New(access doors.Access) *API {
 }
 
 // ServeHTTP implements http.Handler.
-func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) { a.mux.ServeHTTP(w, r) }
-
-// HandlePage adds the page for browsers at / and /assets/. It is the same for everyone and changes nothing, so links of other sites may lead there.
-func (a *API) HandlePage(page http.Handler) {
-	a.mux.Handle("GET /{$}", page)
-	a.mux.Handle("GET /assets/", page)
+func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.ContentLength != 0 {
+		// Before it responds, net/http reads what is left of a body unless the connection is to be
+		// closed. Handle withdraws this once the client is authenticated.
+		w.Header().Set("Connection", "close")
+	}
+	a.mux.ServeHTTP(w, r)
 }
 
-// Handle adds a path. Its requests come from this site or from no browser, and its errors are answered as JSON.
+// Routes returns the patterns of all routes.
+func (a *API) Routes() []string { return slices.Clone(a.routes) }
+
+// HandlePage adds the console's page at / and /assets/. It needs no token: it is the same for
+// everyone, holds no data, and contains the login form.
+func (a *API) HandlePage(page http.Handler) {
+	for _, pattern := range []string{"GET /{$}", "GET /assets/"} {
+		a.routes = append(a.routes, pattern)
+		a.mux.Handle(pattern, page)
+	}
+}
+
+// SessionRoute is where the console finds out who it is. Only there does an unknown token get status
+// 401, which shows the login form, instead of 403.
+const SessionRoute = "GET /session"
+
+// Handle adds a route. serve gets only authenticated requests that no foreign web page has caused;
+// doors.CallerOf finds the caller in their context. Its errors are sent as JSON.
 func (a *API) Handle(pattern string, serve func(w http.ResponseWriter, r *http.Request) error) {
+	a.routes = append(a.routes, pattern)
 	a.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
 		boundPauses(w, r)
-		err := a.checkSite(r)
+		r, err := a.authenticate(r)
+		if errors.Is(err, doors.ErrUnknownToken) && pattern == SessionRoute {
+			err = doors.ErrLogin
+		}
 		if err == nil {
+			w.Header().Del("Connection")
 			err = serve(w, r)
 		}
 		if err != nil {
@@ -55,46 +81,28 @@ func (a *API) Handle(pattern string, serve func(w http.ResponseWriter, r *http.R
 	})
 }
 
-// checkSite refuses what a page of another site has a browser send.
-func (a *API) checkSite(r *http.Request) error {
-	if site := r.Header.Get("Sec-Fetch-Site"); site != "" && site != "none" && site != "same-origin" {
-		return &requestError{http.StatusForbidden, "a page of another site sends this"}
+func (a *API) authenticate(r *http.Request) (*http.Request, error) {
+	if err := checkSite(r, a.access.IsLocalOnly()); err != nil {
+		return nil, err
 	}
-	if origin := r.Header.Get("Origin"); origin != "" && !strings.HasSuffix(origin, "://"+r.Host) {
-		return &requestError{http.StatusForbidden, "a page of another site sends this"}
+	credentials := doors.Credentials{Token: httpauth.Token(r), RemoteAddr: r.RemoteAddr, LocalAddr: httpauth.LocalAddr(r)}
+	ctx, err := doors.Authenticate(r.Context(), a.access, credentials)
+	if err != nil {
+		return nil, err
 	}
-	host := r.Host
-	if name, _, err := net.SplitHostPort(host); err == nil {
-		host = name
-	}
-	if _, err := netip.ParseAddr(strings.Trim(host, "[]")); err != nil && host != "localhost" && !a.access.NeedsToken() {
-		return &requestError{http.StatusForbidden, fmt.Sprintf("%q is not an address of this machine: use localhost", host)}
-	}
-	return nil
+	return r.WithContext(ctx), nil
 }
 
-// requestError is a fault of the request, and not of its query.
+// requestError is an error in the request itself, as opposed to its query.
 type requestError struct {
 	status int
 	text   string
 }
 
-// Refuse returns an error that is answered with a status.
+// Refuse returns an error that is sent with the given HTTP status.
 func Refuse(status int, format string, args ...any) error {
 	return &requestError{status, fmt.Sprintf(format, args...)}
 }
 
-// Error returns the fault.
+// Error implements error.
 func (e *requestError) Error() string { return e.text }
-
-// Token returns the token of a request: that of Bearer, or the password of Basic.
-func Token(r *http.Request) string {
-	if _, password, ok := r.BasicAuth(); ok {
-		return password
-	}
-	token, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
-	if !ok {
-		return ""
-	}
-	return strings.TrimSpace(token)
-}

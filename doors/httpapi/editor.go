@@ -1,12 +1,12 @@
 package httpapi
 
 import (
-	"errors"
 	"io"
 	"net/http"
 	"strconv"
 
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/format"
 )
 
@@ -24,14 +24,17 @@ func (a *API) complete(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return &requestError{http.StatusBadRequest, "/complete?cursor=N needs the byte of the text at which the cursor stands"}
 	}
-	text, err := readText(w, r)
+	memory := a.access.Memory().Reserve("request")
+	defer memory.Release()
+	text, err := readText(w, r, memory)
 	if err != nil {
 		return err
 	}
-	s, done, err := a.access.Open(r.Context(), Token(r))
+	s, done, err := a.access.Open(r.Context())
 	if err != nil {
 		return err
 	}
+	s.ReserveStdin()
 	found := s.Complete(r.Context(), text, cursor)
 	if err := done(nil); err != nil {
 		return err
@@ -45,14 +48,17 @@ func (a *API) complete(w http.ResponseWriter, r *http.Request) error {
 
 // describe tells the columns of a text's result, or its errors, without running it.
 func (a *API) describe(w http.ResponseWriter, r *http.Request) error {
-	text, err := readText(w, r)
+	memory := a.access.Memory().Reserve("request")
+	defer memory.Release()
+	text, err := readText(w, r, memory)
 	if err != nil {
 		return err
 	}
-	s, done, err := a.access.Open(r.Context(), Token(r))
+	s, done, err := a.access.Open(r.Context())
 	if err != nil {
 		return err
 	}
+	s.ReserveStdin()
 	columns, err := s.Schema(r.Context(), text)
 	if err := done(err); err != nil {
 		return err
@@ -64,9 +70,14 @@ func (a *API) describe(w http.ResponseWriter, r *http.Request) error {
 }
 
 // format returns a text in its canonical form.
-func (*API) format(w http.ResponseWriter, r *http.Request) error {
-	text, err := readText(w, r)
+func (a *API) format(w http.ResponseWriter, r *http.Request) error {
+	memory := a.access.Memory().Reserve("request")
+	defer memory.Release()
+	text, err := readText(w, r, memory)
 	if err != nil {
+		return err
+	}
+	if err := memory.Grow(parser.MemoryEstimate(text)); err != nil {
 		return err
 	}
 	if text, err = format.Source("query", text); err != nil {
@@ -76,13 +87,4 @@ func (*API) format(w http.ResponseWriter, r *http.Request) error {
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	_, err = io.WriteString(w, text)
 	return err
-}
-
-// readText reads the text of an editor, which may be empty.
-func readText(w http.ResponseWriter, r *http.Request) (string, error) {
-	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxQueryBytes))
-	if errors.As(err, new(*http.MaxBytesError)) {
-		return "", errLongQuery
-	}
-	return string(text), err
 }

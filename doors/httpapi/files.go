@@ -3,18 +3,18 @@ package httpapi
 import (
 	"errors"
 	"io"
-
 	"mime"
 	"net/http"
 	"path"
 	"strconv"
 
+	"github.com/rainsql/rainsql/doors"
 	"github.com/rainsql/rainsql/sdfs"
 )
 
 // openStore returns the file store, for what the sender of a request may do. done takes the error of the work.
 func (a *API) openStore(r *http.Request) (store *sdfs.Store, done func(error) error, err error) {
-	s, done, err := a.access.Open(r.Context(), Token(r))
+	s, done, err := a.access.Open(r.Context())
 	if err != nil {
 		return nil, nil, err
 	}
@@ -24,11 +24,19 @@ func (a *API) openStore(r *http.Request) (store *sdfs.Store, done func(error) er
 	return store, done, nil
 }
 
+// transferBytes is about what a download buffers.
+const transferBytes = 1 << 20
+
 // getFile sends a file of the store as it is.
 func (a *API) getFile(w http.ResponseWriter, r *http.Request) error {
 	store, done, err := a.openStore(r)
 	if err != nil {
 		return err
+	}
+	memory := a.access.Memory().Reserve("download")
+	defer memory.Release()
+	if err := memory.Grow(transferBytes); err != nil {
+		return done(err)
 	}
 	name := r.PathValue("name")
 	f, err := store.OpenFile(r.Context(), name)
@@ -50,9 +58,17 @@ func (a *API) getFile(w http.ResponseWriter, r *http.Request) error {
 
 // putFile writes the body into the store: all of it, or nothing.
 func (a *API) putFile(w http.ResponseWriter, r *http.Request) error {
+	if err := doors.RequireWriter(r.Context()); err != nil {
+		return err
+	}
 	store, done, err := a.openStore(r)
 	if err != nil {
 		return err
+	}
+	memory := a.access.Memory().Reserve("upload")
+	defer memory.Release()
+	if err := memory.Grow(doors.UploadMemory(r.ContentLength)); err != nil {
+		return done(err)
 	}
 	mode := sdfs.MustNotExist
 	if r.URL.Query().Get("mode") == "replace" {

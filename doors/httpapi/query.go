@@ -3,19 +3,15 @@ package httpapi
 import (
 	"errors"
 	"fmt"
-	"io"
 	"mime"
 	"net/http"
 	"strings"
 
 	"github.com/rainsql/rainsql/connect/formats"
+	"github.com/rainsql/rainsql/doors"
+	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/internal/secrets"
 )
-
-// maxQueryBytes bounds the text of a query.
-const maxQueryBytes = 16 << 20
-
-var errLongQuery = &requestError{http.StatusRequestEntityTooLarge, fmt.Sprintf("a query has up to %d MB", maxQueryBytes>>20)}
 
 // mediaTypes are the formats of answers, by the type that a client accepts.
 var mediaTypes = map[string]string{
@@ -38,7 +34,7 @@ func (a *API) query(w http.ResponseWriter, r *http.Request) error {
 	out := &answer{w: w}
 	if err := a.run(out, r); err != nil {
 		if out.sent {
-			a.running.keepError(queryKey{Token(r), r.URL.Query().Get("id")}, err)
+			a.running.keepError(queryKey{doors.CallerOf(r.Context()), r.URL.Query().Get("id")}, err)
 		}
 		out.fail(err)
 	}
@@ -46,24 +42,28 @@ func (a *API) query(w http.ResponseWriter, r *http.Request) error {
 }
 
 func (a *API) run(out *answer, r *http.Request) error {
-	text, err := readQuery(out.w, r)
+	memory := a.access.Memory().Reserve("request")
+	defer memory.Release()
+	text, err := readQuery(out.w, r, memory)
 	if err != nil {
 		return err
 	}
 	if out.format, out.tables, err = chooseFormat(r); err != nil {
 		return err
 	}
-	token := Token(r)
-	ctx, end, err := a.running.begin(r.Context(), token, r.URL.Query().Get("id"), out)
+	ctx, end, err := a.running.begin(r.Context(), r.URL.Query().Get("id"), out)
 	if err != nil {
 		return err
 	}
 	defer end()
-	s, done, err := a.access.Open(ctx, token)
+	s, done, err := a.access.Open(ctx)
 	if err != nil {
 		return err
 	}
 	s.ReserveStdin() // it is that of the server
+	if mayBeUnintended(r) {
+		s.ForbidChanges("a GET request from a browser or proxy can only read; send the query with POST")
+	}
 	for name, values := range r.URL.Query() {
 		if name != "q" && name != "format" && name != "id" {
 			s.SetParam(name, values[0])
@@ -73,7 +73,7 @@ func (a *API) run(out *answer, r *http.Request) error {
 }
 
 // readQuery returns the text of a request.
-func readQuery(w http.ResponseWriter, r *http.Request) (string, error) {
+func readQuery(w http.ResponseWriter, r *http.Request, memory *op.Reservation) (string, error) {
 	if r.Method == http.MethodGet {
 		text := r.URL.Query().Get("q")
 		if text == "" {
@@ -85,14 +85,11 @@ func readQuery(w http.ResponseWriter, r *http.Request) (string, error) {
 		w.Header().Set("Allow", "GET, POST")
 		return "", &requestError{http.StatusMethodNotAllowed, "queries are sent with POST or GET"}
 	}
-	text, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxQueryBytes))
-	if errors.As(err, new(*http.MaxBytesError)) {
-		return "", errLongQuery
-	}
-	if err == nil && strings.TrimSpace(string(text)) == "" {
+	text, err := readText(w, r, memory)
+	if err == nil && strings.TrimSpace(text) == "" {
 		err = &requestError{http.StatusBadRequest, "there is no query in the request: curl --data-binary \"FROM 'orders.csv'\" …/query"}
 	}
-	return string(text), err
+	return text, err
 }
 
 // chooseFormat returns the format of the answer: what format= says, else the first that the client accepts and that is known, else JSON lines. tables tells

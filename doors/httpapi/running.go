@@ -8,10 +8,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rainsql/rainsql/doors"
 	"github.com/rainsql/rainsql/engine"
 )
 
-// runningQueries has the queries whose requests bring an id, by which other requests with the same token find them.
+// runningQueries has the queries whose requests bring an id, by which other requests of the same caller find them.
 type runningQueries struct {
 	mu   sync.Mutex
 	byID map[queryKey]*runningQuery
@@ -54,7 +55,10 @@ func (q *runningQueries) findError(key queryKey) error {
 	return nil
 }
 
-type queryKey struct{ token, id string }
+type queryKey struct {
+	caller doors.Caller
+	id     string
+}
 
 type runningQuery struct {
 	stop     context.CancelCauseFunc
@@ -64,12 +68,12 @@ type runningQuery struct {
 var errStopped = errors.New("the query was stopped")
 
 // begin notes a query until end is called. Without an id there is nothing to note.
-func (q *runningQueries) begin(ctx context.Context, token, id string, out *answer) (_ context.Context, end func(), err error) {
+func (q *runningQueries) begin(ctx context.Context, id string, out *answer) (_ context.Context, end func(), err error) {
 	if id == "" {
 		return ctx, func() {}, nil
 	}
 	ctx, stop := context.WithCancelCause(ctx)
-	one, key := &runningQuery{stop: stop}, queryKey{token, id}
+	one, key := &runningQuery{stop: stop}, queryKey{doors.CallerOf(ctx), id}
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if q.byID == nil {
@@ -106,7 +110,7 @@ type progressOfQuery struct {
 
 // control tells how far a query has come, or why its answer broke off, or stops it.
 func (a *API) control(w http.ResponseWriter, r *http.Request) error {
-	key := queryKey{Token(r), r.PathValue("id")}
+	key := queryKey{doors.CallerOf(r.Context()), r.PathValue("id")}
 	failure := a.running.findError(key)
 	a.running.mu.Lock()
 	one := a.running.byID[key]

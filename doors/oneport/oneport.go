@@ -9,6 +9,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/rainsql/rainsql/doors"
 )
 
 // maxSilence is how long a new connection may send nothing.
@@ -23,19 +25,21 @@ type Port struct {
 	// Postgres yields those of PostgreSQL. Most of its clients ask for TLS themselves.
 	Postgres net.Listener
 
-	from   net.Listener
-	tls    *tls.Config
-	closed context.Context
-	end    context.CancelCauseFunc
-	open   sync.WaitGroup
+	from        net.Listener
+	tls         *tls.Config
+	allowsPlain bool
+	closed      context.Context
+	end         context.CancelCauseFunc
+	open        sync.WaitGroup
 }
 
-// Split begins to accept the connections of a listener. conf is nil where HTTP and gRPC come without TLS.
-func Split(l net.Listener, conf *tls.Config) *Port {
-	p := &Port{from: l}
+// Split begins to accept the connections of a listener. encryption is nil for a port without TLS. The
+// first error of Accept closes the port, so l should retry temporary errors, as connlimit.Wrap does.
+func Split(l net.Listener, encryption *doors.TLS) *Port {
+	p := &Port{from: l, allowsPlain: encryption == nil || encryption.Optional}
 	p.closed, p.end = context.WithCancelCause(context.Background())
-	if conf != nil {
-		p.tls = conf.Clone()
+	if encryption != nil {
+		p.tls = encryption.Config.Clone()
 		p.tls.NextProtos = []string{"http/1.1", "h2", "postgresql"} // the first that the client has, too
 	}
 	web, grpc, postgres := p.newListener(), p.newListener(), p.newListener()
@@ -80,13 +84,13 @@ func (p *Port) sort(raw net.Conn, web, grpc, postgres *listener) (*listener, net
 		return nil, conn, err
 	case first[0] == 0: // the length of a startup message, which is short
 		return postgres, conn, raw.SetDeadline(time.Time{})
-	case p.tls == nil && first[0] == 'P':
+	case p.allowsPlain && first[0] == 'P':
 		preface, err := conn.ahead.Peek(3)
 		if err == nil && string(preface) == "PRI" {
 			return grpc, conn, raw.SetDeadline(time.Time{})
 		}
 		return web, conn, errors.Join(err, raw.SetDeadline(time.Time{}))
-	case p.tls == nil:
+	case p.tls == nil, p.allowsPlain && first[0] != tlsHandshake:
 		return web, conn, raw.SetDeadline(time.Time{})
 	case first[0] != tlsHandshake: // the HTTP server tells the client that it needs TLS
 		return web, tls.Server(conn, p.tls), raw.SetDeadline(time.Time{})

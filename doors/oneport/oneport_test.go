@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rainsql/rainsql/doors"
 	"github.com/rainsql/rainsql/doors/oneport"
 )
 
@@ -21,7 +22,11 @@ func TestSplit(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		port := oneport.Split(l, conf)
+		var encryption *doors.TLS
+		if conf != nil {
+			encryption = &doors.TLS{Config: conf}
+		}
+		port := oneport.Split(l, encryption)
 		site := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { _, _ = io.Copy(w, r.Body) })}
 		ended := make(chan error, 1)
 		go func() { ended <- site.Serve(port.HTTP) }()

@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -22,7 +23,6 @@ type client struct {
 	server      *server
 	id          uint32 // with the key, by which another connection cancels a statement
 	key         []byte
-	token       string
 	database    string // as the client calls it: there is one, by any name
 
 	state      engine.SessionState // settings and names that later statements see
@@ -36,6 +36,10 @@ type client struct {
 	portals    map[string]*portal
 	surprises  map[string]types.Schema // by query: the columns that it had when it ran, where planning has guessed others
 
+	budget      *op.Memory      // of the process; may be nil
+	retained    *op.Reservation // for statements and portals
+	definitions *op.Reservation // for the names in state
+
 	stopWatch func() // ends watch, so that messages can be read
 
 	mu      sync.Mutex
@@ -48,8 +52,10 @@ func (s *server) serve(ctx context.Context, conn net.Conn) {
 	defer end(nil)
 	c := &client{
 		connection: newConnection(ctx, conn), server: s, statements: map[string]*prepared{}, portals: map[string]*portal{}, surprises: map[string]types.Schema{},
-		tx: transaction{status: 'I'},
+		tx: transaction{status: 'I'}, budget: s.access.Memory(),
 	}
+	c.retained, c.definitions = c.budget.Reserve("prepared statement or cursor"), c.budget.Reserve("session")
+	defer c.releaseMemory()
 	defer context.AfterFunc(ctx, func() { _ = c.SetReadDeadline(time.Unix(1, 0)) })() // it wakes a client's goroutine that waits for messages
 	defer c.closePortals(func(*portal) bool { return true })
 	err := c.converse()
@@ -109,6 +115,8 @@ func (c *client) handle(m pgproto3.FrontendMessage) error {
 			}
 		}
 		return c.ready()
+	case *droppedMessage:
+		return c.refuseDropped(m)
 	case *pgproto3.Sync:
 		c.skipping = false
 		return c.ready()

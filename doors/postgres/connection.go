@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -12,6 +13,9 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/rainsql/rainsql/doors"
+	"github.com/rainsql/rainsql/exec/op"
 )
 
 // Limits of a client's messages and pauses.
@@ -33,6 +37,10 @@ type connection struct {
 	in  *bufio.Reader
 	out []byte // messages that are to be sent
 	err error  // of the first message that could not be made, or sent
+
+	// These are set at login.
+	recheck func() error    // fails once the client's token has been revoked
+	message *op.Reservation // for the last message received, and what was parsed from it
 }
 
 func newConnection(ctx context.Context, conn net.Conn) *connection {
@@ -89,11 +97,18 @@ func (c *connection) receive(limit int) (pgproto3.FrontendMessage, error) {
 	if err := c.waitUntil(time.Time{}); err != nil {
 		return nil, err
 	}
+	c.message.Release()
 	kind, err := c.in.ReadByte()
+	if err == nil && c.recheck != nil && kind != 'X' {
+		err = c.recheck()
+	}
 	if err != nil {
 		return nil, err
 	}
 	body, err := c.receiveBody(limit)
+	if errors.As(err, new(*op.ExhaustedError)) {
+		return &droppedMessage{kind: kind, err: err}, nil
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +156,8 @@ func newMessage(kind byte) pgproto3.FrontendMessage {
 	return nil
 }
 
-// receiveBody reads the length and the body of a message. Memory grows with the bytes received.
+// receiveBody reads the length and the body of a message. Memory grows with the bytes received. If
+// there is not enough, it skips the rest of the message and returns an *op.ExhaustedError.
 func (c *connection) receiveBody(limit int) ([]byte, error) {
 	var size [4]byte
 	if err := c.readAll(size[:]); err != nil {
@@ -154,7 +170,14 @@ func (c *connection) receiveBody(limit int) ([]byte, error) {
 	body := make([]byte, 0, min(n, flushBytes))
 	for len(body) < n {
 		from := len(body)
-		body = append(body, make([]byte, min(n-from, max(from, flushBytes)))...)
+		more := min(n-from, max(from, flushBytes))
+		if n > flushBytes { // small messages, such as Sync and Close, must always get through
+			if err := c.message.Grow(doors.RequestMemory(more)); err != nil {
+				c.message.Release()
+				return nil, cmp.Or(c.discard(n-from), err)
+			}
+		}
+		body = append(body, make([]byte, more)...)
 		if err := c.readAll(body[from:]); err != nil {
 			return nil, err
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/doors"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
@@ -32,11 +33,19 @@ func (*copyIn) close() {}
 // execute implements action.
 func (q *copyIn) execute(ctx context.Context, _ delivery) (string, bool, error) {
 	c := q.client
+	if err := doors.RequireWriter(ctx); err != nil {
+		return "", false, err
+	}
+	memory := c.budget.Reserve("upload")
+	defer memory.Release()
+	if err := memory.Grow(doors.UploadMemory(-1)); err != nil {
+		return "", false, err
+	}
 	columns, _, err := c.inspect(ctx, q.source.selection(), nil, nil)
 	if err != nil {
 		return "", false, err
 	}
-	s, done, err := c.server.access.Open(ctx, c.token)
+	s, done, err := c.server.access.Open(ctx)
 	if err != nil {
 		return "", false, explain(err, nil)
 	}

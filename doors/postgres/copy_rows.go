@@ -35,6 +35,8 @@ func (d *copyData) Read(p []byte) (int, error) {
 		switch m := m.(type) {
 		case *pgproto3.CopyData:
 			d.rest = m.Data
+		case *droppedMessage:
+			return 0, m.err
 		case *pgproto3.CopyDone:
 			d.ended = true
 		case *pgproto3.CopyFail:

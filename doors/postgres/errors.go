@@ -13,6 +13,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/doors"
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/internal/connlimit"
 	"github.com/rainsql/rainsql/parser"
 )
 
@@ -92,7 +93,11 @@ func explain(err error, from *engineText) *sqlError {
 	case errors.As(err, &known):
 		return known
 	case errors.As(err, &diags) && len(diags.List) > 0:
-		return explainDiagnostics(diags, from)
+		explained := explainDiagnostics(diags, from)
+		if doors.IsDenied(err) {
+			explained.code = insufficientPrivilege
+		}
+		return explained
 	case errors.As(err, &fault):
 		bare := *fault
 		bare.Hint = ""
@@ -134,8 +139,10 @@ func stateOfFault(message string) string {
 // stateOf returns the SQLSTATE of an error that came while a statement ran.
 func stateOf(err error) string {
 	switch {
-	case errors.Is(err, doors.ErrDenied):
+	case doors.IsDenied(err):
 		return insufficientPrivilege
+	case errors.Is(err, connlimit.ErrTooMany):
+		return tooManyConnections
 	case errors.Is(err, doors.ErrLogin):
 		return invalidPassword
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
@@ -150,7 +157,7 @@ func stateOf(err error) string {
 	text := err.Error()
 	for _, f := range []struct{ words, code string }{
 		{"division by zero", divisionByZero}, {"divide by zero", divisionByZero}, {"out of range", numericOutOfRange}, {"overflow", numericOutOfRange},
-		{"does not fit", numericOutOfRange}, {"memory_limit", outOfMemory}, {"time_limit", queryCanceled}, {"cannot read", invalidTextRepresents}, {"more than one row", cardinalityViolation},
+		{"does not fit", numericOutOfRange}, {"memory_limit", outOfMemory}, {"--memory", outOfMemory}, {"--query-time", queryCanceled}, {"time_limit", queryCanceled}, {"cannot read", invalidTextRepresents}, {"more than one row", cardinalityViolation},
 	} {
 		if strings.Contains(text, f.words) {
 			return f.code

@@ -8,3 +8,6 @@ func SetPatience(d time.Duration) (restore func()) {
 	patience = d
 	return func() { patience = before }
 }
+
+// PausedBytes returns how many bytes of idle results are on disk.
+func PausedBytes() int64 { return totalPausedBytes.Load() }

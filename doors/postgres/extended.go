@@ -17,6 +17,8 @@ type prepared struct {
 	columns types.Schema // that the client was told; nil: none
 	asked   bool         // oids have no 0 any more
 	bytes   int          // of its text
+
+	reserved int64 // in client.retained
 }
 
 // portal is a statement with values for its parameters, or a cursor.
@@ -26,6 +28,8 @@ type portal struct {
 	formats []int16
 	holds   bool // it outlasts its transaction
 	isNew   bool // its transaction is still open
+
+	reserved int64 // in client.retained
 }
 
 // The most statements and portals that a client has at a time.
@@ -45,9 +49,14 @@ func (c *client) closePortals(which func(*portal) bool) {
 }
 
 func (c *client) closePortal(name string) {
-	if p := c.portals[name]; p != nil && p.action != nil {
+	p := c.portals[name]
+	if p == nil {
+		return
+	}
+	if p.action != nil {
 		p.action.close()
 	}
+	c.retained.Shrink(p.reserved)
 	delete(c.portals, name)
 }
 
@@ -67,7 +76,7 @@ func (c *client) extended(m pgproto3.FrontendMessage) error {
 		return c.execute(m)
 	case *pgproto3.Close:
 		if m.ObjectType == 'S' {
-			delete(c.statements, m.Name)
+			c.removeStatement(m.Name)
 		} else {
 			c.closePortal(m.Name)
 		}
@@ -78,13 +87,15 @@ func (c *client) extended(m pgproto3.FrontendMessage) error {
 }
 
 func (c *client) parse(m *pgproto3.Parse) error {
-	list := splitStatements(m.Query)
+	list, err := splitStatements(m.Query, c.message)
+	if err != nil {
+		return err
+	}
 	if len(list) > 1 {
 		return refuse(syntaxError, "send them one by one", "cannot insert multiple commands into a prepared statement")
 	}
 	p := &prepared{oids: m.ParameterOIDs, bytes: len(m.Query)}
 	if len(list) == 1 {
-		var err error
 		if p.plan, err = c.plan(&words{statement: list[0]}); err != nil {
 			return err
 		}
@@ -117,6 +128,11 @@ func (c *client) addStatement(name string, p *prepared) error {
 			}
 			p.oids = append(p.oids, make([]uint32, max(n-len(p.oids), 0))...)
 		}
+	}
+	c.removeStatement(name)
+	p.reserved = preparedBytes + 2*int64(p.bytes) + parameterBytes*int64(len(p.oids))
+	if err := c.retained.Grow(p.reserved); err != nil {
+		return err
 	}
 	c.statements[name] = p
 	return nil
@@ -151,6 +167,13 @@ func (c *client) addPortal(name string, p *portal) error {
 	case len(c.portals) >= maxPortals:
 		return refuse("54000", "CLOSE ALL", "there are %d cursors", maxPortals)
 	}
+	if q, ok := p.action.(*query); ok {
+		p.reserved += 2 * int64(len(q.text.sent)) // it outlives its prepared statement
+	}
+	p.reserved += portalBytes
+	if err := c.retained.Grow(p.reserved); err != nil {
+		return err
+	}
 	c.portals[name] = p
 	return nil
 }
@@ -161,6 +184,9 @@ func (c *client) bind(m *pgproto3.Bind) error {
 		return err
 	}
 	p := &portal{formats: m.ResultFormatCodes, isNew: true}
+	for _, value := range m.Parameters {
+		p.reserved += parameterBytes + 2*int64(len(value))
+	}
 	if p.plan = st.plan; p.plan != nil {
 		if err := c.checkTransaction(p.plan); err != nil {
 			return err
@@ -244,7 +270,7 @@ func (c *client) findTypes(st *prepared) error {
 
 // inspect returns the columns of a text, without running it, and the types that it asks of parameters that have none. Parameters without values get the types that are declared, or those that their places ask for.
 func (c *client) inspect(ctx context.Context, text *engineText, params []parameter, oids []uint32) (types.Schema, []types.Type, error) {
-	s, done, err := c.server.access.Open(ctx, c.token)
+	s, done, err := c.server.access.Open(ctx)
 	if err != nil {
 		return nil, nil, explain(err, nil)
 	}

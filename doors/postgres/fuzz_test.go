@@ -34,8 +34,12 @@ func FuzzStatement(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		c := &client{statements: map[string]*prepared{"p": {}}, portals: map[string]*portal{}, settings: settings{}, tx: transaction{status: 'I'}}
-		for _, st := range splitStatements(text) {
+		c := &client{connection: &connection{ctx: t.Context()}, statements: map[string]*prepared{"p": {}}, portals: map[string]*portal{}, settings: settings{}, tx: transaction{status: 'I'}}
+		list, err := splitStatements(text, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, st := range list {
 			p, err := c.plan(&words{statement: st})
 			if err != nil {
 				if known := explain(err, nil); known.position > len(text)+1 {

@@ -3,6 +3,7 @@ package postgres
 import (
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
@@ -12,12 +13,21 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// How long a query waits for a client that fetches nothing. After that its other rows go to disk, so that it ends, and others get its memory and its slots in
-// the cluster.
+// patience is how long a query waits for a client that fetches nothing. After that its remaining rows
+// go to disk, so that it ends and frees its memory and its slots.
 var patience = maxPause
 
-// maxPausedBytes is how much of a result goes to disk.
-const maxPausedBytes = 4 << 30
+// pressureCheckInterval is how often an idle result checks whether the server is short of memory. If
+// so, it goes to disk early.
+const pressureCheckInterval = 100 * time.Millisecond
+
+// Limits on the rows on disk: of one result, and of all in the process.
+const (
+	maxPausedBytes      = 4 << 30
+	maxTotalPausedBytes = 16 << 30
+)
+
+var totalPausedBytes atomic.Int64
 
 // pausedRows are the rows of a result whose client has paused, on disk. The client's goroutine reads them while another adds more.
 type pausedRows struct {
@@ -37,7 +47,8 @@ func (r *result) pause() {
 	case <-r.ended:
 	default:
 		if r.paused == nil && r.timer == nil {
-			r.timer = time.AfterFunc(patience, r.putOnDisk)
+			r.since = time.Now()
+			r.timer = time.AfterFunc(min(patience, pressureCheckInterval), r.putOnDisk)
 		}
 	}
 }
@@ -52,10 +63,16 @@ func (r *result) resume() {
 	}
 }
 
-// putOnDisk takes the engine's rows in place of the client, until there are no more.
+// putOnDisk takes the engine's rows in place of the client until there are no more, provided that the
+// client has been idle for long or memory is short.
 func (r *result) putOnDisk() {
 	r.turn.Lock()
 	if r.timer == nil || r.paused != nil { // the client is back
+		r.turn.Unlock()
+		return
+	}
+	if left := patience - time.Since(r.since); left > 0 && !r.budget.IsUnderPressure() {
+		r.timer.Reset(min(left, pressureCheckInterval))
 		r.turn.Unlock()
 		return
 	}
@@ -87,7 +104,8 @@ func (r *result) putOnDisk() {
 	}
 }
 
-var errPaused = refuse("54000", "fetch them sooner, or fewer", "the rows of a cursor that waits for its client take more than %d GB on disk", maxPausedBytes>>30)
+var errPaused = refuse("54000", "fetch the rows sooner, or select fewer", "the unfetched rows of a cursor take more than %d GB on disk, or those of all cursors more than %d GB",
+	maxPausedBytes>>30, maxTotalPausedBytes>>30)
 
 // add appends a batch to the file.
 func (p *pausedRows) add(b batch) {
@@ -95,10 +113,12 @@ func (p *pausedRows) add(b batch) {
 	defer p.mu.Unlock()
 	switch {
 	case p.err != nil:
-	case p.file.Size() > maxPausedBytes:
+	case p.file.Size() > maxPausedBytes, totalPausedBytes.Load() > maxTotalPausedBytes:
 		p.err = errPaused
 	default:
+		before := p.file.Size()
 		p.err = p.file.Append(memory.DefaultAllocator, spill.BatchTag{}, &op.Batch{Cols: b.columns, Rows: b.rows})
+		totalPausedBytes.Add(p.file.Size() - before)
 	}
 	p.more.Broadcast()
 }
@@ -136,5 +156,6 @@ func (p *pausedRows) close() error {
 	if p.file == nil {
 		return nil
 	}
+	totalPausedBytes.Add(-p.file.Size())
 	return errors.Join(p.err, p.file.Close())
 }

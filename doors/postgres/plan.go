@@ -46,7 +46,7 @@ func (c *client) plan(w *words) (*plan, error) {
 func (c *client) planQuery(w *words, end int) (*plan, error) {
 	p := &plan{text: w.engineText(w.at, end)}
 	var err error
-	if p.kind, err = kindOf(w, p.text); err != nil {
+	if p.kind, err = c.kindOf(w, p.text); err != nil {
 		return nil, explain(err, p.text)
 	}
 	p.begin = func(params []parameter) (action, error) {
@@ -65,7 +65,10 @@ func (c *client) checkTransaction(p *plan) error {
 
 // runText runs the statements of a text one after the other, until one fails.
 func (c *client) runText(text string) error {
-	list := splitStatements(text)
+	list, err := splitStatements(text, c.message)
+	if err != nil {
+		return err
+	}
 	if len(list) == 0 {
 		c.send(&pgproto3.EmptyQueryResponse{})
 	}

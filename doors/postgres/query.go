@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/alecthomas/participle/v2/lexer"
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"github.com/rainsql/rainsql/doors"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
@@ -52,9 +54,20 @@ type kind struct {
 	defines bool // later statements depend on it
 }
 
-// kindOf returns the kind of a statement of the engine, or its faults of grammar.
-func kindOf(w *words, q *engineText) (kind, error) {
-	script, err := parser.Parse("query", q.sql)
+// kindOf returns the kind of a statement of the engine, or its syntax errors.
+func (c *client) kindOf(w *words, q *engineText) (kind, error) {
+	memory := c.budget.Reserve("parsing")
+	defer memory.Release()
+	script, err := parser.ParseContext(c.ctx, lexer.Position{Filename: "query", Line: 1, Column: 1}, q.sql, parser.Options{
+		PackRows: true,
+		Reserve: func(bytes int64) error {
+			if bytes < 0 {
+				memory.Shrink(-bytes)
+				return nil
+			}
+			return memory.Grow(bytes)
+		},
+	})
 	if err != nil || len(script.Statements) != 1 {
 		return kind{}, err
 	}
@@ -161,6 +174,9 @@ func (q *query) execute(ctx context.Context, to delivery) (string, bool, error) 
 func (q *query) finish(rows int64) (string, bool, error) {
 	q.client.sendNotices(q.result)
 	if q.kind.defines {
+		if err := q.client.definitions.Grow(doors.DefinitionMemory(q.text.sql)); err != nil {
+			return "", false, err
+		}
 		q.client.state = q.result.state
 	}
 	if !q.kind.rows {

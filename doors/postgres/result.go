@@ -12,6 +12,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -21,6 +22,7 @@ type result struct {
 	text   *engineText
 	cancel context.CancelCauseFunc
 	ctx    context.Context
+	budget *op.Memory // of the process; may be nil
 
 	known chan struct{} // closed when the columns are known, or there are none
 	once  sync.Once
@@ -41,6 +43,7 @@ type result struct {
 	now    batch       // the rows at hand
 	at     int         // the next of them
 	timer  *time.Timer // runs while the client fetches nothing
+	since  time.Time   // when the timer was started
 	paused *pausedRows // nil: the client has not paused for long
 }
 
@@ -55,7 +58,8 @@ type batch struct {
 func (c *client) run(text *engineText, params []parameter) *result {
 	r := &result{text: text, known: make(chan struct{}), given: make(chan batch), taken: make(chan struct{}), ended: make(chan struct{})}
 	r.ctx, r.cancel = context.WithCancelCause(c.ctx)
-	state, token, identity := c.state, c.token, c.identity()
+	r.budget = c.budget
+	state, identity := c.state, c.identity()
 	go func() {
 		defer close(r.ended)
 		defer r.know()
@@ -64,7 +68,7 @@ func (c *client) run(text *engineText, params []parameter) *result {
 				r.err = &sqlError{code: internalError, message: fmt.Sprint("internal error: ", p), detail: string(debug.Stack())}
 			}
 		}()
-		s, done, err := c.server.access.Open(r.ctx, token)
+		s, done, err := c.server.access.Open(r.ctx)
 		if err != nil {
 			r.err = err
 			return

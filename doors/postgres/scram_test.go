@@ -16,19 +16,21 @@ import (
 
 // scramAccess knows one token, which is called reports.
 type scramAccess struct {
+	doors.Access
 	engine *engine.Engine
 	keys   identity.ScramKeys
 	opened []string
 }
 
-func (*scramAccess) NeedsToken() bool { return true }
-
-func (a *scramAccess) Open(_ context.Context, token string) (*engine.Session, func(error) error, error) {
-	a.opened = append(a.opened, token)
-	if token != "ticket" {
-		return nil, nil, doors.ErrLogin
+func (a *scramAccess) Identify(c doors.Credentials) (doors.Caller, error) {
+	if c.Token == "" {
+		return doors.Caller{}, doors.ErrLogin
 	}
-	return a.engine.NewSession(nil), func(err error) error { return err }, nil
+	a.opened = append(a.opened, c.Token)
+	if c.Token != "ticket" {
+		return doors.Caller{}, doors.ErrUnknownToken
+	}
+	return doors.Caller{Name: "reports", Role: "read", Token: c.Token}, nil
 }
 
 func (a *scramAccess) ScramKeys(name string) (doors.ScramKeys, string, bool) {
@@ -42,6 +44,7 @@ func TestScram(t *testing.T) {
 		t.Fatal(err)
 	}
 	access := &scramAccess{engine: engine.New(engine.Config{}), keys: keys}
+	access.Access = doors.Open(access.engine)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

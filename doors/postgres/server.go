@@ -1,9 +1,10 @@
 // Package postgres answers the clients of PostgreSQL: psql, drivers, dashboards. It speaks version 3 of their protocol, and runs each statement in a session of
 // the engine that goes on from the one before.
 //
-// A client's messages are handled by one goroutine. A statement that gives rows runs in a second one, which waits while its rows are on their way: so a client
-// that reads slowly, or a cursor that nothing is fetched from, holds the query back, and memory for one batch of rows. A third watches the connection while a
-// statement runs, since its end ends the statement.
+// One goroutine handles a client's messages. A statement that returns rows runs in a second one, which
+// waits while its rows are sent. So a slow client or an idle cursor holds the query back, along with
+// its buffers, until the remaining rows are moved to disk (paused_rows.go). A third goroutine watches
+// the connection while a statement runs, since a disconnect cancels the statement.
 package postgres
 
 import (
@@ -23,19 +24,20 @@ import (
 const maxClients = 1000
 
 type server struct {
-	access doors.Access
-	tls    *tls.Config // nil: there is none
+	access   doors.Access
+	tls      *tls.Config // nil: there is none
+	needsTLS bool        // for a login with a token
 
 	mu      sync.Mutex
 	clients map[uint32]*client // by the number that cancels their statements
 }
 
-// Serve answers the clients of a listener until it is closed, or ctx ends, which ends all conversations. conf is nil where there are no certificates;
-// otherwise tokens are only taken by TLS.
-func Serve(ctx context.Context, l net.Listener, access doors.Access, conf *tls.Config) error {
+// Serve serves the clients of a listener until it is closed or ctx ends, which closes all
+// connections. encryption is nil where there are no certificates.
+func Serve(ctx context.Context, l net.Listener, access doors.Access, encryption *doors.TLS) error {
 	s := &server{access: access, clients: map[uint32]*client{}}
-	if conf != nil {
-		s.tls = conf.Clone()
+	if encryption != nil {
+		s.tls, s.needsTLS = encryption.Config.Clone(), !encryption.Optional
 		s.tls.NextProtos = []string{"postgresql"}
 	}
 	ctx, end := context.WithCancelCause(ctx)

@@ -30,9 +30,9 @@ func (c *client) sessionCommand(w *words) (func() (string, error), error) {
 		w.accept("PREPARE")
 		return c.named(w, "DEALLOCATE", func(name string) error {
 			_, err := c.findStatement(name)
-			delete(c.statements, name)
+			c.removeStatement(name)
 			return err
-		}, func() { clear(c.statements) })
+		}, c.removeAllStatements)
 	case w.accept("CLOSE"):
 		return c.named(w, "CLOSE CURSOR", func(name string) error {
 			_, err := c.findCursor(name)
@@ -233,7 +233,8 @@ func (c *client) discard(what string) (string, error) {
 		return "", refuse(activeTransaction, "", "DISCARD ALL cannot run inside a transaction block")
 	}
 	c.closePortals(func(*portal) bool { return true })
-	clear(c.statements)
+	c.removeAllStatements()
+	c.definitions.Release()
 	settings := c.state
 	c.state = engine.SessionState{}
 	for _, s := range analyze.Settings() {

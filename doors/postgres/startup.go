@@ -2,7 +2,6 @@ package postgres
 
 import (
 	"cmp"
-	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -89,11 +88,11 @@ func (c *client) greet(version uint32, body []byte) error {
 	if version&0xffff > 0 || len(unknown) > 0 {
 		c.send(&pgproto3.NegotiateProtocolVersion{UnrecognizedOptions: unknown})
 	}
-	if !c.server.add(c) {
-		return refuse(tooManyConnections, "close some", "there are %d connections already", maxClients)
-	}
 	if err := c.login(hello.Parameters["user"]); err != nil {
 		return err
+	}
+	if !c.server.add(c) {
+		return refuse(tooManyConnections, "close some", "there are %d connections already", maxClients)
 	}
 	c.send(&pgproto3.AuthenticationOk{})
 	c.settings = settings{}
@@ -108,34 +107,35 @@ func (c *client) greet(version uint32, body []byte) error {
 	return c.flush()
 }
 
-// login checks the client's token. Without tokens, the client must be a program of this machine.
+// login authenticates the client. It asks for a password only if the connection alone is not enough.
 func (c *client) login(user string) error {
-	if !c.server.access.NeedsToken() {
-		if !doors.IsLocal(c.RemoteAddr().String()) {
-			return refuse(invalidAuthorization, "make certificates, by which clients log in: rainsql cert --help", "this server has no certificates, and so answers programs of its own machine only")
+	credentials := doors.Credentials{RemoteAddr: c.RemoteAddr().String(), LocalAddr: c.LocalAddr()}
+	ctx, err := doors.Authenticate(c.ctx, c.server.access, credentials)
+	if errors.Is(err, doors.ErrLogin) {
+		if c.server.needsTLS && !c.isSecure() {
+			return refuse(invalidAuthorization, "connect with sslmode=require, or better verify-full with the ca.pem of the cluster", "a token is only taken by TLS")
 		}
-		return nil
-	}
-	if c.server.tls != nil && !c.isSecure() {
-		return refuse(invalidAuthorization, "connect with sslmode=require, or better verify-full with the ca.pem of the cluster", "a token is only taken by TLS")
-	}
-	token, err := c.askPassword(user)
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(c.ctx, maxLoginTime)
-	defer cancel()
-	_, done, err := c.server.access.Open(ctx, token)
-	if err == nil {
-		err = done(nil)
+		if credentials.Token, err = c.askPassword(user); err != nil {
+			return err
+		}
+		ctx, err = doors.Authenticate(c.ctx, c.server.access, credentials)
 	}
 	switch {
+	case errors.Is(err, doors.ErrRemote):
+		return refuse(invalidAuthorization, "create certificates, so that clients can log in: rainsql cert --help", "%v", err)
 	case errors.Is(err, doors.ErrLogin), errors.Is(err, doors.ErrDenied):
 		return refuse(invalidPassword, passwordHint, "password authentication failed: %v", err)
 	case err != nil:
 		return explain(err, nil)
 	}
-	c.token = token
+	c.ctx = ctx
+	c.recheck = func() error {
+		if err := c.server.access.Recheck(doors.CallerOf(ctx)); err != nil {
+			return refuse(invalidAuthorization, "", "terminating connection: %v", err)
+		}
+		return nil
+	}
+	c.message = c.budget.Reserve("request")
 	return nil
 }
 

@@ -8,31 +8,58 @@ import (
 
 	"github.com/alecthomas/participle/v2/lexer"
 
+	"github.com/rainsql/rainsql/doors"
+	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// statement is one of a text that a client has sent. Its tokens are without comments, and end with one that is not part of it.
+// statement is one statement of a text that a client has sent. Its tokens exclude comments, and end
+// with the semicolon or end-of-file token after it.
 type statement struct {
 	text   string // all that was sent
 	tokens []lexer.Token
 }
 
-// splitStatements splits a text at its semicolons, without empty statements. The engine reports characters that form no token.
-func splitStatements(text string) []*statement {
-	tokens, _ := lex.Tokens("query", text)
-	tokens = slices.DeleteFunc(tokens, func(t lexer.Token) bool { return t.Type == lex.Comment })
+// keptTokens is how many tokens of a statement for the engine are kept in full. After them only
+// parameters matter here, and a bulk INSERT can have millions of tokens.
+const keptTokens = 1000
+
+// isForEngine reports whether a statement that starts with this token is passed on whole.
+func isForEngine(first lexer.Token) bool {
+	return slices.Contains([]string{"SELECT", "INSERT", "WITH", "VALUES", "FROM", "CREATE"}, strings.ToUpper(first.Value))
+}
+
+// splitStatements splits a text at its semicolons, and drops empty statements. It charges the tokens
+// of a long text to memory.
+func splitStatements(text string, memory *op.Reservation) ([]*statement, error) {
+	const chunkBytes = 64 << 10
 	var list []*statement
-	from := 0
-	for i, t := range tokens {
-		if !t.EOF() && (t.Type != lex.Op || t.Value != ";") {
+	var tokens []lexer.Token
+	var uncharged int64
+	dropsRest := false
+	for t := range doors.Tokens(text) {
+		isEnd := t.EOF() || t.Type == lex.Op && t.Value == ";"
+		switch {
+		case isEnd && len(tokens) == 0:
 			continue
+		case isEnd:
+			list = append(list, &statement{text, append(tokens, t)})
+			tokens, dropsRest = nil, false
+			uncharged += statementBytes
+		case dropsRest && t.Type != lex.Param && tokens[len(tokens)-1].Type != lex.Param:
+			continue
+		default:
+			tokens = append(tokens, t)
+			dropsRest = dropsRest || len(tokens) == keptTokens && isForEngine(tokens[0])
 		}
-		if i > from {
-			list = append(list, &statement{text, tokens[from : i+1]})
+		if uncharged += tokenBytes; uncharged >= chunkBytes {
+			if err := memory.Grow(uncharged); err != nil {
+				return nil, err
+			}
+			uncharged = 0
 		}
-		from = i + 1
 	}
-	return list
+	return list, nil
 }
 
 // engineText is a statement, or a part of one, as the engine gets it. Parameters have names there: $_1 in place of $1.

@@ -6,9 +6,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/alecthomas/participle/v2/lexer"
+
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/parser/lex"
 )
 
 // Files are the files of a job, by their paths.
@@ -16,6 +19,8 @@ type Files struct {
 	Follows  []string // patterns among them
 	Writes   []string // by INTO, TEE INTO and LATE INTO; a folder ends with a slash
 	Replaces []string // those of Writes that each epoch writes anew: tables that are kept up to date
+
+	RunsProgram bool // the text has TRANSFORM USING EXEC
 }
 
 // InText returns the files of a job. A text that cannot be read has none.
@@ -24,7 +29,8 @@ func InText(text string, params map[string]string) Files {
 	if err != nil || len(script.Statements) == 0 {
 		return Files{}
 	}
-	r := fileCollector{params: params, lets: map[string]*ast.Pipeline{}}
+	r := fileCollector{params: params, lets: map[string]*ast.Pipeline{}, visited: map[*ast.Pipeline]rowFlow{}}
+	r.files.RunsProgram = runsProgram(text)
 	for _, st := range script.Statements {
 		switch b := st.Body.(type) {
 		case *ast.Let:
@@ -36,7 +42,24 @@ func InText(text string, params map[string]string) Files {
 	return r.files
 }
 
+// runsProgram looks at tokens, so that it also finds programs in subqueries and functions.
+func runsProgram(text string) bool {
+	tokens, _ := lex.Tokens("", text)
+	tokens = slices.DeleteFunc(tokens, func(t lexer.Token) bool { return t.Type == lex.Comment })
+	for i := 2; i < len(tokens); i++ {
+		isWord := func(back int, word string) bool {
+			return tokens[i-back].Type != lex.String && strings.EqualFold(tokens[i-back].Value, word)
+		}
+		if isWord(2, "USING") && isWord(1, "EXEC") && (tokens[i].Type == lex.String || tokens[i].Type == lex.Param) {
+			return true
+		}
+	}
+	return false
+}
+
 type fileCollector struct {
+	visited map[*ast.Pipeline]rowFlow // so that LETs which use one another twice take linear time
+
 	params map[string]string
 	lets   map[string]*ast.Pipeline
 	depth  int // of LETs within LETs
@@ -54,14 +77,17 @@ type rowFlow struct {
 }
 
 func (r *fileCollector) pipeline(p *ast.Pipeline) rowFlow {
-	if r.depth++; r.depth > maxLetDepth {
-		return rowFlow{}
+	if flow, ok := r.visited[p]; ok || r.depth >= maxLetDepth {
+		return flow
 	}
+	r.visited[p] = rowFlow{} // ends a LET that names itself
+	r.depth++
 	defer func() { r.depth-- }()
 	now := r.source(p.From)
 	for _, v := range p.Verbs {
 		now = r.verb(v, now)
 	}
+	r.visited[p] = now
 	return now
 }
 

@@ -30,7 +30,18 @@ func (Codec) Marshal(m any) (mem.BufferSlice, error) {
 }
 
 // Unmarshal implements encoding.CodecV2.
-func (Codec) Unmarshal(data mem.BufferSlice, m any) error { return Unmarshal(data.Materialize(), m) }
+func (Codec) Unmarshal(data mem.BufferSlice, m any) error {
+	if sized, ok := m.(*Sized); ok {
+		sized.Bytes, m = data.Len(), sized.Message
+	}
+	return Unmarshal(data.Materialize(), m)
+}
+
+// Sized wraps a message to be received, so that Codec reports its encoded size.
+type Sized struct {
+	Message any
+	Bytes   int
+}
 
 // Marshal encodes the message that m points to.
 func Marshal(m any) []byte { return appendMessage(nil, reflect.ValueOf(m).Elem()) }

@@ -128,13 +128,12 @@ func TestMemory(t *testing.T) {
 		t.Skip("servers are processes of their own, which the race detector does not see")
 	}
 	const soon = 30 * time.Second // for a small query, while the others have all slots
-	clients, memory, span, seed := 4, int64(256_000_000), 5*time.Second, uint64(1)
+	clients, memory, span, seed := 8, int64(256_000_000), 5*time.Second, uint64(1)
 	if *chaos > 0 {
-		clients, memory, span, seed = 8, 2_000_000_000, *chaos, rand.Uint64()
+		memory, span, seed = 2_000_000_000, *chaos, rand.Uint64()
 		t.Logf("seed %d", seed)
 	}
-	// What queries hold is within --memory; the rest is the program itself, files, batches on their way, and garbage.
-	most := memory + memory/4 + 256<<20
+	most := memory + max(memory/4, 128_000_000) // the headroom that the manual asks for
 	c := New(t, program(t), Options{Servers: 3, Args: []string{"--memory", fmt.Sprint(memory)}})
 	q := newQuerying(t, c, 10_000)
 	for _, s := range c.Servers {

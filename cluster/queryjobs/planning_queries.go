@@ -1,0 +1,92 @@
+package queryjobs
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/queryjobs/report"
+	"github.com/rainsql/rainsql/cluster/state"
+)
+
+// StatusPlanning is the status of a query that a server is still parsing or planning.
+const StatusPlanning = "planning"
+
+// minListedPlanning is how long planning must take to be listed. Otherwise SHOW JOBS, which reads
+// the list while it is planned, would show itself.
+const minListedPlanning = 200 * time.Millisecond
+
+// planningQueries are the queries that this server plans for its HTTP, PostgreSQL and Flight SQL
+// clients. They are not jobs yet, but can be listed and cancelled like jobs.
+type planningQueries struct {
+	mu   sync.Mutex
+	byID map[uint64]*planningQuery
+}
+
+type planningQuery struct {
+	user, text string
+	began      time.Time
+	cancel     context.CancelCauseFunc
+}
+
+// BeginPlanning lists a query as being planned until end is called. The returned context ends when
+// the query is cancelled or planning exceeds the server's time limit.
+func (g *Gateway) BeginPlanning(ctx context.Context, user, text string) (_ context.Context, end func()) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	stopTimer := func() bool { return true }
+	if limit := g.cfg.QueryTimeout; limit > 0 {
+		stopTimer = time.AfterFunc(limit, func() { cancel(timeLimitError(limit)) }).Stop
+	}
+	id, p := g.unlogged.newID(), &g.planning
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.byID == nil {
+		p.byID = map[uint64]*planningQuery{}
+	}
+	p.byID[id] = &planningQuery{user: user, text: state.Truncate(text), began: time.Now(), cancel: cancel}
+	return ctx, func() {
+		stopTimer()
+		cancel(nil)
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		delete(p.byID, id)
+	}
+}
+
+// planningJobs returns the query with an id in full or, for 0, all with shortened texts.
+func (g *Gateway) planningJobs(only uint64) (list []*api.JobInfo) {
+	self := g.cfg.Self.Node
+	g.planning.mu.Lock()
+	defer g.planning.mu.Unlock()
+	for id, q := range g.planning.byID {
+		if id != only && (only != 0 || time.Since(q.began) < minListedPlanning) {
+			continue
+		}
+		info := &api.JobInfo{
+			Id: id, Status: StatusPlanning, User: q.user, Text: q.text,
+			SubmittedMicros: q.began.UnixMicro(), BeganMicros: q.began.UnixMicro(),
+			Gateway: self[:], GatewayName: report.NodeName(g.cfg.Log.State(), self),
+		}
+		if only == 0 {
+			info.Text = report.Shorten(q.text)
+		}
+		list = append(list, info)
+	}
+	return list
+}
+
+// cancelPlanning ends the planning of a query. It returns nil if there is none with that id.
+func (g *Gateway) cancelPlanning(id uint64, reason string) *api.JobInfo {
+	list := g.planningJobs(id)
+	g.planning.mu.Lock()
+	defer g.planning.mu.Unlock()
+	q := g.planning.byID[id]
+	if q == nil || len(list) == 0 {
+		return nil
+	}
+	q.cancel(fmt.Errorf("the job was cancelled: %s", reason))
+	list[0].Status, list[0].Reason = state.Cancelled.String(), reason
+	return list[0]
+}

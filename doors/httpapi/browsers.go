@@ -1,0 +1,53 @@
+package httpapi
+
+import (
+	"net"
+	"net/http"
+	"net/netip"
+	"net/url"
+	"strings"
+)
+
+// checkSite refuses requests that a page of another site made a browser send. Browsers omit
+// Sec-Fetch-Site for some hosts and Origin for images, so every available hint is checked.
+func checkSite(r *http.Request, localOnly bool) error {
+	isForeign := func(header string) bool {
+		value := r.Header.Get(header)
+		from, err := url.Parse(value)
+		return value != "" && (err != nil || !strings.EqualFold(from.Host, r.Host))
+	}
+	site := r.Header.Get("Sec-Fetch-Site")
+	// Where a token is needed, a foreign page has none, and proxies need not rewrite Referer.
+	if site != "" && site != "none" && site != "same-origin" || isForeign("Origin") || localOnly && isForeign("Referer") {
+		return Refuse(http.StatusForbidden, "requests from a page of another site are not allowed")
+	}
+	host := r.Host
+	if name, _, err := net.SplitHostPort(host); err == nil {
+		host = name
+	}
+	if localOnly && !isLoopbackName(host) {
+		return Refuse(http.StatusForbidden, "the host %q is not a loopback name: use localhost or 127.0.0.1", host)
+	}
+	return nil
+}
+
+func isLoopbackName(host string) bool {
+	ip, err := netip.ParseAddr(strings.Trim(host, "[]"))
+	return strings.EqualFold(host, "localhost") || err == nil && ip.Unmap().IsLoopback()
+}
+
+// mayBeUnintended reports whether a request is a GET that a browser, a link preview or a proxy may
+// have sent or repeated without the user's intent. Scripts do not send these headers.
+func mayBeUnintended(r *http.Request) bool {
+	if r.Method != http.MethodGet {
+		return false
+	}
+	for _, header := range []string{"Sec-Fetch-Site", "Sec-Fetch-Dest", "Sec-Purpose", "Referer", "Via"} {
+		if r.Header.Get(header) != "" {
+			return true
+		}
+	}
+	agent := strings.ToLower(r.UserAgent())
+	isBrowser := strings.HasPrefix(agent, "mozilla/") && !strings.Contains(agent, "powershell/")
+	return isBrowser || strings.Contains(agent, "bot") || strings.Contains(r.Header.Get("Accept"), "image/")
+}
