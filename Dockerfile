@@ -1,4 +1,4 @@
-# An image that holds nothing but the binary:
+# An image that holds only the binary and root certificates:
 #
 #   docker build -t rainsql --build-arg VERSION=v1.2.3 .
 #   docker run --rm -v "$PWD:/work" rainsql -c "FROM './visits.csv' LIMIT 5"
@@ -20,8 +20,9 @@ RUN CGO_ENABLED=0 GOOS=$TARGETOS GOARCH=$TARGETARCH \
  && mkdir -p /user/data /user/work /user/tmp \
  && chmod 1777 /user/tmp
 
-# Nothing is fetched over TLS, so there are no certificates; time zones are in the binary.
+# https:// and s3:// need root certificates. Time zones are embedded in the binary.
 FROM scratch
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
 COPY --from=build /system/ /
 COPY --from=build --chown=65532:65532 /user/ /
 ENV XDG_DATA_HOME=/data HOME=/data
