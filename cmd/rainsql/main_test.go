@@ -112,7 +112,11 @@ func TestCommandLine(t *testing.T) {
 		{name: "a text that the shell cut", args: []string{"-c", "FROM './a.csv' TRANSFORM order", "date LIMIT 1"}, code: 2, errsPrefix: true,
 			errs: "rainsql: the text behind -c ends before \"date LIMIT 1\", at a blank or a quote: write it in double quotes, names within it as \\\"order date\\\": -c \"FROM"},
 		{name: "unknown format", args: []string{"-c", "", "--format", "jsno"}, code: 2, errs: "rainsql: unknown format \"jsno\": did you mean \"json\"?\n" + useHint},
-		{name: "a misspelt parameter", args: []string{"-f", "q.rql", "--param", "n=2", "--param", "nn=2"}, code: 2, errs: "rainsql: --param nn: no query has $nn; did you mean n?\n" + useHint},
+		{name: "a misspelt parameter", args: []string{"-f", "q.rql", "--param", "n=2", "--param", "nn=2"}, out: "a,b\n2,\n",
+			errs: "rainsql: warning: --param nn is unused: no query refers to $nn; did you mean n?\n"},
+		{name: "unused parameters", args: []string{"-c", "TRANSFORM 1 AS a", "--param", "to=2", "--param", "from=1"}, out: "a\n1\n",
+			errs: "rainsql: warning: --param from is unused: no query refers to $from\n" +
+				"rainsql: warning: --param to is unused: no query refers to $to\n"},
 		{name: "half a parameter", args: []string{"-c", "", "--param", "x"}, code: 2, errs: "rainsql: --param \"x\": write --param name=value\n" + useHint},
 		{name: "unknown setting", args: []string{"-c", "", "--set", "x=1"}, code: 2, errsPrefix: true, errs: "rainsql: no setting \"x\": there are parallelism"},
 		{name: "unknown data set", args: []string{"gen", "sings"}, code: 2, errs: "rainsql: no data set \"sings\": there are signs and nexmark\n" + useHint},

@@ -3,23 +3,30 @@ package main
 import (
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 
 	"github.com/rainsql/rainsql/internal/suggest"
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// checkParams refuses a --param whose name no script has: it is misspelt, and the scripts would run without its value. What standard
-// input has is not known yet.
-func (q *queryFlags) checkParams(given map[string]string) error {
+// warnUnusedParams reports each --param that no script refers to, since it may be misspelled. It is
+// not an error: callers pass one set of parameters to many scripts. Only regular files are checked,
+// because reading standard input or a pipe here would consume the script.
+func (q *queryFlags) warnUnusedParams(given map[string]string) {
+	if len(given) == 0 || len(q.scripts) == 0 {
+		return
+	}
 	used := map[string]bool{}
 	for _, sc := range q.scripts {
-		if sc.file == "-" {
-			return nil
+		if sc.file != "-c" {
+			if info, err := os.Stat(sc.file); sc.file == "-" || err != nil || !info.Mode().IsRegular() {
+				return
+			}
 		}
 		_, text, err := q.read(sc)
 		if err != nil {
-			return err
+			return // reported when the script runs
 		}
 		tokens, _ := lex.Tokens("", text)
 		for _, t := range tokens {
@@ -29,14 +36,13 @@ func (q *queryFlags) checkParams(given map[string]string) error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
-		if used[name] || len(q.scripts) == 0 {
+		if used[name] {
 			continue
 		}
 		hint := ""
 		if near := suggest.Nearest(name, slices.Sorted(maps.Keys(used))); near != "" {
 			hint = fmt.Sprintf("; did you mean %s?", near)
 		}
-		return usagef("--param %s: no query has $%[1]s%s", name, hint)
+		fmt.Fprintf(q.std.err, "rainsql: warning: --param %s is unused: no query refers to $%[1]s%s\n", name, hint)
 	}
-	return nil
 }

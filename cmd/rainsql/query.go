@@ -104,9 +104,7 @@ func (q *queryFlags) session(cmd *cobra.Command) (s *engine.Session, done func(e
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := q.checkParams(params); err != nil {
-		return nil, nil, err
-	}
+	q.warnUnusedParams(params)
 	settings, err := parsePairs(q.settings, "--set")
 	if err != nil {
 		return nil, nil, err
