@@ -8,6 +8,7 @@ import (
 
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/aggregates"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/planner/dag"
@@ -15,8 +16,8 @@ import (
 
 // Aggregate groups rows by keys and computes aggregates: whole, or as the first
 // (partial) or last (final) of several steps, or one between them (combine). Groups come out in the order in
-// which they first appeared. Where there is no memory for more groups, the rows
-// of others wait on disk.
+// which they first appeared. When there is no memory for more groups, the rows of new groups are
+// spilled to disk; if the groups in the table keep growing, they are spilled too.
 type Aggregate struct {
 	spec    *dag.Aggregate
 	env     *op.Env
@@ -27,6 +28,7 @@ type Aggregate struct {
 	groups  []uint32
 	account *op.Account
 	rest    *spilledPartitions // rows of groups that are not in the table; nil: there are none
+	evicted *evictedGroups     // groups that were moved from the table to disk; nil: there are none
 	frozen  int64              // bytes held when the table took the last group
 	level   int                // how often the rows were divided before they came here
 	rows    int                // since the table was emptied, of a first step
@@ -101,6 +103,10 @@ func (a *Aggregate) Push(ctx context.Context, _ int, b *op.Batch, out op.Output)
 	if a.passes {
 		return a.emitRowsAsGroups(ctx, b, keys, out)
 	}
+	if a.evicted != nil {
+		defer vec.ReleaseAll(keys)
+		return op.More, a.rest.add(b, keys, everyRow)
+	}
 	if err = a.table.group(keys, b.Len(), a.groups); err == nil && a.rest != nil {
 		b, err = a.spillNewGroups(b, keys)
 	}
@@ -113,7 +119,7 @@ func (a *Aggregate) Push(ctx context.Context, _ int, b *op.Batch, out op.Output)
 	}
 	if a.spec.Mode == dag.Partial {
 		a.rows += b.Len()
-		if a.table.len() >= maxPartialGroups || accountAndCheckSpill(a.env, a.account, a.groupBytes()) {
+		if a.table.len() >= maxPartialGroups || accountAndCheckSpill(a.env, a.account, a.groupBytes()+a.scratchBytes()) {
 			a.passes = a.table.len() > a.rows/4*3
 			a.rows = 0
 			return op.More, a.flush(ctx, out)
@@ -151,6 +157,14 @@ func (a *Aggregate) groupBytes() int64 {
 	n := a.table.bytes()
 	for _, c := range a.calls {
 		n += c.acc.Bytes()
+	}
+	return n
+}
+
+// scratchBytes is the additional memory that producing the results will take.
+func (a *Aggregate) scratchBytes() (n int64) {
+	for _, c := range a.calls {
+		n += aggregates.ScratchBytes(c.acc)
 	}
 	return n
 }
@@ -267,6 +281,7 @@ func (a *Aggregate) flush(ctx context.Context, out op.Output) error {
 	if n == 0 {
 		return nil
 	}
+	_ = a.account.Set(a.groupBytes()) // frees the scratch reservation, which the results now request
 	if err := a.table.keys.concatenateKept(a.env.Alloc); err != nil {
 		return err
 	}

@@ -11,22 +11,33 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// spillIfShort is called after each batch. Where memory is short, the table takes no more groups. Those that are in it may still grow: lists, sets of
-// distinct values. If they need more than there is, the query fails.
+// spillIfShort is called after each batch. When memory is short, the table first stops taking new
+// groups, which is enough for states of a fixed size. If its groups keep growing (lists, distinct
+// values), they are evicted. The query fails only if a group that is alone in the table is too large.
 func (a *Aggregate) spillIfShort() (err error) {
 	bytes := a.groupBytes()
-	if a.rest != nil || !a.canPartition() {
-		err := a.account.Set(bytes)
-		if bytes <= a.frozen+a.frozen/2+minMemoryBeforeSpill(a.env) { // others have taken the memory
-			return nil
+	divisible := a.canPartition() && a.table.len() > 1
+	reserved := bytes
+	if divisible { // only then can spilling make room for the results
+		reserved += a.scratchBytes()
+	}
+	switch {
+	case a.rest == nil && a.canPartition():
+		if accountAndCheckSpill(a.env, a.account, reserved) {
+			a.frozen, a.table.full = bytes, true
+			a.rest, err = newPartitions(a.env, a.account, a.level)
 		}
 		return err
-	}
-	if !accountAndCheckSpill(a.env, a.account, bytes) {
+	case divisible:
+		if accountAndCheckSpill(a.env, a.account, reserved) && bytes > a.frozen+a.frozen/8 {
+			return a.evictGroups()
+		}
 		return nil
 	}
-	a.frozen, a.table.full = bytes, true
-	a.rest, err = newPartitions(a.env, a.account, a.level)
+	err = a.account.Set(bytes)
+	if bytes <= a.frozen+a.frozen/2+minMemoryBeforeSpill(a.env) { // other operators have taken the memory
+		return nil
+	}
 	return err
 }
 
@@ -67,10 +78,13 @@ func (a *Aggregate) aggregateSpilled(ctx context.Context, out op.Output) error {
 		part := NewAggregate(a.spec)
 		part.level = a.level + 1
 		err := part.Open(ctx, a.env)
+		if err == nil && a.evicted != nil {
+			err = part.restoreGroups(a.evicted, i)
+		}
 		if err == nil {
 			err = a.rest.eachBatch(i, func(b *op.Batch) (op.Flow, error) { return part.Push(ctx, 0, b, to) })
 		}
-		if err == nil && part.table.len() > 0 {
+		if err == nil && (part.table.len() > 0 || part.evicted != nil) {
 			err = part.Finish(ctx, 0, to)
 		}
 		if closed := part.Close(); err == nil {

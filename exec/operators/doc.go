@@ -20,7 +20,8 @@
 //
 //   - SORT: runs of rows in order, merged at the end (exec/merge)
 //   - AGGREGATE, DISTINCT: rows whose group is not in the table yet, divided by the hash of their keys into 16 parts. Each
-//     is aggregated alone, and divided again if need be. Tasks that only count first pass their groups on early instead
+//     is aggregated alone, and divided again if need be. If the groups in the table keep growing, they are
+//     evicted to the same parts (aggregate_evict.go). Partial aggregations pass their groups on early instead
 //   - JOIN: the rows of both sides, divided alike
 //   - INTERSECT, EXCEPT: those of both sides that are not in the table yet, divided alike
 //   - DISTINCT ON, LIMIT … BY: rows whose key is not in the table yet, divided alike; the results are merged by the position
@@ -28,7 +29,7 @@
 //   - OVER: all rows, divided by the hash of their partition; the results are merged by the position of the rows
 //
 // Each holds a 32nd of the limit, 4 MB at most, even if others use all of it: else it would write row by row. Rows that
-// belong together must fit: one group (a list, the values of median(DISTINCT x)), the rows of one key in a join, one
+// belong together must fit: one group per task (a list, the values of a median), the rows of one key in a join, one
 // partition of OVER, and the build side of a join that keeps the order of its rows, as those of subqueries do. logictest
 // also runs every query with all of it on disk.
 //

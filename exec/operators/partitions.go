@@ -35,11 +35,30 @@ func newPartitions(env *op.Env, account *op.Account, level int) (*spilledPartiti
 	if err != nil {
 		return nil, err
 	}
+	return partitionsIn(f, env, account, level), nil
+}
+
+func partitionsIn(f *spill.File, env *op.Env, account *op.Account, level int) *spilledPartitions {
 	p := &spilledPartitions{env: env, account: account, level: level, file: f}
 	for i := range p.parts {
 		p.parts[i].rows.mem = env.Alloc
 	}
-	return p, nil
+	return p
+}
+
+// writeSibling returns partitions for rows of another schema, which fill adds. They share the file
+// of p and hold no memory afterwards, so they need not be closed.
+func (p *spilledPartitions) writeSibling(fill func(*spilledPartitions) error) (*spilledPartitions, error) {
+	s := partitionsIn(p.file, p.env, p.account, p.level)
+	err := fill(s)
+	for i := range s.parts {
+		if err == nil {
+			err = s.write(&s.parts[i])
+		}
+		s.parts[i].rows.release()
+	}
+	s.hashes = nil
+	return s, err
 }
 
 // partitionOf is the partition of a hash, by its lower half: exchanges and tables use the upper one.
@@ -53,8 +72,13 @@ func (p *spilledPartitions) add(b *op.Batch, keys []arrow.Array, wanted func(i i
 	for i, k := range keys {
 		vec.Hash(k, p.hashes, i > 0)
 	}
+	return p.addHashed(b, p.hashes, wanted)
+}
+
+// addHashed is add for rows whose keys are hashed already.
+func (p *spilledPartitions) addHashed(b *op.Batch, hashes []uint64, wanted func(i int) bool) error {
 	var rows [partitionCount][]int32
-	for i, h := range p.hashes {
+	for i, h := range hashes {
 		if !wanted(i) {
 			continue
 		}

@@ -33,7 +33,7 @@ type collector struct {
 	mem    memory.Allocator
 	result *vec.MeteredAllocator // the memory of results, until Release
 	n      int
-	of     []uint32 // of each row: its group
+	of     vec.ZeroedSlice[uint32] // of each row: its group
 	chunks [][]arrow.Array
 	held   int64 // bytes of the chunks, of which there may be very many
 }
@@ -63,13 +63,16 @@ func (c *collector) Update(groups []uint32, args []arrow.Array) error {
 	for _, a := range chunk {
 		c.held += vec.Bytes(a)
 	}
-	c.chunks, c.of = append(c.chunks, chunk), append(c.of, groups...)
+	c.chunks = append(c.chunks, chunk)
+	before := len(c.of.V)
+	c.of.Resize(c.mem, before+len(groups))
+	copy(c.of.V[before:], groups)
 	return nil
 }
 
 // gather puts the chunks together and the rows in order; release frees cols.
 func (c *collector) gather(sorted bool) (*groupedRows, error) {
-	out := &groupedRows{mem: c.mem, bounds: make([]int32, c.n+1), order: make([]int32, len(c.of))}
+	out := &groupedRows{mem: c.mem, bounds: make([]int32, c.n+1), order: make([]int32, len(c.of.V))}
 	in := c.call.Inputs
 	for k := range in {
 		var col arrow.Array
@@ -89,14 +92,14 @@ func (c *collector) gather(sorted bool) (*groupedRows, error) {
 		}
 		out.cols = append(out.cols, col)
 	}
-	for _, g := range c.of {
+	for _, g := range c.of.V {
 		out.bounds[g+1]++
 	}
 	for g := range c.n {
 		out.bounds[g+1] += out.bounds[g]
 	}
 	next := slices.Clone(out.bounds)
-	for row, g := range c.of {
+	for row, g := range c.of.V {
 		out.order[next[g]] = int32(row)
 		next[g]++
 	}
@@ -204,13 +207,14 @@ func (c *collector) Merge(groups []uint32, state []arrow.Array) error {
 }
 
 func (c *collector) Bytes() int64 {
-	return int64(cap(c.of))*4 + c.held
+	return c.of.Bytes() + c.held
 }
 
 func (c *collector) Release() {
 	for _, chunk := range c.chunks {
 		vec.ReleaseAll(chunk)
 	}
-	c.chunks, c.of, c.held = nil, nil, 0
+	c.of.Release(c.mem)
+	c.chunks, c.held = nil, 0
 	c.result.ReturnAll()
 }

@@ -47,6 +47,9 @@ type rowKeeper struct {
 
 const maxChunks = 64
 
+// maxBytesBeforeRewrite keeps a few groups with long values from holding many replaced rows.
+const maxBytesBeforeRewrite = 1 << 20
+
 func newKeeper(c *Call, rule keepRule, mem memory.Allocator) *rowKeeper {
 	return &rowKeeper{call: c, rule: rule, mem: mem}
 }
@@ -93,7 +96,8 @@ func (k *rowKeeper) Update(groups []uint32, args []arrow.Array) error {
 		k.ref[g] = int64(len(k.chunks))<<32 | int64(i)
 	}
 	k.chunks, k.rows = append(k.chunks, chunk), k.rows+len(rows)
-	if len(k.chunks) > maxChunks || k.rows > 2*len(k.ref)+1024 {
+	replaced := k.rows - 2*len(k.ref) // beyond one replaced row per group
+	if len(k.chunks) > maxChunks || replaced > 1024 || replaced > 0 && k.Bytes() > maxBytesBeforeRewrite {
 		return k.rewrite()
 	}
 	return nil

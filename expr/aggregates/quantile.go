@@ -55,7 +55,7 @@ func (q *quantiles[T]) Result() (arrow.Array, error) {
 		return mixedOfCounts(q.valueCollector, q.part, q.mix)
 	}
 	ends := make([]int32, q.n+1) // of the values of each group that were written so far
-	for _, g := range q.of {
+	for _, g := range q.of.V {
 		ends[g+1]++
 	}
 	for g := range q.n {
@@ -65,8 +65,8 @@ func (q *quantiles[T]) Result() (arrow.Array, error) {
 	from := slices.Clone(ends)
 	var all vec.ZeroedSlice[T]
 	defer all.Release(q.mem)
-	all.Resize(q.mem, len(q.of))
-	of := q.of
+	all.Resize(q.mem, len(q.of.V))
+	of := q.of.V
 	for _, chunk := range q.chunks {
 		vals, valid := vec.Values[T](chunk[0]), vec.ValidityOf(chunk[0])
 		none := valid.None()

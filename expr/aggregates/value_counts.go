@@ -63,7 +63,7 @@ func (v *valueCollector) Merge(groups []uint32, state []arrow.Array) error {
 	if slices.ContainsFunc(times, func(n int64) bool { return n < 1 }) {
 		return errStates
 	}
-	for len(v.times) < len(v.of) {
+	for len(v.times) < len(v.of.V) {
 		v.times = append(v.times, 1)
 	}
 	args := make([]arrow.Array, len(v.call.Inputs)) // the others are constants, which the call has

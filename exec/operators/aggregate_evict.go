@@ -1,0 +1,168 @@
+package operators
+
+import (
+	"github.com/apache/arrow-go/v18/arrow"
+
+	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/aggregates"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/expr/vec"
+)
+
+// evictedGroups are the groups of a hash table on disk, partitioned like the rows that arrive
+// later. A partition's groups are restored before its rows are read, so every aggregate still sees
+// the rows of a group in input order.
+type evictedGroups struct {
+	keys  *spilledPartitions // one row per group; its position in the partition is the group's new number
+	calls []evictedAggregate
+}
+
+// evictedAggregate is the content of one accumulator. The first column is the group's new number.
+type evictedAggregate struct {
+	data     *spilledPartitions
+	isStates bool // the other columns are states; otherwise they are input rows
+}
+
+// groupPlacement says where each group of the table goes.
+type groupPlacement struct {
+	hashes  []uint64
+	numbers []uint32 // within the partition
+}
+
+// evictionStepBytes is roughly how much is copied at a time, since memory is short during eviction.
+const evictionStepBytes = 1 << 20
+
+func everyRow(int) bool { return true }
+
+// evictGroups moves all groups to disk. The table stays empty afterwards.
+func (a *Aggregate) evictGroups() (err error) {
+	e := &evictedGroups{calls: make([]evictedAggregate, len(a.calls))}
+	var placement groupPlacement
+	e.keys, err = a.rest.writeSibling(func(to *spilledPartitions) error { return a.evictKeys(to, &placement) })
+	if err != nil {
+		return err
+	}
+	a.table.release()
+	for i, c := range a.calls {
+		if e.calls[i], err = a.evictAccumulator(c.acc, &placement); err != nil {
+			return err
+		}
+		c.acc.Release()
+		if c.acc, err = expr.NewAccumulator(c.call, a.env.Alloc); err != nil {
+			return err
+		}
+	}
+	a.evicted = e
+	return a.account.Set(0)
+}
+
+func (a *Aggregate) evictKeys(to *spilledPartitions, placement *groupPlacement) error {
+	if err := a.table.keys.concatenateKept(a.env.Alloc); err != nil {
+		return err
+	}
+	n := a.table.len()
+	placement.hashes, placement.numbers = make([]uint64, 0, n), make([]uint32, 0, n)
+	var counts [partitionCount]uint32
+	for from, step := 0, evictionStep(n, a.table.bytes()); from < n; from += step {
+		end := min(from+step, n)
+		keys := &op.Batch{Cols: a.table.keyRange(from, end), Rows: end - from, Split: -1}
+		err := to.add(keys, keys.Cols, everyRow)
+		keys.Release()
+		if err != nil {
+			return err
+		}
+		for _, hash := range to.hashes {
+			count := &counts[to.partitionOf(hash)]
+			placement.hashes, placement.numbers = append(placement.hashes, hash), append(placement.numbers, *count)
+			*count++
+		}
+	}
+	return nil
+}
+
+func (a *Aggregate) evictAccumulator(acc expr.Accumulator, placement *groupPlacement) (e evictedAggregate, err error) {
+	runs, holdsRows := aggregates.HeldRows(acc)
+	if e.isStates = !holdsRows; e.isStates {
+		states, err := acc.State()
+		if err != nil {
+			return e, err
+		}
+		defer vec.ReleaseAll(states)
+		groups := make([]uint32, len(placement.hashes))
+		for g := range groups {
+			groups[g] = uint32(g)
+		}
+		runs = []aggregates.Rows{{Groups: groups, Args: states}}
+	}
+	e.data, err = a.rest.writeSibling(func(to *spilledPartitions) error {
+		for _, run := range runs {
+			if err := placement.write(to, run); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return e, err
+}
+
+// write adds each row to the partition of its group.
+func (p *groupPlacement) write(to *spilledPartitions, run aggregates.Rows) error {
+	var bytes int64
+	for _, c := range run.Args {
+		bytes += vec.Bytes(c)
+	}
+	n := len(run.Groups)
+	for from, step := 0, evictionStep(n, bytes); from < n; from += step {
+		groups := run.Groups[from:min(from+step, n)]
+		numbers := vec.NewFixedBuilder[int64](to.env.Alloc, types.INT.Arrow(), len(groups))
+		to.hashes = resizeSlice(to.hashes, len(groups))
+		for i, g := range groups {
+			numbers.Values[i], to.hashes[i] = int64(p.numbers[g]), p.hashes[g]
+		}
+		cols := append([]arrow.Array{numbers.Finish()}, slicesOf(run.Args, from, from+len(groups))...)
+		b := &op.Batch{Cols: cols, Rows: len(groups), Split: -1}
+		err := to.addHashed(b, to.hashes, everyRow)
+		b.Release()
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// evictionStep returns how many of the rows make up evictionStepBytes on average.
+func evictionStep(rows int, bytes int64) int {
+	return int(max(1, min(batchRows, int64(rows)*evictionStepBytes/max(1, bytes))))
+}
+
+// restoreGroups loads one partition into an empty table. It does not spill: the partition is a
+// subset of groups that were all in memory at once.
+func (a *Aggregate) restoreGroups(e *evictedGroups, partition int) error {
+	err := e.keys.eachBatch(partition, func(b *op.Batch) (op.Flow, error) {
+		a.groups = resizeSlice(a.groups, b.Rows)
+		return op.More, a.table.group(b.Cols, b.Rows, a.groups)
+	})
+	if err != nil {
+		return err
+	}
+	for i, c := range a.calls {
+		c.acc.Resize(a.table.len())
+		add := c.acc.Update
+		if e.calls[i].isStates {
+			add = c.acc.Merge
+		}
+		err := e.calls[i].data.eachBatch(partition, func(b *op.Batch) (op.Flow, error) {
+			a.groups = resizeSlice(a.groups, b.Rows)
+			for row, g := range vec.Values[int64](b.Cols[0]) {
+				a.groups[row] = uint32(g)
+			}
+			return op.More, add(a.groups, b.Cols[1:])
+		})
+		if err != nil {
+			return err
+		}
+	}
+	_ = a.account.Set(a.groupBytes()) // checked with the next batch of rows
+	return nil
+}
