@@ -41,6 +41,23 @@ type Options struct {
 	Key []string `json:"key,omitempty"`
 
 	PlanningNotes
+
+	// Deprecated: Use FixedColumns.
+	Fixed bool `json:"-"`
+	// Deprecated: Use FormatFromName.
+	Named bool `json:"-"`
+	// Deprecated: Use UsualLayout.
+	Plain bool `json:"-"`
+	// Deprecated: Use SampleAllRows.
+	Whole bool `json:"-"`
+	// Deprecated: Use HasOtherColumns.
+	More bool `json:"-"`
+	// Deprecated: Use ReplacedVersion.
+	Over *uint64 `json:"-"`
+	// Deprecated: Use KnownColumns.
+	Like types.Schema `json:"-"`
+	// Deprecated: Use DeclaredColumns.
+	Said types.Schema `json:"-"`
 }
 
 // PlanningNotes are what planning and the session add to the options that a query has. They travel with a plan as the options do.

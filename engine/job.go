@@ -68,6 +68,9 @@ type Job struct {
 	Report           func(JobStatus) // comes after each epoch
 	// Watch gives a function that returns once the names of the store may have changed since it was called last; nil: nothing tells.
 	Watch func() func(ctx context.Context) error
+
+	// Deprecated: Use Report. Tell is only called if Report is nil.
+	Tell func(JobStatus)
 }
 
 // JobStatus is the progress of a job. Counts are of its whole life: Read is the sum of the rows that were used, filtered out, late, without a time and skipped.
@@ -81,10 +84,16 @@ type JobStatus struct {
 	State     int64         // bytes
 	Took      time.Duration // by the last epoch
 	Watermark time.Time     // zero: there is none
+
+	// Deprecated: Use StreamCounts, which has the same value.
+	Streamed StreamCounts
 }
 
 // RunJob drives a job until ctx ends or it is drained, or until it fails. It goes on from the frontier in its folder.
 func (e *Engine) RunJob(ctx context.Context, job Job) error {
+	if job.Report == nil {
+		job.Report = job.Tell
+	}
 	s := e.NewSession(job.Params)
 	for name, value := range job.Settings {
 		if err := s.Set(name, value); err != nil {
@@ -97,7 +106,7 @@ func (e *Engine) RunJob(ctx context.Context, job Job) error {
 
 // status returns the job's current status.
 func (st *continuousQuery) status(now time.Time) JobStatus {
-	s := JobStatus{StreamCounts: st.total, Recent: st.recent, State: st.state.size(), Took: now.Sub(st.epoch.Time)}
+	s := JobStatus{StreamCounts: st.total, Streamed: st.total, Recent: st.recent, State: st.state.size(), Took: now.Sub(st.epoch.Time)}
 	s.Filtered = s.Read - s.Used - s.Late - s.Untimed - s.Skipped
 	for _, path := range st.info.Paths {
 		bytes, files := st.catalog.follows[path].tail.Lag()

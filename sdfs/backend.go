@@ -102,4 +102,7 @@ type BlockSizes struct {
 	Block    int64 // the most of a block
 	Small    int   // the most of one that shares a disk file with others
 	MergeRun int   // as many small blocks in a row are worth a merge in the background
+
+	// Deprecated: Use MergeRun. Merge only applies if MergeRun is 0.
+	Merge int
 }

@@ -43,6 +43,9 @@ type BackupReport struct {
 	Bytes   int64           // of all files
 	Copied  int64           // of these, copied and read back
 	Damaged []*CorruptError // one for each file that cannot be read. The backup keeps the version that it had, if it had one
+
+	// Deprecated: Use Copied, which has the same value.
+	New int64
 }
 
 // Backup makes the folder of cfg a backup of a store, or brings it up to date. It reads back what it has copied. Until all is there
@@ -68,7 +71,7 @@ func runBackup(ctx context.Context, from *Store, cfg Config, o BackupOptions) (B
 		return BackupReport{}, err
 	}
 	_, report.Bytes = files.Size()
-	report.Files = files.Len()
+	report.Files, report.New = files.Len(), report.Copied
 	if err := installFiles(ctx, cfg, files); err != nil {
 		return BackupReport{}, fmt.Errorf("completing the backup: %w", err)
 	}

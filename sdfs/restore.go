@@ -19,6 +19,9 @@ type RestoreOptions struct {
 	Skip     func(name string) bool  // files that are passed over; nil: none
 	Replace  bool                    // files that are there with other content, or are damaged. Those with lost blocks are always replaced
 	Progress func(done, total int64) // is told the bytes copied and those to be copied; may be nil
+
+	// Deprecated: Use Skip. Leave is only called if Skip is nil.
+	Leave func(name string) bool
 }
 
 // RestoreReport is the result of Restore.
@@ -26,11 +29,17 @@ type RestoreReport struct {
 	Files     int             // copied
 	Unchanged int             // that were there with the same content
 	Damaged   []*CorruptError // one for each file that cannot be read
+
+	// Deprecated: Use Unchanged, which has the same value.
+	Same int
 }
 
 // Restore copies the files of another store, of one moment, into this one. Files that are here with the same content are left as they are, so it can be
 // repeated after an error. If others are here with different content, and are not to be replaced, it copies none.
 func (s *Store) Restore(ctx context.Context, from *Store, o RestoreOptions) (RestoreReport, error) {
+	if o.Skip == nil {
+		o.Skip = o.Leave
+	}
 	whole, err := from.openSnapshot(ctx)
 	if err != nil {
 		return RestoreReport{}, err
@@ -43,7 +52,7 @@ func (s *Store) Restore(ctx context.Context, from *Store, o RestoreOptions) (Res
 	if err != nil {
 		return RestoreReport{}, err
 	}
-	report := RestoreReport{Unchanged: same}
+	report := RestoreReport{Unchanged: same, Same: same}
 	var mu sync.Mutex // guards report.Damaged
 	pass := func(in InputFile, failed error) bool {
 		var corrupt *CorruptError

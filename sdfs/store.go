@@ -25,6 +25,9 @@ type Store struct {
 
 // NewStore returns a store over a backend, which it owns from now on.
 func NewStore(b Backend, sizes BlockSizes) *Store {
+	if sizes.MergeRun == 0 {
+		sizes.MergeRun = sizes.Merge
+	}
 	s := &Store{backend: b, sizes: sizes, mergeLock: make(chan struct{}, 1)}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s

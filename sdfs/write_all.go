@@ -23,6 +23,9 @@ type InputFile struct {
 type WriteOptions struct {
 	Progress   func(done, total int64)               // is told the bytes written, and those of all files; may be nil
 	SkipFailed func(in InputFile, failed error) bool // reports whether to go on without a file whose Copy failed; nil: no
+
+	// Deprecated: Use SkipFailed. Pass is only called if SkipFailed is nil.
+	Pass func(in InputFile, failed error) bool
 }
 
 // Bounds of WriteAll.
@@ -35,6 +38,9 @@ const (
 // WriteAll writes many files, in groups, of which each appears in one step: small files share the waits for disks and servers. After an error some
 // groups may have been written. It returns how many files were.
 func (s *Store) WriteAll(ctx context.Context, list []InputFile, o WriteOptions) (int, error) {
+	if o.SkipFailed == nil {
+		o.SkipFailed = o.Pass
+	}
 	a := batchWriter{s: s, o: o}
 	for _, in := range list {
 		a.total += in.Size

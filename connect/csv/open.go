@@ -17,6 +17,7 @@ import (
 // or tsv; display is the file as the query names it. The types of columns that
 // the options do not give come from a sample of the file's head.
 func Open(ctx context.Context, in scan.Input, display, format string, o connect.Options) (*scan.Source, error) {
+	o = o.Normalized()
 	d, err := newDialect(format, o)
 	if err != nil {
 		return nil, &connect.Error{File: display, Msg: err.Error()}

@@ -144,6 +144,7 @@ func OpenSource(ctx context.Context, place Place, path, display string, o connec
 // format where the options do not. The source owns the input unless there is
 // an error.
 func Open(ctx context.Context, in scan.Input, path, display string, o connect.Options) (connect.Source, error) {
+	o = o.Normalized()
 	k, err := chooseKind(path, display, o)
 	if err != nil {
 		return nil, err

@@ -13,6 +13,7 @@ import (
 // ResolveOptions completes the options for path: the format is decided. display is how
 // errors call the path.
 func ResolveOptions(path, display string, o connect.Options) (connect.Options, error) {
+	o = o.Normalized()
 	k, err := chooseKind(path, display, o)
 	if err != nil {
 		return o, err

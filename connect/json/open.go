@@ -18,6 +18,7 @@ import (
 // the order in which they appear. One that is not among them is an error that matches connect.ErrGuess where a query takes them all, and else
 // ignored, unless the option columns names it: that adds it as well.
 func Open(ctx context.Context, in scan.Input, display, format string, o connect.Options) (*scan.Source, error) {
+	o = o.Normalized()
 	policy, err := o.ErrorPolicy()
 	if err != nil {
 		return nil, &connect.Error{File: display, Msg: err.Error()}

@@ -16,6 +16,7 @@ import (
 // file as the query names it. The only option that matters is columns, which
 // may give line another type, such as BYTES.
 func Open(_ context.Context, in scan.Input, display string, o connect.Options) (*scan.Source, error) {
+	o = o.Normalized()
 	policy, err := o.ErrorPolicy()
 	if err != nil {
 		return nil, &connect.Error{File: display, Msg: err.Error()}

@@ -44,6 +44,7 @@ func LineAsObject(name string, line []byte) (_ []byte, ok bool) {
 
 // Open returns a source over in, which it owns unless it fails. name is one of Names.
 func Open(ctx context.Context, in scan.Input, display, name string, o connect.Options) (*scan.Source, error) {
+	o = o.Normalized()
 	f := formats()[name]
 	start, err := scan.TextStart(in, display)
 	if err != nil {

@@ -46,6 +46,7 @@ func (s *Source) Metadata() []*FileMetadata {
 // OpenWithMetadata is Open where the columns of the table and the metadata of its files are known. It opens only files that are not like the table, or
 // have no metadata.
 func OpenWithMetadata(ctx context.Context, schema types.Schema, files []string, metadata []*FileMetadata, o connect.Options, open Opener) (*Source, error) {
+	o = o.Normalized()
 	s := &Source{schema: slices.Clone(schema), size: -1, byName: make(map[string]int, len(files))}
 	s.open = newHandles(func(ctx context.Context, at int) (connect.Source, error) {
 		return open(ctx, s.members[at].file, s.members[at].options)

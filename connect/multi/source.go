@@ -50,12 +50,14 @@ type memberFile struct {
 // TIMESTAMP). Where nothing else holds both they are text, or, where the format has no text for them, the
 // files are refused, two of them named.
 func Open(ctx context.Context, files []string, o connect.Options, open Opener) (*Source, error) {
+	o = o.Normalized()
 	return openAll(ctx, files, o, tableSchema{at: map[string]int{}}, open)
 }
 
 // OpenWithSchema is Open where the columns of the table are known: those that only the
 // files have are left out.
 func OpenWithSchema(ctx context.Context, schema types.Schema, files []string, o connect.Options, open Opener) (*Source, error) {
+	o = o.Normalized()
 	table := tableSchema{schema: slices.Clone(schema), at: make(map[string]int, len(schema)), fixed: true}
 	for i, f := range schema {
 		table.at[f.Name] = i

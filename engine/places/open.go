@@ -18,6 +18,7 @@ import (
 // Open opens what a path names: a file, or all that a pattern matches. The
 // options it returns are complete.
 func Open(ctx context.Context, p Place, path string, o connect.Options) (connect.Options, connect.Source, error) {
+	o = o.Normalized()
 	if o.FixedColumns {
 		src, err := openFileRanges(ctx, p, path, o)
 		return o, src, err

@@ -100,10 +100,10 @@ func newSink(p Place, path string, schema types.Schema, o connect.Options) (conn
 	o = refuseIfChanged(o, keyed, existing, path)
 	switch in := p.(type) {
 	case StorePlace:
-		in.over = o.ReplacedVersion
+		in.over = o.Normalized().ReplacedVersion
 		p = in
 	case Local:
-		in.New = o.ReplacedVersion != nil
+		in.New = o.Normalized().ReplacedVersion != nil
 		p = in
 	}
 	there, err := p.Resolve(path)
