@@ -176,6 +176,7 @@ lint: $(BIN)/lint ## Check style, mistakes and the layering of packages
 	$(GO) vet -vettool=$(BIN)/lint ./...
 	cd internal/tools/lint && $(GO) vet -vettool=../../../$(BIN)/lint ./...
 	cd internal/tools/protogen && $(GO) vet -vettool=../../../$(BIN)/lint ./...
+	cd internal/tools/apidiff && $(GO) vet -vettool=../../../$(BIN)/lint ./...
 	cd internal/tools/mutants && $(GO) vet -vettool=../../../$(BIN)/lint ./...
 	@if command -v cc >/dev/null; then cd difftest && CGO_ENABLED=1 $(GO) vet -race -vettool=../$(BIN)/lint ./...; \
 	else echo 'difftest is left out: it needs a C compiler'; fi
@@ -183,6 +184,14 @@ lint: $(BIN)/lint ## Check style, mistakes and the layering of packages
 $(BIN)/lint: $(wildcard internal/tools/lint/*)
 	@mkdir -p $(BIN)
 	cd internal/tools/lint && $(GO) build -ldflags '-s -w' -o ../../../$(BIN)/lint .
+
+.PHONY: apidiff
+apidiff: $(BIN)/apidiff ## Check that the public Go API is compatible with the releases; RECORD=COMMIT adds a release
+	$(BIN)/apidiff $(if $(RECORD),-record $(RECORD))
+
+$(BIN)/apidiff: $(addprefix internal/tools/apidiff/,go.mod go.sum main.go)
+	@mkdir -p $(BIN)
+	cd internal/tools/apidiff && $(GO) build -ldflags '-s -w' -o ../../../$(BIN)/apidiff .
 
 .PHONY: fmt
 fmt: build ## Format the Go code and the queries
