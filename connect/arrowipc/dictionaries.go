@@ -58,7 +58,7 @@ func (r *reader) addDictionary(m *message, replace bool) error {
 	}
 	values := *users[0] // the dictionary's values, which are not codes
 	values.dict = nil
-	l := &loader{batchHead: h, mem: r.scan.Alloc, dicts: r.dicts}
+	l := &loader{batchHead: h, mem: r.scan.Alloc, dicts: r.dicts, expansion: r.expansion}
 	defer l.close()
 	if _, err := l.readBody(r.in, []*field{&values}, []bool{true}); err != nil {
 		return err
@@ -75,6 +75,11 @@ func (r *reader) addDictionary(m *message, replace bool) error {
 	if err != nil {
 		return err
 	}
+	if !delta {
+		r.expansion.Retire(r.dictBytes[id])
+		r.dictBytes[id] = 0
+	}
+	r.dictBytes[id] += l.expanded
 	old := r.dicts[id]
 	switch {
 	case old != nil && delta:

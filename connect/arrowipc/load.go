@@ -10,6 +10,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/bitutil"
 	"github.com/apache/arrow-go/v18/arrow/memory"
+
+	"github.com/rainsql/rainsql/connect/scan"
 )
 
 // fieldData is a field of a record batch as the file holds it, checked: whatever its
@@ -117,6 +119,9 @@ type loader struct {
 	dicts map[int64]arrow.Array
 	pages []bodyRange // of the body that are in memory
 	at    bufferCounts
+
+	expansion *scan.Expansion
+	expanded  int64 // bytes that this loader has counted in expansion
 }
 
 // bodyRange is a range of the body.
@@ -211,7 +216,7 @@ func (l *loader) buffer() (*memory.Buffer, error) {
 	if data := b.Bytes(); len(data) >= 8 && string(data[:8]) == "\xff\xff\xff\xff\xff\xff\xff\xff" {
 		return memory.SliceBuffer(p.buf, int(off-p.from)+8, int(n)-8), nil
 	}
-	return unpack(l.mem, l.codec, b.Bytes())
+	return l.unpack(b.Bytes())
 }
 
 // load reads the next field, which has n rows or (-1) as many as it says.

@@ -33,6 +33,9 @@ type reader struct {
 	first int64        // the number of its first row; -1 where it is not known yet
 	at    int          // its block
 
+	expansion *scan.Expansion
+	dictBytes map[int64]int64 // of each dictionary, as counted in expansion
+
 	fault error
 	stats connect.Stats
 	done  bool
@@ -43,6 +46,7 @@ func newReader(ctx context.Context, s *Source, sc connect.Scan) (*reader, error)
 		sc.BatchRows = scan.BatchRows
 	}
 	r := &reader{src: s, ctx: ctx, scan: sc, wanted: make([]bool, len(s.cols))}
+	r.expansion, r.dictBytes = scan.NewExpansion(sc.Alloc), map[int64]int64{}
 	if !s.isFile {
 		r.dicts = map[int64]arrow.Array{}
 	}
@@ -96,6 +100,9 @@ func (r *reader) nextRecord() error {
 		r.first = r.nextFirst()
 	}
 	r.drop()
+	if err := r.expansion.DropRetired(); err != nil {
+		return err
+	}
 	if r.src.isFile {
 		return r.nextOfFile()
 	}
@@ -166,8 +173,9 @@ func (r *reader) load(h *batchHead) error {
 	if !slices.Contains(r.wanted, true) {
 		return nil
 	}
-	l := &loader{batchHead: h, mem: r.scan.Alloc, dicts: r.dicts}
+	l := &loader{batchHead: h, mem: r.scan.Alloc, dicts: r.dicts, expansion: r.expansion}
 	defer l.close()
+	defer func() { r.expansion.Retire(l.expanded) }()
 	starts, err := l.readBody(r.in, r.src.cols, r.wanted)
 	if err != nil {
 		return err
@@ -280,6 +288,7 @@ func (r *reader) Stats() connect.Stats { return r.stats }
 func (r *reader) Close() error {
 	r.done = true
 	r.drop()
+	r.expansion.Release()
 	for id, d := range r.dicts {
 		if d != nil {
 			d.Release()

@@ -26,22 +26,27 @@ var errSize = errors.New("a buffer does not unpack to the size it declares")
 
 // unpack returns the content of a compressed buffer: its size, then the rest.
 // The declared size is compared with the most that the codec can express.
-func unpack(mem memory.Allocator, codec int8, src []byte) (*memory.Buffer, error) {
+func (l *loader) unpack(src []byte) (*memory.Buffer, error) {
 	if len(src) < 8 {
 		return nil, errSize
 	}
 	n := int64(binary.LittleEndian.Uint64(src))
 	src = src[8:]
 	ratio := int64(256) // lz4: a byte adds 255 to a length
-	if codec == codecZstd {
+	if l.codec == codecZstd {
 		ratio = 1 << 15 // four bytes repeat one 128 K times
 	}
 	if n < 0 || n > maxBuffer || n > 64+int64(len(src))*ratio {
 		return nil, fmt.Errorf("a buffer declares that its %d bytes unpack to %d, which they cannot", len(src), n)
 	}
-	buf := memory.NewResizableBuffer(mem)
+	counted, err := l.expansion.Add(int64(len(src)), n)
+	if err != nil {
+		return nil, err
+	}
+	l.expanded += counted
+	buf := memory.NewResizableBuffer(l.mem)
 	buf.Resize(int(n))
-	if err := unpackInto(buf.Bytes(), codec, src); err != nil {
+	if err := unpackInto(buf.Bytes(), l.codec, src); err != nil {
 		buf.Release()
 		return nil, err
 	}

@@ -8,6 +8,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
+
+	"github.com/rainsql/rainsql/connect/scan"
 )
 
 // TestDeclaredSizes: a compressed buffer is read only if it unpacks to just the size that stands before it. That may be 0.
@@ -26,7 +28,9 @@ func TestDeclaredSizes(t *testing.T) {
 		}
 		for codec, packed := range map[int8][]byte{codecLZ4: byLZ4.Bytes(), codecZstd: byZstd.Bytes()} {
 			for size := len(text) - 1; size <= len(text)+1; size++ {
-				buf, err := unpack(memory.DefaultAllocator, codec, append(le64(int64(size)), packed...))
+				mem := memory.DefaultAllocator
+				l := &loader{batchHead: &batchHead{codec: codec}, mem: mem, expansion: scan.NewExpansion(mem)}
+				buf, err := l.unpack(append(le64(int64(size)), packed...))
 				if (err == nil) != (size == len(text)) || err == nil && string(buf.Bytes()) != text {
 					t.Errorf("%q by codec %d, declared as %d bytes: %v", text, codec, size, err)
 				}

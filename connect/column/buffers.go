@@ -50,7 +50,11 @@ func (v *fixedVector[T]) Reserve(rows int) {
 		return
 	}
 	var t T
-	buf := allocate(v.alloc, rows*int(unsafe.Sizeof(t)), v.shift)
+	size, shift := rows*int(unsafe.Sizeof(t)), v.shift
+	if size < staggerBytes*staggerSteps { // the shift could take more memory than the values
+		shift = 0
+	}
+	buf := allocate(v.alloc, size, shift)
 	vals := unsafe.Slice((*T)(unsafe.Pointer(unsafe.SliceData(buf.Bytes()))), rows)
 	copy(vals, v.vals)
 	bitmap := allocate(v.alloc, (rows+63)/64*8, 0)

@@ -64,14 +64,17 @@ const spanPad = 24
 var spansPool = sync.Pool{New: func() any { return new([]Span) }}
 
 // NewSpans returns room for a block of so many columns.
-func NewSpans(cols int) *Spans {
+func NewSpans(cols int) *Spans { return NewShortSpans(cols, BlockRows) }
+
+// NewShortSpans is NewSpans for blocks of fewer than BlockRows rows, which wide tables need.
+func NewShortSpans(cols, rows int) *Spans {
 	s := &Spans{Starts: make([]uint32, BlockRows), Cols: make([][]Span, cols)}
 	s.all = spansPool.Get().(*[]Span)
-	if need := cols * (BlockRows + spanPad); len(*s.all) < need {
+	if need := cols * (rows + spanPad); len(*s.all) < need {
 		*s.all = make([]Span, need)
 	}
 	for i := range s.Cols {
-		s.Cols[i] = (*s.all)[i*(BlockRows+spanPad):][:BlockRows]
+		s.Cols[i] = (*s.all)[i*(rows+spanPad):][:rows]
 	}
 	return s
 }

@@ -55,6 +55,9 @@ func (d *dialect) findTable(in scan.Input, display, format string, o connect.Opt
 		if !ok {
 			return t, &connect.Error{File: display, Line: 1, Msg: "the first row does not end within 64 MB", Hint: "a quote may be left open; quote = '' turns quoting off"}
 		}
+		if l.Width > scan.MaxColumns {
+			return t, connect.WithFile(scan.TooManyColumns(), display)
+		}
 		if l.Fault != nil {
 			return t, connect.WithFile(l.Fault, display)
 		}

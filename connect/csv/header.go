@@ -40,7 +40,9 @@ func (d *dialect) firstRow(data []byte, last bool) (fields []string, next int, o
 			}
 			i += n
 		}
-		fields = append(fields, string(field))
+		if fields = append(fields, string(field)); len(fields) > scan.MaxColumns {
+			return nil, 0, false, scan.TooManyColumns()
+		}
 		if bytes.HasPrefix(data[i:], []byte("\r\n")) || last && string(data[i:]) == "\r" {
 			i++
 		}

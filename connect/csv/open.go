@@ -83,9 +83,11 @@ func (d *dialect) locateTable(in scan.Input, display, format string, o connect.O
 // inferTypes gives the columns their types: from the options, from planning, or else from a sample.
 func (d *dialect) inferTypes(ctx context.Context, f *scan.Format, in scan.Input, o connect.Options) error {
 	schema := f.Schema
-	like := func(name string) int {
-		return slices.IndexFunc(o.KnownColumns, func(l types.Field) bool { return l.Name == name })
+	known := make(map[string]int, len(o.KnownColumns)) // position plus one
+	for i, c := range slices.Backward(o.KnownColumns) {
+		known[c.Name] = i + 1
 	}
+	like := func(name string) int { return known[name] - 1 }
 	f.How = make([]column.ColumnDetails, len(schema))
 	for i := range f.How {
 		f.How[i].Odd = o.Encoding == "" && d.odd != nil

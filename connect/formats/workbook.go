@@ -14,7 +14,7 @@ import (
 
 // openSheet opens a sheet of a workbook, which is read as csv: its header is found as there.
 func openSheet(ctx context.Context, in scan.Input, display string, o connect.Options) (connect.Source, error) {
-	text, others, err := xlsx.Open(in, o.Sheet, display)
+	text, others, err := xlsx.OpenSheet(ctx, in, o.Sheet, display)
 	if err != nil {
 		return nil, err
 	}
@@ -24,6 +24,7 @@ func openSheet(ctx context.Context, in scan.Input, display string, o connect.Opt
 	if err != nil {
 		return nil, errors.Join(err, text.Close())
 	}
+	src.HeldBytes = text.HeldBytes()
 	if len(others) > 0 && o.Sheet == "" {
 		src.Notices = append(src.Notices, fmt.Sprintf("this is its first sheet; (sheet = '%s') behind the name reads another: %s", others[0], strings.Join(others, ", ")))
 	}

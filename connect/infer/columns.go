@@ -43,14 +43,16 @@ func UsableNames(header []string) []string {
 		taken[n] = true
 	}
 	given := make(map[string]bool, len(out))
+	suffixes := map[string]int{} // the last one tried for each stem, so that duplicates take linear time
 	for i, original := range header {
 		stem := original
 		if stem == "" {
 			stem = "column" + strconv.Itoa(i)
 		}
 		name := stem
-		for k := 1; given[name] || name != original && taken[name]; k++ {
-			name = stem + "_" + strconv.Itoa(k)
+		for given[name] || name != original && taken[name] {
+			suffixes[stem]++
+			name = stem + "_" + strconv.Itoa(suffixes[stem])
 		}
 		given[name], out[i] = true, name
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/rainsql/rainsql/connect/infer"
+	"github.com/rainsql/rainsql/connect/scan"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -33,11 +34,36 @@ type keyShapes struct {
 	next   int // the key that is expected
 	values int // of all keys
 	rows   int
+
+	room      *int // what is left of maxNestedKeys; shared by all objects of a sample
+	depth     int  // 0 for the keys of rows
+	truncated bool // some keys were not recorded
 }
 
-func newFields() *keyShapes { return &keyShapes{index: map[string]int{}} }
+// maxNestedKeys bounds the memory of a sample: a key takes a few bytes in the file and hundreds
+// here. A key counts once for each level of nesting, because every enclosing type repeats it.
+// Objects with keys beyond the limit have the type JSON.
+const maxNestedKeys = 200_000
 
-// shapeOf returns the shape of a key.
+// newFields returns the shapes for the keys of rows.
+func newFields() *keyShapes { return &keyShapes{index: map[string]int{}, room: new(maxNestedKeys)} }
+
+// objectShapes returns the shapes for the keys of the values that are objects.
+func (s *valueShape) objectShapes(room *int, depth int) *keyShapes {
+	if s.object == nil {
+		s.object = &keyShapes{index: map[string]int{}, room: room, depth: depth}
+	}
+	return s.object
+}
+
+// add records the value of a key.
+func (f *keyShapes) add(name, b []byte, t token, depth int) {
+	if s := f.shapeOf(name); s != nil {
+		s.add(b, t, depth, f.room)
+	}
+}
+
+// shapeOf returns the shape of a key, or nil if there is no room for another key.
 func (f *keyShapes) shapeOf(name []byte) *valueShape {
 	if f.next < len(f.names) && f.names[f.next] == string(name) { // objects tend to have their keys in the same order
 		f.next++
@@ -46,6 +72,11 @@ func (f *keyShapes) shapeOf(name []byte) *valueShape {
 	i, ok := f.index[string(name)]
 	f.next = i + 1
 	if !ok {
+		if len(f.names) == scan.MaxColumns || *f.room < f.depth {
+			f.truncated = true
+			return nil
+		}
+		*f.room -= f.depth
 		i = len(f.names)
 		f.index[string(name)] = i
 		f.names = append(f.names, string(name))
@@ -67,8 +98,12 @@ func (f *keyShapes) schema() types.Schema {
 func (f *keyShapes) schemaFrom(known types.Schema) (s types.Schema, unseen []bool) {
 	s = slices.Clone(known)
 	unseen = make([]bool, len(s))
+	isKnown := make(map[string]bool, len(known))
+	for _, k := range known {
+		isKnown[k.Name] = true
+	}
 	for i, c := range f.schema() {
-		if slices.ContainsFunc(known, func(k types.Field) bool { return k.Name == c.Name }) {
+		if isKnown[c.Name] {
 			continue
 		}
 		s = append(s, c)
@@ -90,7 +125,7 @@ func (f *keyShapes) notices(given types.Schema) (list []string) {
 func (s *valueShape) seen() bool { return s.list != nil || s.object != nil || s.scalar.Seen() }
 
 // add notes a value, a token of b that has been checked.
-func (s *valueShape) add(b []byte, t token, depth int) {
+func (s *valueShape) add(b []byte, t token, depth int, room *int) {
 	switch t.kind {
 	case 'n':
 	case '"':
@@ -113,16 +148,13 @@ func (s *valueShape) add(b []byte, t token, depth int) {
 			if s.list == nil {
 				s.list = &valueShape{}
 			}
-			t.eachElement(b, func(v token) { s.list.add(b, v, depth+1) })
+			t.eachElement(b, func(v token) { s.list.add(b, v, depth+1, room) })
 			return
 		}
-		if s.object == nil {
-			s.object = newFields()
-		}
-		s.object.rows++
+		s.objectShapes(room, depth+1).rows++
 		t.eachMember(b, func(k, v token) {
 			s.object.values++
-			s.object.shapeOf(k.text(b)).add(b, v, depth+1)
+			s.object.add(k.text(b), b, v, depth+1)
 		})
 	default:
 		s.bare = true
@@ -160,5 +192,5 @@ func (s *valueShape) typ() types.Type {
 
 // hasKeysThatAreData reports an object whose keys are no names of fields.
 func (f *keyShapes) hasKeysThatAreData() bool {
-	return len(f.names) == 0 || len(f.names) > maxFields && f.values < f.rows*len(f.names)/rareFields
+	return f.truncated || len(f.names) == 0 || len(f.names) > maxFields && f.values < f.rows*len(f.names)/rareFields
 }

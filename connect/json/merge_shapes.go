@@ -1,29 +1,29 @@
 package json
 
-// merge adds what later rows have.
+// merge adds what later rows have. It copies their shapes, so that they count against f.room.
 func (f *keyShapes) merge(later *keyShapes) {
 	for i, name := range later.names {
-		f.shapeOf([]byte(name)).merge(later.shapes[i])
+		if s := f.shapeOf([]byte(name)); s != nil {
+			s.merge(later.shapes[i], f.room)
+		}
 	}
 	f.values += later.values
 	f.rows += later.rows
+	f.truncated = f.truncated || later.truncated
 }
 
-func (s *valueShape) merge(later *valueShape) {
+func (s *valueShape) merge(later *valueShape, room *int) {
 	s.scalar.Merge(later.scalar)
 	s.bare = s.bare || later.bare
 	s.quoted = s.quoted || later.quoted
 	s.deep = s.deep || later.deep
-	switch {
-	case s.list == nil:
-		s.list = later.list
-	case later.list != nil:
-		s.list.merge(later.list)
+	if later.list != nil {
+		if s.list == nil {
+			s.list = &valueShape{}
+		}
+		s.list.merge(later.list, room)
 	}
-	switch {
-	case s.object == nil:
-		s.object = later.object
-	case later.object != nil:
-		s.object.merge(later.object)
+	if later.object != nil {
+		s.objectShapes(room, later.object.depth).merge(later.object)
 	}
 }

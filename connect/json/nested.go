@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/connect/column"
+	"github.com/rainsql/rainsql/connect/scan"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -19,6 +20,9 @@ func (w *walker) Column(at int, alloc memory.Allocator) column.Converter {
 		start, end := s.Bounds()
 		w.marks.markValue(start, end)
 		w.end, w.odd = end, 0
+		budget := w.lists
+		w.lists = listBudget{} // the value was counted when it was first read
+		defer func() { w.lists = budget }()
 		return w.addNested(n, start) >= 0 && w.odd == 0
 	}
 	return n.nested
@@ -30,12 +34,15 @@ func (n *valueNode) parts(t *column.Tree, path string, stored types.Type, refuse
 	n.kind, n.tree = t.Type.Kind, t
 	switch n.kind { //nolint:exhaustive // the others have no parts
 	case types.List:
-		n.elements = &valueNode{}
+		n.elements, n.elementBytes = &valueNode{}, int64(scan.ValuesPerRow(*t.Type.Elem))*bytesPerValue
 		n.elements.parts(t.Parts[0], path, *stored.Elem, refuseUnknownKeys)
 	case types.Struct:
 		n.object = newObject(path+".", refuseUnknownKeys && len(t.Type.Fields) == len(stored.Fields))
 		for i, f := range t.Type.Fields {
-			at := slices.IndexFunc(stored.Fields, func(s types.Field) bool { return s.Name == f.Name })
+			at := i
+			if stored.Fields[at].Name != f.Name { // only some fields are read
+				at = slices.IndexFunc(stored.Fields, func(s types.Field) bool { return s.Name == f.Name })
+			}
 			field := &valueNode{}
 			field.parts(t.Parts[i], path+"."+f.Name, stored.Fields[at].Type, refuseUnknownKeys)
 			n.object.addNode(f.Name, field)

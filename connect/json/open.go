@@ -63,6 +63,9 @@ func Open(ctx context.Context, in scan.Input, display, format string, o connect.
 		if err != nil {
 			return nil, err
 		}
+		if keys.truncated {
+			return nil, connect.WithFile(scan.TooManyColumns(), display)
+		}
 		schema, unseen = keys.schemaFrom(o.KnownColumns)
 		rowless = !s.found
 		notices = append(notices, keys.notices(o.Columns)...)
@@ -177,6 +180,6 @@ func (f *keyShapes) addRow(row []byte, l layout, c *checker) *syntaxError {
 	if err != nil {
 		return err
 	}
-	top.eachMember(row, func(k, v token) { f.shapeOf(k.text(row)).add(row, v, 0) })
+	top.eachMember(row, func(k, v token) { f.add(k.text(row), row, v, 0) })
 	return nil
 }

@@ -102,5 +102,5 @@ func (f *keyShapes) addPlainRow(row []byte, l layout) *syntaxError {
 	if err := scanPlainRow(row, l.kind, func(int, token) {}); err != nil {
 		return err
 	}
-	return scanPlainRow(row, l.kind, func(i int, v token) { f.shapeOf([]byte(l.column(i))).add(row, v, 0) })
+	return scanPlainRow(row, l.kind, func(i int, v token) { f.add([]byte(l.column(i)), row, v, 0) })
 }

@@ -25,9 +25,10 @@ type valueNode struct {
 	stray   int // where that is no object though fields of it are wanted
 
 	// of a part of a nested column, and of its top
-	tree     *column.Tree
-	elements *valueNode
-	odd      int // parts of the last value that are of another type
+	tree         *column.Tree
+	elements     *valueNode
+	elementBytes int64 // estimated memory of one list element
+	odd          int   // parts of the last value that are of another type
 }
 
 // readValue gives the value at p to columns, and returns where it ends; -1 if it is not JSON.
@@ -141,7 +142,7 @@ func (w *walker) readList(n *valueNode, p int) int {
 	if p = w.skipBlanks(p); data[p] == ']' && p < w.end {
 		return p + 1
 	}
-	for p < w.end {
+	for p < w.end && w.lists.add(n.elementBytes) {
 		if p = w.addNested(n.elements, p); p < 0 {
 			return -1
 		}

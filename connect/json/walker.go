@@ -21,6 +21,7 @@ type walker struct {
 	columns []*valueNode // in the order of the scan
 	nested  []*valueNode // those that are LIST or STRUCT
 
+	lists listBudget
 	spans []column.Span
 	rows  int // of the block that are done
 	row   int // counts all rows
@@ -81,6 +82,7 @@ func (w *walker) Begin(c scan.Chunk) scan.ChunkSummary {
 	if s, ok := w.frames.(*lineFilter); ok {
 		clear(s.found)
 	}
+	w.lists.pending = -freeListBytes
 	b := w.chunkPosition.Begin(c)
 	w.cursor.begin(c.Data)
 	return b
@@ -96,6 +98,10 @@ func (w *walker) Rows(out *column.Spans, max, limit int) (more bool, err error) 
 	for more = true; more && err == nil && w.rows < max; {
 		var found bool
 		found, more, err = w.readNextRow(out, limit)
+		if w.lists.err != nil { // the row looked malformed only because it was cut short
+			out.Rows = 0
+			return false, w.lists.err
+		}
 		if !found {
 			continue
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/encoding"
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 	"github.com/rainsql/rainsql/connect/parquet/internal/thrift"
+	"github.com/rainsql/rainsql/connect/scan"
 )
 
 const maxPageHeader = 1 << 20 // statistics of long strings may be in it
@@ -37,16 +38,19 @@ type chunk struct {
 	mask     []uint8
 	none     []uint8 // the mask of rows without a value
 	nested   levels
+
+	expansion *scan.Expansion
+	pageBytes int64 // of the current data page, as counted in expansion
 }
 
-func newChunk(l *leaf, mem memory.Allocator, c *meta.Chunk, win chunkWindow) *chunk {
+func newChunk(l *leaf, mem memory.Allocator, c *meta.Chunk, win chunkWindow, expansion *scan.Expansion) *chunk {
 	start, end := c.Extent()
 	win.end = end
 	col := l.column(mem)
 	if t, ok := col.(*textColumn); ok {
 		t.views = l.nested && l.finish == nil
 	}
-	return &chunk{leaf: l, col: col, mem: mem, win: win, pos: start, left: c.Values, kind: c.Codec, first: true}
+	return &chunk{leaf: l, col: col, mem: mem, win: win, pos: start, left: c.Values, kind: c.Codec, first: true, expansion: expansion}
 }
 
 func (c *chunk) release() {
@@ -182,6 +186,14 @@ func (c *chunk) space(n int, inColumnBuffer bool) ([]byte, *memory.Buffer) {
 func (c *chunk) unpack(src []byte, n int, kind meta.Codec, inColumnBuffer bool) ([]byte, *memory.Buffer, error) {
 	if kind == meta.Uncompressed && !inColumnBuffer && len(src) == n {
 		return src, nil, nil
+	}
+	counted, err := c.expansion.Add(int64(len(src)), int64(n))
+	if err != nil {
+		return nil, nil, err
+	}
+	if c.page.Type != meta.DictionaryPage { // a dictionary stays until the row group ends
+		c.expansion.Retire(c.pageBytes)
+		c.pageBytes = counted
 	}
 	dst, buf := c.space(n, inColumnBuffer)
 	if err := codec.Unpack(kind, dst, src); err != nil {

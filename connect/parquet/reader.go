@@ -28,6 +28,8 @@ type reader struct {
 	fault error
 	stats connect.Stats
 	done  bool
+
+	expansion *scan.Expansion
 }
 
 func newReader(ctx context.Context, s *Source, from, to int, sc connect.Scan) (*reader, error) {
@@ -35,6 +37,7 @@ func newReader(ctx context.Context, s *Source, from, to int, sc connect.Scan) (*
 		sc.BatchRows = scan.BatchRows
 	}
 	r := &reader{src: s, ctx: ctx, scan: sc, slots: make([]int, len(sc.Columns)), next: from, end: to}
+	r.expansion = scan.NewExpansion(sc.Alloc)
 	for _, c := range sc.Columns {
 		if c.Pseudo != "" {
 			continue
@@ -83,6 +86,9 @@ func (r *reader) Next() (b *connect.Batch, err error) {
 				return nil, err
 			}
 		}
+		if err := r.expansion.DropRetired(); err != nil {
+			return nil, err
+		}
 		b, err := r.cur.batch()
 		if r.cur.left == 0 {
 			r.closeGroup()
@@ -115,6 +121,7 @@ func (r *reader) openGroup() error {
 }
 
 func (r *reader) closeGroup() {
+	r.expansion.Release()
 	if r.cur != nil {
 		r.cur.close()
 		r.cur = nil

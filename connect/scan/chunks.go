@@ -12,6 +12,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/column"
+	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/expr/vec/recycle"
 )
 
@@ -23,6 +24,8 @@ type chunkReader struct {
 	src  *Source
 	ctx  context.Context
 	pool *recycle.Pool
+	// budget covers what can be far larger than a normal chunk: Format.HeldBytes and long rows.
+	budget *vec.MeteredAllocator
 
 	split     connect.Split
 	from, end int64          // the split
@@ -51,6 +54,7 @@ type chunkReader struct {
 func newChunks(ctx context.Context, s *Source, split connect.Split, end int64, pool *recycle.Pool, scan connect.Scan) chunkReader {
 	from := split.Offset
 	c := chunkReader{src: s, ctx: ctx, pool: pool, split: split, from: from, end: end, until: end, pos: from, mid: true, wantLines: s.needsLineNumbers(scan)}
+	c.budget = vec.NewMeteredAllocator(scan.Alloc, "reader of "+s.Display)
 	if from < s.DataStart || from == s.start.from {
 		c.pos, c.mid = max(from, s.DataStart), false
 	}
@@ -129,6 +133,12 @@ func (c *chunkReader) read() error {
 	size := c.src.in.Size()
 	if size >= 0 {
 		n = min(n, max(c.end+lookahead-off, int64(c.want)), size-off)
+	}
+	c.budget.ReturnAll()
+	if held := c.src.HeldBytes + n; held > ChunkBytes+lookahead {
+		if err := c.budget.Request(held); err != nil {
+			return err
+		}
 	}
 	c.buf = c.pool.Buffer(int(n) + column.Padding)
 	room := c.buf.Bytes()
@@ -309,6 +319,7 @@ func (c *chunkReader) release() {
 
 func (c *chunkReader) close() {
 	c.release()
+	c.budget.ReturnAll()
 	if c.counts != nil && !c.counted {
 		c.counted = true
 		c.counts.Withdraw(c.split.Ordinal)

@@ -57,12 +57,15 @@ func newReader(ctx context.Context, s *Source, split connect.Split, end int64, s
 			r.walker.(RowFilter).FilterRows(texts)
 		}
 	}
-	r.spans = column.NewSpans(len(wanted))
 	pool := s.pools.Of(scan.Alloc)
 	fields, how := make(types.Schema, len(wanted)), make([]column.ColumnDetails, len(wanted))
+	values := 0
 	for i, c := range wanted {
 		fields[i], how[i] = c.Field, c.How
+		values += ValuesPerRow(c.Field.Type)
 	}
+	r.scan.BatchRows = min(scan.BatchRows, max(1, maxBatchValues/max(1, values)))
+	r.spans = column.NewShortSpans(len(wanted), min(column.BlockRows, r.scan.BatchRows))
 	var nested func(int) column.Converter
 	if n, ok := r.walker.(NestedWalker); ok {
 		nested = func(at int) column.Converter { return n.Column(at, pool) }
@@ -70,7 +73,24 @@ func newReader(ctx context.Context, s *Source, split connect.Split, end int64, s
 	r.set = column.NewColumnSet(pool, fields, how, s.Policy, nested)
 	r.text = column.ChunkText{Unescape: s.Unescape, Line: r.lineOf, RawBytes: s.RawBytes || s.Probe, CheckedJSON: s.CheckedJSON}
 	r.chunkReader = newChunks(ctx, s, split, end, pool, scan)
+	if w, ok := r.walker.(MeteredWalker); ok {
+		w.SetBudget(r.budget)
+	}
 	return r, nil
+}
+
+// maxBatchValues bounds a batch of wide rows. The size of a chunk does not, because a missing value
+// takes memory but no bytes in the file.
+const maxBatchValues = 1 << 20
+
+// ValuesPerRow returns how many values a column of this type stores for each row, even a NULL one.
+// List elements are not included.
+func ValuesPerRow(t types.Type) int {
+	n := 1
+	for _, f := range t.Fields {
+		n += ValuesPerRow(f.Type)
+	}
+	return n
 }
 
 // wantedColumns lists the columns that a scan asks for, each once, in the order of the file, and notes in slots which one each of columns is; -1: a

@@ -2,6 +2,8 @@ package scan
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"io"
 	"math"
 	"slices"
@@ -17,10 +19,20 @@ import (
 const (
 	ChunkBytes = 512 << 10 // of a split, and of one read
 	MaxRow     = 64 << 20  // the longest row, in bytes
+	MaxColumns = 100_000   // of a file; each takes kilobytes to read, however few bytes declare it
 	BatchRows  = 8192      // of a batch, where the scan does not say
 
 	lookahead = 4096 // read past a split at first, to finish its last row
 )
+
+// TooManyColumns returns the error for a file with more than MaxColumns columns.
+func TooManyColumns() *connect.Error {
+	return &connect.Error{
+		Msg:  fmt.Sprintf("has more than %d columns, which is the limit", MaxColumns),
+		Hint: "store the values in rows, or read its lines with (format = 'text')",
+		Err:  errors.ErrUnsupported,
+	}
+}
 
 // Input is a file to read, or a Slice of one. ReadAt and Size may be called concurrently.
 type Input interface {
@@ -70,6 +82,9 @@ type Format struct {
 	Probe bool
 	// Once marks a probe that reads all of the file, and so uses up a stream.
 	Once bool
+	// HeldBytes is the memory that the input keeps, such as the tables of a workbook. It counts
+	// against the query's budget while the file is read.
+	HeldBytes int64
 }
 
 // WantedColumn is a column that a scan asks for.

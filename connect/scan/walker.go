@@ -5,6 +5,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/column"
+	"github.com/rainsql/rainsql/expr/vec"
 )
 
 // Chunk is a piece of a file to find rows in.
@@ -53,3 +54,9 @@ type Fault struct {
 
 // Error returns the fault's text without its place.
 func (f *Fault) Error() string { return f.Err.Error() }
+
+// MeteredWalker is a Walker whose rows can take far more memory than their text.
+type MeteredWalker interface {
+	// SetBudget is called before the first chunk. Requests count until the next chunk is read.
+	SetBudget(mem *vec.MeteredAllocator)
+}

@@ -1,110 +1,21 @@
 package xlsx
 
 import (
-	"encoding/xml"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"strconv"
 	"strings"
+
+	"github.com/rainsql/rainsql/connect/scan"
 )
-
-// decoder reads the tokens of a part.
-type decoder struct {
-	*xml.Decoder
-	attributes []xml.Attr // of the last element that began
-}
-
-// nextStart returns the name of the next element that begins, without its prefix.
-func (d *decoder) nextStart() (string, error) {
-	for {
-		name, start, err := d.next()
-		if err != nil || start {
-			return name, err
-		}
-	}
-}
-
-// next returns the next element that begins or ends.
-func (d *decoder) next() (name string, start bool, err error) {
-	for {
-		t, err := d.Token()
-		if err != nil {
-			return "", false, err
-		}
-		switch t := t.(type) {
-		case xml.StartElement:
-			d.attributes = t.Attr
-			return t.Name.Local, true, nil
-		case xml.EndElement:
-			return t.Name.Local, false, nil
-		}
-	}
-}
-
-func (d *decoder) attribute(name string) string {
-	for _, a := range d.attributes {
-		if a.Name.Local == name {
-			return a.Value
-		}
-	}
-	return ""
-}
-
-// text returns the text within an element that has begun, to its end: that of all its parts but for the hints how to read Japanese.
-func (d *decoder) text(element string) (string, error) {
-	var text strings.Builder
-	within, hint := false, false
-	for {
-		t, err := d.Token()
-		if err != nil {
-			return "", truncated(err)
-		}
-		switch t := t.(type) {
-		case xml.StartElement:
-			within, hint = t.Name.Local == "t" || t.Name.Local == "v", hint || t.Name.Local == "rPh"
-		case xml.EndElement:
-			if t.Name.Local == element {
-				return unescapeText(text.String()), nil
-			}
-			within, hint = false, hint && t.Name.Local != "rPh"
-		case xml.CharData:
-			if within && !hint {
-				text.Write(t)
-			}
-		}
-	}
-}
-
-func truncated(err error) error {
-	if errors.Is(err, io.EOF) {
-		return io.ErrUnexpectedEOF
-	}
-	return err
-}
-
-// unescapeText replaces _xHHHH_, by which signs are written that XML has not.
-func unescapeText(text string) string {
-	for from := 0; ; {
-		i := strings.Index(text[from:], "_x")
-		if i < 0 {
-			return text
-		}
-		i += from
-		from = i + 1
-		if i+7 <= len(text) && text[i+6] == '_' {
-			if code, err := strconv.ParseUint(text[i+2:i+6], 16, 16); err == nil {
-				text = text[:i] + string(rune(code)) + text[i+7:]
-			}
-		}
-	}
-}
 
 // rows reads the cells of a sheet, row by row.
 type rows struct {
 	book  *workbook
 	part  io.ReadCloser
-	d     decoder
+	d     *decoder
 	width int
 	cells []cell
 }
@@ -115,19 +26,19 @@ type cell struct {
 	quoted bool // it is a text
 }
 
-func (w *workbook) newRows(part string, width int) (*rows, error) {
-	r, err := w.open(part)
+func (w *workbook) newRows(ctx context.Context, part string, width int) (*rows, error) {
+	r, err := w.open(ctx, part)
 	if err != nil {
 		return nil, err
 	}
-	return &rows{book: w, part: r, d: decoder{Decoder: xml.NewDecoder(r)}, width: width}, nil
+	return &rows{book: w, part: r, d: newDecoder(r), width: width}, nil
 }
 
 func (r *rows) close() error { return r.part.Close() }
 
 // width returns how many columns have values: sheets say more if empty cells have a colour.
-func (w *workbook) width(part string) (width int, err error) {
-	r, err := w.newRows(part, maxColumns)
+func (w *workbook) width(ctx context.Context, part string) (width int, err error) {
+	r, err := w.newRows(ctx, part, maxColumns)
 	if err != nil {
 		return 0, err
 	}
@@ -166,7 +77,7 @@ func (r *rows) next() ([]cell, error) {
 
 func (r *rows) readRow() error {
 	r.cells = r.cells[:0]
-	column := -1
+	column, bytes := -1, 0
 	for {
 		name, _, err := r.d.next()
 		switch {
@@ -194,6 +105,12 @@ func (r *rows) readRow() error {
 		}
 		if value == (cell{}) {
 			continue
+		}
+		if bytes += len(value.text); bytes > maxRowBytes {
+			return limitError("a row is longer than %d MB", maxRowBytes>>20)
+		}
+		if column >= scan.MaxColumns { // only cells without a reference can be beyond maxColumns
+			return scan.TooManyColumns()
 		}
 		if column < len(r.cells) {
 			return fmt.Errorf("cell %s comes twice", r.d.attribute("r"))
@@ -228,10 +145,11 @@ func (w *workbook) value(kind string, style int, text string) (cell, error) {
 			return cell{}, nil
 		}
 		i, err := strconv.Atoi(text)
-		if err != nil || i < 0 || i >= len(w.shared) {
+		if err != nil || i < 0 || i >= w.shared.count {
 			return cell{}, fmt.Errorf("there is no text number %q", text)
 		}
-		return cell{w.shared[i], true}, nil
+		text, err = w.shared.at(i)
+		return cell{text, true}, err
 	case "str", "inlineStr":
 		return cell{text, text != ""}, nil
 	case "b":

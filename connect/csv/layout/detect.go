@@ -11,6 +11,7 @@ import (
 const (
 	mostCompared = 16 << 10
 	mostRows     = 1000
+	mostFields   = 1 << 20 // of all those rows together
 )
 
 // sepLine is the first line in which Excel reads and writes the delimiter.
@@ -239,14 +240,15 @@ type numberedRow struct {
 func (l *Layout) rows(text []byte, atEOF bool) (list []numberedRow, ended bool) {
 	read := func() {
 		list = nil
-		line, passed := 0, 0
+		line, passed, fields := 0, 0, 0
 		end := l.eachRow(text, atEOF, func(r *row, at, next int) bool {
 			line += bytes.Count(text[passed:at], newline)
 			above := line
 			line += bytes.Count(text[at:next], newline)
 			passed = next
 			list = append(list, numberedRow{r.clone(), above, next, line})
-			return len(list) < mostRows
+			fields += len(r.fields)
+			return len(list) < mostRows && fields < mostFields
 		})
 		ended = end == len(text)
 	}

@@ -3,6 +3,8 @@ package layout
 import (
 	"bytes"
 	"slices"
+
+	"github.com/rainsql/rainsql/connect/scan"
 )
 
 // row is the fields of one row. They point into the text, or into copies of it.
@@ -14,7 +16,15 @@ type row struct {
 	open   int    // where a quote opens that nothing closes; -1: none does
 }
 
+// add keeps at most one field more than a table can have, which is enough to reject the row. That
+// last field is empty only if all surplus fields are.
 func (r *row) add(field []byte, quoted bool) {
+	if len(r.fields) > scan.MaxColumns {
+		if len(field) > 0 {
+			r.fields[scan.MaxColumns], r.quoted[scan.MaxColumns] = field, quoted
+		}
+		return
+	}
 	r.fields, r.quoted = append(r.fields, field), append(r.quoted, quoted)
 }
 

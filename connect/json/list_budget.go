@@ -1,0 +1,31 @@
+package json
+
+import "github.com/rainsql/rainsql/expr/vec"
+
+const (
+	bytesPerValue = 32       // a span and a converted value, in buffers that grow by doubling
+	freeListBytes = 16 << 20 // more than the lists of a chunk of ordinary size and density take
+	listBytesStep = 1 << 20  // how much is requested at a time
+)
+
+// listBudget counts the list elements of a chunk against the query's memory budget. An element
+// such as {} takes three bytes in the file, and in memory a value for each field of its type.
+type listBudget struct {
+	mem     *vec.MeteredAllocator // nil: there is no budget
+	pending int64                 // bytes not requested yet; starts at -freeListBytes
+	err     error
+}
+
+// add reports whether there is memory for another element.
+func (b *listBudget) add(bytes int64) bool {
+	if b.pending += bytes; b.pending < listBytesStep || b.mem == nil {
+		return true
+	}
+	if b.err = b.mem.Request(b.pending); b.err == nil {
+		b.pending = 0
+	}
+	return b.err == nil
+}
+
+// SetBudget implements scan.MeteredWalker.
+func (w *walker) SetBudget(mem *vec.MeteredAllocator) { w.lists.mem = mem }

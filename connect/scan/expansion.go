@@ -1,0 +1,80 @@
+package scan
+
+import (
+	"sync"
+
+	"github.com/apache/arrow-go/v18/arrow/memory"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/expr/vec"
+)
+
+const (
+	usualCompressionRatio = 32
+	freeExpansionBytes    = 16 << 20
+)
+
+// Expansion counts decompressed data against the query's memory budget where it is out of
+// proportion to the file: beyond usualCompressionRatio, and beyond freeExpansionBytes for the
+// reader. Ordinary files are therefore never refused, however small the budget is. It is safe for
+// concurrent use.
+type Expansion struct {
+	mu      sync.Mutex
+	budget  *vec.MeteredAllocator
+	bytes   int64
+	retired int64 // the part of bytes that DropRetired frees
+}
+
+// NewExpansion returns an Expansion for one reader of a file. Release must follow.
+func NewExpansion(mem memory.Allocator) *Expansion {
+	return &Expansion{budget: vec.NewMeteredAllocator(mem, "decompressed data")}
+}
+
+// Add is called before a buffer is decompressed. It returns the bytes to pass to Retire later.
+func (e *Expansion) Add(compressed, decompressed int64) (counted int64, err error) {
+	if counted = decompressed - compressed*usualCompressionRatio; counted <= 0 {
+		return 0, nil
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.bytes += counted
+	return counted, e.request()
+}
+
+// Retire marks bytes that only the current batch can still refer to.
+func (e *Expansion) Retire(counted int64) {
+	if counted > 0 {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		e.retired += counted
+	}
+}
+
+// DropRetired is called between batches.
+func (e *Expansion) DropRetired() error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if e.retired == 0 {
+		return nil
+	}
+	e.bytes, e.retired = e.bytes-e.retired, 0
+	e.budget.ReturnAll()
+	return e.request()
+}
+
+// Release returns everything to the budget.
+func (e *Expansion) Release() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.bytes, e.retired = 0, 0
+	e.budget.ReturnAll()
+}
+
+func (e *Expansion) request() error {
+	if more := e.bytes - freeExpansionBytes - e.budget.Requested(); more > 0 {
+		if err := e.budget.Request(more); err != nil {
+			return &connect.Error{Msg: err.Error(), Err: err} // so that the file is not reported as damaged
+		}
+	}
+	return nil
+}

@@ -1,0 +1,180 @@
+package xlsx
+
+import (
+	"bufio"
+	"encoding/xml"
+	"errors"
+	"io"
+	"strconv"
+	"strings"
+)
+
+// decoder reads the tokens of a part. encoding/xml has no limits of its own, so the size of a token
+// and the nesting of elements are checked here, before they can grow.
+type decoder struct {
+	xml        *xml.Decoder
+	in         *tokenLimiter
+	attributes []xml.Attr // of the last element that began
+	open       []int      // for each open element, the bytes of its start tag and those of its ancestors
+}
+
+func newDecoder(r io.Reader) *decoder {
+	in := &tokenLimiter{Reader: bufio.NewReader(r)}
+	return &decoder{xml: xml.NewDecoder(in), in: in}
+}
+
+// Token implements xml.TokenReader.
+func (d *decoder) Token() (xml.Token, error) {
+	d.in.start, d.in.inTag = d.xml.InputOffset(), false
+	t, err := d.xml.Token()
+	switch t.(type) {
+	case xml.StartElement:
+		bytes := d.tokenBytes()
+		if len(d.open) > 0 {
+			bytes += d.open[len(d.open)-1] // their names and namespaces stay in memory
+		}
+		if d.open = append(d.open, bytes); len(d.open) > maxDepth {
+			return nil, limitError("its XML elements are nested more than %d levels deep", maxDepth)
+		}
+		if bytes > maxTagBytes {
+			return nil, longTagError()
+		}
+	case xml.EndElement:
+		d.open = d.open[:len(d.open)-1]
+	}
+	return t, err
+}
+
+// tokenBytes returns the size of the last token in the XML.
+func (d *decoder) tokenBytes() int { return int(d.xml.InputOffset() - d.in.start) }
+
+// tokenLimiter fails as soon as the current token is too long. encoding/xml reads it byte by byte.
+type tokenLimiter struct {
+	*bufio.Reader
+	offset   int64
+	start    int64 // of the current token
+	previous byte
+	inTag    bool // tags have a lower limit: each attribute takes many times its size in memory
+}
+
+// ReadByte implements io.ByteReader.
+func (l *tokenLimiter) ReadByte() (byte, error) {
+	b, err := l.Reader.ReadByte()
+	if err != nil {
+		return 0, err
+	}
+	switch n := l.offset - l.start; {
+	case n == 1:
+		l.inTag = l.previous == '<' && b != '!' // comments and CDATA count as text
+	case n <= maxTagBytes:
+	case l.inTag:
+		return 0, longTagError()
+	case n > maxRowBytes:
+		return 0, longTextError()
+	}
+	l.offset, l.previous = l.offset+1, b
+	return b, nil
+}
+
+func longTagError() error {
+	return limitError("an XML tag, together with the tags that enclose it, is longer than %d MB", maxTagBytes>>20)
+}
+
+func longTextError() error {
+	return limitError("a cell or other text is longer than %d MB", maxRowBytes>>20)
+}
+
+// nextStart returns the name of the next element that begins, without its prefix.
+func (d *decoder) nextStart() (string, error) {
+	for {
+		name, start, err := d.next()
+		if err != nil || start {
+			return name, err
+		}
+	}
+}
+
+// next returns the next element that begins or ends.
+func (d *decoder) next() (name string, start bool, err error) {
+	for {
+		t, err := d.Token()
+		if err != nil {
+			return "", false, err
+		}
+		switch t := t.(type) {
+		case xml.StartElement:
+			d.attributes = t.Attr
+			return t.Name.Local, true, nil
+		case xml.EndElement:
+			return t.Name.Local, false, nil
+		}
+	}
+}
+
+func (d *decoder) attribute(name string) string {
+	for _, a := range d.attributes {
+		if a.Name.Local == name {
+			return a.Value
+		}
+	}
+	return ""
+}
+
+// text returns the text within an element that has begun, to its end: that of all its parts but for the hints how to read Japanese.
+func (d *decoder) text(element string) (string, error) {
+	var text strings.Builder
+	within, hint := false, false
+	for {
+		t, err := d.Token()
+		if err != nil {
+			return "", truncated(err)
+		}
+		switch t := t.(type) {
+		case xml.StartElement:
+			within, hint = t.Name.Local == "t" || t.Name.Local == "v", hint || t.Name.Local == "rPh"
+		case xml.EndElement:
+			if t.Name.Local == element {
+				return unescapeText(text.String()), nil
+			}
+			within, hint = false, hint && t.Name.Local != "rPh"
+		case xml.CharData:
+			if within && !hint {
+				if text.Len()+len(t) > maxRowBytes {
+					return "", longTextError()
+				}
+				text.Write(t)
+			}
+		}
+	}
+}
+
+func truncated(err error) error {
+	if errors.Is(err, io.EOF) {
+		return io.ErrUnexpectedEOF
+	}
+	return err
+}
+
+// unescapeText replaces _xHHHH_, the escape for characters that XML does not allow.
+func unescapeText(text string) string {
+	if !strings.Contains(text, "_x") {
+		return text
+	}
+	var out strings.Builder
+	for {
+		before, rest, found := strings.Cut(text, "_x")
+		out.WriteString(before)
+		if !found {
+			return out.String()
+		}
+		if len(rest) >= 5 && rest[4] == '_' {
+			if code, err := strconv.ParseUint(rest[:4], 16, 16); err == nil {
+				out.WriteRune(rune(code))
+				text = rest[5:]
+				continue
+			}
+		}
+		out.WriteString("_x")
+		text = rest
+	}
+}
