@@ -34,7 +34,8 @@ type catalog struct {
 	begun      []string                       // those that got their first rows while the script waited
 	faults     []error                        // of the store, that planning has met
 
-	session           *Session        // whose settings and cluster tables of the system list; nil: there are none
+	session           *Session // whose settings and cluster tables of the system list; nil: there are none
+	budget            *planningBudget
 	jobs              Jobs            // nil: there is no cluster
 	shipped           []sdfs.FileInfo // the files of system.logs, when the statement at hand was planned
 	notices           []string        // notices to the user about the files that planning has looked at
@@ -53,7 +54,7 @@ type plannedPipe struct {
 // newCatalog returns the catalog for a script of a session.
 func newCatalog(s *Session) *catalog {
 	e := s.engine
-	return &catalog{opener: places.NewSessionOpener(e.store, !e.cfg.NoPrograms), session: s, jobs: e.cfg.Jobs, tables: map[string]*analyze.Table{}, userTables: map[bool][]pgcatalog.UserTable{}, streams: map[string]*plannedPipe{}, pipes: map[string]*tails.PipeTail{}}
+	return &catalog{opener: places.NewSessionOpener(e.store, !e.cfg.NoPrograms), session: s, budget: newPlanningBudget(s), jobs: e.cfg.Jobs, tables: map[string]*analyze.Table{}, userTables: map[bool][]pgcatalog.UserTable{}, streams: map[string]*plannedPipe{}, pipes: map[string]*tails.PipeTail{}}
 }
 
 // close frees what planning has opened and no statement has taken over.
@@ -62,6 +63,7 @@ func (cat *catalog) close() {
 		_ = p.Close() // it was only read
 	}
 	_ = cat.opener.Close() // files that were only read, too
+	cat.budget.close()
 }
 
 // Table implements analyze.Catalog.

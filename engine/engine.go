@@ -22,6 +22,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec/offheap"
 	"github.com/rainsql/rainsql/internal/listing"
 	"github.com/rainsql/rainsql/internal/processors"
+	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
@@ -59,7 +60,8 @@ type Config struct {
 
 	// OnPlanning is called at the start of each phase that parses, binds or optimizes a script. text is
 	// the start of the script, with secrets masked. The phase stops with context.Cause when the returned
-	// context ends, and calls the returned function when it is over. nil means no hook.
+	// context ends (its values are not used), and calls the returned function when it is over.
+	// nil means no hook.
 	OnPlanning func(ctx context.Context, text string) (context.Context, func())
 
 	tails func(path string, o connect.Options, from tails.Positions) tails.Tail // in tests: replaces the code that follows sources
@@ -210,10 +212,18 @@ func (s *Session) OpenStore(ctx context.Context) (*sdfs.Store, error) {
 }
 
 // Complete returns what fits at a byte offset of a text, which may hold several statements, unfinished or wrong in any way. It leaves the session as it is.
+// It offers nothing for a text that is too large for the memory limits.
 func (s *Session) Complete(ctx context.Context, text string, cursor int) completion.Completion {
 	cfg := s.engine.cfg
+	budget := newPlanningBudget(s)
+	defer budget.close()
+	if budget.reserve(&budget.syntax, parser.MemoryEstimate(text)) != nil {
+		cursor = min(max(cursor, 0), len(text))
+		return completion.Completion{From: cursor, To: cursor}
+	}
 	return completion.At(ctx, completion.Session{
-		Env: s.env, Params: s.params, Settings: s.settings, Store: s.engine.store, Cache: &s.seen, Now: cfg.Now, Log: cfg.Log,
+		Reserve: budget.reserver(&budget.bound),
+		Env:     s.env, Params: s.params, Settings: s.settings, Store: s.engine.store, Cache: &s.seen, Now: cfg.Now, Log: cfg.Log,
 		Catalog: func() (analyze.Catalog, *places.SessionOpener) {
 			cat := newCatalog(s)
 			return cat, cat.opener

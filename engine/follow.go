@@ -103,7 +103,9 @@ func (cat *catalog) pipeTable(ctx context.Context, path string, o connect.Option
 		cat.pipes[path] = pipe
 	}
 	defer func(waits bool) { cat.canWait = waits }(cat.canWait)
-	cat.canWait = false // the pipe is waited for here
+	cat.canWait = false            // the pipe is waited for here
+	resume := cat.budget.suspend() // waiting is not planning time
+	defer resume()
 	for seen := int64(0); ; {
 		first, err := pipe.WaitForFirstRows(ctx, o, seen)
 		if err != nil {

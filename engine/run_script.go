@@ -37,20 +37,34 @@ func (s *Session) Run(ctx context.Context, file, src string, h Handler) error {
 
 // RunPart is Run for a part of a script that begins at a line and column, which messages then name.
 func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h Handler) error {
-	script, err := parser.ParseAt(at, src)
 	cat := newCatalog(s)
 	defer cat.close()
-	if s.job != nil {
-		var err error
-		if cat.resumed, err = (&storedState{here: cat.opener, folder: s.job.Folder}).readFrontier(ctx); err != nil {
+	budget := cat.budget
+	planCtx := budget.start(ctx, src)
+	var (
+		script *ast.Script
+		wrong  error
+		a      *analyze.Analyzer
+		ready  []analyze.Statement
+	)
+	bindAll := func() (err error) {
+		a, ready, err = s.bindUntilFilesStable(planCtx, cat, script, src, wrong)
+		return err
+	}
+	err := budget.phase(func() (err error) {
+		if script, wrong, err = budget.parse(at); err != nil {
 			return err
 		}
-		cat.changed = cat.resumed != nil && !cat.resumed.isFromQuery(src)
-	}
-	wrong := err
-	cat.canWait = script != nil && s.canWaitForSources(script, h)
-	cat.allowCachedFiles(script, h)
-	a, ready, err := s.bindUntilFilesStable(ctx, cat, script, src, wrong)
+		if s.job != nil {
+			if cat.resumed, err = (&storedState{here: cat.opener, folder: s.job.Folder}).readFrontier(planCtx); err != nil {
+				return err
+			}
+			cat.changed = cat.resumed != nil && !cat.resumed.isFromQuery(src)
+		}
+		cat.canWait = s.canWaitForSources(script, h)
+		cat.allowCachedFiles(script, h)
+		return bindAll()
+	})
 	for err != nil {
 		waited, ended := cat.waitForFirstRows(ctx, err, h)
 		switch {
@@ -59,24 +73,17 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 		case !waited:
 			return cmp.Or(ended, err)
 		}
-		a, ready, err = s.bindUntilFilesStable(ctx, cat, script, src, wrong)
+		err = budget.phase(bindAll)
 	}
 	planned := cat.opener.Seen
 	for i, st := range script.Statements {
 		meaning := ready[i]
 		cat.opener.Seen = planned
+		budget.useSessionLimits()
 		bind := func() (m analyze.Statement, err error) { // once more, to the files as they are now
-			err = cat.planUntilFilesStable(func() error {
-				for again := true; again; again = cat.takeReplanRequest() {
-					if err := cat.forgetFiles(); err != nil {
-						return err
-					}
-					m, err = a.Bind(st)
-				}
-				if err != nil {
-					return cat.withStoreError(err)
-				}
-				return cat.checkClusterResults(src, []*ast.Statement{st}, []analyze.Statement{m})
+			err = budget.phase(func() error {
+				m, err = cat.bindAgain(a, st, src)
+				return err
 			})
 			return m, err
 		}
@@ -91,10 +98,12 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 		cat.reportNotices(h)
 		s.text = statementText(st, src)
 		if q, ok := meaning.(*analyze.Query); ok && q.Stream != nil && !isExplaining(h) {
+			budget.untimed = true
 			err := s.runContinuousQuery(ctx, cat, q, s.streamConfig(q, len(cat.pipes) > 0), func(e analyze.Epoch) (analyze.Statement, error) {
 				a.SetEpoch(e)
 				return bind()
 			}, h)
+			budget.untimed = false
 			if err != nil {
 				return withStatementNumber(script, at, st, err)
 			}
@@ -108,6 +117,25 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 		}
 	}
 	return nil
+}
+
+// bindAgain binds a checked statement to the files as they are now.
+func (cat *catalog) bindAgain(a *analyze.Analyzer, st *ast.Statement, src string) (m analyze.Statement, err error) {
+	a.Reserve = cat.budget.reserver(&cat.budget.rebound)
+	err = cat.planUntilFilesStable(func() error {
+		for again := true; again; again = cat.takeReplanRequest() {
+			if err := cat.forgetFiles(); err != nil {
+				return err
+			}
+			cat.budget.release(&cat.budget.rebound)
+			m, err = a.Bind(st)
+		}
+		if err != nil {
+			return cmp.Or(cat.budget.exhausted, cat.withStoreError(err))
+		}
+		return cat.checkClusterResults(src, []*ast.Statement{st}, []analyze.Statement{m})
+	})
+	return m, err
 }
 
 // bindUntilFilesStable is bind, begun anew where a file was replaced meanwhile.
@@ -132,9 +160,15 @@ func (s *Session) bindScript(ctx context.Context, cat *catalog, script *ast.Scri
 		a = analyze.New(ctx, cat, &s.env, s.params, src)
 		a.Zoned, a.Typed, a.Postgres = func() bool { return s.timeZone() != "" }, s.typed, s.postgres != nil
 		a.SetEpoch(s.firstEpoch())
-		ready = s.checkScript(a, script, wrong)
+		cat.budget.release(&cat.budget.bound)
+		a.Reserve = cat.budget.reserver(&cat.budget.bound)
+		ready = s.checkScript(a, cat.budget, script, wrong)
+		cat.budget.release(&cat.budget.collected)
 		if ctx.Err() != nil {
 			return nil, nil, context.Cause(ctx)
+		}
+		if cat.budget.exhausted != nil {
+			return nil, nil, cat.budget.exhausted
 		}
 		if cat.takeReplanRequest() {
 			if err := cat.forgetFiles(); err != nil {
@@ -175,24 +209,31 @@ func statementText(st *ast.Statement, src string) string {
 
 // checkScript binds every statement that can be bound before any has run. Errors of
 // the grammar, which are in wrong, may turn out to be about names of columns.
-func (s *Session) checkScript(a *analyze.Analyzer, script *ast.Script, wrong error) []analyze.Statement {
+func (s *Session) checkScript(a *analyze.Analyzer, budget *planningBudget, script *ast.Script, wrong error) []analyze.Statement {
 	ready := make([]analyze.Statement, len(script.Statements))
 	var diags *parser.Diagnostics
 	var faults []*parser.Diagnostic
 	if errors.As(wrong, &diags) {
 		faults = slices.SortedStableFunc(slices.Values(diags.List), func(a, b *parser.Diagnostic) int { return cmp.Compare(a.Start.Offset, b.Start.Offset) })
 	}
+	hinted := 0 // later errors are not shown
 	defer func() { s.checkedZone = "" }()
 	for i, st := range script.Statements {
-		ready[i], _ = a.Check(st)
-		if set, ok := ready[i].(*analyze.Setting); ok && set.Name == "timezone" {
-			s.checkedZone = set.Value
+		if ready[i], _ = a.Check(st); a.Stopped() != nil {
+			break
+		}
+		if set, ok := ready[i].(*analyze.Setting); ok {
+			budget.applySetting(set)
+			if set.Name == "timezone" {
+				s.checkedZone = set.Value
+			}
 		}
 		for len(faults) > 0 && faults[0].Start.Offset < st.Pos.Offset {
 			faults = faults[1:]
 		}
-		if n := countFaultsIn(faults, st); n > 0 && st.Broken {
-			a.AddQuotingHints(st, faults[:n])
+		if n := countFaultsIn(faults, st); n > 0 && st.Broken && hinted < parser.MaxShownErrors {
+			hinted += n
+			a.AddQuotingHints(st, faults[:min(n, parser.MaxShownErrors)])
 		}
 	}
 	return ready
@@ -290,7 +331,31 @@ func (s *Session) runStatement(ctx context.Context, cat *catalog, meaning analyz
 }
 
 // planQuery takes a query from its meaning to its stages.
-func (s *Session) planQuery(ctx context.Context, cat *catalog, plan *logical.Sink, trace func(string, *logical.Sink)) (*logical.Sink, *dag.Graph, error) {
+func (s *Session) planQuery(ctx context.Context, cat *catalog, plan *logical.Sink, trace func(string, *logical.Sink)) (optimized *logical.Sink, g *dag.Graph, err error) {
+	err = cat.budget.phase(func() error {
+		if cat.budget.endPhase != nil {
+			ctx = cat.budget.ctx
+		}
+		optimized, g, err = s.optimizeAndBuild(ctx, cat, plan, trace)
+		return err
+	})
+	return optimized, g, err
+}
+
+// reserveGraph accounts for optimizing a plan and building its graph, in place of the previous graph.
+func (s *Session) reserveGraph(b *planningBudget, plan *logical.Sink) error {
+	structure, data := logical.PlanBytes(plan)
+	bytes := 2 * structure // a rule's input and output, or the optimized plan and the graph
+	if s.engine.cfg.Remote {
+		bytes += structure + 2*data // the encoded graph and the copy that is decoded from it
+	}
+	return b.reserve(&b.graph, bytes-b.graph)
+}
+
+func (s *Session) optimizeAndBuild(ctx context.Context, cat *catalog, plan *logical.Sink, trace func(string, *logical.Sink)) (*logical.Sink, *dag.Graph, error) {
+	if err := s.reserveGraph(cat.budget, plan); err != nil {
+		return nil, nil, err
+	}
 	if zone := s.timeZone(); zone != "" {
 		plan = optimize.InZone(plan, zone)
 	}
@@ -298,12 +363,15 @@ func (s *Session) planQuery(ctx context.Context, cat *catalog, plan *logical.Sin
 	if ctx.Err() != nil {
 		return nil, nil, context.Cause(ctx)
 	}
+	if err := s.reserveGraph(cat.budget, plan); err != nil {
+		return nil, nil, err
+	}
 	plan = cat.pruneShippedLogs(ctx, plan, s.engine.cfg.Now())
 	cfg := dag.Config{Parallelism: s.parallelism(), SplitBytes: s.engine.cfg.SplitBytes, Memory: s.memoryLimit(), Expect: trace != nil}
 	if s.engine.cfg.Remote {
 		cfg.TaskValues = remoteTaskValues
 	}
-	g, err := dag.Build(plan, cfg)
+	g, err := dag.BuildContext(ctx, plan, cfg)
 	return plan, g, err
 }
 
@@ -378,7 +446,9 @@ func (s *Session) runGraph(ctx context.Context, cat *catalog, g *dag.Graph, out 
 			return o, err
 		}
 	}
-	mem := op.NewMemory(s.memoryLimit())
+	mem := s.newQueryMemory()
+	defer mem.Close()
+	planning := cat.budget.timer // not nil if planning runs this graph
 	pool := recycle.NewCleared(s.engine.cfg.Alloc, op.Recycled)
 	defer pool.Close()
 	stats := &task.Stats{}
@@ -392,6 +462,7 @@ func (s *Session) runGraph(ctx context.Context, cat *catalog, g *dag.Graph, out 
 		OnWaiting: func(waits bool) {
 			stats.Waiting.Store(waits)
 			limit.setWaiting(waits)
+			planning.setWaiting(waits)
 		},
 	}
 	if here == nil {

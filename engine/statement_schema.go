@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -8,7 +9,6 @@ import (
 	"github.com/alecthomas/participle/v2/lexer"
 
 	"github.com/rainsql/rainsql/expr/types"
-	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
@@ -20,9 +20,22 @@ const ExplainColumn = "plan"
 func (s *Session) Schema(ctx context.Context, text string) (types.Schema, error) {
 	names, zone := s.env, s.checkedZone
 	defer func() { s.env, s.checkedZone = names, zone }()
-	script, wrong := parser.ParseAt(lexer.Position{Filename: "query", Line: 1, Column: 1}, text)
 	cat := newCatalog(s)
 	defer cat.close()
+	ctx = cat.budget.start(ctx, text)
+	var found types.Schema
+	err := cat.budget.phase(func() (err error) {
+		found, err = s.scriptSchema(ctx, cat, text)
+		return err
+	})
+	return found, err
+}
+
+func (s *Session) scriptSchema(ctx context.Context, cat *catalog, text string) (types.Schema, error) {
+	script, wrong, err := cat.budget.parse(lexer.Position{Filename: "query", Line: 1, Column: 1})
+	if err != nil {
+		return nil, err
+	}
 	a, ready, err := s.bindUntilFilesStable(ctx, cat, script, text, wrong)
 	if err != nil {
 		return nil, err
@@ -34,7 +47,7 @@ func (s *Session) Schema(ctx context.Context, text string) (types.Schema, error)
 				return nil, err
 			}
 			if meaning, err = a.Bind(script.Statements[i]); err != nil {
-				return nil, cat.withStoreError(err)
+				return nil, cmp.Or(cat.budget.exhausted, cat.withStoreError(err))
 			}
 		}
 		cat.notePlannedFiles(meaning)

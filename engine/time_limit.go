@@ -22,9 +22,13 @@ type timeLimit struct {
 
 // withTimeLimit bounds a query by time_limit.
 func (s *Session) withTimeLimit(ctx context.Context) (context.Context, *timeLimit, context.CancelFunc) {
-	v, ok := s.settings["time_limit"]
+	return withTimeLimitOf(ctx, s.settings["time_limit"])
+}
+
+// withTimeLimitOf is withTimeLimit for a given value of the setting; "" is no limit.
+func withTimeLimitOf(ctx context.Context, v string) (context.Context, *timeLimit, context.CancelFunc) {
 	d, err := analyze.ParseDuration(v)
-	if !ok || err != nil || d == 0 {
+	if err != nil || d == 0 {
 		ctx, cancel := context.WithCancel(ctx)
 		return ctx, nil, cancel
 	}

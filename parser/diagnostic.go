@@ -42,8 +42,8 @@ type Diagnostics struct {
 	List   []*Diagnostic
 }
 
-// maxErrors bounds the errors that are shown: a text with more is probably the wrong file.
-const maxErrors = 50
+// MaxShownErrors bounds the errors that are shown: a text with more is probably the wrong file.
+const MaxShownErrors = 50
 
 // Error renders the diagnostics, the first fifty of them.
 func (d *Diagnostics) Error() string {
@@ -51,13 +51,13 @@ func (d *Diagnostics) Error() string {
 	slices.SortStableFunc(list, func(a, b *Diagnostic) int { return cmp.Compare(a.Start.Offset, b.Start.Offset) })
 	var sb strings.Builder
 	source := secrets.Mask(d.Source)
-	for i, one := range list[:min(len(list), maxErrors)] {
+	for i, one := range list[:min(len(list), MaxShownErrors)] {
 		if i > 0 {
 			sb.WriteByte('\n')
 		}
 		one.render(&sb, source)
 	}
-	if more := len(list) - maxErrors; more > 0 {
+	if more := len(list) - MaxShownErrors; more > 0 {
 		fmt.Fprintf(&sb, "\nand %d more errors", more)
 	}
 	return sb.String()

@@ -199,7 +199,7 @@ func addHintsFromTokens(diags []*Diagnostic, toks []lexer.Token) []*Diagnostic {
 	var prev lexer.Token
 	for at, t := range toks {
 		for _, i := range errorsAt[t.Pos.Offset] {
-			if i >= maxErrors { // never shown, and a hint may scan the whole statement
+			if i >= MaxShownErrors { // never shown, and a hint may scan the whole statement
 				return diags
 			}
 			d := diags[i]

@@ -27,7 +27,13 @@ func (c *completer) bindNames(ctx context.Context) {
 	if len(pipes) == 0 || !c.wants(complete.Columns) {
 		return
 	}
-	c.names = analyze.New(ctx, known, &c.env, c.parameterValues(), c.text).Names(pipes)
+	c.names = c.newAnalyzer(ctx, known, c.text).Names(pipes)
+}
+
+func (c *completer) newAnalyzer(ctx context.Context, known analyze.Catalog, text string) *analyze.Analyzer {
+	a := analyze.New(ctx, known, &c.env, c.parameterValues(), text)
+	a.Reserve, a.BestEffort = c.Reserve, true
+	return a
 }
 
 // parameterValues returns the values of the parameters, with one for each that has none:
@@ -50,7 +56,7 @@ func (c *completer) parameterValues() map[string]string {
 func (c *completer) bindEarlierStatements(ctx context.Context, known analyze.Catalog) {
 	before := c.text[:c.want.Statement]
 	script, _ := parser.Parse("", before)
-	a := analyze.New(ctx, known, &c.env, c.parameterValues(), before)
+	a := c.newAnalyzer(ctx, known, before)
 	for _, st := range script.Statements {
 		if st.Broken {
 			continue

@@ -44,6 +44,7 @@ type Session struct {
 	Store            *places.Store
 	Catalog          func() (analyze.Catalog, *places.SessionOpener) // makes one, which completion closes
 	Cache            *FileCache                                      // kept from completion to completion
+	Reserve          func(bytes int64) error                         // as analyze.Analyzer.Reserve
 	Now              func() time.Time
 	Log              *zap.Logger
 }
@@ -62,6 +63,14 @@ func At(ctx context.Context, s Session, text string, cursor int) (c Completion) 
 	want := complete.At(text, cursor)
 	if want.Kinds == 0 && len(want.Words) == 0 {
 		return Completion{From: cursor, To: cursor}
+	}
+	// Binding continues after the timeout for files, but not after the caller has gone.
+	reserve, caller := s.Reserve, ctx
+	s.Reserve = func(bytes int64) error {
+		if caller.Err() != nil || reserve == nil {
+			return context.Cause(caller)
+		}
+		return reserve(bytes)
 	}
 	ctx, cancel := context.WithTimeout(ctx, maxCompletionTime)
 	defer cancel()

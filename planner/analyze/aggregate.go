@@ -1,6 +1,7 @@
 package analyze
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -14,14 +15,35 @@ import (
 // aggregateContext is the context in which the items of an AGGREGATE are bound: a name
 // outside an aggregate function must be a key.
 type aggregateContext struct {
-	keys  []groupKey
-	aggs  []logical.AggItem
-	after []func(*boundTable) bool // subqueries beside the aggregates, to be joined to the groups
+	keys        []groupKey
+	aggs        aggregateList
+	keysByText  map[string]int // the first of keys[:indexedKeys] with each text or lowercase name
+	indexedKeys int
+	after       []func(*boundTable) bool // subqueries beside the aggregates, to be joined to the groups
 	// windowed says that there is a window of event time; session is set where
 	// that is one whose extent depends on the other keys.
 	windowed bool
 	session  *sessionKey
 	closes   *closingWindow // nil: the window is none of a stream
+}
+
+// aggregateList collects distinct aggregates.
+type aggregateList struct {
+	items []logical.AggItem // in order of their IDs
+	index exprIndex
+}
+
+// aggregateColumn returns the column of an aggregate, which it adds unless the list has an equal one.
+func (a *Analyzer) aggregateColumn(l *aggregateList, written *ast.Call, call *expr.AggCall) logical.Column {
+	for _, i := range l.index.candidates(call.Exprs()...) {
+		if expr.AggEqual(l.items[i].Call, call) {
+			return l.items[i].Column
+		}
+	}
+	col := a.newColumn(a.nodeText(written), call.T)
+	l.index.add(len(l.items), call.Exprs()...)
+	l.items = append(l.items, logical.AggItem{Column: col, Call: call})
+	return col
 }
 
 type groupKey struct {
@@ -75,7 +97,7 @@ func (a *Analyzer) bindAggregateVerb(t *boundTable, v *ast.Aggregate) {
 		out.entries = append(out.entries, e)
 		items = append(items, item)
 	}
-	agg := &logical.Aggregate{Input: t.node, Aggs: g.aggs}
+	agg := &logical.Aggregate{Input: t.node, Aggs: g.aggs.items}
 	seen := map[int]bool{}
 	for _, k := range g.keys {
 		if !seen[k.item.ID] {
@@ -137,10 +159,9 @@ func selectOfGroupingSets(v *ast.Aggregate, keys []*ast.Item) *ast.Select {
 
 // renameAggregate gives an aggregate that is a whole item the item's name, for plans.
 func (g *aggregateContext) renameAggregate(item logical.Item, name string) {
-	for i := range g.aggs {
-		if item.IsPassThrough() && g.aggs[i].ID == item.ID {
-			g.aggs[i].Name = name
-		}
+	i, found := slices.BinarySearchFunc(g.aggs.items, item.ID, func(agg logical.AggItem, id int) int { return cmp.Compare(agg.ID, id) })
+	if found && item.IsPassThrough() {
+		g.aggs.items[i].Name = name
 	}
 }
 
@@ -203,14 +224,7 @@ func (b *exprBinder) bindAggregateCall(c *ast.Call) expr.Expr {
 	if call == nil {
 		return nil
 	}
-	for _, have := range b.group.aggs {
-		if expr.AggEqual(have.Call, call) {
-			return have.Ref()
-		}
-	}
-	col := b.a.newColumn(b.a.nodeText(c), call.T)
-	b.group.aggs = append(b.group.aggs, logical.AggItem{Column: col, Call: call})
-	return col.Ref()
+	return b.a.aggregateColumn(&b.group.aggs, c, call).Ref()
 }
 
 // withoutAll takes the ALL of sum(ALL -x) away, which reads as a column that x is taken from.
@@ -280,11 +294,18 @@ func (b *exprBinder) aggregateHint(c *ast.Call) string {
 
 // findKey resolves a name outside an aggregate function in AGGREGATE.
 func (b *exprBinder) findKey(e ast.Expr) (expr.Expr, bool) {
-	text := strings.ToLower(b.a.nodeText(e))
-	for _, k := range b.group.keys {
-		if k.text == text || strings.ToLower(k.name) == text {
-			return k.item.Ref(), true
+	g := b.group
+	if len(g.keys) == 0 {
+		return nil, false
+	}
+	if g.indexedKeys != len(g.keys) {
+		g.keysByText, g.indexedKeys = make(map[string]int, 2*len(g.keys)), len(g.keys)
+		for i, k := range slices.Backward(g.keys) {
+			g.keysByText[k.text], g.keysByText[strings.ToLower(k.name)] = i, i
 		}
+	}
+	if i, ok := g.keysByText[strings.ToLower(b.a.nodeText(e))]; ok {
+		return g.keys[i].item.Ref(), true
 	}
 	return nil, false
 }

@@ -108,10 +108,10 @@ type Statement any
 // Env lasts for a session: it has the names that LET and CREATE FUNCTION define. Its zero value
 // is ready, and a copy is one of its own. It is not safe for concurrent use.
 type Env struct {
-	lets     map[string]letDefinition // never changed: a new definition makes another map
-	macros   map[string]*macro        // the same
-	texts    []definitionText         // of both, in order
-	paramIDs int                      // the last given to a parameter of a macro
+	lets     *definitions[letDefinition]
+	macros   *definitions[macro]
+	texts    []definitionText // of both, in order
+	paramIDs int              // the last given to a parameter of a macro
 }
 
 type letDefinition struct {
@@ -119,8 +119,8 @@ type letDefinition struct {
 	columns   []*ast.Name // that take the place of those that pipe gives; none: they stay
 	pipe      *ast.Pipeline
 	src       string
-	env       map[string]letDefinition // the names it can see: those defined before it
-	macros    map[string]*macro
+	env       *definitions[letDefinition] // the names it can see: those defined before it
+	macros    *definitions[macro]
 	broken    bool
 	unchecked bool // it stands in WITH, and is bound only where it is used
 	outer     int  // how many tables around it can be seen where it stands
@@ -154,6 +154,21 @@ type Analyzer struct {
 
 	unsampledKeys []func(key string) bool // of the statement's sources: each tells whether it has a key behind the rows that planning has seen
 
+	// Reserve is called with an estimate of the memory that binding is about to use, and with a negative
+	// amount for memory that it no longer needs. An error stops binding. nil means no accounting.
+	Reserve func(bytes int64) error
+	// BestEffort lets binding continue after the context has ended, with what the catalog still
+	// returns. Completion uses it to offer names when a file is slow to open.
+	BestEffort bool
+
+	statement ast.Node // being bound
+	used      usage
+	reserved  map[logical.Node]bool // the plan nodes that used includes
+	exprDepth int                   // of nested calls of exprBinder.bind within the current pipeline
+	stopped   error
+	afterLet  bool            // the previous statement was a LET whose bound tables the next LET can reuse
+	lastText  *definitionText // the last that this analyzer appended to Env.texts
+
 	// Zoned reports whether the session has a time zone other than UTC, by which days begin; nil: it has not.
 	Zoned func() bool
 	// Postgres is set for clients of PostgreSQL, where names of types and a few functions mean what they do there.
@@ -185,13 +200,20 @@ func New(ctx context.Context, catalog Catalog, env *Env, params map[string]strin
 func (a *Analyzer) Check(st *ast.Statement) (meaning Statement, deferred bool) {
 	before := len(a.diags.List)
 	a.names[st] = *a.env
-	a.resetStatement()
-	if st.Broken {
-		a.broken = true
-		a.bindDefinition(st.Body, true)
+	a.guard(func() {
+		a.beginCheck(st)
+		if st.Broken {
+			a.broken = true
+			a.bindDefinition(st.Body, true)
+			return
+		}
+		meaning = a.bindUntilColumnsKnown(st)
+	})
+	if st.Broken || a.stopped != nil {
 		return nil, false
 	}
-	meaning = a.bindUntilColumnsKnown(func() Statement { return a.bindStatement(st.Body) })
+	_, isLet := st.Body.(*ast.Let)
+	a.afterLet = isLet && len(a.diags.List) == before && !a.defers && a.stream == nil && a.assumed == nil
 	a.noteWrittenFiles(st.Body, meaning)
 	if a.defers {
 		return nil, len(a.diags.List) == before
@@ -202,6 +224,23 @@ func (a *Analyzer) Check(st *ast.Statement) (meaning Statement, deferred bool) {
 	return meaning, false
 }
 
+// beginCheck prepares for the next statement. Checking a LET binds the LETs that it reads, which is
+// quadratic for a chain unless consecutive LETs keep the tables that are already bound.
+func (a *Analyzer) beginCheck(st *ast.Statement) {
+	_, isLet := st.Body.(*ast.Let)
+	afterLet := a.afterLet
+	a.afterLet = false
+	if isLet && afterLet {
+		a.nodes, a.used.nodes = 0, 0
+	} else {
+		a.resetStatement()
+	}
+	a.reserve(statementBytes)
+}
+
+// statementBytes estimates the memory of a statement's meaning and of its entry in Analyzer.names.
+const statementBytes = 512
+
 // Bind binds a statement that was checked, now that those before it have run: one that was deferred, or once more one that was not. It sees the
 // names that it saw then, whatever later statements define.
 func (a *Analyzer) Bind(st *ast.Statement) (Statement, error) {
@@ -211,13 +250,16 @@ func (a *Analyzer) Bind(st *ast.Statement) (Statement, error) {
 	a.written = map[string]bool{}
 	a.resetStatement()
 	a.diags = &parser.Diagnostics{Source: a.src}
-	meaning := a.bindUntilColumnsKnown(func() Statement { return a.bindStatement(st.Body) })
+	var meaning Statement
+	if a.guard(func() { meaning = a.bindUntilColumnsKnown(st) }); a.stopped != nil {
+		return nil, a.stopped
+	}
 	return meaning, a.Err()
 }
 
 // resetStatement forgets what belonged to the statement before.
 func (a *Analyzer) resetStatement() {
-	a.defers, a.nodes = false, 0
+	a.defers, a.afterLet, a.nodes, a.used.nodes, a.reserved = false, false, 0, 0, nil
 	a.outer, a.shared, a.letUses = nil, nil, map[*ast.Pipeline]*usedLet{}
 	a.stream, a.kept, a.lateRows, a.timed = nil, 0, nil, nil
 	a.unsampledKeys, a.views = nil, nil
@@ -231,13 +273,22 @@ func (a *Analyzer) rebindWithKey(key string) bool {
 // Err returns the errors found, or nil.
 func (a *Analyzer) Err() error { return a.diags.Err() }
 
+// diagnosticBytes estimates the memory of an error without its strings.
+const diagnosticBytes = 512
+
 // errorf reports an error at a node. Inside a LET's use it is not reported
 // again: the LET itself was checked where it stands.
 func (a *Analyzer) errorf(n ast.Node, hint, format string, args ...any) {
 	if a.inLet == 0 {
-		a.diags.List = append(a.diags.List, parser.At(n, hint, format, args...))
+		d := parser.At(n, hint, format, args...)
+		a.reserve(diagnosticBytes + int64(len(d.Msg)+len(d.Hint)))
+		a.diags.List = append(a.diags.List, d)
 	}
 }
+
+// hasManyErrors reports whether further errors will only be counted. Their hints, which compare a
+// name with all known names, are then not worth computing.
+func (a *Analyzer) hasManyErrors() bool { return len(a.diags.List) >= parser.MaxShownErrors }
 
 // reportUnsupported refuses syntax that the engine does not run yet.
 func (a *Analyzer) reportUnsupported(n ast.Node, what string) {

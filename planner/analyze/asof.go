@@ -213,7 +213,7 @@ func (a *Analyzer) matchedRightRow(m *mergedTables, on asofCondition, within exp
 	if slices.Contains(found, nil) {
 		return nil
 	}
-	at, _, _ := m.scope.find("", "at")
+	at, _ := m.scope.lookup("", "at")
 	distance := func(match expr.Expr) expr.Expr {
 		there := expr.MustBuild(expr.NewCall("struct_extract", match, expr.Constant("at")))
 		near := expr.MustBuild(expr.NewCall("-", at.col.Ref(), there))
@@ -264,7 +264,7 @@ func (a *Analyzer) nearestRightRow(m *mergedTables, next, strictly bool) expr.Ex
 func (a *Analyzer) restoreLeftRows(t *boundTable, m *mergedTables, match expr.Expr, all bool) {
 	found := a.newColumn("match", match.Type())
 	node := extendNode(m.node, []logical.Item{{Column: found, Expr: match}})
-	side, _, _ := m.scope.find("", "side")
+	side, _ := m.scope.lookup("", "side")
 	node = &logical.Filter{Input: node, Cond: expr.MustBuild(expr.NewCall("=", side.col.Ref(), expr.Constant(int64(1))))}
 	if !all {
 		node = &logical.Filter{Input: node, Cond: not(expr.MustBuild(expr.NewCall("is_null", found.Ref())))}

@@ -80,7 +80,7 @@ func (b *exprBinder) bindFunction(c *ast.Call) expr.Expr {
 	if x := b.a.unfolded[c]; x != nil {
 		return x
 	}
-	if m := b.a.env.macros[name]; m != nil {
+	if m := b.a.env.macros.get(name); m != nil {
 		return b.expandMacro(c, m)
 	}
 	if c.NoNulls {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/parser/ast"
 )
 
 // emptySource is a source whose columns are not known, as it has no rows: an empty file of JSON. It has whatever columns a
@@ -35,16 +36,18 @@ func (a *Analyzer) assumeColumn(s *scope, table, name string) bool {
 }
 
 // bindUntilColumnsKnown binds a statement once more for as long as it names further columns of sources without rows.
-func (a *Analyzer) bindUntilColumnsKnown(bind func() Statement) Statement {
-	a.assumed = nil
-	faults := slices.Clone(a.diags.List)
+func (a *Analyzer) bindUntilColumnsKnown(st *ast.Statement) Statement {
+	a.assumed, a.statement = nil, st
+	errs, mark := len(a.diags.List), a.used
 	for {
 		a.mustRebind = false
-		meaning := bind()
+		a.allowText(st)
+		meaning := a.bindStatement(st.Body)
 		if !a.mustRebind {
 			return meaning
 		}
-		a.diags.List = slices.Clone(faults)
+		a.diags.List = a.diags.List[:errs]
+		a.releaseTo(mark)
 		a.resetStatement()
 	}
 }

@@ -69,7 +69,7 @@ func (a *Analyzer) bindDeferredEventTime(l deferredEventTime, t *boundTable) {
 		return
 	}
 	name := l.event.Column.Text
-	if e, msg, _ := t.scope.find("", name); msg == "" && !e.poison && e.col.Type.IsTemporal() && t.flow.kind == endless && t.flow.event == 0 {
+	if e, msg := t.scope.lookup("", name); msg == "" && !e.poison && e.col.Type.IsTemporal() && t.flow.kind == endless && t.flow.event == 0 {
 		a.bindEventTime(l.event, t)
 		a.noticeImpliedTime(name, "EVENT TIME "+name+" WATERMARK 5s")
 	}
@@ -101,7 +101,7 @@ func impliedEventTime(verbs []ast.Verb) *ast.EventTime {
 // name means this.
 func (a *Analyzer) verbMakingTime(l deferredEventTime, t *boundTable, verbs []ast.Verb) (maker ast.Verb) {
 	name := l.event.Column.Text
-	if e, msg, _ := t.scope.find("", name); !l.implied && msg == "" && (e.poison || e.col.Type.HasClock()) {
+	if e, msg := t.scope.lookup("", name); !l.implied && msg == "" && (e.poison || e.col.Type.HasClock()) {
 		return nil
 	}
 	for _, v := range verbs {

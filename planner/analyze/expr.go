@@ -48,8 +48,8 @@ func (b *exprBinder) bindCondition(e ast.Expr, where string) expr.Expr {
 	return x
 }
 
-// bind is the one place where expressions of the ast become typed ones.
-func (b *exprBinder) bind(e ast.Expr) expr.Expr {
+// bindNode is the one place where expressions of the ast become typed ones. Only bind calls it.
+func (b *exprBinder) bindNode(e ast.Expr) expr.Expr {
 	if r, ok := e.(*ast.Ref); ok {
 		if x := b.findLambdaParameter(r.Name.Text); x != nil {
 			return x
@@ -133,7 +133,7 @@ func (b *exprBinder) bind(e ast.Expr) expr.Expr {
 }
 
 func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Expr {
-	e, msg, hint := b.scope.find(table, name.Text)
+	e, msg := b.scope.lookup(table, name.Text)
 	if msg != "" && b.scope.names != nil {
 		if table == "" {
 			if x, ok := b.bindAlias(name.Text); ok {
@@ -158,7 +158,11 @@ func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Ex
 	switch {
 	case msg != "" && (b.a.assumeColumn(b.scope, table, name.Text) || len(b.scope.entries) > 0 && b.a.rebindWithKey(name.Text)):
 		return nil
+	case msg != "" && (b.a.inLet > 0 || b.a.hasManyErrors()):
+		b.a.errorf(n, "", "%s", msg)
+		return nil
 	case msg != "":
+		_, _, hint := b.scope.find(table, name.Text)
 		if near := b.a.quotingHint(n, b.scope); near != "" && !name.Quoted {
 			hint = near
 		} else if table == "" && !name.Quoted && expr.IsFunction(strings.ToLower(name.Text)) && !strings.HasPrefix(hint, "did you mean") {
@@ -192,7 +196,7 @@ func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 		return b.bindColumn(e, t.Name.Text, e.Name)
 	}
 	if ok {
-		if _, msg, _ := b.scope.find("", t.Name.Text); msg != "" && !b.a.hasOuterColumn("", t.Name.Text) {
+		if _, msg := b.scope.lookup("", t.Name.Text); msg != "" && !b.a.hasOuterColumn("", t.Name.Text) {
 			if b.a.assumeColumn(b.scope, "", t.Name.Text) {
 				return nil
 			}
@@ -223,10 +227,10 @@ func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 
 // isStructField tells whether t.a is a field: there is a table t without a column a, and a column t with fields.
 func (b *exprBinder) isStructField(name, field string) bool {
-	if _, missing, _ := b.scope.find(name, field); missing == "" {
+	if _, missing := b.scope.lookup(name, field); missing == "" {
 		return false
 	}
-	e, missing, _ := b.scope.find("", name)
+	e, missing := b.scope.lookup("", name)
 	return missing == "" && !e.poison && (e.col.Type.Kind == types.Json || expr.HasField(e.col.Type, field))
 }
 
@@ -434,6 +438,7 @@ func (b *exprBinder) bindCase(e *ast.Case) expr.Expr {
 		if operand = b.bind(e.Operand); operand == nil {
 			return nil
 		}
+		b.a.reserveCopies(operand, len(e.Whens)-1)
 	}
 	ok := true
 	var whens []expr.When

@@ -75,7 +75,7 @@ func (a *Analyzer) itemName(it *ast.Item) string {
 
 // fieldsAsScope gives the fields of a column, as if that were a table, and what each is; nil if there is no such column.
 func (a *Analyzer) fieldsAsScope(in *scope, name string) (*scope, map[int]expr.Expr) {
-	e, msg, _ := in.find("", name)
+	e, msg := in.lookup("", name)
 	if msg != "" || e.poison || e.col.Type.Kind != types.Struct {
 		return nil, nil
 	}
@@ -96,7 +96,7 @@ func (a *Analyzer) bindStar(t *boundTable, st *ast.Star) (entries []scopeEntry, 
 	s, made := t.scope, map[int]expr.Expr(nil)
 	if st.Table != nil && !s.hasTable(st.Table.Text) {
 		if s, made = a.fieldsAsScope(t.scope, st.Table.Text); s == nil {
-			e, missing, _ := t.scope.find("", st.Table.Text)
+			e, missing := t.scope.lookup("", st.Table.Text)
 			switch {
 			case missing == "" && e.poison:
 				t.scope.poison = true // any name may be one of its fields
@@ -171,8 +171,8 @@ func hasStar(items []*ast.Item) bool {
 
 // newProject makes a Project whose columns are distinct.
 func newProject(in logical.Node, items []logical.Item) logical.Node {
-	seen := map[int]bool{}
-	var out []logical.Item
+	seen := make(map[int]bool, len(items))
+	out := slices.Grow([]logical.Item(nil), len(items))
 	for _, it := range items {
 		if !seen[it.ID] {
 			seen[it.ID] = true
@@ -184,16 +184,13 @@ func newProject(in logical.Node, items []logical.Item) logical.Node {
 
 // extendNode passes on all of a node's columns, then the others.
 func extendNode(in logical.Node, more []logical.Item) logical.Node {
-	var items []logical.Item
-	for _, c := range in.Columns() {
-		items = append(items, logical.Item{Column: c, Expr: c.Ref()})
-	}
-	computed := false
-	for _, m := range more {
-		computed = computed || !m.IsPassThrough()
-	}
-	if !computed {
+	if !slices.ContainsFunc(more, func(m logical.Item) bool { return !m.IsPassThrough() }) {
 		return in
+	}
+	cols := in.Columns()
+	items := make([]logical.Item, len(cols), len(cols)+len(more))
+	for i, c := range cols {
+		items[i] = logical.Item{Column: c, Expr: c.Ref()}
 	}
 	return newProject(in, append(items, more...))
 }
@@ -251,9 +248,6 @@ func (a *Analyzer) bindKeyColumns(t *boundTable, list []ast.Expr, where string) 
 		x := a.bind(t, e, where)
 		if x == nil {
 			continue
-		}
-		if where == "SORT" {
-			x = expr.SortedBy(x)
 		}
 		_, item, _ := a.columnFor(a.nodeText(e), x)
 		items = append(items, item)

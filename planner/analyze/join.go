@@ -101,7 +101,7 @@ func (a *Analyzer) correlate(at ast.Node, t *boundTable, j *logical.Join, used [
 func (a *Analyzer) joinNaturally(t, right *boundTable, v *ast.Join) *ast.Join {
 	out := *v
 	for _, e := range t.scope.visible() {
-		if _, missing, _ := right.scope.find("", e.name); missing == "" {
+		if _, missing := right.scope.lookup("", e.name); missing == "" {
 			out.Using = append(out.Using, &ast.Name{Span: v.Span, Text: e.name, Quoted: true})
 		}
 	}

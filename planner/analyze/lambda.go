@@ -97,7 +97,7 @@ func (b *exprBinder) refuseInLambda(e ast.Expr) bool {
 		switch {
 		case e.Over != nil || windowFunctions[name].usage != "":
 			what = "a window function"
-		case expr.IsAggregate(name) && b.a.env.macros[name] == nil:
+		case expr.IsAggregate(name) && b.a.env.macros.get(name) == nil:
 			what, hint = "an aggregate", "list_"+name+"(l) is that of the elements of a list"
 			if !expr.IsFunction("list_" + name) {
 				hint = "list_aggregate(l, '" + name + "') is that of the elements of a list"

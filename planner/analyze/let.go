@@ -1,10 +1,6 @@
 package analyze
 
 import (
-	"fmt"
-	"maps"
-	"strings"
-
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -55,19 +51,17 @@ func (a *Analyzer) scanShared(u *usedLet, name string) *boundTable {
 func (a *Analyzer) defineCommonTables(list []*ast.CommonTable) (undefine func()) {
 	before := a.env.lets
 	for _, c := range list {
-		seen := a.env.lets
-		lets := maps.Clone(seen)
-		if lets == nil {
-			lets = map[string]letDefinition{}
-		}
-		lets[strings.ToLower(c.Name.Text)] = letDefinition{name: c.Name.Text, columns: c.Columns, pipe: c.Value, src: a.src, env: seen, macros: a.env.macros, unchecked: a.inLet == 0, outer: len(a.outer), recursive: c.Recursive}
-		a.env.lets = lets
+		a.defineLet(&letDefinition{
+			name: c.Name.Text, columns: c.Columns, pipe: c.Value, src: a.src, env: a.env.lets, macros: a.env.macros,
+			unchecked: a.inLet == 0, outer: len(a.outer), recursive: c.Recursive,
+		})
 	}
 	return func() { a.env.lets = before }
 }
 
 // bindLet binds a LET among the names that it could see where it stands. The errors of a table of WITH are reported here, those of a LET were before.
 func (a *Analyzer) bindLet(l letDefinition) *usedLet {
+	a.allowText(l.pipe)
 	src, env, outer, inLet := a.src, *a.env, a.outer, a.inLet
 	a.src, a.env.lets, a.env.macros, a.outer = l.src, l.env, l.macros, a.outer[:l.outer:l.outer]
 	if a.inLet++; l.unchecked {
@@ -90,12 +84,7 @@ func (a *Analyzer) bindLet(l letDefinition) *usedLet {
 }
 
 func (a *Analyzer) sharedTable(id int) *logical.Shared {
-	for _, sh := range a.shared {
-		if sh.ID == id {
-			return sh
-		}
-	}
-	panic(fmt.Sprintf("no shared table %d", id))
+	return a.shared[id-1]
 }
 
 // sharedInReadOrder returns the shared tables of the statement, each before those that read it.

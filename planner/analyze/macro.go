@@ -2,7 +2,6 @@ package analyze
 
 import (
 	"fmt"
-	"maps"
 	"strings"
 
 	"github.com/rainsql/rainsql/expr"
@@ -30,10 +29,6 @@ func (a *Analyzer) bindCreateFunction(f *ast.CreateFunction) Statement {
 		return nil
 	}
 	m := &macro{name: f.Name.Text}
-	a.env.macros = maps.Clone(a.env.macros) // queries bound before keep those they saw
-	if a.env.macros == nil {
-		a.env.macros = map[string]*macro{}
-	}
 	before := len(a.diags.List)
 	s := &scope{source: "the parameters of " + f.Name.Text}
 	seen := map[string]bool{}
@@ -52,15 +47,16 @@ func (a *Analyzer) bindCreateFunction(f *ast.CreateFunction) Statement {
 	if len(a.diags.List) == before {
 		m.body = (&exprBinder{a: a, scope: s, where: "CREATE FUNCTION"}).bind(f.Body)
 	}
-	a.env.macros[key] = m
-	a.keepDefinition(f, nil)
+	a.reserve(definitionBytes)
+	a.env.macros = a.env.macros.with(key, m)
+	a.recordDefinition(f, nil)
 	return &CreateFunction{Name: f.Name.Text}
 }
 
 // bindDropFunction binds DROP FUNCTION f.
 func (a *Analyzer) bindDropFunction(n *ast.Name) Statement {
 	key := strings.ToLower(n.Text)
-	if a.env.macros[key] == nil {
+	if a.env.macros.get(key) == nil {
 		hint := ""
 		if expr.IsFunction(key) || expr.IsAggregate(key) {
 			hint = "it is a function of the language"
@@ -68,8 +64,7 @@ func (a *Analyzer) bindDropFunction(n *ast.Name) Statement {
 		a.errorf(n, hint, "no function %q was created", n.Text)
 		return nil
 	}
-	a.env.macros = maps.Clone(a.env.macros)
-	delete(a.env.macros, key)
+	a.env.macros = a.env.macros.without(key)
 	return &CreateFunction{Name: n.Text}
 }
 
@@ -99,10 +94,11 @@ func (b *exprBinder) expandMacro(c *ast.Call, m *macro) expr.Expr {
 		}
 		by[p.ID] = x
 	}
-	if n := m.expandedSize(by); n > maxExpansion {
+	if m.expandedSize(by) > maxExpansion {
 		b.a.errorf(c, "give names to its parts with EXTEND", "%s becomes an expression of more than %d parts", m.name, maxExpansion)
 		return nil
 	}
+	b.a.reserveCopies(m.body, 1)
 	return expr.Substitute(m.body, by)
 }
 
@@ -113,7 +109,7 @@ const maxExpansion = 50_000
 func (m *macro) expandedSize(by map[int]expr.Expr) int {
 	sizes := map[int]int{}
 	for id, arg := range by {
-		expr.Walk(arg, func(expr.Expr) bool { sizes[id]++; return true })
+		sizes[id] = logical.CountNodes(arg, maxExpansion)
 	}
 	n := 0
 	expr.Walk(m.body, func(e expr.Expr) bool {

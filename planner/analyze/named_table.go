@@ -3,7 +3,6 @@ package analyze
 import (
 	"errors"
 	"io/fs"
-	"maps"
 	"path"
 	"strings"
 
@@ -173,8 +172,7 @@ func (a *Analyzer) bindDropTable(n *ast.Name) *DropTable {
 
 // bindDropView forgets a LET.
 func (a *Analyzer) bindDropView(n *ast.Name) Statement {
-	key := strings.ToLower(n.Text)
-	if _, ok := a.env.lets[key]; !ok {
+	if a.env.lets.get(n.Text) == nil {
 		file, found, valid := a.tableOfName(n)
 		switch {
 		case !valid:
@@ -185,8 +183,6 @@ func (a *Analyzer) bindDropView(n *ast.Name) Statement {
 		}
 		return &DropTable{Name: n.Text, Path: file}
 	}
-	lets := maps.Clone(a.env.lets)
-	delete(lets, key)
-	a.env.lets = lets
+	a.env.lets = a.env.lets.without(n.Text)
 	return &Let{Name: n.Text}
 }

@@ -22,10 +22,17 @@ type Name struct {
 // can use, in their order. The pipelines before it are those around it, the
 // outermost first, whose columns come after its own. Verbs with errors count as
 // if they were not there, as far as a pipeline can be bound at all.
-func (a *Analyzer) Names(pipes []*ast.Pipeline) []Name {
+func (a *Analyzer) Names(pipes []*ast.Pipeline) (names []Name) {
+	a.guard(func() { names = a.bindNames(pipes) })
+	return names
+}
+
+func (a *Analyzer) bindNames(pipes []*ast.Pipeline) []Name {
 	a.resetStatement()
 	var names []Name
 	for _, p := range pipes {
+		a.statement = p
+		a.allowText(p)
 		s := a.bindPrefix(p)
 		own := make([]Name, 0, len(s.entries))
 		ids, twice := map[string]int{}, map[string]bool{}
@@ -70,14 +77,15 @@ func (a *Analyzer) bindPrefix(p *ast.Pipeline) *scope {
 		if a.bindVerb(&next, v); !next.scope.poison {
 			t = &next
 		}
+		a.reservePlan(t.node)
 	}
 	return t.scope
 }
 
 // Lets lists the names that LET has defined, in order.
 func (e *Env) Lets() []string {
-	names := make([]string, 0, len(e.lets))
-	for _, l := range e.lets {
+	names := make([]string, 0, e.lets.entries().Len())
+	for l := range e.lets.all() {
 		names = append(names, l.name)
 	}
 	slices.Sort(names)
@@ -87,8 +95,8 @@ func (e *Env) Lets() []string {
 // Functions lists the functions that CREATE FUNCTION has defined, in order of
 // their names, each as f(x TYPE, …).
 func (e *Env) Functions() []string {
-	list := make([]string, 0, len(e.macros))
-	for _, m := range e.macros {
+	list := make([]string, 0, e.macros.entries().Len())
+	for m := range e.macros.all() {
 		list = append(list, m.signature())
 	}
 	slices.Sort(list)

@@ -17,7 +17,7 @@ type outerTable struct {
 // useOuterColumn finds a name in the tables around a subquery, the nearest first.
 func (a *Analyzer) useOuterColumn(table, name string) (logical.Column, bool) {
 	for _, f := range slices.Backward(a.outer) {
-		e, msg, _ := f.scope.find(table, name)
+		e, msg := f.scope.lookup(table, name)
 		if msg != "" || e.poison {
 			continue
 		}
@@ -32,7 +32,7 @@ func (a *Analyzer) useOuterColumn(table, name string) (logical.Column, bool) {
 // hasOuterColumn is useOuterColumn without using the column.
 func (a *Analyzer) hasOuterColumn(table, name string) bool {
 	return slices.ContainsFunc(a.outer, func(f *outerTable) bool {
-		_, msg, _ := f.scope.find(table, name)
+		_, msg := f.scope.lookup(table, name)
 		return msg == ""
 	})
 }

@@ -10,15 +10,12 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// maxLetDepth bounds LETs within LETs.
-const maxLetDepth = 200
-
 // bindPipeline binds a pipeline verb by verb. It never returns nil: where a source
 // is faulty the rest is checked as far as that makes sense.
 func (a *Analyzer) bindPipeline(p *ast.Pipeline) *boundTable {
-	if a.inLet > maxLetDepth {
-		return unknownTable()
-	}
+	depth := a.exprDepth
+	a.exprDepth = 0
+	defer func() { a.exprDepth = depth }()
 	if len(p.With) > 0 {
 		defer a.defineCommonTables(p.With)()
 	}
@@ -51,7 +48,9 @@ func (a *Analyzer) bindPipeline(p *ast.Pipeline) *boundTable {
 			a.bindDeferredEventTime(later, &next)
 		}
 		t = &next
+		a.reservePlan(t.node)
 	}
+	a.reservePlan(t.node)
 	return t
 }
 
@@ -256,19 +255,23 @@ func (a *Analyzer) bindDistinct(t *boundTable, v *ast.Distinct) {
 
 func (a *Analyzer) bindSort(t *boundTable, v *ast.Sort) {
 	var keys []logical.SortKey
+	var items []logical.Item
+	add := func(k *ast.SortKey, c logical.Column) {
+		keys = append(keys, logical.SortKey{Column: c, Desc: strings.EqualFold(k.Dir, "DESC"), NullsFirst: strings.EqualFold(k.Nulls, "FIRST")})
+	}
+	visible := &scope{entries: t.scope.visible()}
 	for _, k := range v.Keys {
 		if _, ok := k.Expr.(*ast.NumberLit); ok {
-			if e, found, _ := a.findOrdered(k.Expr, t.scope.visible()); found && !e.poison {
-				keys = append(keys, logical.SortKey{Column: e.col, Desc: strings.EqualFold(k.Dir, "DESC"), NullsFirst: strings.EqualFold(k.Nulls, "FIRST")})
+			if e, found, _ := a.findOrdered(k.Expr, visible); found && !e.poison {
+				add(k, e.col)
 			}
-			continue
+		} else if x := a.bind(t, k.Expr, "SORT"); x != nil {
+			_, item, _ := a.columnFor(a.nodeText(k.Expr), expr.SortedBy(x))
+			items = append(items, item)
+			add(k, item.Column)
 		}
-		cols := a.bindKeyColumns(t, []ast.Expr{k.Expr}, "SORT")
-		if len(cols) == 0 {
-			continue
-		}
-		keys = append(keys, logical.SortKey{Column: cols[0], Desc: strings.EqualFold(k.Dir, "DESC"), NullsFirst: strings.EqualFold(k.Nulls, "FIRST")})
 	}
+	t.node = extendNode(t.node, items)
 	a.checkSortOfStream(t, v, keys)
 	t.node = &logical.Sort{Input: t.node, Keys: keys}
 	t.sorted = true

@@ -27,7 +27,7 @@ func (a *Analyzer) bindPivot(t *boundTable, v *ast.Pivot) {
 		t.scope = &scope{poison: true}
 		return
 	}
-	key, _, _ := t.scope.find("", v.Key.Text)
+	key, _ := t.scope.lookup("", v.Key.Text)
 	used[key.col.ID] = true
 	agg := &ast.Aggregate{Span: v.Span}
 	for _, e := range t.scope.visible() {
@@ -93,7 +93,7 @@ func (a *Analyzer) checkPivot(t *boundTable, v *ast.Pivot) (used map[int]bool, o
 		}
 		g, probe := &aggregateContext{}, *t
 		a.bindAggregate(&probe, call, g)
-		for _, agg := range g.aggs {
+		for _, agg := range g.aggs.items {
 			for _, e := range agg.Call.Exprs() {
 				for _, id := range expr.Columns(e) {
 					used[id] = true

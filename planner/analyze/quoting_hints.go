@@ -17,6 +17,11 @@ import (
 // text at one of them is the name of a column that needs quotes, such as order
 // date, it says so instead. It changes the diagnostics.
 func (a *Analyzer) AddQuotingHints(st *ast.Statement, diags []*parser.Diagnostic) {
+	a.statement = st
+	a.guard(func() { a.addQuotingHints(st, diags) })
+}
+
+func (a *Analyzer) addQuotingHints(st *ast.Statement, diags []*parser.Diagnostic) {
 	pipe, ok := st.Body.(*ast.Pipeline)
 	if !ok || pipe == nil {
 		return
@@ -26,6 +31,8 @@ func (a *Analyzer) AddQuotingHints(st *ast.Statement, diags []*parser.Diagnostic
 		if at < st.Pos.Offset || at > st.EndPos.Offset {
 			continue
 		}
+		a.allowText(st) // each error binds the statement again
+		a.nodes = 0
 		for _, e := range a.scopeAt(pipe, at).visible() {
 			from, ok := isNameAt(a.src, at, e.name)
 			if !ok {

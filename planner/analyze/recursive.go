@@ -22,6 +22,9 @@ const (
 	maxRecursiveSteps = 10_000
 )
 
+// seenRowBytes estimates the memory of an entry in the set of rows that UNION has seen.
+const seenRowBytes = 64
+
 // textRows are rows that planning has found, their values as texts, nil for NULL.
 type textRows struct {
 	names []string
@@ -74,8 +77,10 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 				if err != nil || seen[string(key)] {
 					continue
 				}
+				a.reserve(seenRowBytes + int64(len(key)))
 				seen[string(key)] = true
 			}
+			a.reserve(logical.CellBytes(row))
 			fresh = append(fresh, row)
 		}
 		found.cells = append(found.cells, fresh...)
@@ -84,11 +89,7 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 	lets := a.env.lets
 	defer func() { a.env.lets = lets }()
 	readRows := func(rows *textRows) {
-		a.env.lets = maps.Clone(lets)
-		if a.env.lets == nil {
-			a.env.lets = map[string]letDefinition{}
-		}
-		a.env.lets[strings.ToLower(l.name)] = letDefinition{name: l.name, rows: rows}
+		a.env.lets = lets.with(l.name, &letDefinition{name: l.name, rows: rows})
 	}
 	if len(a.outer) > 0 {
 		readRows(&textRows{names: found.names, types: found.types})
@@ -116,6 +117,8 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 		last := &textRows{names: found.names, types: found.types, cells: rows, outer: found.outer}
 		readRows(last)
 		shared, uses := slices.Clone(a.shared), maps.Clone(a.letUses)
+		mark, sources, reserved := a.used, a.nodes, a.reserved
+		a.reserved = nil
 		next := a.bindPipeline(step)
 		if next.scope.poison {
 			return next
@@ -125,7 +128,8 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 			return unknownTable()
 		}
 		rows, ok = a.queryRows(next, step, found)
-		a.shared, a.letUses = shared, uses
+		a.shared, a.letUses, a.nodes, a.reserved = shared, uses, sources, reserved
+		a.releaseTo(mark) // the plan of the step has run
 		if !ok {
 			return unknownTable()
 		}

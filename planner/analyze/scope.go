@@ -8,6 +8,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/suggest"
+	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -30,12 +31,14 @@ type scope struct {
 	poison  bool            // the source itself was an error: any name may be meant
 	names   *selectNames    // of the SELECT whose clauses are bound; nil: it is none
 	index   *nameIndex      // of entries; nil: there is none yet, or a name has changed
+	hints   int             // how many find has computed
 }
 
-// nameIndex finds entries by their exact names where there are many.
+// nameIndex finds entries by their folded names where there are many.
 type nameIndex struct {
-	of []scopeEntry
-	at map[string][]int
+	of      []scopeEntry
+	at      map[string][]int // nil until there have been enough lookups to pay for it
+	lookups int
 }
 
 // fewNames are found soonest one after the other.
@@ -47,21 +50,31 @@ func (s *scope) candidates(name string) []scopeEntry {
 		return s.entries
 	}
 	if s.index == nil || len(s.index.of) != len(s.entries) || &s.index.of[0] != &s.entries[0] {
-		s.index = &nameIndex{of: s.entries, at: make(map[string][]int, len(s.entries))}
+		s.index = &nameIndex{of: s.entries}
+	}
+	if s.index.lookups++; s.index.lookups <= fewNames {
+		return s.entries
+	}
+	if s.index.at == nil {
+		s.index.at = make(map[string][]int, len(s.entries))
 		for i, e := range s.entries {
-			s.index.at[e.name] = append(s.index.at[e.name], i)
+			key := foldName(e.name)
+			s.index.at[key] = append(s.index.at[key], i)
 		}
 	}
 	var found []scopeEntry
-	for _, i := range s.index.at[name] {
+	for _, i := range s.index.at[foldName(name)] {
 		found = append(found, s.entries[i])
 	}
 	return found
 }
 
+// foldName returns the same string for all names that lookup can treat as equal.
+func foldName(name string) string { return strings.ToLower(strings.ToUpper(strings.TrimSpace(name))) }
+
 // hasColumn reports whether a name means a column.
 func (s *scope) hasColumn(name string) bool {
-	_, missing, _ := s.find("", name)
+	_, missing := s.lookup("", name)
 	return missing == ""
 }
 
@@ -69,26 +82,45 @@ func (s *scope) hasColumn(name string) bool {
 // any case. A pseudo-column gives way to a column of the same name. The error
 // is a message and a hint.
 func (s *scope) find(table, name string) (e scopeEntry, msg, hint string) {
+	if e, msg = s.lookup(table, name); msg == "" {
+		return e, "", ""
+	}
+	if found := s.matches(table, name); len(found) > 0 {
+		return e, msg, ambiguityHint(found)
+	}
+	// A hint compares the name with every column. Only the first errors are shown.
+	if s.hints++; s.hints > parser.MaxShownErrors {
+		return e, msg, ""
+	}
+	return e, msg, s.nearestNameHint(table, name)
+}
+
+// lookup is find without the hint.
+func (s *scope) lookup(table, name string) (e scopeEntry, msg string) {
 	if s.poison {
-		return scopeEntry{poison: true}, "", ""
+		return scopeEntry{poison: true}, ""
 	}
-	for _, way := range []func(a, b string) bool{nil, strings.EqualFold, equalTrimmed} {
-		entries, same := s.candidates(name), func(a, b string) bool { return a == b }
-		if way != nil {
-			entries, same = s.entries, way
-		}
+	switch found := s.matches(table, name); {
+	case len(found) == 0:
+		return e, s.missingColumnMessage(table, name)
+	case len(found) > 1 && !isSameColumn(found):
+		return e, fmt.Sprintf("column %q is ambiguous: %s", name, describeEntries(found))
+	default:
+		return found[0], ""
+	}
+}
+
+// matches returns the entries that match a name best.
+func (s *scope) matches(table, name string) []scopeEntry {
+	entries := s.candidates(name)
+	for _, same := range []func(a, b string) bool{func(a, b string) bool { return a == b }, strings.EqualFold, equalTrimmed} {
 		for _, hidden := range []bool{false, true} {
-			found := matchingEntries(entries, table, name, hidden, same)
-			switch {
-			case len(found) == 0:
-				continue
-			case len(found) > 1 && !isSameColumn(found):
-				return scopeEntry{}, fmt.Sprintf("column %q is ambiguous: %s", name, describeEntries(found)), ambiguityHint(found)
+			if found := matchingEntries(entries, table, name, hidden, same); len(found) > 0 {
+				return found
 			}
-			return found[0], "", ""
 		}
 	}
-	return scopeEntry{}, s.missingColumnMessage(table, name), s.nearestNameHint(table, name)
+	return nil
 }
 
 // equalTrimmed also takes " qty" for a column whose name in the file has a blank before it, which is no part of it.
@@ -232,6 +264,7 @@ func (s *scope) schema() types.Schema {
 // clone returns a copy that can be changed.
 func (s *scope) clone() *scope {
 	c := *s
+	c.hints = 0
 	c.entries = append([]scopeEntry(nil), s.entries...)
 	return &c
 }

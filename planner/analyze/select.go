@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/expr"
-	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -15,8 +14,9 @@ import (
 type selectNames struct {
 	items   []*ast.Item
 	windows []*ast.NamedWindow
-	within  map[*ast.Item]bool // aliases that are being bound
-	groups  *selectGroups      // nil: the rows are no groups
+	aliases map[string][]*ast.Item // the items by folded alias; built on first use
+	within  map[*ast.Item]bool     // aliases that are being bound
+	groups  *selectGroups          // nil: the rows are no groups
 }
 
 // selectBlock returns the block of SQL that some verbs are, and their number: a SELECT with aggregates, which the verb does not compute, and the GROUP BY
@@ -135,6 +135,7 @@ func (a *Analyzer) bindSelectOrder(t *boundTable, v *ast.Select, entries []scope
 		}
 		keys = append(keys, logical.SortKey{Column: item.Column, Desc: strings.EqualFold(k.Dir, "DESC"), NullsFirst: strings.EqualFold(k.Nulls, "FIRST")})
 	}
+	selected := &scope{entries: entries}
 	for _, k := range v.OrderBy {
 		if isWordAll(k.Expr) && len(v.OrderBy) == 1 && !t.scope.hasColumn("all") {
 			for _, e := range entries {
@@ -142,7 +143,7 @@ func (a *Analyzer) bindSelectOrder(t *boundTable, v *ast.Select, entries []scope
 			}
 			return keys, computed, true
 		}
-		e, found, valid := a.findOrdered(k.Expr, entries)
+		e, found, valid := a.findOrdered(k.Expr, selected)
 		if !valid {
 			return nil, nil, false
 		}
@@ -175,7 +176,8 @@ func isWordAll(e ast.Expr) bool {
 }
 
 // findOrdered finds the item that a key of ORDER BY names by its number or its name. valid is false after an error.
-func (a *Analyzer) findOrdered(e ast.Expr, entries []scopeEntry) (found scopeEntry, ok, valid bool) {
+func (a *Analyzer) findOrdered(e ast.Expr, s *scope) (found scopeEntry, ok, valid bool) {
+	entries := s.entries
 	switch e := e.(type) {
 	case *ast.NumberLit:
 		if len(entries) == 0 { // after an error
@@ -188,8 +190,7 @@ func (a *Analyzer) findOrdered(e ast.Expr, entries []scopeEntry) (found scopeEnt
 		}
 		return entries[n-1], true, true
 	case *ast.Ref:
-		s := &scope{entries: entries}
-		if found, msg, _ := s.find("", e.Name.Text); msg == "" {
+		if found, msg := s.lookup("", e.Name.Text); msg == "" {
 			return found, true, true
 		}
 	}
@@ -212,8 +213,17 @@ func (b *exprBinder) bindAlias(name string) (expr.Expr, bool) {
 	if names == nil {
 		return nil, false
 	}
-	for _, it := range names.items {
-		if it.Alias == nil || !strings.EqualFold(it.Alias.Text, name) || names.within[it] {
+	if names.aliases == nil {
+		names.aliases = map[string][]*ast.Item{}
+		for _, it := range names.items {
+			if it.Alias != nil {
+				key := foldName(it.Alias.Text)
+				names.aliases[key] = append(names.aliases[key], it)
+			}
+		}
+	}
+	for _, it := range names.aliases[foldName(name)] {
+		if !strings.EqualFold(it.Alias.Text, name) || names.within[it] {
 			continue
 		}
 		names.within[it] = true
@@ -226,60 +236,4 @@ func (b *exprBinder) bindAlias(name string) (expr.Expr, bool) {
 		return x, true
 	}
 	return nil, false
-}
-
-// bindValues binds VALUES: a list of structs that becomes rows.
-func (a *Analyzer) bindValues(t *boundTable, v *ast.Values) {
-	rows, ok := a.bindValueRows(t, v)
-	if !ok {
-		t.scope = &scope{poison: true}
-		return
-	}
-	names := make([]string, len(rows[0]))
-	common := make([]types.Type, len(names))
-	for i := range names {
-		names[i] = "col" + strconv.Itoa(i)
-		common[i] = rows[0][i].Type()
-		for n, row := range rows {
-			c, ok := types.CommonType(common[i], row[i].Type())
-			if !ok {
-				a.errorf(v.Rows[n][i], "CAST one of them", "column %d of VALUES is %s, and this is %s", i+1, common[i], row[i].Type())
-				t.scope = &scope{poison: true}
-				return
-			}
-			common[i] = c
-		}
-	}
-	structs := make([]expr.Expr, len(rows))
-	for n, row := range rows {
-		for i := range row {
-			row[i] = mustCast(row[i], common[i])
-		}
-		structs[n] = expr.MustBuild(expr.NewStruct(names, row))
-	}
-	list := expr.MustCall("list_value", structs...)
-	element := a.newColumn("row", *list.Type().Elem)
-	t.node = &logical.Unnest{Input: t.node, List: list, Element: element}
-	t.scope = &scope{}
-	var items []logical.Item
-	for i, name := range names {
-		col := a.newColumn(name, common[i])
-		items = append(items, logical.Item{Column: col, Expr: expr.MustCall("struct_extract", element.Ref(), expr.Constant(name))})
-		t.scope.entries = append(t.scope.entries, scopeEntry{name: name, col: col})
-	}
-	t.node = newProject(t.node, items)
-}
-
-func (a *Analyzer) bindValueRows(t *boundTable, v *ast.Values) (rows [][]expr.Expr, ok bool) {
-	ok = true
-	b := &exprBinder{a: a, table: t, scope: t.scope, where: "VALUES"}
-	for _, row := range v.Rows {
-		if len(row) != len(v.Rows[0]) {
-			a.errorf(row[0], "", "the rows of VALUES have %d values and %d", len(v.Rows[0]), len(row))
-			return nil, false
-		}
-		list, good := b.bindAll(row)
-		rows, ok = append(rows, list), ok && good
-	}
-	return rows, ok
 }

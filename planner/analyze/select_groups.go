@@ -13,17 +13,45 @@ import (
 
 // selectGroups are the groups of a SELECT. What stands behind GROUP BY is bound over them: a key or an aggregate is a column there.
 type selectGroups struct {
-	input  *scope // the rows before they are grouped
-	keys   []selectKey
-	calls  map[*ast.Call]logical.Column // the aggregates
-	sets   [][]int                      // of keys, as positions in keys; one of all keys without GROUPING SETS and the like
-	window *groupWindow                 // of event time; nil: there is none
-	set    *logical.Column              // the position in sets of the one by which a row is grouped; nil: there is only one
+	input     *scope // the rows before they are grouped
+	keys      []selectKey
+	index     exprIndex // of the values of keys[:indexed]
+	indexed   int
+	computed  bool                         // one of keys[:indexed] is not a plain column
+	calls     map[*ast.Call]logical.Column // the aggregates
+	sets      [][]int                      // of keys, as positions in keys; one of all keys without GROUPING SETS and the like
+	setsOfKey [][]expr.Expr                // built by setsWith
+	window    *groupWindow                 // of event time; nil: there is none
+	set       *logical.Column              // the position in sets of the one by which a row is grouped; nil: there is only one
 }
 
 type selectKey struct {
 	value expr.Expr // over the rows
 	col   logical.Column
+}
+
+// indexKeys adds the keys that were appended since the last call to the index.
+func (g *selectGroups) indexKeys() {
+	for ; g.indexed < len(g.keys); g.indexed++ {
+		value := g.keys[g.indexed].value
+		_, plain := value.(*expr.Column)
+		g.computed = g.computed || !plain
+		g.index.add(g.indexed, value)
+	}
+}
+
+// keyPosition returns the position of the key with the given value, or -1.
+func (g *selectGroups) keyPosition(value expr.Expr) int {
+	if value == nil {
+		return -1
+	}
+	g.indexKeys()
+	for _, i := range g.index.candidates(value) {
+		if expr.Equal(g.keys[i].value, value) {
+			return i
+		}
+	}
+	return -1
 }
 
 // isGrouped reports whether a SELECT makes groups: it has GROUP BY, HAVING or an aggregate.
@@ -38,7 +66,7 @@ func (a *Analyzer) aggregatesOf(v *ast.Select) (calls []*ast.Call) {
 			return false
 		}
 		c, ok := e.(*ast.Call)
-		if !ok || c.Over != nil || !expr.IsAggregate(strings.ToLower(c.Name.Text)) || a.env.macros[strings.ToLower(c.Name.Text)] != nil {
+		if !ok || c.Over != nil || !expr.IsAggregate(strings.ToLower(c.Name.Text)) || a.env.macros.get(c.Name.Text) != nil {
 			return true
 		}
 		calls = append(calls, c)
@@ -72,10 +100,10 @@ func (a *Analyzer) bindGroups(t *boundTable, v *ast.Select) bool {
 	if !a.addSessions(t, g) {
 		return false
 	}
-	agg := &logical.Aggregate{}
+	var aggs aggregateList
 	inner := &exprBinder{a: a, table: t, scope: t.scope, where: "an aggregate", inAggregate: true}
 	for _, c := range a.aggregatesOf(v) {
-		if !inner.bindGroupAggregate(c, g, agg) {
+		if !inner.bindGroupAggregate(c, g, &aggs) {
 			return false
 		}
 	}
@@ -86,7 +114,7 @@ func (a *Analyzer) bindGroups(t *boundTable, v *ast.Select) bool {
 	if len(g.sets) > 1 {
 		items = a.repeatForSets(t, g, items)
 	}
-	agg.Input, agg.Keys = t.node, items
+	agg := &logical.Aggregate{Input: t.node, Keys: items, Aggs: aggs.items}
 	t.node = agg
 	if g.set != nil {
 		t.node = a.addGrandTotals(agg, g)
@@ -101,17 +129,19 @@ func (a *Analyzer) bindGroups(t *boundTable, v *ast.Select) bool {
 // entries are the names of groups: keys that are columns. Groups by a window of event time also have the names that AGGREGATE gives to other keys and to
 // aggregates.
 func (g *selectGroups) entries(rows *scope, aggs []logical.AggItem) (out []scopeEntry) {
+	byColumn := map[int][]scopeEntry{}
+	for _, e := range rows.entries {
+		byColumn[e.col.ID] = append(byColumn[e.col.ID], e)
+	}
 	for i, k := range g.keys {
 		c, isColumn := k.value.(*expr.Column)
 		switch {
 		case g.window != nil && (!isColumn || slices.Contains(g.window.keys[:], i)):
 			out = append(out, scopeEntry{name: k.col.Name, col: k.col})
 		case isColumn:
-			for _, e := range rows.entries {
-				if e.col.ID == c.ID {
-					e.col = k.col
-					out = append(out, e)
-				}
+			for _, e := range byColumn[c.ID] {
+				e.col = k.col
+				out = append(out, e)
 			}
 		}
 	}
@@ -132,7 +162,7 @@ func (a *Analyzer) checkGroupedStars(v *ast.Select, rows, groups *scope) bool {
 		for _, e := range rows.visible() {
 			of := it.Star.Table == nil || strings.EqualFold(it.Star.Table.Text, e.table)
 			excepted := slices.ContainsFunc(it.Star.Except, func(n *ast.Name) bool { return strings.EqualFold(n.Text, e.name) })
-			if _, missing, _ := groups.find(e.table, e.name); of && !excepted && missing != "" {
+			if _, missing := groups.lookup(e.table, e.name); of && !excepted && missing != "" {
 				a.errorf(it, "name the columns", "column %s of * must be in GROUP BY, or in an aggregate such as any_value(%[1]s)", e.name)
 				return false
 			}
@@ -175,22 +205,30 @@ func (a *Analyzer) bindSelectKeys(t *boundTable, v *ast.Select, g *selectGroups)
 		if !ok {
 			return nil, false
 		}
-		var product [][]int
-		for _, have := range sets {
-			for _, more := range of {
-				product = append(product, append(slices.Clone(have), more...))
-			}
-		}
-		sets = product
-		if len(sets) > maxGroupingSets {
+		if len(sets)*len(of) > maxGroupingSets {
 			a.errorf(k, "group by fewer keys at once", "GROUP BY makes more than %d sets of keys", maxGroupingSets)
 			return nil, false
 		}
+		var product [][]int
+		for _, have := range sets {
+			for _, more := range of {
+				if len(of) > 1 {
+					have = slices.Clip(have) // so that append copies it
+					a.reserve(int64(len(have)) * positionBytes)
+				}
+				a.reserve(int64(len(more)) * positionBytes)
+				product = append(product, append(have, more...))
+			}
+		}
+		sets = product
 	}
 	return sets, true
 }
 
 const maxGroupingSets = 4096
+
+// positionBytes is the memory of a key's position in a set.
+const positionBytes = 16
 
 // itemAtPosition returns the item of a SELECT that a number names, from 1; nil if there is none, or a *.
 func itemAtPosition(items []*ast.Item, n *ast.NumberLit) *ast.Item {
@@ -220,13 +258,18 @@ func (a *Analyzer) keySets(t *boundTable, v *ast.Select, k *ast.GroupingKey, g *
 		i, ok := a.addSelectKey(t, e, g)
 		return [][]int{{i}}, ok
 	}
-	parts := make([][][]int, len(k.Parts))
+	parts, count := make([][][]int, len(k.Parts)), 0
 	for i, p := range k.Parts {
 		if k.Kind != "GROUPING SETS" && p.Kind != "" && p.Kind != "SET" {
 			a.errorf(p, "GROUPING SETS takes both", "%s cannot stand in %s", p.Kind, k.Kind)
 			return nil, false
 		}
 		if parts[i], ok = a.keySets(t, v, p, g); !ok {
+			return nil, false
+		}
+		// Stop before the sets of the remaining parts are built.
+		if count += len(parts[i]); k.Kind != "SET" && count > maxGroupingSets {
+			a.errorf(k, "group by fewer keys at once", "GROUP BY makes more than %d sets of keys", maxGroupingSets)
 			return nil, false
 		}
 	}
@@ -277,10 +320,8 @@ func (a *Analyzer) addSelectKey(t *boundTable, e ast.Expr, g *selectGroups) (int
 	if x == nil {
 		return 0, false
 	}
-	for i, k := range g.keys {
-		if expr.Equal(k.value, x) {
-			return i, true
-		}
+	if i := g.keyPosition(x); i >= 0 {
+		return i, true
 	}
 	_, item, _ := a.columnFor(a.nodeText(e), x)
 	g.keys = append(g.keys, selectKey{value: x, col: item.Column})
@@ -288,7 +329,7 @@ func (a *Analyzer) addSelectKey(t *boundTable, e ast.Expr, g *selectGroups) (int
 }
 
 // bindGroupAggregate binds an aggregate over the rows, and gives it a column of the groups.
-func (b *exprBinder) bindGroupAggregate(c *ast.Call, g *selectGroups, agg *logical.Aggregate) bool {
+func (b *exprBinder) bindGroupAggregate(c *ast.Call, g *selectGroups, aggs *aggregateList) bool {
 	over := c
 	if c.NoNulls {
 		rewritten, ok := b.rewriteIgnoreNulls(c).(*ast.Call)
@@ -301,15 +342,7 @@ func (b *exprBinder) bindGroupAggregate(c *ast.Call, g *selectGroups, agg *logic
 	if call == nil {
 		return false
 	}
-	for _, have := range agg.Aggs {
-		if expr.AggEqual(have.Call, call) {
-			g.calls[c] = have.Column
-			return true
-		}
-	}
-	col := b.a.newColumn(b.a.nodeText(c), call.T)
-	agg.Aggs = append(agg.Aggs, logical.AggItem{Column: col, Call: call})
-	g.calls[c] = col
+	g.calls[c] = b.a.aggregateColumn(aggs, c, call)
 	return true
 }
 
@@ -325,6 +358,7 @@ func (a *Analyzer) repeatForSets(t *boundTable, g *selectGroups, keys []logical.
 	g.set = &set
 	var computed, out []logical.Item
 	for i, k := range keys {
+		a.reserveExprNodes(len(g.setsWith(i)))
 		x := expr.MustBuild(expr.NewCase([]expr.When{{If: g.isInSet(i), Then: k.Expr}}, nil))
 		col := a.newColumn(k.Name, k.Type)
 		computed = append(computed, logical.Item{Column: col, Expr: x})
@@ -374,13 +408,23 @@ func (a *Analyzer) addGrandTotals(agg *logical.Aggregate, g *selectGroups) logic
 
 // isInSet is the condition that a row is grouped by a key.
 func (g *selectGroups) isInSet(key int) expr.Expr {
-	var with []expr.Expr
-	for i, set := range g.sets {
-		if slices.Contains(set, key) {
-			with = append(with, expr.Constant(int64(i)))
+	return expr.MustBuild(expr.NewIn(g.set.Ref(), g.setsWith(key), false))
+}
+
+// setsWith returns the numbers of the sets that contain a key.
+func (g *selectGroups) setsWith(key int) []expr.Expr {
+	if g.setsOfKey == nil {
+		g.setsOfKey = make([][]expr.Expr, len(g.keys))
+		for i, set := range g.sets {
+			var number expr.Expr = expr.Constant(int64(i))
+			for _, k := range set {
+				if with := g.setsOfKey[k]; len(with) == 0 || with[len(with)-1] != number {
+					g.setsOfKey[k] = append(with, number)
+				}
+			}
 		}
 	}
-	return expr.MustBuild(expr.NewIn(g.set.Ref(), with, false))
+	return g.setsOfKey[key]
 }
 
 // findGrouped returns the column of the groups that has the value of an expression; ok is false where it is computed of others.
@@ -397,21 +441,15 @@ func (b *exprBinder) findGrouped(e ast.Expr) (x expr.Expr, ok bool) {
 			return b.bindGrouping(c), true
 		}
 	}
-	if !slices.ContainsFunc(g.keys, func(k selectKey) bool { _, plain := k.value.(*expr.Column); return !plain }) {
+	if g.indexKeys(); !g.computed {
 		return nil, false
 	}
 	switch e.(type) {
 	case *ast.Ref, *ast.Subquery, *ast.Exists, *ast.NumberLit, *ast.StringLit, *ast.NullLit, *ast.BoolLit, *ast.Paren:
 		return nil, false
 	}
-	value := b.bindSilently(e, g.input)
-	if value == nil {
-		return nil, false
-	}
-	for _, k := range g.keys {
-		if expr.Equal(k.value, value) {
-			return k.col.Ref(), true
-		}
+	if i := g.keyPosition(b.bindSilently(e, g.input)); i >= 0 {
+		return g.keys[i].col.Ref(), true
 	}
 	return nil, false
 }
@@ -419,8 +457,11 @@ func (b *exprBinder) findGrouped(e ast.Expr) (x expr.Expr, ok bool) {
 // bindSilently binds an expression over other names, and returns nil instead of an error.
 func (b *exprBinder) bindSilently(e ast.Expr, s *scope) expr.Expr {
 	b.a.inLet++
-	defer func() { b.a.inLet-- }()
-	return (&exprBinder{a: b.a, scope: s, where: "GROUP BY", lambdas: b.lambdas}).bind(e)
+	mark := b.a.used
+	x := (&exprBinder{a: b.a, scope: s, where: "GROUP BY", lambdas: b.lambdas}).bind(e)
+	b.a.inLet--
+	b.a.releaseTo(mark) // x is only compared
+	return x
 }
 
 // bindGrouping binds grouping(a, b): a number with a bit for each of the keys, 1 where the row is not grouped by it.
@@ -428,8 +469,7 @@ func (b *exprBinder) bindGrouping(c *ast.Call) expr.Expr {
 	g := b.scope.names.groups
 	var sum expr.Expr = expr.Constant(int64(0))
 	for _, arg := range c.Args {
-		value := b.bindSilently(arg, g.input)
-		at := slices.IndexFunc(g.keys, func(k selectKey) bool { return value != nil && expr.Equal(k.value, value) })
+		at := g.keyPosition(b.bindSilently(arg, g.input))
 		if at < 0 {
 			b.a.errorf(arg, "", "%s takes keys of GROUP BY, and %s is none", strings.ToLower(c.Name.Text), b.a.nodeText(arg))
 			return nil
@@ -450,7 +490,7 @@ func (b *exprBinder) bindGrouping(c *ast.Call) expr.Expr {
 
 // reportUngrouped reports a column of the rows that the groups have not.
 func (b *exprBinder) reportUngrouped(n ast.Node, table string, name ast.Name) bool {
-	e, msg, _ := b.scope.names.groups.input.find(table, name.Text)
+	e, msg := b.scope.names.groups.input.lookup(table, name.Text)
 	if msg != "" || e.poison {
 		return false
 	}

@@ -2,6 +2,7 @@ package analyze
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/rainsql/rainsql/expr"
@@ -26,6 +27,9 @@ func (a *Analyzer) bindSetOp(t *boundTable, v *ast.SetOp) {
 			a.matchColumnsByName(t, other)
 		}
 		a.newSetOp(t, other, kind, op, in)
+		if set, ok := t.node.(*logical.SetOp); ok && op == "UNION" && !t.scope.poison {
+			a.flattenUnion(set, !all)
+		}
 		if op == "UNION" && !all {
 			cols, _ := t.scope.columns()
 			if !a.checkDistinctOfStream(t, &ast.Distinct{Span: v.Span}, distinctColumns(cols)) {
@@ -34,6 +38,29 @@ func (a *Analyzer) bindSetOp(t *boundTable, v *ast.SetOp) {
 		}
 	}
 	t.sorted = false
+}
+
+// flattenUnion turns a new (a UNION ALL b) UNION ALL c into one union of three inputs. Nested unions
+// pass each row through every later level, and checking their graph is quadratic. If duplicates are
+// removed from the result, there is no need to remove them from the left input first.
+func (a *Analyzer) flattenUnion(set *logical.SetOp, distinct bool) {
+	if a.reserved[set] || set.Kind != logical.UnionAll {
+		return // no new union was made: one side is a source without rows
+	}
+	left := set.Parts[0]
+	if d, ok := left.(*logical.Distinct); ok && distinct && !d.Ordered && sameColumns(d.On, set.Cols[0]) {
+		left = d.Input
+	}
+	inner, ok := left.(*logical.SetOp)
+	if !ok || inner.Kind != logical.UnionAll || !sameColumns(inner.Out, set.Cols[0]) {
+		return
+	}
+	// Appending in place is safe: a plan is a tree, so only this node extends inner.
+	set.Parts, set.Cols = append(inner.Parts, set.Parts[1]), append(inner.Cols, set.Cols[1])
+}
+
+func sameColumns(a, b []logical.Column) bool {
+	return slices.EqualFunc(a, b, func(x, y logical.Column) bool { return x.ID == y.ID })
 }
 
 // matchColumnsByName brings the columns of two tables into one order, by their names. One that a side lacks is NULL there.
@@ -47,10 +74,10 @@ func (a *Analyzer) matchColumnsByName(t, other *boundTable) {
 		out := &scope{source: side.scope.source, rowless: side.scope.rowless}
 		var missing []logical.Item
 		for _, e := range names {
-			if _, msg, _ := out.find("", e.name); msg == "" {
+			if _, msg := out.lookup("", e.name); msg == "" {
 				continue
 			}
-			if found, msg, _ := have.find("", e.name); msg == "" {
+			if found, msg := have.lookup("", e.name); msg == "" {
 				out.entries = append(out.entries, found)
 				continue
 			}

@@ -28,7 +28,7 @@ func unknownTable() *boundTable {
 	return &boundTable{node: &logical.Values{Rows: 0}, scope: &scope{poison: true}}
 }
 
-// maxNodes bounds what LETs used many times can grow to.
+// maxNodes bounds the sources of a statement, including those of the LETs and views that it reads.
 const maxNodes = 20_000
 
 // bindSource binds a source.
@@ -76,8 +76,7 @@ func (a *Analyzer) countStreamRows(s *ast.Source, t *boundTable) *boundTable {
 // bindSourceRows binds the rows of a source without its clauses.
 func (a *Analyzer) bindSourceRows(s *ast.Source) *boundTable {
 	if a.nodes++; a.nodes > maxNodes {
-		a.errorf(s, "a LET that uses another several times multiplies it", "the query reads more than %d sources", maxNodes)
-		return unknownTable()
+		a.refuse("split it into several statements", "the query reads more than %d sources", maxNodes)
 	}
 	var t *boundTable
 	switch {
@@ -129,7 +128,7 @@ func (a *Analyzer) bindFile(s *ast.Source) *boundTable {
 
 // bindStdin binds standard input, or the LET of that name.
 func (a *Analyzer) bindStdin(s *ast.Source) *boundTable {
-	if _, ok := a.env.lets[strings.ToLower(s.Stdin.Text)]; ok || s.Stdin.Quoted {
+	if a.env.lets.get(s.Stdin.Text) != nil || s.Stdin.Quoted {
 		named := *s
 		named.Name = s.Stdin
 		return a.bindNamedSource(&named)
@@ -237,8 +236,8 @@ func (a *Analyzer) bindNamedSource(s *ast.Source) *boundTable {
 	if s.Options != nil {
 		a.errorf(s.Options, "give them where the LET reads its file", "options belong to a path, not to a name")
 	}
-	l, ok := a.env.lets[strings.ToLower(s.Name.Text)]
-	if !ok {
+	l := a.env.lets.get(s.Name.Text)
+	if l == nil {
 		if s.Schema != nil {
 			if strings.EqualFold(s.Schema.Text, "system") {
 				return a.bindSystemTable(s)
@@ -275,12 +274,15 @@ func (a *Analyzer) bindNamedSource(s *ast.Source) *boundTable {
 	if l.broken {
 		return unknownTable()
 	}
-	return a.letTable(l)
+	return a.letTable(*l)
 }
 
 func (a *Analyzer) nameHint(n *ast.Name) string {
 	var names []string
-	for _, l := range a.env.lets {
+	if a.hasManyErrors() {
+		return ""
+	}
+	for l := range a.env.lets.all() {
 		names = append(names, l.name)
 	}
 	if near := suggest.Nearest(n.Text, names); near != "" {

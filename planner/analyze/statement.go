@@ -2,7 +2,6 @@ package analyze
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -85,16 +84,11 @@ func (a *Analyzer) bindDefinition(body ast.Body, broken bool) Statement {
 			a.errorf(b.Value, "leave it out, or write TEE INTO", "a LET that ends with INTO has no rows to read")
 		}
 	}
-	seen := a.env.lets
-	a.env.lets = maps.Clone(seen)
-	if seen == nil {
-		a.env.lets = map[string]letDefinition{}
-	}
-	a.env.lets[strings.ToLower(b.Name.Text)] = letDefinition{
-		name: b.Name.Text, pipe: b.Value, src: a.src, env: seen, macros: a.env.macros,
+	a.defineLet(&letDefinition{
+		name: b.Name.Text, pipe: b.Value, src: a.src, env: a.env.lets, macros: a.env.macros,
 		broken: broken || len(a.diags.List) > before,
-	}
-	a.keepDefinition(b, b.Value)
+	})
+	a.recordDefinition(b, b.Value)
 	return &Let{Name: b.Name.Text}
 }
 

@@ -55,7 +55,7 @@ func (a *Analyzer) bindTableFunction(s *ast.Source) *boundTable {
 	if t, ok := a.bindRowFunction(s, strings.ToLower(s.Name.Text)); ok {
 		return t
 	}
-	if _, ok := a.env.lets[strings.ToLower(s.Name.Text)]; ok {
+	if a.env.lets.get(s.Name.Text) != nil {
 		a.errorf(s.Call, "give them where the LET reads its file", "options belong to a path, not to a name")
 		return unknownTable()
 	}

@@ -19,7 +19,7 @@ func (b *exprBinder) parseTextHint(fe *expr.FuncError, args []ast.Expr) string {
 		if !ok || t.Kind != types.String {
 			continue
 		}
-		e, _, _ := b.scope.find("", ref.Name.Text)
+		e, _ := b.scope.lookup("", ref.Name.Text)
 		reads := b.a.reads[e.col.ID]
 		if reads == nil {
 			continue

@@ -1,6 +1,7 @@
 package dag
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -20,7 +21,16 @@ type Config struct {
 
 // Build turns an optimised plan into stages.
 func Build(plan *logical.Sink, cfg Config) (*Graph, error) {
-	b := &builder{cfg: cfg, graph: &Graph{}, plan: plan, shared: map[int]*stageOutput{}, sizes: logical.NewSizes(plan)}
+	return BuildContext(context.Background(), plan, cfg)
+}
+
+// BuildContext is Build that stops with the cause of ctx when ctx ends.
+func BuildContext(ctx context.Context, plan *logical.Sink, cfg Config) (*Graph, error) {
+	b := &builder{ctx: ctx, cfg: cfg, graph: &Graph{}, plan: plan, shared: map[int]*stageOutput{}, sizes: logical.NewSizes(plan)}
+	b.sharedInputs = make(map[int]logical.Node, len(plan.Shared))
+	for _, sh := range plan.Shared {
+		b.sharedInputs[sh.ID] = sh.Input
+	}
 	s := b.buildWithPosition(plan.Input)
 	if plan.Target == nil {
 		s = b.gatherInOneTask(s)
@@ -32,6 +42,9 @@ func Build(plan *logical.Sink, cfg Config) (*Graph, error) {
 	for _, more := range plan.Beside {
 		b.buildFinalSink(b.buildWithPosition(more.Input), more)
 	}
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
 	if b.err != nil {
 		return nil, b.err
 	}
@@ -40,13 +53,15 @@ func Build(plan *logical.Sink, cfg Config) (*Graph, error) {
 }
 
 type builder struct {
-	cfg    Config
-	graph  *Graph
-	plan   *logical.Sink
-	shared map[int]*stageOutput // the tables that several places read
-	sizes  *logical.Sizes
-	edges  int
-	err    error
+	ctx          context.Context
+	cfg          Config
+	graph        *Graph
+	plan         *logical.Sink
+	shared       map[int]*stageOutput // the tables that several places read
+	sharedInputs map[int]logical.Node // of plan.Shared, by ID
+	sizes        *logical.Sizes
+	edges        int
+	err          error
 }
 
 // stageOutput is the output of the last operator of a stage that is being built.

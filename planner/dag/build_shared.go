@@ -38,10 +38,8 @@ func (b *builder) buildSharedScan(n *logical.SharedScan) *stageOutput {
 }
 
 func (b *builder) buildSharedTable(n *logical.SharedScan) *stageOutput {
-	for _, sh := range b.plan.Shared {
-		if sh.ID == n.ID {
-			return b.buildWithPosition(sh.Input)
-		}
+	if input := b.sharedInputs[n.ID]; input != nil {
+		return b.buildWithPosition(input)
 	}
 	b.err = fmt.Errorf("internal: no shared table %d", n.ID)
 	return b.buildLeaf(&Values{}, nil)

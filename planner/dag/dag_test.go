@@ -384,15 +384,20 @@ func TestSmallButVast(t *testing.T) {
 	for i := range 3000 {
 		wide.Ops = append(wide.Ops, dag.Op{Spec: &dag.Position{}, Inputs: []int{i}})
 	}
+	// Each stage sends its rows to the next one twice, so every later stage depends on it by two paths.
 	long := &dag.Graph{}
-	for i := range 3000 {
-		st := &dag.Stage{ID: i, Tasks: 1, Ops: []dag.Op{{Spec: &dag.Range{Step: 1}}}, Outputs: []dag.Edge{{ID: i, To: i + 1, Kind: dag.Forward}}}
+	for i := range 3001 {
+		st := &dag.Stage{ID: i, Tasks: 1, Ops: []dag.Op{{Spec: &dag.Range{Step: 1}}}}
 		if i > 0 {
-			st.Ops[0].Spec = &dag.Receive{Edge: i - 1}
+			st.Ops = []dag.Op{{Spec: &dag.Receive{Edge: 2*i - 2}}, {Spec: &dag.Receive{Edge: 2*i - 1}}, {Spec: &dag.Union{}, Inputs: []int{0, 1}}}
+		}
+		if i < 3000 {
+			st.Outputs = []dag.Edge{{ID: 2 * i, To: i + 1, Kind: dag.Forward}, {ID: 2*i + 1, To: i + 1, Kind: dag.Forward}}
+		} else {
+			st.Ops = append(st.Ops, dag.Op{Spec: &dag.Result{}, Inputs: []int{2}})
 		}
 		long.Stages = append(long.Stages, st)
 	}
-	long.Stages = append(long.Stages, &dag.Stage{ID: 3000, Tasks: 1, Ops: []dag.Op{{Spec: &dag.Receive{Edge: 2999}}, {Spec: &dag.Result{}, Inputs: []int{0}}}})
 	for want, g := range map[string]*dag.Graph{"more than 2097152 columns": {Stages: []*dag.Stage{wide}}, "too many stages": long} {
 		if err := g.Check(); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)

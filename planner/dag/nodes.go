@@ -24,6 +24,9 @@ func (b *builder) noteExpectedRows(n logical.Node, s *stageOutput) *stageOutput 
 
 // buildOperator is the one place where nodes of the logical plan become operators.
 func (b *builder) buildOperator(n logical.Node) *stageOutput {
+	if b.ctx.Err() != nil { // BuildContext discards the graph
+		return b.buildLeaf(&Values{}, n.Columns())
+	}
 	switch n := n.(type) {
 	case *logical.Scan:
 		return b.buildScan(n)

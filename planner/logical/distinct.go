@@ -15,9 +15,15 @@ func SameValues(a, b *expr.AggCall) bool {
 }
 
 // DistinctBranches has one aggregate of each set that is over the same values.
-func (n *Aggregate) DistinctBranches() []*expr.AggCall {
+func (n *Aggregate) DistinctBranches() []*expr.AggCall { return n.FirstDistinctBranches(len(n.Aggs)) }
+
+// FirstDistinctBranches returns at most limit of the DistinctBranches; finding all is quadratic.
+func (n *Aggregate) FirstDistinctBranches(limit int) []*expr.AggCall {
 	var out []*expr.AggCall
 	for _, a := range n.Aggs {
+		if len(out) == limit {
+			break
+		}
 		if !slices.ContainsFunc(out, func(b *expr.AggCall) bool { return SameValues(a.Call, b) }) {
 			out = append(out, a.Call)
 		}

@@ -119,16 +119,24 @@ func (n *Join) Columns() []Column {
 	if n.Out != nil {
 		return n.Out
 	}
-	return n.bothSides()
+	return n.appendColumns(nil)
 }
 
-func (n *Join) bothSides() []Column {
-	out := append([]Column(nil), n.Left.Columns()...)
+// appendColumns fills one slice for a whole tree of joins instead of copying at each level.
+func (n *Join) appendColumns(out []Column) []Column {
+	appendSide := func(side Node) {
+		if j, ok := side.(*Join); ok && j.Out == nil {
+			out = j.appendColumns(out)
+		} else {
+			out = append(out, side.Columns()...)
+		}
+	}
+	appendSide(n.Left)
 	switch {
 	case n.Kind.Pairs():
-		return append(out, n.Right.Columns()...)
+		appendSide(n.Right)
 	case n.Mark != nil:
-		return append(out, *n.Mark)
+		out = append(out, *n.Mark)
 	}
 	return out
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
 )
 
 // SmallTable is how many rows, by estimate, a join holds and sends to all tasks of the other side, whatever that one's
@@ -97,6 +98,11 @@ func (s *Sizes) estimateRows(n Node) float64 {
 		}
 		return math.Min(s.Rows(n.Input), float64(n.Count))
 	case *Unnest:
+		if l, ok := n.List.(*expr.Literal); ok {
+			if rows, ok := l.Value.([]any); ok && l.T.Elem.Kind == types.Struct { // a RowList
+				return float64(len(rows)) * s.Rows(n.Input)
+			}
+		}
 		return elementsPerList * s.Rows(n.Input)
 	case *SetOp:
 		return s.setOpRows(n)

@@ -118,6 +118,9 @@ func (d *valueDomains) root(id int) int {
 		if !ok {
 			return id
 		}
+		if above, ok := d.parent[up]; ok { // path halving keeps long chains of joins linear
+			d.parent[id], up = above, above
+		}
 		id = up
 	}
 }

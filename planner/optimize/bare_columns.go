@@ -1,6 +1,8 @@
 package optimize
 
 import (
+	"context"
+
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/decimal128"
 
@@ -13,8 +15,8 @@ import (
 // meets a TIMESTAMP, as day < DATE '2026-01-01' + INTERVAL '1 month' has it, or a
 // DECIMAL a whole number, the constant changes its type, not each row. A reader
 // can then pass over rows.
-func bareColumns(plan *logical.Sink) *logical.Sink {
-	return transformPlan(plan, func(n logical.Node) logical.Node {
+func bareColumns(ctx context.Context, plan *logical.Sink) *logical.Sink {
+	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		f, ok := n.(*logical.Filter)
 		if !ok {
 			return n

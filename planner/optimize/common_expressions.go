@@ -1,6 +1,8 @@
 package optimize
 
 import (
+	"context"
+
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -8,9 +10,9 @@ import (
 // commonExpressions computes once what several aggregates of one node compute:
 // sum(a * b) and sum(a * b * c) share a column with a * b. At least one of them must
 // compute it for every row, so that no row can fail that did not before.
-func commonExpressions(plan *logical.Sink) *logical.Sink {
+func commonExpressions(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	next := 0 // the last identity of a column; 0: nobody has looked
-	return transformPlan(plan, func(n logical.Node) logical.Node {
+	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		agg, ok := n.(*logical.Aggregate)
 		if !ok || len(agg.Aggs) < 2 || agg.Resume != nil {
 			return n

@@ -1,6 +1,7 @@
 package optimize
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/rainsql/rainsql/expr"
@@ -9,8 +10,8 @@ import (
 
 // factorOr takes out of an OR what stands in all of its branches: (a AND b) OR
 // (a AND c) becomes a AND (b OR c), so that a can move, or be the key of a join.
-func factorOr(plan *logical.Sink) *logical.Sink {
-	return transformPlan(plan, func(n logical.Node) logical.Node {
+func factorOr(ctx context.Context, plan *logical.Sink) *logical.Sink {
+	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		switch n := n.(type) {
 		case *logical.Filter:
 			if cond, ok := factorCondition(n.Cond); ok {

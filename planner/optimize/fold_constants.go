@@ -15,17 +15,20 @@ func foldConstants(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	for _, sh := range plan.Shared {
 		w.shared[sh.ID] = w.hasWriter(sh.Input)
 	}
-	return transformPlan(plan, func(n logical.Node) logical.Node {
+	f := &constantFolder{ctx: ctx, plan: plan}
+	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		switch n := n.(type) {
 		case *logical.Filter:
-			return foldFilter(ctx, n, w)
+			return f.foldFilter(n, w)
+		case *logical.SetOp:
+			return f.mergeConstantRows(n)
 		case *logical.Project:
-			items, changed := foldItems(ctx, n.Items)
+			items, changed := f.foldItems(n.Items)
 			if changed {
 				return &logical.Project{Input: n.Input, Items: items}
 			}
 		case *logical.Aggregate:
-			keys, changed := foldItems(ctx, n.Keys)
+			keys, changed := f.foldItems(n.Keys)
 			if changed {
 				out := *n
 				out.Keys = keys
@@ -34,6 +37,17 @@ func foldConstants(ctx context.Context, plan *logical.Sink) *logical.Sink {
 		}
 		return n
 	})
+}
+
+// maxFoldedBytes bounds how much larger folding makes the constants of a plan: a short call such as
+// repeat('x', 60000) becomes a long string. Later expressions are evaluated when the query runs.
+const maxFoldedBytes = 8 << 20
+
+type constantFolder struct {
+	ctx    context.Context
+	plan   *logical.Sink
+	lastID int   // the greatest column ID in use; 0 until one is needed
+	added  int64 // bytes by which constants have grown
 }
 
 // writtenTables knows which tables are written somewhere as they are read: such are
@@ -55,8 +69,8 @@ func (w writtenTables) hasWriter(n logical.Node) bool {
 	return found
 }
 
-func foldFilter(ctx context.Context, n *logical.Filter, w writtenTables) logical.Node {
-	cond := foldExpr(ctx, n.Cond)
+func (f *constantFolder) foldFilter(n *logical.Filter, w writtenTables) logical.Node {
+	cond := f.foldExpr(n.Cond)
 	if lit, ok := cond.(*expr.Literal); ok {
 		if lit.Value == true {
 			return n.Input
@@ -71,21 +85,27 @@ func foldFilter(ctx context.Context, n *logical.Filter, w writtenTables) logical
 	return &logical.Filter{Input: n.Input, Cond: cond}
 }
 
-func foldItems(ctx context.Context, items []logical.Item) ([]logical.Item, bool) {
+func (f *constantFolder) foldItems(items []logical.Item) ([]logical.Item, bool) {
 	changed := false
 	out := make([]logical.Item, len(items))
 	for i, it := range items {
 		out[i] = it
-		out[i].Expr = foldExpr(ctx, it.Expr)
+		out[i].Expr = f.foldExpr(it.Expr)
 		changed = changed || out[i].Expr != it.Expr
 	}
 	return out, changed
 }
 
-func foldExpr(ctx context.Context, e expr.Expr) expr.Expr {
-	out, err := expr.Fold(ctx, e)
+func (f *constantFolder) foldExpr(e expr.Expr) expr.Expr {
+	if _, isColumn := e.(*expr.Column); isColumn || f.added > maxFoldedBytes {
+		return e
+	}
+	out, err := expr.Fold(f.ctx, e)
 	if err != nil {
 		return e
+	}
+	if out != e {
+		f.added += max(0, logical.ConstantBytes(out)-logical.ConstantBytes(e))
 	}
 	return out
 }

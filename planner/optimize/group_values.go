@@ -1,6 +1,7 @@
 package optimize
 
 import (
+	"context"
 	"slices"
 
 	"github.com/rainsql/rainsql/expr"
@@ -9,8 +10,8 @@ import (
 
 // groupValues marks aggregates with DISTINCT where rows can be grouped by its
 // value first, so that no task has to hold all values of a group.
-func groupValues(plan *logical.Sink) *logical.Sink {
-	return transformPlan(plan, func(n logical.Node) logical.Node {
+func groupValues(ctx context.Context, plan *logical.Sink) *logical.Sink {
+	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		agg, ok := n.(*logical.Aggregate)
 		if !ok || !canUseBranches(agg) {
 			return n
@@ -36,7 +37,7 @@ func canUseBranches(agg *logical.Aggregate) bool {
 	if slices.ContainsFunc(agg.Keys, func(k logical.Item) bool { return expr.Volatile(k.Expr) }) {
 		return false
 	}
-	branches := agg.DistinctBranches()
+	branches := agg.FirstDistinctBranches(maxBranches + 1)
 	distinct, complete := false, len(agg.Keys) == 0
 	for _, c := range branches {
 		if c.Distinct && (len(c.Args) != 1 || slices.ContainsFunc(c.Exprs(), expr.Volatile)) {

@@ -1,6 +1,8 @@
 package optimize
 
 import (
+	"context"
+
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -8,8 +10,8 @@ import (
 // implyFilters gives each side of a join the filter that an OR over both sides
 // implies for it: of (a AND b) OR (c AND d), where a and c read the left side, it
 // is a OR c. The OR stays, as it also says which rows fit together.
-func implyFilters(plan *logical.Sink) *logical.Sink {
-	return transformPlan(plan, func(n logical.Node) logical.Node {
+func implyFilters(ctx context.Context, plan *logical.Sink) *logical.Sink {
+	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		j, ok := n.(*logical.Join)
 		if !ok || j.Residual == nil || j.Kind != logical.InnerJoin && j.Kind != logical.SemiJoin {
 			return n

@@ -1,10 +1,15 @@
 package optimize
 
-import "github.com/rainsql/rainsql/planner/logical"
+import (
+	"context"
+	"slices"
+
+	"github.com/rainsql/rainsql/planner/logical"
+)
 
 // inlineShared puts a table that is read in one place only where it is read,
 // and drops those that nothing reads. What is left is computed once.
-func inlineShared(plan *logical.Sink) *logical.Sink {
+func inlineShared(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	uses := map[int]int{}
 	count := func(n logical.Node) {
 		logical.Walk(n, func(n logical.Node) {
@@ -32,12 +37,13 @@ func inlineShared(plan *logical.Sink) *logical.Sink {
 		case 1:
 			once[sh.ID] = sh.Input
 		default:
-			kept = append([]*logical.Shared{sh}, kept...)
+			kept = append(kept, sh)
 		}
 	}
 	if len(kept) == len(plan.Shared) {
 		return plan
 	}
+	slices.Reverse(kept)
 	var inline func(n logical.Node) logical.Node
 	inline = func(n logical.Node) logical.Node {
 		s, ok := n.(*logical.SharedScan)
@@ -48,7 +54,7 @@ func inlineShared(plan *logical.Sink) *logical.Sink {
 	}
 	out := *plan
 	out.Shared = kept
-	return transformPlan(&out, inline)
+	return transformPlan(ctx, &out, inline)
 }
 
 // withColumnsOf gives a table the column identities under which s reads it.

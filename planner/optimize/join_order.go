@@ -1,6 +1,7 @@
 package optimize
 
 import (
+	"context"
 	"slices"
 
 	"github.com/rainsql/rainsql/expr"
@@ -13,11 +14,11 @@ import (
 // one after the other, each time the one that leaves the fewest rows, by estimate,
 // of those that a key connects with what is there. Joins with a condition that
 // can fail stay where they are, as in another place it would meet other rows.
-func joinOrder(plan *logical.Sink) *logical.Sink {
+func joinOrder(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	sizes := logical.NewSizes(plan)
 	var order func(n logical.Node) logical.Node
 	order = func(n logical.Node) logical.Node {
-		if j, ok := n.(*logical.Join); ok && canReorder(j) {
+		if j, ok := n.(*logical.Join); ok && canReorder(j) && ctx.Err() == nil {
 			g := &joinGraph{sizes: sizes}
 			g.add(j, order)
 			if 2 < len(g.tables) && len(g.tables) <= maxReorderedTables {

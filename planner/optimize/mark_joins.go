@@ -1,6 +1,8 @@
 package optimize
 
 import (
+	"context"
+
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -8,8 +10,8 @@ import (
 // markJoins turns the join of EXISTS or IN into a semi join where a filter wants
 // just the rows with the mark, and into an anti join where it wants those
 // without; NOT IN keeps its mark, which may be NULL.
-func markJoins(plan *logical.Sink) *logical.Sink {
-	return transformPlan(plan, func(n logical.Node) logical.Node {
+func markJoins(ctx context.Context, plan *logical.Sink) *logical.Sink {
+	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		f, ok := n.(*logical.Filter)
 		if !ok {
 			return n

@@ -1,14 +1,16 @@
 package optimize
 
 import (
+	"context"
+
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
 // mergeProjects removes projections that do nothing, and joins two in a row
 // where that computes nothing twice.
-func mergeProjects(plan *logical.Sink) *logical.Sink {
-	return transformPlan(plan, func(n logical.Node) logical.Node {
+func mergeProjects(ctx context.Context, plan *logical.Sink) *logical.Sink {
+	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		p, ok := n.(*logical.Project)
 		if !ok {
 			return n
@@ -25,7 +27,12 @@ func mergeProjects(plan *logical.Sink) *logical.Sink {
 			by[it.ID] = it.Expr
 		}
 		uses := map[int]int{}
+		// A column that is only passed on is evaluated on exactly the rows on which it was.
+		passedOn := map[int]bool{}
 		for _, it := range p.Items {
+			if c, ok := it.Expr.(*expr.Column); ok {
+				passedOn[c.ID] = true
+			}
 			expr.Walk(it.Expr, func(e expr.Expr) bool {
 				if c, ok := e.(*expr.Column); ok {
 					uses[c.ID]++
@@ -35,7 +42,7 @@ func mergeProjects(plan *logical.Sink) *logical.Sink {
 		}
 		for id, e := range by {
 			// What is not used may not vanish if it can fail; what is used twice stays shared.
-			if _, plain := e.(*expr.Column); !plain && (uses[id] != 1 || !isPassedOn(p, id)) {
+			if _, plain := e.(*expr.Column); !plain && (uses[id] != 1 || !passedOn[id]) {
 				return n
 			}
 		}
@@ -45,17 +52,6 @@ func mergeProjects(plan *logical.Sink) *logical.Sink {
 		}
 		return &logical.Project{Input: below.Input, Items: items}
 	})
-}
-
-// isPassedOn reports that the column is only handed on, so that its expression is
-// evaluated exactly on the rows on which it was.
-func isPassedOn(p *logical.Project, id int) bool {
-	for _, it := range p.Items {
-		if c, ok := it.Expr.(*expr.Column); ok && c.ID == id {
-			return true
-		}
-	}
-	return false
 }
 
 // isIdentity reports a projection that yields exactly its input's columns.

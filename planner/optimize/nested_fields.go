@@ -1,6 +1,7 @@
 package optimize
 
 import (
+	"context"
 	"slices"
 	"strings"
 
@@ -12,7 +13,7 @@ import (
 // nestedFields has scans of JSON make only those fields that the query reads, at any depth: of a STRUCT, and of the STRUCTs in a
 // LIST. The columns have a type with fewer fields then, up to where their fields are taken out. What is only written as JSON again stays the
 // text that it is.
-func nestedFields(plan *logical.Sink) *logical.Sink {
+func nestedFields(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	copies := copiesJSONRows(plan)
 	if !copies && !slices.ContainsFunc(planRoots(plan), hasNestedScan) {
 		return plan

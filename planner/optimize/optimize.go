@@ -19,31 +19,26 @@ type Rule struct {
 // Rules lists the rules in the order in which they run.
 func Rules() []Rule {
 	return []Rule{
-		{"inline-shared", withoutContext(inlineShared)},
-		{"read-again", withoutContext(readAgain)},
+		{"inline-shared", inlineShared},
+		{"read-again", readAgain},
 		{"fold-constants", foldConstants},
-		{"bare-columns", withoutContext(bareColumns)},
-		{"factor-or", withoutContext(factorOr)},
-		{"push-filters", withoutContext(pushFilters)},
-		{"imply-filters", withoutContext(implyFilters)},
-		{"push-shared", withoutContext(pushShared)},
-		{"mark-joins", withoutContext(markJoins)},
-		{"push-semi", withoutContext(pushSemi)},
-		{"join-order", withoutContext(joinOrder)},
-		{"order-conditions", withoutContext(orderConditions)},
-		{"top-k", withoutContext(topK)},
-		{"prune-columns", withoutContext(pruneColumns)},
-		{"nested-fields", withoutContext(nestedFields)},
-		{"common-expressions", withoutContext(commonExpressions)},
-		{"merge-projects", withoutContext(mergeProjects)},
-		{"group-values", withoutContext(groupValues)},
-		{"partial-aggregation", withoutContext(partialAggregation)},
+		{"bare-columns", bareColumns},
+		{"factor-or", factorOr},
+		{"push-filters", pushFilters},
+		{"imply-filters", implyFilters},
+		{"push-shared", pushShared},
+		{"mark-joins", markJoins},
+		{"push-semi", pushSemi},
+		{"join-order", joinOrder},
+		{"order-conditions", orderConditions},
+		{"top-k", topK},
+		{"prune-columns", pruneColumns},
+		{"nested-fields", nestedFields},
+		{"common-expressions", commonExpressions},
+		{"merge-projects", mergeProjects},
+		{"group-values", groupValues},
+		{"partial-aggregation", partialAggregation},
 	}
-}
-
-// withoutContext makes a rule that does not look whether ctx has ended.
-func withoutContext(f func(*logical.Sink) *logical.Sink) func(context.Context, *logical.Sink) *logical.Sink {
-	return func(_ context.Context, plan *logical.Sink) *logical.Sink { return f(plan) }
 }
 
 // ApplyRules applies every rule but those named in off. trace, if not nil, is called
@@ -51,7 +46,7 @@ func withoutContext(f func(*logical.Sink) *logical.Sink) func(context.Context, *
 // what takes time, and the plan is good for nothing but to be dropped.
 func ApplyRules(ctx context.Context, plan *logical.Sink, off map[string]bool, trace func(rule string, plan *logical.Sink)) *logical.Sink {
 	for _, r := range Rules() {
-		if off[r.Name] {
+		if off[r.Name] || ctx.Err() != nil {
 			continue
 		}
 		next := r.Apply(ctx, plan)
@@ -65,7 +60,7 @@ func ApplyRules(ctx context.Context, plan *logical.Sink, off map[string]bool, tr
 
 // ReplaceScans puts something else in the place of scans.
 func ReplaceScans(plan *logical.Sink, f func(*logical.Scan) logical.Node) *logical.Sink {
-	return transformPlan(plan, func(n logical.Node) logical.Node {
+	return transformPlan(context.Background(), plan, func(n logical.Node) logical.Node {
 		if s, ok := n.(*logical.Scan); ok {
 			return f(s)
 		}
@@ -73,8 +68,15 @@ func ReplaceScans(plan *logical.Sink, f func(*logical.Scan) logical.Node) *logic
 	})
 }
 
-// transformPlan applies f to every node below the sink and of the tables it shares, bottom up.
-func transformPlan(plan *logical.Sink, f func(logical.Node) logical.Node) *logical.Sink {
+// transformPlan applies rewrite to every node below the sink and of the tables it shares, bottom up. Once
+// ctx has ended, it leaves the remaining nodes unchanged.
+func transformPlan(ctx context.Context, plan *logical.Sink, rewrite func(logical.Node) logical.Node) *logical.Sink {
+	f := func(n logical.Node) logical.Node {
+		if ctx.Err() != nil {
+			return n
+		}
+		return rewrite(n)
+	}
 	out := *plan
 	out.Input = logical.Transform(plan.Input, f)
 	changed := out.Input != plan.Input

@@ -2,6 +2,7 @@ package optimize
 
 import (
 	"cmp"
+	"context"
 	"slices"
 
 	"github.com/rainsql/rainsql/expr"
@@ -12,7 +13,7 @@ import (
 // orderConditions puts first, of conditions that all must hold, those that drop
 // many rows at little cost: the others are computed for what is left. Among
 // conditions that can fail each may depend on those before it, so they stay.
-func orderConditions(plan *logical.Sink) *logical.Sink {
+func orderConditions(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	sizes := logical.NewSizes(plan)
 	order := func(cond expr.Expr) (expr.Expr, bool) {
 		conds := logical.Conjuncts(cond)
@@ -27,7 +28,7 @@ func orderConditions(plan *logical.Sink) *logical.Sink {
 		slices.SortStableFunc(sorted, func(a, b expr.Expr) int { return cmp.Compare(ranks[a], ranks[b]) })
 		return &expr.Logic{Args: sorted}, !slices.Equal(conds, sorted)
 	}
-	return transformPlan(plan, func(n logical.Node) logical.Node {
+	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		switch n := n.(type) {
 		case *logical.Scan:
 			if n.Filter != nil {

@@ -1,13 +1,15 @@
 package optimize
 
 import (
+	"context"
+
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
 // pruneColumns drops every column that nothing reads, down to the scans, which
 // then do not decode it.
-func pruneColumns(plan *logical.Sink) *logical.Sink {
+func pruneColumns(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	need := columnSet{}
 	need.addColumns(plan.Cols)
 	p := &columnPruner{shared: map[int]columnSet{}}

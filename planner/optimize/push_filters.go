@@ -1,6 +1,7 @@
 package optimize
 
 import (
+	"context"
 	"slices"
 
 	"github.com/rainsql/rainsql/expr"
@@ -11,8 +12,8 @@ import (
 // into them. A condition that can fail is evaluated only on rows for which those
 // before it hold, so that none meets a row that was not to reach it; one that
 // cannot fail may overtake others, and only spares them rows.
-func pushFilters(plan *logical.Sink) *logical.Sink {
-	return transformPlan(mergeFilters(plan).(*logical.Sink), func(n logical.Node) logical.Node {
+func pushFilters(ctx context.Context, plan *logical.Sink) *logical.Sink {
+	return transformPlan(ctx, mergeFilters(plan).(*logical.Sink), func(n logical.Node) logical.Node {
 		switch n := n.(type) {
 		case *logical.Filter:
 			return pushConditions(n.Input, logical.Conjuncts(n.Cond))
@@ -191,8 +192,18 @@ func readsOnlyReplaced(e expr.Expr, replacements map[int]expr.Expr) bool {
 	return true
 }
 
+// maxCopiedNodes bounds the expression nodes that pushUnion creates, unless the conditions are short.
+const (
+	maxCopiedNodes      = 200_000
+	shortConditionNodes = 32
+)
+
 // pushUnion filters each part by itself.
 func pushUnion(n *logical.SetOp, conds []expr.Expr) logical.Node {
+	all := conjunction(conds)
+	if most := max(maxCopiedNodes/len(n.Parts), shortConditionNodes); len(n.Parts) > 2 && logical.CountNodes(all, most) > most {
+		return &logical.Filter{Input: n, Cond: all}
+	}
 	parts := make([]logical.Node, len(n.Parts))
 	for i, p := range n.Parts {
 		by := map[int]expr.Expr{}

@@ -1,6 +1,8 @@
 package optimize
 
 import (
+	"context"
+
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -8,9 +10,9 @@ import (
 // pushSemi moves a semi or anti join below an inner join, to the side whose rows
 // it chooses, where that has no more rows than both sides together. What can
 // fail stays, as it would meet rows that have no partner.
-func pushSemi(plan *logical.Sink) *logical.Sink {
+func pushSemi(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	sizes := logical.NewSizes(plan)
-	return transformPlan(plan, func(n logical.Node) logical.Node {
+	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		j, ok := n.(*logical.Join)
 		if !ok || j.Kind != logical.SemiJoin && j.Kind != logical.AntiJoin || len(j.Keys) == 0 {
 			return n

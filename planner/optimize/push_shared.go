@@ -1,6 +1,7 @@
 package optimize
 
 import (
+	"context"
 	"slices"
 
 	"github.com/rainsql/rainsql/expr"
@@ -11,58 +12,44 @@ import (
 // table, where they stand above the only place that reads it for its rows. The
 // others ask it for the values of which the subquery is computed, and a row that
 // the conditions drop asks for nothing.
-func pushShared(plan *logical.Sink) *logical.Sink {
-	out := *plan
-	out.Shared = slices.Clone(plan.Shared)
-	changed := false
-	for i := len(out.Shared) - 1; i >= 0; i-- { // what goes into one may go on into those before it
-		sh := out.Shared[i]
-		conds := removeSharedFilter(&out, sh.ID)
-		if len(conds) == 0 {
-			continue
-		}
-		changed = true
-		out.Shared[i] = &logical.Shared{ID: sh.ID, Name: sh.Name, Input: pushConditions(sh.Input, conds)}
-	}
-	if !changed {
-		return plan
-	}
-	return &out
-}
-
-// removeSharedFilter removes the filter over the only reader of a shared table that
-// wants its rows, and returns its conditions over the columns of that table.
-func removeSharedFilter(plan *logical.Sink, id int) []expr.Expr {
-	readers := 0
+func pushShared(ctx context.Context, plan *logical.Sink) *logical.Sink {
+	readers := map[int]int{} // by shared table: the scans that want its rows
 	for _, root := range planRoots(plan) {
 		logical.Walk(root, func(n logical.Node) {
-			if s, ok := n.(*logical.SharedScan); ok && s.ID == id && !s.Asks {
-				readers++
+			if s, ok := n.(*logical.SharedScan); ok && !s.Asks {
+				readers[s.ID]++
 			}
 		})
 	}
-	if readers != 1 {
-		return nil
-	}
-	var conds []expr.Expr
-	next := transformPlan(plan, func(n logical.Node) logical.Node {
+	moved := map[int][]expr.Expr{} // by shared table: conditions over its own columns
+	removeFilter := func(n logical.Node) logical.Node {
 		f, ok := n.(*logical.Filter)
-		if !ok {
+		if !ok || ctx.Err() != nil {
 			return n
 		}
 		s, ok := f.Input.(*logical.SharedScan)
-		if !ok || s.ID != id || s.Asks || expr.Volatile(f.Cond) {
+		if !ok || s.Asks || readers[s.ID] != 1 || expr.Volatile(f.Cond) {
 			return n
 		}
 		by := map[int]expr.Expr{}
 		for _, c := range s.Out {
 			by[c.ID] = &expr.Column{ID: c.From, Name: c.Name, T: c.Type}
 		}
-		conds = replaceInConditions(logical.Conjuncts(f.Cond), by)
+		moved[s.ID] = append(moved[s.ID], replaceInConditions(logical.Conjuncts(f.Cond), by)...)
 		return s
-	})
-	*plan = *next
-	return conds
+	}
+	out := *plan
+	out.Input = logical.Transform(plan.Input, removeFilter)
+	out.Shared = slices.Clone(plan.Shared)
+	// A table comes before its readers, so going backwards finds its conditions first.
+	for i, sh := range slices.Backward(plan.Shared) {
+		input := logical.Transform(pushConditions(sh.Input, moved[sh.ID]), removeFilter)
+		out.Shared[i] = &logical.Shared{ID: sh.ID, Name: sh.Name, Input: input}
+	}
+	if len(moved) == 0 {
+		return plan
+	}
+	return &out
 }
 
 // planRoots are the plan and the tables that it shares.

@@ -1,6 +1,7 @@
 package optimize
 
 import (
+	"context"
 	"slices"
 
 	"github.com/rainsql/rainsql/connect"
@@ -11,7 +12,7 @@ import (
 // itself, so that conditions and columns of each reach it, and no rows wait for
 // the slowest. All scans of a query read the file as one of them has opened it.
 // The table around a subquery stays one: conditions on it go to both places.
-func readAgain(plan *logical.Sink) *logical.Sink {
+func readAgain(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	again, asked := map[int]logical.Node{}, map[int]bool{}
 	for _, root := range planRoots(plan) {
 		logical.Walk(root, func(n logical.Node) {
@@ -33,7 +34,7 @@ func readAgain(plan *logical.Sink) *logical.Sink {
 	}
 	out := *plan
 	out.Shared = kept
-	return transformPlan(&out, func(n logical.Node) logical.Node {
+	return transformPlan(ctx, &out, func(n logical.Node) logical.Node {
 		if s, ok := n.(*logical.SharedScan); ok && again[s.ID] != nil {
 			return withColumnsOf(s, again[s.ID])
 		}

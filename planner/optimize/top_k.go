@@ -1,6 +1,8 @@
 package optimize
 
 import (
+	"context"
+
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -9,8 +11,8 @@ const maxTopK = 100_000
 
 // topK turns a LIMIT over a SORT into one node that holds only the rows it
 // gives, looking through projections, which do not change the number of rows.
-func topK(plan *logical.Sink) *logical.Sink {
-	return transformPlan(plan, func(n logical.Node) logical.Node {
+func topK(ctx context.Context, plan *logical.Sink) *logical.Sink {
+	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		l, ok := n.(*logical.Limit)
 		if !ok || l.Count < 0 || l.Count > maxTopK || l.Offset > maxTopK {
 			return n

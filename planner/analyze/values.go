@@ -1,0 +1,125 @@
+package analyze
+
+import (
+	"strconv"
+
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/parser"
+	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/planner/logical"
+)
+
+// maxRowsAsExprs is the number of VALUES rows above which constant rows are stored as plain values.
+// An expression takes about ten times the memory in the plan, and a hundred times when it runs.
+const maxRowsAsExprs = 16
+
+// bindValues binds VALUES as a list of structs that is unnested. It makes one pass for the column
+// types and another for the values, so that the expressions of packed rows are never all in memory.
+func (a *Analyzer) bindValues(t *boundTable, v *ast.Values) {
+	b := &exprBinder{a: a, table: t, scope: t.scope, where: "VALUES"}
+	unpacked, common, count, ok := b.bindValueTypes(v)
+	if !ok {
+		t.scope = &scope{poison: true}
+		return
+	}
+	names := make([]string, len(common))
+	for i := range names {
+		names[i] = "col" + strconv.Itoa(i)
+	}
+	rows := logical.RowList{Names: names, Types: common}
+	for written, packed := range parser.ValueRows(v) {
+		mark := a.used
+		var row []expr.Expr
+		if packed {
+			row, _ = b.bindAll(written) // the first pass found no errors
+		} else {
+			row, unpacked = unpacked[0], unpacked[1:]
+		}
+		for i := range row {
+			row[i] = mustCast(row[i], common[i])
+		}
+		if count > maxRowsAsExprs {
+			if values := a.constantValues(row); values != nil {
+				a.releaseTo(mark)
+				a.reserve(logical.ValueBytes(values))
+				rows.AddValues(values)
+				continue
+			}
+		}
+		a.reserveExprNodes(len(row) + 1)
+		rows.AddExprs(row)
+	}
+	t.scope = &scope{}
+	cols := make([]logical.Column, len(names))
+	element := a.newID()
+	for i, name := range names {
+		cols[i] = a.newColumn(name, common[i])
+		t.scope.entries = append(t.scope.entries, scopeEntry{name: name, col: cols[i]})
+	}
+	t.node = rows.Unnest(t.node, element, cols)
+}
+
+// bindValueTypes checks all rows. It returns the bound rows that are not packed, the common type of
+// each column, and the number of rows.
+func (b *exprBinder) bindValueTypes(v *ast.Values) (unpacked [][]expr.Expr, common []types.Type, count int, ok bool) {
+	ok = true
+	var mismatch func() // reports the first type error of the first column that has one
+	mismatchColumn := len(v.Rows[0])
+	for written, packed := range parser.ValueRows(v) {
+		if count++; len(written) != len(v.Rows[0]) {
+			b.a.errorf(written[0], "", "the rows of VALUES have %d values and %d", len(v.Rows[0]), len(written))
+			return nil, nil, 0, false
+		}
+		mark := b.a.used
+		row, valid := b.bindAll(written)
+		if ok = ok && valid; !ok {
+			continue
+		}
+		if packed {
+			b.a.releaseTo(mark)
+		} else {
+			unpacked = append(unpacked, row)
+		}
+		for i, x := range row[:mismatchColumn] {
+			if count == 1 {
+				common = append(common, x.Type())
+			}
+			c, fits := types.CommonType(common[i], x.Type())
+			if !fits {
+				mismatchColumn, mismatch = i, func() {
+					b.a.errorf(written[i], "CAST one of them", "column %d of VALUES is %s, and this is %s", i+1, common[i], x.Type())
+				}
+				break
+			}
+			common[i] = c
+		}
+	}
+	if ok && mismatch != nil {
+		mismatch()
+	}
+	return unpacked, common, count, ok && mismatch == nil
+}
+
+// constantValues evaluates a row. It returns nil if a value is not constant, cannot be computed, or
+// depends on the session's time zone, which is applied to the plan after binding.
+func (a *Analyzer) constantValues(row []expr.Expr) []any {
+	values := make([]any, len(row))
+	for i, x := range row {
+		l, ok := x.(*expr.Literal)
+		if (!ok || l.Wall) && a.Zoned != nil && a.Zoned() && dependsOnZone(x) {
+			return nil
+		}
+		if !ok {
+			folded, err := expr.Fold(a.ctx, x)
+			if l, ok = folded.(*expr.Literal); err != nil || !ok {
+				return nil
+			}
+		}
+		values[i] = l.Value
+	}
+	return values
+}
+
+// dependsOnZone reports whether a time zone other than UTC changes an expression.
+func dependsOnZone(x expr.Expr) bool { return expr.InZone(x, "Etc/GMT+1") != x }
