@@ -30,18 +30,18 @@ type aggregateContext struct {
 // aggregateList collects distinct aggregates.
 type aggregateList struct {
 	items []logical.AggItem // in order of their IDs
-	index exprIndex
+	index expr.Index
 }
 
 // aggregateColumn returns the column of an aggregate, which it adds unless the list has an equal one.
 func (a *Analyzer) aggregateColumn(l *aggregateList, written *ast.Call, call *expr.AggCall) logical.Column {
-	for _, i := range l.index.candidates(call.Exprs()...) {
+	for _, i := range l.index.Candidates(call.Exprs()...) {
 		if expr.AggEqual(l.items[i].Call, call) {
 			return l.items[i].Column
 		}
 	}
 	col := a.newColumn(a.nodeText(written), call.T)
-	l.index.add(len(l.items), call.Exprs()...)
+	l.index.Add(len(l.items), call.Exprs()...)
 	l.items = append(l.items, logical.AggItem{Column: col, Call: call})
 	return col
 }

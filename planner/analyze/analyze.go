@@ -163,8 +163,9 @@ type Analyzer struct {
 
 	statement ast.Node // being bound
 	used      usage
-	reserved  map[logical.Node]bool // the plan nodes that used includes
-	exprDepth int                   // of nested calls of exprBinder.bind within the current pipeline
+	widths    map[logical.Node]int // of the plan nodes that used includes
+	window    *windowBuilder       // of the latest window function
+	exprDepth int                  // of nested calls of exprBinder.bind within the current pipeline
 	stopped   error
 	afterLet  bool            // the previous statement was a LET whose bound tables the next LET can reuse
 	lastText  *definitionText // the last that this analyzer appended to Env.texts
@@ -231,7 +232,7 @@ func (a *Analyzer) beginCheck(st *ast.Statement) {
 	afterLet := a.afterLet
 	a.afterLet = false
 	if isLet && afterLet {
-		a.nodes, a.used.nodes = 0, 0
+		a.nodes, a.used = 0, usage{bytes: a.used.bytes}
 	} else {
 		a.resetStatement()
 	}
@@ -259,7 +260,8 @@ func (a *Analyzer) Bind(st *ast.Statement) (Statement, error) {
 
 // resetStatement forgets what belonged to the statement before.
 func (a *Analyzer) resetStatement() {
-	a.defers, a.afterLet, a.nodes, a.used.nodes, a.reserved = false, false, 0, 0, nil
+	a.defers, a.afterLet, a.nodes = false, false, 0
+	a.used, a.widths, a.window = usage{bytes: a.used.bytes}, nil, nil
 	a.outer, a.shared, a.letUses = nil, nil, map[*ast.Pipeline]*usedLet{}
 	a.stream, a.kept, a.lateRows, a.timed = nil, 0, nil, nil
 	a.unsampledKeys, a.views = nil, nil

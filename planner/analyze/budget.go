@@ -13,10 +13,15 @@ import (
 // Aliases, functions and CASE operands are substituted, so a short text can double at each step.
 const maxExpansionNodes = 1_000_000
 
+// maxPlanColumns bounds the sum of the widths of a statement's plan nodes. Each join, subquery, window
+// and EXTEND passes on the columns before it, so the sum is quadratic in their number.
+const maxPlanColumns = 2_000_000
+
 // usage is what the binder has used so far. It restores an earlier value when it discards a result.
 type usage struct {
-	bytes int64 // passed to Analyzer.Reserve
-	nodes int   // of expressions in the current statement, less the allowance for its text
+	bytes   int64 // passed to Analyzer.Reserve
+	nodes   int   // of expressions in the current statement, less the allowance for its text
+	columns int   // of plan nodes in the current statement
 }
 
 // stopPanic unwinds the binder to Check, Bind or Names. Returning errors level by level would let
@@ -75,7 +80,7 @@ func (a *Analyzer) reserve(bytes int64) {
 // releaseTo returns everything that was used after a.used had the given value.
 func (a *Analyzer) releaseTo(mark usage) {
 	a.reserve(mark.bytes - a.used.bytes)
-	a.used.nodes = mark.nodes
+	a.used = mark
 }
 
 // allowText exempts the expression nodes that a piece of text can spell out from maxExpansionNodes.
@@ -105,28 +110,23 @@ func (b *exprBinder) bind(e ast.Expr) expr.Expr {
 	a.reserveExprNodes(1)
 	a.exprDepth++
 	x := b.bindNode(e)
+	if b.table != nil { // subqueries and window functions add to the plan
+		a.reservePlan(b.table.node)
+	}
 	if a.exprDepth--; a.exprDepth > 0 || x == nil {
 		return x
 	}
 	// The result can be larger than what was bound: it has casts, and may use a part several times.
 	size := logical.CountNodes(x, maxExpansionNodes-before)
 	a.reserveExprNodes(max(0, size-max(0, a.used.nodes-before)))
-	if b.table != nil {
-		a.reservePlan(b.table.node)
-	}
 	return x
 }
 
 // reservePlan accounts for the nodes of a plan that have not been accounted for yet.
 func (a *Analyzer) reservePlan(n logical.Node) {
-	if n == nil || a.reserved[n] {
+	if _, known := a.widths[n]; known || n == nil {
 		return
 	}
-	if a.reserved == nil {
-		a.reserved = map[logical.Node]bool{}
-	}
-	a.reserved[n] = true
-	a.reserve(logical.NodeBytes(n))
 	inputs := n.Inputs()
 	if _, ok := n.(*logical.SetOp); ok { // a chain of unions grows at its end
 		inputs = inputs[len(inputs)-2:]
@@ -134,4 +134,13 @@ func (a *Analyzer) reservePlan(n logical.Node) {
 	for _, in := range inputs {
 		a.reservePlan(in)
 	}
+	if a.widths == nil {
+		a.widths = map[logical.Node]int{}
+	}
+	a.widths[n] = logical.Width(n, func(in logical.Node) int { return a.widths[in] })
+	if a.used.columns += a.widths[n]; a.used.columns > maxPlanColumns {
+		a.refuse("select fewer columns earlier, or use fewer joins, subqueries, windows and EXTENDs",
+			"the steps of the query pass on more than %d columns in total", maxPlanColumns)
+	}
+	a.reserve(logical.NodeBytes(n))
 }

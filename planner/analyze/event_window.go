@@ -253,7 +253,7 @@ func (a *Analyzer) numberSessions(t *boundTable, g *aggregateContext) {
 	s := g.session
 	e := &windowMath{clock: s.start.Type}
 	t.node = &logical.Filter{Input: t.node, Cond: not(expr.MustCall("is_null", s.time))}
-	p := &columnMaker{a: a, node: t.node}
+	p := &columnMaker{a: a, known: computedBy(t.node)}
 	ts := p.columnFor(s.time)
 	var by []logical.Column
 	for i, k := range g.keys {
@@ -264,7 +264,7 @@ func (a *Analyzer) numberSessions(t *boundTable, g *aggregateContext) {
 		g.keys[i].item.Expr = col.Ref()
 		by = append(by, col)
 	}
-	t.node = extendNode(t.node, p.items)
+	t.node = extendNode(t.node, p.added.items)
 	order := []logical.SortKey{{Column: ts}}
 	before := a.newColumn("before", ts.Type)
 	t.node = &logical.Window{Input: t.node, Partition: by, Order: order, Items: []logical.WindowItem{

@@ -45,7 +45,8 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 		return
 	}
 	var merged []logical.Item
-	both := &scope{entries: append(slices.Clone(t.scope.entries), right.scope.entries...), source: t.scope.source, rowless: append(slices.Clone(t.scope.rowless), right.scope.rowless...)}
+	// Appending in place keeps a chain of joins linear. Nothing else extends the left scope.
+	both := &scope{entries: append(t.scope.entries, right.scope.entries...), source: t.scope.source, rowless: append(slices.Clone(t.scope.rowless), right.scope.rowless...)}
 	switch {
 	case len(v.Using) > 0:
 		both, merged = a.bindUsing(t, right, j, v.Using)
@@ -141,10 +142,11 @@ func (b *exprBinder) bindJoinCondition(j *logical.Join, e ast.Expr) bool {
 // bindUsing binds USING (k, …): each key once, first; the two it stands for can
 // still be reached through their tables. merged are keys that both sides together make.
 func (a *Analyzer) bindUsing(t, right *boundTable, j *logical.Join, names []*ast.Name) (out *scope, merged []logical.Item) {
-	out = &scope{}
-	lefts, rights := slices.Clone(t.scope.entries), slices.Clone(right.scope.entries)
+	out = &scope{entries: slices.Concat(make([]scopeEntry, len(names)), t.scope.entries, right.scope.entries)}
+	rightStart := len(names) + len(t.scope.entries)
+	lefts, rights := out.entries[len(names):rightStart], out.entries[rightStart:]
 	ok := true
-	for _, n := range names {
+	for i, n := range names {
 		l, lok := a.findUsingKey(t.scope, n, "left")
 		r, rok := a.findUsingKey(right.scope, n, "right")
 		if !lok || !rok {
@@ -171,12 +173,11 @@ func (a *Analyzer) bindUsing(t, right *boundTable, j *logical.Join, names []*ast
 		}
 		hideEntry(lefts, l)
 		hideEntry(rights, r)
-		out.entries = append(out.entries, scopeEntry{name: l.name, col: key})
+		out.entries[i] = scopeEntry{name: l.name, col: key}
 	}
 	if !ok {
 		return &scope{poison: true}, nil
 	}
-	out.entries = append(append(out.entries, lefts...), rights...)
 	return out, merged
 }
 

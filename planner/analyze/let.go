@@ -33,7 +33,12 @@ func (a *Analyzer) scanShared(u *usedLet, name string) *boundTable {
 	out := &boundTable{scope: u.table.scope.clone(), sorted: u.table.sorted}
 	scan := &logical.SharedScan{ID: u.shared.ID, Name: u.shared.Name}
 	fresh := map[int]logical.Column{}
+	// Columns without a name would accumulate along a chain of tables, and double with each self-join.
+	live := u.table.liveColumns()
 	for _, c := range u.shared.Input.Columns() {
+		if !live[c.ID] {
+			continue
+		}
 		col := a.newColumn(c.Name, c.Type)
 		fresh[c.ID] = col
 		scan.Out = append(scan.Out, logical.SharedColumn{Column: col, From: c.ID})

@@ -2,6 +2,7 @@ package analyze
 
 import (
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/rainsql/rainsql/expr"
@@ -34,8 +35,12 @@ func (a *Analyzer) bindPipeline(p *ast.Pipeline) *boundTable {
 			v, verbs = steps[0], append(steps[1:], verbs...)
 		}
 		next := *t
-		switch v.(type) {
+		switch v := v.(type) {
 		case *ast.Filter, *ast.Sort, *ast.Limit, *ast.Tee, *ast.Assert: // they leave the names as they are
+		case *ast.Join:
+			if v.Asof { // bindJoin makes a new scope
+				next.scope = t.scope.clone()
+			}
 		default:
 			next.scope = t.scope.clone()
 		}
@@ -48,10 +53,38 @@ func (a *Analyzer) bindPipeline(p *ast.Pipeline) *boundTable {
 			a.bindDeferredEventTime(later, &next)
 		}
 		t = &next
+		t.dropDeadColumns()
 		a.reservePlan(t.node)
 	}
 	a.reservePlan(t.node)
 	return t
+}
+
+// liveColumns returns the IDs of the columns that later verbs can refer to.
+func (t *boundTable) liveColumns() map[int]bool {
+	live := make(map[int]bool, len(t.scope.entries))
+	for _, e := range t.scope.entries {
+		live[e.col.ID] = true
+	}
+	t.flow.withColumns(func(id int) int {
+		live[id] = true
+		return id
+	})
+	return live
+}
+
+// maxDeadColumns is how many columns without a name a projection may pass on. SELECT and SET keep the
+// columns that they replace, so a chain of them would grow wider at each step.
+const maxDeadColumns = 32
+
+func (t *boundTable) dropDeadColumns() {
+	p, ok := t.node.(*logical.Project)
+	if !ok || t.flow.kind != bounded || t.scope.poison || len(p.Items) <= len(t.scope.entries)+maxDeadColumns {
+		return
+	}
+	live := t.liveColumns()
+	items := slices.DeleteFunc(slices.Clone(p.Items), func(it logical.Item) bool { return !live[it.ID] && it.IsPassThrough() })
+	t.node = &logical.Project{Input: p.Input, Items: items}
 }
 
 // bindVerb is the one place where the verbs of the ast become nodes of the plan.

@@ -32,7 +32,7 @@ func (a *Analyzer) addQuotingHints(st *ast.Statement, diags []*parser.Diagnostic
 			continue
 		}
 		a.allowText(st) // each error binds the statement again
-		a.nodes = 0
+		a.nodes, a.used.columns = 0, 0
 		for _, e := range a.scopeAt(pipe, at).visible() {
 			from, ok := isNameAt(a.src, at, e.name)
 			if !ok {

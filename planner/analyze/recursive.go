@@ -117,8 +117,8 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 		last := &textRows{names: found.names, types: found.types, cells: rows, outer: found.outer}
 		readRows(last)
 		shared, uses := slices.Clone(a.shared), maps.Clone(a.letUses)
-		mark, sources, reserved := a.used, a.nodes, a.reserved
-		a.reserved = nil
+		mark, sources, widths := a.used, a.nodes, a.widths
+		a.widths = nil
 		next := a.bindPipeline(step)
 		if next.scope.poison {
 			return next
@@ -128,7 +128,7 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 			return unknownTable()
 		}
 		rows, ok = a.queryRows(next, step, found)
-		a.shared, a.letUses, a.nodes, a.reserved = shared, uses, sources, reserved
+		a.shared, a.letUses, a.nodes, a.widths = shared, uses, sources, widths
 		a.releaseTo(mark) // the plan of the step has run
 		if !ok {
 			return unknownTable()

@@ -130,9 +130,9 @@ func equalTrimmed(a, b string) bool {
 
 func matchingEntries(entries []scopeEntry, table, name string, hidden bool, same func(a, b string) bool) []scopeEntry {
 	var found []scopeEntry
-	for _, e := range entries {
-		if e.hidden == hidden && same(e.name, name) && (table == "" || same(e.table, table)) {
-			found = append(found, e)
+	for i := range entries {
+		if e := &entries[i]; e.hidden == hidden && (table == "" || same(e.table, table)) && same(e.name, name) {
+			found = append(found, *e)
 		}
 	}
 	return found
@@ -224,8 +224,8 @@ func (s *scope) nearestNameHint(table, name string) string {
 
 // hasTable reports whether some column is reached through the qualifier.
 func (s *scope) hasTable(table string) bool {
-	for _, e := range s.entries {
-		if strings.EqualFold(e.table, table) {
+	for i := range slices.Backward(s.entries) { // a join's condition mostly names the latest tables
+		if strings.EqualFold(s.entries[i].table, table) {
 			return true
 		}
 	}

@@ -15,7 +15,7 @@ import (
 type selectGroups struct {
 	input     *scope // the rows before they are grouped
 	keys      []selectKey
-	index     exprIndex // of the values of keys[:indexed]
+	index     expr.Index // of the values of keys[:indexed]
 	indexed   int
 	computed  bool                         // one of keys[:indexed] is not a plain column
 	calls     map[*ast.Call]logical.Column // the aggregates
@@ -36,7 +36,7 @@ func (g *selectGroups) indexKeys() {
 		value := g.keys[g.indexed].value
 		_, plain := value.(*expr.Column)
 		g.computed = g.computed || !plain
-		g.index.add(g.indexed, value)
+		g.index.Add(g.indexed, value)
 	}
 }
 
@@ -46,7 +46,7 @@ func (g *selectGroups) keyPosition(value expr.Expr) int {
 		return -1
 	}
 	g.indexKeys()
-	for _, i := range g.index.candidates(value) {
+	for _, i := range g.index.Candidates(value) {
 		if expr.Equal(g.keys[i].value, value) {
 			return i
 		}

@@ -44,7 +44,7 @@ func (a *Analyzer) bindSetOp(t *boundTable, v *ast.SetOp) {
 // pass each row through every later level, and checking their graph is quadratic. If duplicates are
 // removed from the result, there is no need to remove them from the left input first.
 func (a *Analyzer) flattenUnion(set *logical.SetOp, distinct bool) {
-	if a.reserved[set] || set.Kind != logical.UnionAll {
+	if _, old := a.widths[set]; old || set.Kind != logical.UnionAll {
 		return // no new union was made: one side is a source without rows
 	}
 	left := set.Parts[0]

@@ -1,6 +1,7 @@
 package analyze
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/rainsql/rainsql/expr"
@@ -207,49 +208,84 @@ func (b *exprBinder) bindWindowAggregate(c *ast.Call) *expr.AggCall {
 // addWindow puts a function into the plan, in the window on top if that has the
 // same partitions and order, and returns its column.
 func (b *exprBinder) addWindow(w *boundWindow, item logical.WindowItem) expr.Expr {
-	t := b.table
-	top, _ := t.node.(*logical.Window)
-	if top != nil && w.needsColumnsOf(item, top.Items) {
-		top = nil
-	}
-	base := t.node
-	if top != nil {
-		base = top.Input
-	}
-	node, next := b.a.newWindowOver(base, w, item)
-	if top != nil {
-		if equalWindows(top, next) {
-			for _, have := range top.Items {
-				if equalWindowItems(have, next.Items[0]) {
-					return have.Ref()
-				}
+	a, t := b.a, b.table
+	if top, ok := t.node.(*logical.Window); ok {
+		if a.window == nil || a.window.node != top {
+			a.window = newWindowBuilder(top)
+		}
+		if !a.window.makesInputOf(w, item) {
+			maker := &columnMaker{a: a, known: &a.window.computed}
+			if next := maker.window(w, item); equalWindows(top, next) {
+				col := a.window.add(a, next.Items[0], maker.added.items)
+				t.node = a.window.node
+				return col.Ref()
 			}
-			next.Items = append(append([]logical.WindowItem(nil), top.Items...), next.Items...)
-		} else {
-			node, next = b.a.newWindowOver(t.node, w, item)
 		}
 	}
-	last := &next.Items[len(next.Items)-1]
-	last.Column = b.a.newColumn(last.Text(), item.Type)
-	next.Input = node
+	maker := &columnMaker{a: a, known: computedBy(t.node)}
+	next := maker.window(w, item)
+	first := &next.Items[0]
+	first.Column = a.newColumn(first.Text(), item.Type)
+	next.Input = extendNode(t.node, maker.added.items)
 	t.node = next
-	return last.Ref()
+	return first.Ref()
 }
 
-// needsColumnsOf reports that the window or the item needs a column that one of items makes.
-func (w *boundWindow) needsColumnsOf(item logical.WindowItem, items []logical.WindowItem) bool {
-	made := map[int]bool{}
-	for _, it := range items {
-		made[it.ID] = true
+// windowBuilder adds functions to its own copy of a window node in place, which keeps many functions
+// over the same window linear.
+type windowBuilder struct {
+	node     *logical.Window
+	input    *logical.Project // node.Input, once the builder has added columns to it
+	computed computedColumns  // of node.Input
+	index    expr.Index       // of node.Items
+	made     map[int]bool     // the IDs of node.Items
+}
+
+func newWindowBuilder(top *logical.Window) *windowBuilder {
+	node := *top
+	node.Items = slices.Clone(top.Items)
+	b := &windowBuilder{node: &node, computed: *computedBy(top.Input), made: map[int]bool{}}
+	for i, it := range node.Items {
+		b.index.Add(i, windowItemKey(it)...)
+		b.made[it.ID] = true
 	}
-	for _, e := range append(w.exprs(), item.Exprs()...) {
-		for _, id := range expr.Columns(e) {
-			if made[id] {
-				return true
-			}
+	return b
+}
+
+// windowItemKey returns expressions that are equal for equal window functions.
+func windowItemKey(it logical.WindowItem) []expr.Expr {
+	return append(slices.Clip(it.Exprs()), expr.Constant(it.Frame.String()))
+}
+
+// makesInputOf reports whether a function or its window reads the result of a function in the node.
+func (b *windowBuilder) makesInputOf(w *boundWindow, item logical.WindowItem) bool {
+	return slices.ContainsFunc(append(w.exprs(), item.Exprs()...), func(e expr.Expr) bool {
+		return slices.ContainsFunc(expr.Columns(e), func(id int) bool { return b.made[id] })
+	})
+}
+
+// add returns the column of a function, which it adds unless the node has an equal one. args are the
+// new columns that the function reads.
+func (b *windowBuilder) add(a *Analyzer, item logical.WindowItem, args []logical.Item) logical.Column {
+	for _, i := range b.index.Candidates(windowItemKey(item)...) {
+		if equalWindowItems(b.node.Items[i], item) {
+			return b.node.Items[i].Column
 		}
 	}
-	return false
+	a.reserve(int64(1+len(args)) * logical.ColumnBytes)
+	if b.input != nil {
+		b.input.Items = append(b.input.Items, args...)
+	} else if len(args) > 0 {
+		b.input = extendNode(b.node.Input, args).(*logical.Project)
+		b.node.Input = b.input
+	}
+	for _, arg := range args {
+		b.computed.add(arg)
+	}
+	item.Column = a.newColumn(item.Text(), item.Type)
+	b.index.Add(len(b.node.Items), windowItemKey(item)...)
+	b.node.Items, b.made[item.ID] = append(b.node.Items, item), true
+	return item.Column
 }
 
 func (w *boundWindow) exprs() []expr.Expr {
@@ -265,10 +301,9 @@ func (w *boundWindow) exprs() []expr.Expr {
 	return out
 }
 
-// newWindowOver computes the expressions that the window needs as columns over node, and returns it
-// with the item as its only one.
-func (a *Analyzer) newWindowOver(node logical.Node, w *boundWindow, item logical.WindowItem) (logical.Node, *logical.Window) {
-	p := &columnMaker{a: a, node: node}
+// window returns a window node without an input that has item as its only function. The columns that
+// it needs are in p.added afterwards.
+func (p *columnMaker) window(w *boundWindow, item logical.WindowItem) *logical.Window {
 	out := &logical.Window{}
 	for _, e := range w.partition {
 		out.Partition = append(out.Partition, p.columnFor(e))
@@ -291,14 +326,14 @@ func (a *Analyzer) newWindowOver(node logical.Node, w *boundWindow, item logical
 		it.Args = append(it.Args, p.constantOrColumn(e))
 	}
 	out.Items = []logical.WindowItem{it}
-	return extendNode(node, p.items), out
+	return out
 }
 
 // columnMaker makes columns of expressions over a node.
 type columnMaker struct {
 	a     *Analyzer
-	node  logical.Node
-	items []logical.Item
+	known *computedColumns // by the node
+	added computedColumns
 }
 
 // constantOrColumn is a constant as it is, and a column of anything else.
@@ -314,33 +349,55 @@ func (p *columnMaker) columnFor(e expr.Expr) logical.Column {
 	if c, ok := e.(*expr.Column); ok && !p.a.isOuterColumn(c.ID) {
 		return logical.Column{ID: c.ID, Name: c.Name, Type: c.T}
 	}
-	for _, it := range p.items {
-		if expr.Equal(it.Expr, e) && !expr.Volatile(e) {
-			return it.Column
+	for _, have := range []*computedColumns{&p.added, p.known} {
+		if c, ok := have.find(e); ok {
+			return c
 		}
 	}
-	if c, ok := findComputed(p.node, e); ok {
-		return c
-	}
 	col := p.a.newColumn(expr.String(e), e.Type())
-	p.items = append(p.items, logical.Item{Column: col, Expr: e})
+	p.added.add(logical.Item{Column: col, Expr: e})
 	return col
 }
 
-// findComputed finds an expression that projections on top of a node have computed already.
-func findComputed(node logical.Node, e expr.Expr) (logical.Column, bool) {
-	there := map[int]bool{}
-	for _, c := range node.Columns() {
-		there[c.ID] = true
-	}
-	for p, ok := node.(*logical.Project); ok; p, ok = p.Input.(*logical.Project) {
-		for _, it := range p.Items {
-			if there[it.ID] && !it.IsPassThrough() && expr.Equal(it.Expr, e) && !expr.Volatile(e) {
-				return it.Column, true
-			}
+// computedColumns finds columns by their expressions.
+type computedColumns struct {
+	items []logical.Item
+	index expr.Index
+}
+
+func (c *computedColumns) add(it logical.Item) {
+	c.index.Add(len(c.items), it.Expr)
+	c.items = append(c.items, it)
+}
+
+func (c *computedColumns) find(e expr.Expr) (logical.Column, bool) {
+	for _, i := range c.index.Candidates(e) {
+		if expr.Equal(c.items[i].Expr, e) && !expr.Volatile(e) {
+			return c.items[i].Column, true
 		}
 	}
 	return logical.Column{}, false
+}
+
+// computedBy returns the columns of a node that the projections at its top have computed.
+func computedBy(node logical.Node) *computedColumns {
+	found := &computedColumns{}
+	p, ok := node.(*logical.Project)
+	if !ok {
+		return found
+	}
+	there := make(map[int]bool, len(p.Items))
+	for _, it := range p.Items {
+		there[it.ID] = true
+	}
+	for ; ok; p, ok = p.Input.(*logical.Project) {
+		for _, it := range p.Items {
+			if !it.IsPassThrough() && there[it.ID] {
+				found.add(it)
+			}
+		}
+	}
+	return found
 }
 
 func equalWindows(a, b *logical.Window) bool {

@@ -81,13 +81,22 @@ func KeyOf(e expr.Expr, left, right Node) (JoinKey, bool) {
 // ReadsOnly reports that e reads columns of n, and no others.
 func ReadsOnly(e expr.Expr, n Node) bool {
 	ids := expr.Columns(e)
-	have := n.Columns()
-	for _, id := range ids {
-		if !slices.ContainsFunc(have, func(c Column) bool { return c.ID == id }) {
-			return false
+	if len(ids) > 4 { // one pass over the columns instead of one for each ID
+		have := map[int]bool{}
+		for _, c := range n.Columns() {
+			have[c.ID] = true
 		}
+		return !slices.ContainsFunc(ids, func(id int) bool { return !have[id] })
 	}
-	return len(ids) > 0
+	return len(ids) > 0 && !slices.ContainsFunc(ids, func(id int) bool { return !hasColumn(n, id) })
+}
+
+// hasColumn searches a chain of joins from its end, without listing the columns of the whole chain.
+func hasColumn(n Node, id int) bool {
+	if j, ok := n.(*Join); ok && j.Out == nil {
+		return j.Kind.Pairs() && hasColumn(j.Right, id) || j.Mark != nil && j.Mark.ID == id || hasColumn(j.Left, id)
+	}
+	return slices.ContainsFunc(n.Columns(), func(c Column) bool { return c.ID == id })
 }
 
 // newKey makes l = r a key, if both have one type or become it without fail.

@@ -8,13 +8,17 @@ import (
 
 // Upper estimates of the memory of a plan's parts.
 const (
-	nodeBytes   = 512
-	columnBytes = 320 // an Item, its column reference, and its name in the binder's scope
-	valueBytes  = 32  // an element of a list or struct constant, or a cell of a Listing
+	nodeBytes         = 512
+	passedColumnBytes = 128 // the column and type that a join or an exchange lists
+	valueBytes        = 32  // an element of a list or struct constant, or a cell of a Listing
 )
 
 // ExprNodeBytes is an upper estimate of the memory of an expression node.
 const ExprNodeBytes = 144
+
+// ColumnBytes is an upper estimate of the memory of an Item, its column reference, and its name in
+// the binder's scope.
+const ColumnBytes = 320
 
 // NodeBytes estimates the memory of a node without its inputs and expressions.
 func NodeBytes(n Node) int64 {
@@ -30,6 +34,8 @@ func NodeBytes(n Node) int64 {
 		columns = len(n.Out)
 	case *SetOp:
 		columns = len(n.Out)
+	case *Window:
+		columns = len(n.Items)
 	case *Distinct:
 		columns = len(n.On)
 	case *Assert:
@@ -37,7 +43,35 @@ func NodeBytes(n Node) int64 {
 	case *Tee:
 		columns = len(n.Cols)
 	}
-	return nodeBytes + int64(columns)*columnBytes
+	return nodeBytes + int64(columns)*ColumnBytes
+}
+
+// Width returns the number of a node's columns, given those of its inputs. Unlike len(n.Columns()), it
+// does not descend into the inputs.
+func Width(n Node, ofInput func(Node) int) int {
+	switch n := n.(type) {
+	case *Project:
+		return len(n.Items)
+	case *Join:
+		switch {
+		case n.Out != nil:
+			return len(n.Out)
+		case n.Kind.Pairs():
+			return ofInput(n.Left) + ofInput(n.Right)
+		}
+		return ofInput(n.Left) + 1
+	case *Window:
+		return ofInput(n.Input) + len(n.Items)
+	case *Unnest:
+		return ofInput(n.Input) + 1
+	case *Filter, *Sort, *TopK, *Limit, *Tee, *Assert, *Clock:
+		return ofInput(n.Inputs()[0])
+	case *Distinct:
+		if n.Ordered {
+			return ofInput(n.Input)
+		}
+	}
+	return len(n.Columns())
 }
 
 // CountNodes returns the number of nodes of an expression. A shared subexpression counts once for
@@ -91,8 +125,11 @@ func CellBytes(row []*string) int64 {
 // PlanBytes estimates the memory of a plan in two parts. Optimizing copies the structure, but shares
 // the data, which are constants and the rows of listings.
 func PlanBytes(plan *Sink) (structure, data int64) {
-	add := func(n Node) {
+	widths := map[Node]int{}
+	add := func(n Node) Node {
 		structure += NodeBytes(n)
+		widths[n] = Width(n, func(in Node) int { return widths[in] })
+		structure += int64(widths[n]) * passedColumnBytes
 		for _, e := range Exprs(n) {
 			if _, isColumn := e.(*expr.Column); !isColumn {
 				structure += int64(CountNodes(e, math.MaxInt)) * ExprNodeBytes
@@ -104,10 +141,11 @@ func PlanBytes(plan *Sink) (structure, data int64) {
 				data += CellBytes(row)
 			}
 		}
+		return n
 	}
-	Walk(plan.Input, add)
+	Transform(plan.Input, add) // for its bottom-up order
 	for _, sh := range plan.Shared {
-		Walk(sh.Input, add)
+		Transform(sh.Input, add)
 	}
 	return structure, data
 }

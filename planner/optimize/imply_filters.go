@@ -2,6 +2,7 @@ package optimize
 
 import (
 	"context"
+	"slices"
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/planner/logical"
@@ -14,6 +15,9 @@ func implyFilters(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		j, ok := n.(*logical.Join)
 		if !ok || j.Residual == nil || j.Kind != logical.InnerJoin && j.Kind != logical.SemiJoin {
+			return n
+		}
+		if !slices.ContainsFunc(logical.Conjuncts(j.Residual), isOr) {
 			return n
 		}
 		left, right := columnsOf(j.Left), columnsOf(j.Right)
@@ -55,4 +59,9 @@ func impliedCondition(e expr.Expr, ids map[int]bool) expr.Expr {
 		branches = append(branches, conjunction(of))
 	}
 	return &expr.Logic{Or: true, Args: branches}
+}
+
+func isOr(e expr.Expr) bool {
+	l, ok := e.(*expr.Logic)
+	return ok && l.Or
 }

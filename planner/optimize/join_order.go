@@ -144,8 +144,13 @@ func (g *joinGraph) firstTable() int {
 
 // joinNextTable joins the best of the remaining tables to the present join.
 func (g *joinGraph) joinNextTable(current logical.Node) (best int, joined *logical.Join) {
+	have := columnsOf(current)
+	candidates := g.connectedTables(have)
 	for i, t := range g.tables {
-		j := g.newJoin(current, t)
+		if len(candidates) > 0 && !candidates[i] {
+			continue
+		}
+		j := g.joinWithColumns(current, have, t)
 		switch connected := len(j.Keys) > 0; {
 		case joined == nil, connected && len(joined.Keys) == 0,
 			connected == (len(joined.Keys) > 0) && g.sizes.Rows(j) < g.sizes.Rows(joined):
@@ -155,11 +160,38 @@ func (g *joinGraph) joinNextTable(current logical.Node) (best int, joined *logic
 	return best, joined
 }
 
+// connectedTables returns the positions of the tables that a key connects with the given columns.
+func (g *joinGraph) connectedTables(have map[int]bool) map[int]bool {
+	connected := map[int]bool{}
+	for _, k := range g.keys {
+		other := k.Right
+		if readsOnly(k.Right, have) {
+			other = k.Left
+		} else if !readsOnly(k.Left, have) {
+			continue
+		}
+		if i := slices.IndexFunc(g.tables, func(t logical.Node) bool { return logical.ReadsOnly(other, t) }); i >= 0 {
+			connected[i] = true
+		}
+	}
+	return connected
+}
+
 // newJoin makes the join of two tables with all conditions that hold between them.
 func (g *joinGraph) newJoin(left, right logical.Node) *logical.Join {
+	return g.joinWithColumns(left, columnsOf(left), right)
+}
+
+// joinWithColumns is newJoin for a left table whose columns l are already known.
+func (g *joinGraph) joinWithColumns(left logical.Node, l map[int]bool, right logical.Node) *logical.Join {
 	j := &logical.Join{Kind: logical.InnerJoin, Left: left, Right: right}
-	l, r := columnsOf(left), columnsOf(right)
-	both := columnsOf(j)
+	r := columnsOf(right)
+	inBoth := func(e expr.Expr) bool {
+		if c, ok := e.(*expr.Column); ok {
+			return l[c.ID] || r[c.ID]
+		}
+		return !slices.ContainsFunc(expr.Columns(e), func(id int) bool { return !l[id] && !r[id] })
+	}
 	var rest []expr.Expr
 	seen := map[int]bool{}
 	for _, k := range g.keys {
@@ -170,12 +202,12 @@ func (g *joinGraph) newJoin(left, right logical.Node) *logical.Join {
 			j.Keys = append(j.Keys, k)
 		case turned:
 			j.Keys = append(j.Keys, logical.JoinKey{Left: k.Right, Right: k.Left, NullSafe: k.NullSafe})
-		case readsOnlyOrNothing(k.Left, both) && readsOnlyOrNothing(k.Right, both): // one of its sides is now spread over two tables
+		case inBoth(k.Left) && inBoth(k.Right): // one of its sides is now spread over two tables
 			rest = append(rest, equation(k))
 		}
 	}
 	for _, e := range g.rest {
-		if readsOnlyOrNothing(e, both) {
+		if inBoth(e) {
 			rest = append(rest, e)
 		}
 	}

@@ -238,8 +238,13 @@ func (p *columnPruner) pruneJoin(n *logical.Join, needed columnSet) logical.Node
 		}
 	})
 	out := *n
-	out.Out = columnsIn(n.Columns(), needed)
-	return out.With([]logical.Node{p.prune(n.Left, below), p.prune(n.Right, below)})
+	out.Right = p.prune(n.Right, below)
+	for _, c := range out.Right.Columns() { // otherwise the set grows along a chain of joins
+		delete(below, c.ID)
+	}
+	out.Left = p.prune(n.Left, below)
+	out.Out = columnsIn(out.Columns(), needed)
+	return &out
 }
 
 func (p *columnPruner) pruneShared(n *logical.SharedScan, needed columnSet) logical.Node {

@@ -13,16 +13,31 @@ import (
 // before it hold, so that none meets a row that was not to reach it; one that
 // cannot fail may overtake others, and only spares them rows.
 func pushFilters(ctx context.Context, plan *logical.Sink) *logical.Sink {
+	filtersBelow := map[logical.Node]int{} // the most on any path down from a rewritten node
 	return transformPlan(ctx, mergeFilters(plan).(*logical.Sink), func(n logical.Node) logical.Node {
-		switch n := n.(type) {
+		count := 0
+		for _, in := range n.Inputs() {
+			count = max(count, filtersBelow[in])
+		}
+		switch old := n.(type) {
 		case *logical.Filter:
-			return pushConditions(n.Input, logical.Conjuncts(n.Cond))
+			count++
+			if _, overJoin := old.Input.(*logical.Join); overJoin || count <= maxStackedFilters {
+				n = pushConditions(old.Input, logical.Conjuncts(old.Cond))
+			}
 		case *logical.Join:
-			return pushJoin(n, nil)
+			n = pushJoin(old, nil)
+		}
+		if count > 0 {
+			filtersBelow[n] = count
 		}
 		return n
 	})
 }
+
+// maxStackedFilters is how many filters above each other are moved. Each one rebuilds the plan below
+// it, which is quadratic for a long chain. A filter over a join always moves: it may hold the keys.
+const maxStackedFilters = 64
 
 // mergeFilters makes one of filters that stand on each other: pushed one by one, each would copy the conditions of those before.
 func mergeFilters(n logical.Node) logical.Node {

@@ -13,19 +13,43 @@ import (
 // the join, which may look it up by range. Below a join a condition would meet
 // rows that have no partner, so none that can fail goes there.
 func pushJoin(n *logical.Join, conds []expr.Expr) logical.Node {
-	left, right := columnsOf(n.Left), columnsOf(n.Right)
+	list := make([]joinCondition, len(conds))
+	for i, c := range conds {
+		list[i] = joinCondition{c, expr.Columns(c), !expr.CanFail(c) && !expr.Volatile(c)}
+	}
+	return pushIntoJoin(n, list)
+}
+
+// joinCondition is a condition with the facts about it that each join of a chain needs.
+type joinCondition struct {
+	expr    expr.Expr
+	columns []int
+	safe    bool // it cannot fail and is not volatile
+}
+
+// pushIntoJoin is pushJoin. It overwrites conds, and does not list the columns of the left side, which
+// for a chain of joins would be quadratic.
+func pushIntoJoin(n *logical.Join, conds []joinCondition) logical.Node {
+	var right map[int]bool
+	if len(conds) > 0 {
+		right = columnsOf(n.Right)
+	}
+	isNotLeft := func(id int) bool { return right[id] || n.Mark != nil && n.Mark.ID == id }
 	intoLeft := n.Kind != logical.RightJoin && n.Kind != logical.FullJoin
 	intoRight := n.Kind == logical.InnerJoin || n.Kind == logical.RightJoin
 	out := *n
-	var toLeft, toRight, within, above []expr.Expr
-	for _, c := range conds {
-		switch safe := !expr.CanFail(c) && !expr.Volatile(c); {
-		case safe && intoLeft && readsOnly(c, left):
-			toLeft = append(toLeft, c)
+	toLeft := conds[:0]
+	var toRight, within, above []expr.Expr
+	for _, cond := range conds {
+		c, safe := cond.expr, cond.safe
+		onlyLeft := len(cond.columns) > 0 && !slices.ContainsFunc(cond.columns, isNotLeft)
+		switch {
+		case safe && intoLeft && onlyLeft:
+			toLeft = append(toLeft, cond)
 		case safe && intoRight && readsOnly(c, right):
 			toRight = append(toRight, c)
 		case safe && n.Kind == logical.InnerJoin && addKey(&out, c):
-		case n.Kind == logical.InnerJoin && !expr.Volatile(c) && !readsOnly(c, left) && !readsOnly(c, right) && (safe || len(above) == 0 && !isJoinOfJoins(n)):
+		case n.Kind == logical.InnerJoin && !expr.Volatile(c) && !onlyLeft && !readsOnly(c, right) && (safe || len(above) == 0 && !isJoinOfJoins(n)):
 			within = append(within, c)
 		default:
 			above = append(above, c)
@@ -37,7 +61,16 @@ func pushJoin(n *logical.Join, conds []expr.Expr) logical.Node {
 		}
 		out.Residual = conjunction(within)
 	}
-	out.Left, out.Right = pushConditions(out.Left, toLeft), pushConditions(out.Right, toRight)
+	if left, ok := out.Left.(*logical.Join); ok && len(toLeft) > 0 {
+		out.Left = pushIntoJoin(left, toLeft)
+	} else {
+		list := make([]expr.Expr, len(toLeft))
+		for i, cond := range toLeft {
+			list[i] = cond.expr
+		}
+		out.Left = pushConditions(out.Left, list)
+	}
+	out.Right = pushConditions(out.Right, toRight)
 	return filterUnlessEmpty(pushResidual(&out), above)
 }
 
@@ -51,12 +84,12 @@ func pushResidual(n *logical.Join) logical.Node {
 	if n.Residual == nil {
 		return n
 	}
-	left, right := columnsOf(n.Left), columnsOf(n.Right)
+	right := columnsOf(n.Right)
 	var toLeft, toRight, rest []expr.Expr
 	for _, c := range logical.Conjuncts(n.Residual) {
 		safe := !expr.CanFail(c) && !expr.Volatile(c)
 		switch {
-		case safe && readsOnly(c, left) && (n.Kind == logical.InnerJoin || n.Kind == logical.SemiJoin || n.Kind == logical.RightJoin):
+		case safe && logical.ReadsOnly(c, n.Left) && (n.Kind == logical.InnerJoin || n.Kind == logical.SemiJoin || n.Kind == logical.RightJoin):
 			toLeft = append(toLeft, c)
 		case safe && readsOnly(c, right) && n.Kind != logical.RightJoin && n.Kind != logical.FullJoin && !n.In:
 			toRight = append(toRight, c)
@@ -81,8 +114,9 @@ func addKey(n *logical.Join, e expr.Expr) bool {
 }
 
 func columnsOf(n logical.Node) map[int]bool {
-	out := map[int]bool{}
-	for _, c := range n.Columns() {
+	cols := n.Columns()
+	out := make(map[int]bool, len(cols))
+	for _, c := range cols {
 		out[c.ID] = true
 	}
 	return out
@@ -90,6 +124,9 @@ func columnsOf(n logical.Node) map[int]bool {
 
 // readsOnly reports that e reads some columns, and only of those.
 func readsOnly(e expr.Expr, ids map[int]bool) bool {
+	if c, ok := e.(*expr.Column); ok {
+		return ids[c.ID]
+	}
 	cols := expr.Columns(e)
 	for _, id := range cols {
 		if !ids[id] {

@@ -1,28 +1,27 @@
-package analyze
+package expr
 
 import (
 	"hash/maphash"
 	"math"
-
-	"github.com/rainsql/rainsql/expr"
 )
 
-// exprIndex maps the hash of expressions to positions in a list, so that finding a duplicate does not
+// Index maps the hash of expressions to positions in a list, so that finding a duplicate does not
 // compare every pair. The zero value is empty.
-type exprIndex struct {
+type Index struct {
 	seed      maphash.Seed
 	positions map[uint64][]int
 }
 
-// candidates returns the positions that were added with equal expressions, and possibly others.
-func (x *exprIndex) candidates(exprs ...expr.Expr) []int {
+// Candidates returns the positions that were added with equal expressions, and possibly others.
+func (x *Index) Candidates(exprs ...Expr) []int {
 	if x.positions == nil {
 		return nil
 	}
 	return x.positions[x.hash(exprs)]
 }
 
-func (x *exprIndex) add(position int, exprs ...expr.Expr) {
+// Add records the position of a list of expressions.
+func (x *Index) Add(position int, exprs ...Expr) {
 	if x.positions == nil {
 		x.seed, x.positions = maphash.MakeSeed(), map[uint64][]int{}
 	}
@@ -30,17 +29,17 @@ func (x *exprIndex) add(position int, exprs ...expr.Expr) {
 	x.positions[h] = append(x.positions[h], position)
 }
 
-func (x *exprIndex) hash(exprs []expr.Expr) uint64 {
+func (x *Index) hash(exprs []Expr) uint64 {
 	var h maphash.Hash
 	h.SetSeed(x.seed)
 	for _, e := range exprs {
-		expr.Walk(e, func(e expr.Expr) bool {
+		Walk(e, func(e Expr) bool {
 			switch e := e.(type) {
-			case *expr.Column:
+			case *Column:
 				maphash.WriteComparable(&h, e.ID)
-			case *expr.Call:
+			case *Call:
 				maphash.WriteComparable(&h, e.Fn)
-			case *expr.Literal:
+			case *Literal:
 				hashValue(&h, e.Value)
 			}
 			return true
