@@ -37,40 +37,60 @@ type scope struct {
 // nameIndex finds entries by their folded names where there are many.
 type nameIndex struct {
 	of      []scopeEntry
-	at      map[string][]int // nil until there have been enough lookups to pay for it
+	tables  map[string]bool
+	at      map[qualifiedName][]int // nil until there have been enough lookups to pay for it
 	lookups int
 }
+
+// qualifiedName is a folded name. Each entry is indexed with and without its table.
+type qualifiedName struct{ table, name string }
 
 // fewNames are found soonest one after the other.
 const fewNames = 32
 
-// candidates gives the entries among which those of a name are.
-func (s *scope) candidates(name string) []scopeEntry {
+// indexed returns the index for one lookup, or nil if a linear search is cheaper.
+func (s *scope) indexed() *nameIndex {
 	if len(s.entries) <= fewNames {
-		return s.entries
+		return nil
 	}
 	if s.index == nil || len(s.index.of) != len(s.entries) || &s.index.of[0] != &s.entries[0] {
 		s.index = &nameIndex{of: s.entries}
 	}
-	if s.index.lookups++; s.index.lookups <= fewNames {
-		return s.entries
+	x := s.index
+	if x.lookups++; x.lookups <= fewNames {
+		return nil
 	}
-	if s.index.at == nil {
-		s.index.at = make(map[string][]int, len(s.entries))
+	if x.at == nil {
+		x.at, x.tables = make(map[qualifiedName][]int, len(s.entries)), map[string]bool{}
 		for i, e := range s.entries {
-			key := foldName(e.name)
-			s.index.at[key] = append(s.index.at[key], i)
+			bare, table := qualifiedName{name: foldName(e.name)}, foldName(e.table)
+			x.at[bare], x.tables[foldCase(e.table)] = append(x.at[bare], i), true
+			if table != "" {
+				key := qualifiedName{table, bare.name}
+				x.at[key] = append(x.at[key], i)
+			}
 		}
 	}
+	return x
+}
+
+// candidates returns entries that include all those of a name.
+func (s *scope) candidates(table, name string) []scopeEntry {
+	x := s.indexed()
+	if x == nil {
+		return s.entries
+	}
 	var found []scopeEntry
-	for _, i := range s.index.at[foldName(name)] {
+	for _, i := range x.at[qualifiedName{foldName(table), foldName(name)}] {
 		found = append(found, s.entries[i])
 	}
 	return found
 }
 
+func foldCase(name string) string { return strings.ToLower(strings.ToUpper(name)) }
+
 // foldName returns the same string for all names that lookup can treat as equal.
-func foldName(name string) string { return strings.ToLower(strings.ToUpper(strings.TrimSpace(name))) }
+func foldName(name string) string { return foldCase(strings.TrimSpace(name)) }
 
 // hasColumn reports whether a name means a column.
 func (s *scope) hasColumn(name string) bool {
@@ -112,7 +132,7 @@ func (s *scope) lookup(table, name string) (e scopeEntry, msg string) {
 
 // matches returns the entries that match a name best.
 func (s *scope) matches(table, name string) []scopeEntry {
-	entries := s.candidates(name)
+	entries := s.candidates(table, name)
 	for _, same := range []func(a, b string) bool{func(a, b string) bool { return a == b }, strings.EqualFold, equalTrimmed} {
 		for _, hidden := range []bool{false, true} {
 			if found := matchingEntries(entries, table, name, hidden, same); len(found) > 0 {
@@ -224,6 +244,9 @@ func (s *scope) nearestNameHint(table, name string) string {
 
 // hasTable reports whether some column is reached through the qualifier.
 func (s *scope) hasTable(table string) bool {
+	if x := s.indexed(); x != nil {
+		return x.tables[foldCase(table)] || s.poison
+	}
 	for i := range slices.Backward(s.entries) { // a join's condition mostly names the latest tables
 		if strings.EqualFold(s.entries[i].table, table) {
 			return true
@@ -264,7 +287,7 @@ func (s *scope) schema() types.Schema {
 // clone returns a copy that can be changed.
 func (s *scope) clone() *scope {
 	c := *s
-	c.hints = 0
+	c.hints, c.index = 0, nil
 	c.entries = append([]scopeEntry(nil), s.entries...)
 	return &c
 }

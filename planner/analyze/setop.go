@@ -47,16 +47,18 @@ func (a *Analyzer) flattenUnion(set *logical.SetOp, distinct bool) {
 	if _, old := a.widths[set]; old || set.Kind != logical.UnionAll {
 		return // no new union was made: one side is a source without rows
 	}
-	left := set.Parts[0]
-	if d, ok := left.(*logical.Distinct); ok && distinct && !d.Ordered && sameColumns(d.On, set.Cols[0]) {
-		left = d.Input
+	for {
+		left := set.Parts[0]
+		if d, ok := left.(*logical.Distinct); ok && distinct && !d.Ordered && sameColumns(d.On, set.Cols[0]) {
+			left = d.Input
+		}
+		inner, ok := left.(*logical.SetOp)
+		if !ok || inner.Kind != logical.UnionAll || !sameColumns(inner.Out, set.Cols[0]) {
+			return
+		}
+		// Appending in place is safe: a plan is a tree, so only this node extends inner.
+		set.Parts, set.Cols = append(inner.Parts, set.Parts[1:]...), append(inner.Cols, set.Cols[1:]...)
 	}
-	inner, ok := left.(*logical.SetOp)
-	if !ok || inner.Kind != logical.UnionAll || !sameColumns(inner.Out, set.Cols[0]) {
-		return
-	}
-	// Appending in place is safe: a plan is a tree, so only this node extends inner.
-	set.Parts, set.Cols = append(inner.Parts, set.Parts[1]), append(inner.Cols, set.Cols[1])
 }
 
 func sameColumns(a, b []logical.Column) bool {

@@ -81,8 +81,9 @@ func (b *builder) buildWindow(n *logical.Window) *stageOutput {
 		spec.Position = &last
 	}
 	s.addOperator(spec)
+	s.cols = slices.Clone(s.cols)
 	for _, it := range n.Items {
-		s.cols = append(slices.Clone(s.cols), it.Column)
+		s.cols = append(s.cols, it.Column)
 	}
 	if s.placed { // the position comes last again
 		at := firstIntegers(len(s.cols))

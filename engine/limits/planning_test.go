@@ -1,0 +1,207 @@
+package limits_test
+
+import (
+	"context"
+	"fmt"
+	"runtime"
+	"strings"
+	"testing"
+
+	"github.com/apache/arrow-go/v18/arrow"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/enginetest"
+	"github.com/rainsql/rainsql/parser/format"
+	"github.com/rainsql/rainsql/sdfs"
+)
+
+// repeated joins n copies of a pattern, in which # is the number of the copy from 1 and @ the one before.
+func repeated(n int, pattern, separator string) string {
+	parts := make([]string, n)
+	for i := range parts {
+		parts[i] = strings.NewReplacer("#", fmt.Sprint(i+1), "@", fmt.Sprint(i)).Replace(pattern)
+	}
+	return strings.Join(parts, separator)
+}
+
+// expand replaces each «pattern|separator» of a template by n copies, and ¶ by n.
+func expand(template string, n int) string {
+	parts := strings.Split(strings.ReplaceAll(template, "¶", fmt.Sprint(n)), "«")
+	for i, part := range parts[1:] {
+		list, rest, _ := strings.Cut(part, "»")
+		pattern, separator, _ := strings.Cut(list, "|")
+		parts[i+1] = repeated(n, pattern, separator) + rest
+	}
+	return strings.Join(parts, "")
+}
+
+var growingQueries = []struct {
+	name     string
+	n        int
+	template string
+	fails    bool
+}{
+	{"in", 1000, "SELECT count(*) FROM range(9) WHERE value IN («#|,»)", false},
+	{"row-in", 200, "SELECT count(*) FROM range(9) WHERE (value, value) IN («(#, @)|,»)", false},
+	{"values", 1000, "SELECT count(a) FROM (VALUES «(#, 's#', #.5, DATE '2026-01-01')|,») v(a, b, c, d)", false},
+	{"values-volatile", 400, "SELECT count(a) FROM (VALUES «(#, random()), (#, 1)|,») v(a, b)", false},
+	{"insert", 1000, "CREATE OR REPLACE TABLE t (a INT, b STRING); INSERT INTO t VALUES «(#, 's#')|,»", false},
+	{"union-all", 500, "«SELECT # AS a| UNION ALL »", false},
+	{"union", 500, "«SELECT # AS a| UNION »", false},
+	{"union-tables", 200, "«SELECT value + # AS a FROM range(2)| UNION ALL »", false},
+	{"union-mixed", 100, "SELECT 0 «UNION SELECT # UNION ALL SELECT @| »", false},
+	{"union-filtered", 200, "SELECT * FROM («SELECT * FROM range(2)| UNION ALL ») WHERE value IN («#|,»)", false},
+	{"except", 100, "SELECT 0 «EXCEPT SELECT #| »", false},
+	{"ctes", 300, "WITH «c# AS (SELECT # AS a)|,» SELECT * FROM c1", false},
+	{"cte-chain", 200, "WITH c0 AS (SELECT 1 AS a), «c# AS (SELECT a + 1 AS a FROM c@)|,» SELECT * FROM c¶", false},
+	{"cte-filters", 200, "WITH c0 AS (FROM range(3)), «c# AS (SELECT * FROM c@ WHERE value <> -#)|,» SELECT * FROM c¶", false},
+	{"cte-twice", 100, "WITH c0 AS (SELECT value AS a FROM range(3)), «c# AS (SELECT x.a FROM c@ x JOIN c@ y USING (a))|,» FROM c¶", false},
+	{"cte-star-wide", 100, "WITH c0 AS (SELECT «# AS a#|,»), " + repeated(20, "c# AS (SELECT * FROM c@)", ",") + " FROM c20", false},
+	{"lets", 400, "«LET x# = (FROM range(1));|» SELECT 1", false},
+	{"let-chain", 100, "LET x0 = (FROM range(1)); «LET x# = (FROM x@ SELECT value + 1 AS value);|» FROM x¶", false},
+	{"let-twice", 30, "LET x0 = (FROM range(1)); «LET x# = (FROM x@ UNION ALL (FROM x@) LIMIT 1);|» FROM x¶", false},
+	{"functions", 400, "«CREATE FUNCTION f#(x INT) = x + #;|» SELECT f1(1)", false},
+	{"statements", 100, "«SELECT #;|»", false},
+	{"aggregates", 300, "SELECT «sum(value + #)|,» FROM range(3)", false},
+	{"aggregates-verb", 300, "FROM range(3) AGGREGATE «sum(value + #) AS s#|,» BY value", false},
+	{"aggregates-distinct", 100, "SELECT «count(DISTINCT value + #)|,» FROM range(3)", false},
+	{"columns", 500, "SELECT «A#|,» FROM (SELECT «value + # AS a#|,» FROM range(3))", false},
+	{"aliases", 300, "SELECT «value + # AS a#, a# + 1|,» FROM range(3)", false},
+	{"sets", 200, "FROM range(3) «SET value = value + #| »", false},
+	{"joins-comma", 20, "SELECT count(*) FROM range(3) t0 «, range(3) t#| » WHERE «t#.value = t@.value| AND »", false},
+	{"filters", 300, "FROM range(3) «FILTER value <> -#| »", false},
+	{"joins", 20, "SELECT count(*) FROM range(3) t0 «JOIN range(3) t# ON t#.value = t@.value| »", false},
+	{"joins-few", 9, "SELECT count(*) FROM range(3) t0 «JOIN range(3) t# ON t#.value = t@.value| »", false},
+	{"case", 500, "SELECT CASE «WHEN value = # THEN @| » END FROM range(3)", false},
+	{"or", 1000, "FROM range(3) WHERE «value = #| OR »", false},
+	{"and", 500, "FROM range(3) WHERE «value <> -#| AND »", false},
+	{"list", 1000, "SELECT [«#|,»]", false},
+	{"struct", 300, "SELECT {«a#: #|,»}", false},
+	{"windows", 100, "SELECT «sum(value + #) OVER (ORDER BY value)|,» FROM range(3)", false},
+	{"group-by", 200, "SELECT «value + #|,» FROM range(3) GROUP BY «value + #|,»", false},
+	{"order-by", 200, "SELECT value FROM range(3) ORDER BY «value + #|,»", false},
+	{"sort", 200, "FROM range(3) SORT «value + #|,»", false},
+	{"grouping-sets", 30, "SELECT count(*) FROM range(3) GROUP BY GROUPING SETS («(value % 2, value % 3)|,»)", false},
+	{"pivot", 200, "FROM range(3) PIVOT count(*) FOR value IN («#|,»)", false},
+	{"syntax-errors", 500, "«SELECT # +;|»", true},
+	{"verb-errors", 500, "FROM range(1)\n«FILTER # +|\n»", true},
+	{"stray-characters", 500, "«SELECT ^ #;|\n»", true},
+	{"unknown-columns", 300, "SELECT «b#|,» FROM (SELECT «# AS a#|,»)", true},
+	{"unknown-tables", 300, "«LET x# = (FROM range(1)); FROM y#;|»", true},
+}
+
+// rowCounter is a handler that discards results.
+type rowCounter struct{ rows int }
+
+func (c *rowCounter) Rows(types.Schema) (connect.Sink, error) { return c, nil }
+func (c *rowCounter) Write(_ []arrow.Array, rows int) error   { c.rows += rows; return nil }
+func (*rowCounter) Commit() error                             { return nil }
+func (*rowCounter) Abort() error                              { return nil }
+func (*rowCounter) Bytes() int64                              { return 0 }
+func (*rowCounter) Text(string) error                         { return nil }
+func (*rowCounter) Notice(string)                             {}
+func (*rowCounter) Done(engine.Summary)                       {}
+
+func runScript(ctx context.Context, s *engine.Session, text string) (rows int, err error) {
+	var c rowCounter
+	err = s.Run(ctx, "q", text, &c)
+	return c.rows, err
+}
+
+func newSession(t *testing.T, cfg engine.Config) *engine.Session {
+	cfg.Parallelism, cfg.Store = 2, sdfs.Config{Dir: t.TempDir()}
+	e := engine.New(cfg)
+	t.Cleanup(func() {
+		if err := e.Close(); err != nil {
+			t.Error(err)
+		}
+	})
+	return e.NewSession(nil)
+}
+
+func allocatedBy(f func()) float64 {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	f()
+	runtime.ReadMemStats(&after)
+	return float64(after.TotalAlloc - before.TotalAlloc)
+}
+
+// Ten times the text may allocate at most fifteen times the bytes.
+func TestPlanningGrowsLinearly(t *testing.T) {
+	for _, q := range growingQueries {
+		t.Run(q.name, func(t *testing.T) {
+			for name, use := range map[string]func(*engine.Session, string) error{
+				"run":    func(s *engine.Session, text string) error { _, err := runScript(t.Context(), s, text); return err },
+				"format": func(_ *engine.Session, text string) error { _, err := format.Source("q", text); return err },
+				"complete": func(s *engine.Session, text string) error {
+					s.Complete(t.Context(), text+" ", len(text)+1)
+					return nil
+				},
+			} {
+				measure := func(n int) float64 {
+					s, text := newSession(t, engine.Config{}), expand(q.template, n)
+					return allocatedBy(func() {
+						if err := use(s, text); name == "run" && (err != nil) != q.fails {
+							t.Fatalf("size %d: %.300v", n, err)
+						}
+					})
+				}
+				measure(1) // builds the grammar
+				small, large := measure(q.n), measure(10*q.n)
+				if large > 15*small {
+					t.Errorf("%s: size %d allocates %.0f bytes, and ten times the size %.1f times as many", name, q.n, small, large/small)
+				}
+			}
+		})
+	}
+}
+
+// Queries that cannot be planned in linear space are refused, with the limit in the message.
+func TestPlanningLimits(t *testing.T) {
+	const columns, nodes = "more than 2000000 columns", "more than 1000000 expression nodes"
+	for text, want := range map[string]string{
+		expand("SELECT «(SELECT #)|,»", 5000):                                                      columns,
+		expand("SELECT 1 FROM range(1) «, range(1)|»", 5000):                                       columns,
+		expand("SELECT value AS a0, «a@ + a@ AS a#|,» FROM range(1)", 40):                          nodes,
+		expand("SELECT «CASE |»value« WHEN 1 THEN 2 WHEN 2 THEN 3 END|» FROM range(1)", 40):        nodes,
+		expand("CREATE FUNCTION f0(x INT) = x; «CREATE FUNCTION f#(x INT) = f@(x) + f@(x);|»", 40): "more than 50000 parts",
+		expand("SELECT 1 FROM range(1) GROUP BY ROLLUP («value + #|,»)", 5000):                     "more than 4096 sets",
+		expand("«FROM range(1)| UNION ALL SELECT * »", 20_001):                                     "more than 20000 sources",
+	} {
+		if _, err := runScript(t.Context(), newSession(t, engine.Config{}), text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%.80s: got %.300v, want %q", text, err, want)
+		}
+	}
+}
+
+// Long lists take other paths through the planner than short ones, and must give the same rows.
+func TestLongListsKeepTheirRows(t *testing.T) {
+	rows := []string{
+		"1, 'a', 1.5, DATE '2026-01-01', TIMESTAMP '2026-01-01 10:00:00', [1], {x: 1}",
+		"NULL, NULL, NULL, NULL, NULL, NULL, NULL",
+		"-2 + 1, 'it''s', 100.125, '2026-02-03'::DATE, TIMESTAMP '2026-07-01 10:00:00Z', [1.5, NULL], {x: 2.5}",
+		"(SELECT 7), '', 3, now()::DATE, now(), [], {x: NULL}",
+	}
+	for _, zone := range []string{"UTC", "Asia/Tokyo"} {
+		run := func(text string) string {
+			out, err := enginetest.Run(t, engine.Config{Parallelism: 2}, nil, "q", "SET timezone = '"+zone+"';"+text)
+			if err != nil {
+				t.Fatalf("%.300v", err)
+			}
+			_, out, _ = strings.Cut(out, "\n")
+			return out
+		}
+		for _, rows := range [][]string{rows[:3], rows} {
+			values, union := "("+strings.Join(rows, "), (")+")", "SELECT "+strings.Join(rows, " UNION ALL SELECT ")
+			if got, want := run("VALUES "+repeated(100, values, ",")), strings.Repeat(run("VALUES "+values), 100); got != want {
+				t.Errorf("VALUES in %s: got\n%.500s\nwant\n%.500s", zone, got, want)
+			}
+			if got, want := run(repeated(100, union, " UNION ALL ")), strings.Repeat(run(union), 100); got != want {
+				t.Errorf("UNION ALL in %s: got\n%.500s\nwant\n%.500s", zone, got, want)
+			}
+		}
+	}
+}
