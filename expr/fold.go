@@ -31,6 +31,7 @@ type folder struct {
 	ctx    context.Context
 	env    *Env // nil: there was nothing to compute yet
 	cancel context.CancelFunc
+	made   int // bytes of the strings and lists that have been computed
 }
 
 func (f *folder) end() {
@@ -77,28 +78,30 @@ func (f *folder) node(e Expr) Expr {
 }
 
 func (f *folder) foldIfConstant(e Expr) Expr {
-	if !IsConstant(e) {
+	if f.made > foldMemory || !IsConstant(e) {
 		return e
 	}
 	v, err := f.evalConstant(e)
-	if err != nil || tooLarge(v.Value) {
+	if err != nil || valueSize(v.Value) > maxFoldedValue {
 		return e
 	}
+	f.made += valueSize(v.Value)
 	return v
 }
 
-// tooLarge keeps what repeat('x', 1000000) makes out of plans.
-func tooLarge(v any) bool {
-	const most = 64 << 10
+// maxFoldedValue keeps what repeat('x', 1000000) makes out of plans.
+const maxFoldedValue = 64 << 10
+
+func valueSize(v any) int {
 	switch v := v.(type) {
 	case string:
-		return len(v) > most
+		return len(v)
 	case []byte:
-		return len(v) > most
+		return len(v)
 	case []any:
-		return len(v) > most/16
+		return 16 * len(v)
 	}
-	return false
+	return 0
 }
 
 func (f *folder) evalConstant(e Expr) (*Literal, error) {

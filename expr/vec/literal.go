@@ -115,12 +115,17 @@ func fillNested(mem memory.Allocator, t types.Type, n int, x []any) (arrow.Array
 	return Take(mem, one, make([]int32, n))
 }
 
+// elementsPerConcat bounds the one-element arrays of a list that exist at a time: each takes several
+// hundred bytes.
+const elementsPerConcat = 256
+
 func newNestedValue(mem memory.Allocator, t types.Type, x []any) (arrow.Array, error) {
 	if t.Kind == types.Struct && len(x) != len(t.Fields) {
 		return nil, fmt.Errorf("%d values for the %d fields of %s", len(x), len(t.Fields), t)
 	}
-	parts := make([]arrow.Array, 0, len(x)+1)
+	parts := make([]arrow.Array, 0, min(len(x), elementsPerConcat)+1)
 	defer func() { ReleaseAll(parts) }()
+	merged := 0 // the leading parts that each hold many elements
 	for i, e := range x {
 		et := t.Elem
 		if t.Kind == types.Struct {
@@ -131,6 +136,14 @@ func newNestedValue(mem memory.Allocator, t types.Type, x []any) (arrow.Array, e
 			return nil, err
 		}
 		parts = append(parts, p)
+		if t.Kind == types.List && len(parts)-merged == elementsPerConcat {
+			run, err := Concat(mem, parts[merged:])
+			if err != nil {
+				return nil, err
+			}
+			ReleaseAll(parts[merged:])
+			parts, merged = append(parts[:merged], run), merged+1
+		}
 	}
 	if t.Kind == types.Struct {
 		return NewStruct(t.Arrow().(*arrow.StructType), 1, parts, nil), nil

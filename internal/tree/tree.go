@@ -13,6 +13,10 @@ func Walk[N any](root N, inputs func(N) []N, visit func(before string, n N)) {
 	walk("", root, inputs, visit)
 }
 
+// maxIndent is the length in bytes at which indentation stops growing, so that the text of a very deep
+// tree stays linear in its size.
+const maxIndent = 300
+
 func walk[N any](before string, n N, inputs func(N) []N, visit func(string, N)) {
 	list := inputs(n)
 	for i, in := range list {
@@ -21,6 +25,9 @@ func walk[N any](before string, n N, inputs func(N) []N, visit func(string, N)) 
 			branch, below = "└─ ", "   "
 		}
 		visit(before+branch, in)
+		if len(before) >= maxIndent {
+			below = ""
+		}
 		walk(before+below, in, inputs, visit)
 	}
 }
