@@ -80,7 +80,7 @@ func (b *planningBudget) phase(plan func() error) error {
 	b.beginPhase()
 	defer func() { b.endPhase() }() // suspend and applySetting replace it
 	err := plan()
-	if err != nil && b.ctx.Err() != nil {
+	if b.ctx.Err() != nil {
 		return context.Cause(b.ctx)
 	}
 	return err

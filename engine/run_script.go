@@ -347,7 +347,7 @@ func (s *Session) reserveGraph(b *planningBudget, plan *logical.Sink) error {
 	structure, data := logical.PlanBytes(plan)
 	bytes := 2 * structure // a rule's input and output, or the optimized plan and the graph
 	if s.engine.cfg.Remote {
-		bytes += structure + 2*data // the encoded graph and the copy that is decoded from it
+		bytes += structure + 3*data // the encoded graph and the copy that is decoded from it
 	}
 	return b.reserve(&b.graph, bytes-b.graph)
 }

@@ -82,6 +82,8 @@ var growingQueries = []struct {
 	{"windows", 100, "SELECT «sum(value + #) OVER (ORDER BY value)|,» FROM range(3)", false},
 	{"group-by", 200, "SELECT «value + #|,» FROM range(3) GROUP BY «value + #|,»", false},
 	{"order-by", 200, "SELECT value FROM range(3) ORDER BY «value + #|,»", false},
+	{"distinct-order-by", 200, "SELECT DISTINCT «value + #|,» FROM range(3) ORDER BY «value + #|,»", false},
+	{"explain", 200, "EXPLAIN FROM range(3) «SET value = value + #| »", false},
 	{"sort", 200, "FROM range(3) SORT «value + #|,»", false},
 	{"grouping-sets", 30, "SELECT count(*) FROM range(3) GROUP BY GROUPING SETS («(value % 2, value % 3)|,»)", false},
 	{"pivot", 200, "FROM range(3) PIVOT count(*) FOR value IN («#|,»)", false},
@@ -168,6 +170,7 @@ func TestPlanningLimits(t *testing.T) {
 		expand("SELECT value AS a0, «a@ + a@ AS a#|,» FROM range(1)", 40):                          nodes,
 		expand("SELECT «CASE |»value« WHEN 1 THEN 2 WHEN 2 THEN 3 END|» FROM range(1)", 40):        nodes,
 		expand("CREATE FUNCTION f0(x INT) = x; «CREATE FUNCTION f#(x INT) = f@(x) + f@(x);|»", 40): "more than 50000 parts",
+		expand("FROM range(1) «SELECT {x: value, y: value} AS value| »", 40): "more than 100000 nested fields",
 		expand("SELECT 1 FROM range(1) GROUP BY ROLLUP («value + #|,»)", 5000):                     "more than 4096 sets",
 		expand("«FROM range(1)| UNION ALL SELECT * »", 20_001):                                     "more than 20000 sources",
 	} {

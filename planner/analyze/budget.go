@@ -2,8 +2,10 @@ package analyze
 
 import (
 	"context"
+	"slices"
 
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
@@ -16,6 +18,10 @@ const maxExpansionNodes = 1_000_000
 // maxPlanColumns bounds the sum of the widths of a statement's plan nodes. Each join, subquery, window
 // and EXTEND passes on the columns before it, so the sum is quadratic in their number.
 const maxPlanColumns = 2_000_000
+
+// maxTypeFields bounds the fields, at all levels, of a type that a function builds. A struct of two
+// copies of a struct doubles it.
+const maxTypeFields = 100_000
 
 // usage is what the binder has used so far. It restores an earlier value when it discards a result.
 type usage struct {
@@ -110,6 +116,7 @@ func (b *exprBinder) bind(e ast.Expr) expr.Expr {
 	a.reserveExprNodes(1)
 	a.exprDepth++
 	x := b.bindNode(e)
+	a.checkTypeSize(x)
 	if b.table != nil { // subqueries and window functions add to the plan
 		a.reservePlan(b.table.node)
 	}
@@ -120,6 +127,32 @@ func (b *exprBinder) bind(e ast.Expr) expr.Expr {
 	size := logical.CountNodes(x, maxExpansionNodes-before)
 	a.reserveExprNodes(max(0, size-max(0, a.used.nodes-before)))
 	return x
+}
+
+// checkTypeSize refuses a call whose type is too large, unless an argument was already that large.
+func (a *Analyzer) checkTypeSize(x expr.Expr) {
+	call, ok := x.(*expr.Call)
+	if !ok || !call.T.IsNested() {
+		return
+	}
+	fields := countFields(call.T)
+	if fields <= maxTypeFields+len(call.Args) {
+		return
+	}
+	if !slices.ContainsFunc(call.Args, func(arg expr.Expr) bool { return countFields(arg.Type()) >= fields }) {
+		a.refuse("put fewer copies of a struct into another", "a value has more than %d nested fields", maxTypeFields)
+	}
+}
+
+func countFields(t types.Type) int {
+	if t.Elem != nil {
+		return countFields(*t.Elem)
+	}
+	n := len(t.Fields)
+	for _, f := range t.Fields {
+		n += countFields(f.Type)
+	}
+	return n
 }
 
 // reservePlan accounts for the nodes of a plan that have not been accounted for yet.

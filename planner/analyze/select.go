@@ -136,6 +136,12 @@ func (a *Analyzer) bindSelectOrder(t *boundTable, v *ast.Select, entries []scope
 		keys = append(keys, logical.SortKey{Column: item.Column, Desc: strings.EqualFold(k.Dir, "DESC"), NullsFirst: strings.EqualFold(k.Nulls, "FIRST")})
 	}
 	selected := &scope{entries: entries}
+	var distinct computedColumns
+	if v.Distinct && len(v.OrderBy) > 0 {
+		for _, it := range items {
+			distinct.add(it)
+		}
+	}
 	for _, k := range v.OrderBy {
 		if isWordAll(k.Expr) && len(v.OrderBy) == 1 && !t.scope.hasColumn("all") {
 			for _, e := range entries {
@@ -159,10 +165,12 @@ func (a *Analyzer) bindSelectOrder(t *boundTable, v *ast.Select, entries []scope
 			return nil, nil, false
 		}
 		if v.Distinct && len(v.On) == 0 {
-			if x = selectedColumn(x, items); x == nil {
+			col, ok := distinct.find(x)
+			if !ok {
 				a.errorf(k, "add it to the list of SELECT", "with DISTINCT, ORDER BY takes what is selected")
 				return nil, nil, false
 			}
+			x = col.Ref()
 		}
 		add(k, x)
 	}
@@ -195,16 +203,6 @@ func (a *Analyzer) findOrdered(e ast.Expr, s *scope) (found scopeEntry, ok, vali
 		}
 	}
 	return found, false, true
-}
-
-// selectedColumn returns the column that has the value of an expression among items; nil: none has.
-func selectedColumn(x expr.Expr, items []logical.Item) expr.Expr {
-	for _, it := range items {
-		if expr.Equal(it.Expr, x) && !expr.Volatile(x) {
-			return it.Ref()
-		}
-	}
-	return nil
 }
 
 // bindAlias binds the item of the SELECT that a name without a table means, where no column has it.
