@@ -7,3 +7,7 @@ scrape_configs:
     honor_labels: true
     static_configs:
       - targets: ["127.0.0.1:7402"] # each node's --http-listen
+    # With certificates, add these. The token is from: rainsql token add prometheus --role read
+    #scheme: https
+    #tls_config: {ca_file: /etc/prometheus/rainsql-ca.pem}
+    #authorization: {credentials_file: /etc/prometheus/rainsql-token}

@@ -65,6 +65,11 @@ var Install string
 //go:embed OPERATING.md
 var Operating string
 
+// Security is SECURITY.md: what is protected from whom.
+//
+//go:embed SECURITY.md
+var Security string
+
 // Upgrades is UPGRADES.md: what later versions keep.
 //
 //go:embed UPGRADES.md

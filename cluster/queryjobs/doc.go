@@ -64,9 +64,7 @@
 //
 // # Memory of a server
 //
-// By default --memory is 80 % of the machine's or container's, and --query-memory a fourth of that. A query that needs more
-// than --query-memory, or than --memory leaves, fails with an error that names the flag; the others go on. Queries below
-// 1/64 of --memory may exceed it by 1/16 in all, so that large ones do not block them. The process itself takes more: 128
-// MB, batches on their way, and garbage, which is collected at the latest at 9/8 of --memory plus 128 MB (GOMEMLIMIT sets
-// another bound). Leave a fourth of --memory and 256 MB free.
+// Parts charge their operators to the budget of the process, and gateways their plans. Package governor
+// adds what no account covers. A gateway asks it to admit each attempt once that has slots. Workers do
+// not wait for admission, because two queries could then wait for each other on different servers.
 package queryjobs

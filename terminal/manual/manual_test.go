@@ -38,7 +38,7 @@ func TestEverythingHasATopic(t *testing.T) {
 func TestNamesOfSections(t *testing.T) {
 	titles := map[string]bool{}
 	for _, page := range []string{docs.Language, docs.Files, docs.SQL, docs.Errors, docs.Recipes, docs.Streams, docs.Places, docs.Logs, docs.Install,
-		docs.Operating, docs.Upgrades} {
+		docs.Operating, docs.Security, docs.Upgrades} {
 		for _, s := range splitSections(page) {
 			titles[s.title] = true
 		}

@@ -26,6 +26,7 @@ func pages() []Topic {
 			Also: []string{"oncall", "on call", "incident", "night", "system.logs", "log"}, text: docs.Logs},
 		{Name: "install", Title: "How to install rainsql, on one machine or several", Kind: Page, Also: []string{"installation", "setup"}, text: docs.Install},
 		{Name: "operating", Title: "How to operate a cluster: from symptom to action", Kind: Page, Also: []string{"operations", "operate", "on-call"}, text: docs.Operating},
+		{Name: "security", Title: "Security", Kind: Page, text: docs.Security},
 		{Name: "upgrades", Title: "What later versions keep", Kind: Page, Also: []string{"versions"}, text: docs.Upgrades},
 		{Name: "errors", Title: "Errors that do not tell their cure", Kind: Page, Also: []string{"error", "messages"}, text: docs.Errors},
 	}
@@ -42,7 +43,7 @@ func pages() []Topic {
 	for _, p := range []struct {
 		kind Kind
 		text string
-	}{{Recipe, docs.Recipes}, {Task, docs.Streams}, {Task, docs.Places}, {Task, docs.Logs}, {Task, docs.Install}, {Task, docs.Operating}, {Task, docs.Upgrades}, {Error, docs.Errors}} {
+	}{{Recipe, docs.Recipes}, {Task, docs.Streams}, {Task, docs.Places}, {Task, docs.Logs}, {Task, docs.Install}, {Task, docs.Operating}, {Task, docs.Security}, {Task, docs.Upgrades}, {Error, docs.Errors}} {
 		list = append(list, sectionTopics(p.kind, splitSections(p.text)...)...)
 	}
 	return list
