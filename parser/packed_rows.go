@@ -88,14 +88,14 @@ func (p *rowPacker) readRun(r *statementReader) {
 	if whole == 0 || tooDeep(run[:whole]) != nil {
 		return
 	}
-	valid := false
-	runGrammar("VALUES", func() error {
+	complete := false
+	syntaxErr := runGrammar("VALUES", func() error {
 		c := newRowCursor(run[:whole])
 		c.valueRows(&ast.Values{})
-		valid = c.peek().EOF()
+		complete = c.peek().EOF()
 		return nil
 	})
-	if valid {
+	if syntaxErr == nil && complete { // otherwise the parser reports the error from the tokens
 		start, end := run[0].Pos, run[whole-1].Pos.Offset+len(")")
 		p.queue = run[whole-1:]
 		p.queue[0] = lexer.Token{Type: lex.Rows, Value: r.src[start.Offset:end], Pos: start}

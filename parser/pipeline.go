@@ -96,8 +96,8 @@ func endsSQL(pipe *ast.Pipeline) bool {
 	return false
 }
 
-// isSQL reports whether a pipeline is a block of SQL or a query in parentheses, and set operations behind it.
-func (p *statementParser) isSQL(pipe *ast.Pipeline) bool {
+// examineVerbs updates what isSQL knows with the verbs that were added since the last call.
+func (p *statementParser) examineVerbs(pipe *ast.Pipeline) {
 	for _, v := range pipe.Verbs[p.examined:] {
 		if _, ok := v.(*ast.Select); ok && !p.hasSelect {
 			p.hasSelect, p.hasOtherVerb = true, false
@@ -106,6 +106,11 @@ func (p *statementParser) isSQL(pipe *ast.Pipeline) bool {
 		}
 	}
 	p.examined = len(pipe.Verbs)
+}
+
+// isSQL reports whether the examined verbs of a pipeline are a block of SQL or a query in parentheses,
+// followed only by set operations.
+func (p *statementParser) isSQL(pipe *ast.Pipeline) bool {
 	return (p.hasSelect || p.nested == pipe) && !p.hasOtherVerb
 }
 
@@ -217,6 +222,7 @@ func (p *statementParser) verb(c *cursor, pipe *ast.Pipeline, first bool) {
 		var v ast.Verb
 		var err error
 		if isSetOp(t) {
+			p.examineVerbs(pipe)
 			v = c.setOperation(!piped && (p.isSQL(pipe) || endsSQL(pipe) && c.isBareOperand()))
 		} else if v, err = parse(c.lex); err != nil {
 			return err

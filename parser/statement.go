@@ -18,7 +18,7 @@ type statementParser struct {
 	diags  []*Diagnostic
 	moot   int // from this offset on, errors follow from the last of diags; -1 where it does not
 
-	// isSQL examines each verb of the pipeline once.
+	// What examineVerbs has found, so that a chain of set operations examines each verb once.
 	examined                int
 	hasSelect, hasOtherVerb bool
 }

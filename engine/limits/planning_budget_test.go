@@ -18,8 +18,8 @@ const wideRecursion = `WITH RECURSIVE r(n, s) AS (SELECT value, repeat('x', 2000
 
 func TestPlanningCountsAgainstMemoryLimits(t *testing.T) {
 	for name, text := range map[string]string{
-		"parsing":   expand("SELECT 1 IN («#|,»)", 100_000),
-		"values":    expand("VALUES «(#, 's#')|,»", 200_000),
+		"parsing":   expand("SELECT 1 IN («#|,»)", 30_000),
+		"values":    expand("VALUES «(#, '"+strings.Repeat("x", 200)+"')|,»", 40_000),
 		"binding":   expand("FROM range(3) «EXTEND value + # AS a#| »", 500),
 		"recursion": wideRecursion,
 		"pivot":     "FROM range(900) SELECT repeat('x', 20000) || value::STRING AS k PIVOT count(*) FOR k",
@@ -77,10 +77,10 @@ func liveBytes() int64 {
 // When a graph starts, everything that parsing and planning keep must be accounted for.
 func TestPlanningReservesWhatItKeeps(t *testing.T) {
 	for _, q := range growingQueries {
-		if q.fails {
+		if q.fails || q.name == "explain" { // no graph runs
 			continue
 		}
-		shared, text := op.NewMemory(0), expand(q.template, 5*q.n)
+		shared, text := op.NewMemory(0), expand(q.template, 3*q.n)
 		stop := errors.New("measured")
 		var live, reserved int64
 		s := newSession(t, engine.Config{

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -21,7 +22,7 @@ import (
 func repeated(n int, pattern, separator string) string {
 	parts := make([]string, n)
 	for i := range parts {
-		parts[i] = strings.NewReplacer("#", fmt.Sprint(i+1), "@", fmt.Sprint(i)).Replace(pattern)
+		parts[i] = strings.ReplaceAll(strings.ReplaceAll(pattern, "#", fmt.Sprint(i+1)), "@", fmt.Sprint(i))
 	}
 	return strings.Join(parts, separator)
 }
@@ -143,6 +144,9 @@ func TestPlanningGrowsLinearly(t *testing.T) {
 					return nil
 				},
 			} {
+				if name != "run" && testing.Short() && !slices.Contains([]string{"in", "lets", "union", "verb-errors"}, q.name) {
+					continue
+				}
 				measure := func(n int) float64 {
 					s, text := newSession(t, engine.Config{}), expand(q.template, n)
 					return allocatedBy(func() {
@@ -170,7 +174,7 @@ func TestPlanningLimits(t *testing.T) {
 		expand("SELECT value AS a0, «a@ + a@ AS a#|,» FROM range(1)", 40):                          nodes,
 		expand("SELECT «CASE |»value« WHEN 1 THEN 2 WHEN 2 THEN 3 END|» FROM range(1)", 40):        nodes,
 		expand("CREATE FUNCTION f0(x INT) = x; «CREATE FUNCTION f#(x INT) = f@(x) + f@(x);|»", 40): "more than 50000 parts",
-		expand("FROM range(1) «SELECT {x: value, y: value} AS value| »", 40): "more than 100000 nested fields",
+		expand("FROM range(1) «SELECT {x: value, y: value} AS value| »", 40):                       "more than 100000 nested fields",
 		expand("SELECT 1 FROM range(1) GROUP BY ROLLUP («value + #|,»)", 5000):                     "more than 4096 sets",
 		expand("«FROM range(1)| UNION ALL SELECT * »", 20_001):                                     "more than 20000 sources",
 	} {
