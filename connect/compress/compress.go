@@ -40,11 +40,17 @@ const maxWindow = 128 << 20
 // unless it fails. Memory is bounded whatever the file declares, and nothing
 // is unpacked that is not asked for.
 func Open(in scan.Input, kind, display string) (scan.Input, error) {
-	head := make([]byte, HeadBytes)
+	head := make([]byte, HeadBytes, windowHeadBytes)
 	if n, err := in.ReadAt(head, 0); err != nil && !errors.Is(err, io.EOF) {
 		return nil, scan.ReadError(err, display)
 	} else if n > 0 && Detect(head[:n]) != kind {
 		return nil, damageError(gzip.ErrHeader, kind, display)
+	}
+	if in.Size() >= 0 { // on a pipe, waiting for more bytes could hold back the first rows
+		n, _ := in.ReadAt(head[:windowHeadBytes], 0) // the reader reports errors
+		if err := scan.ClaimMemory("decompression window", declaredWindow(kind, head[:n])); err != nil {
+			return nil, connect.WithFile(err, display)
+		}
 	}
 	scan.Prefetch(in, 0, in.Size())
 	from := &reader{in: in}
@@ -109,6 +115,7 @@ func (i *compressedInput) Close() error {
 	err := i.packed.Close() // which ends a read that waits
 	i.ahead.wait()
 	i.stop()
+	i.stop = func() {} // drops the decoder and its window, since a plan may keep the closed input
 	return err
 }
 

@@ -58,6 +58,9 @@ func (d *dialect) findTable(in scan.Input, display, format string, o connect.Opt
 		if l.Width > scan.MaxColumns {
 			return t, connect.WithFile(scan.TooManyColumns(), display)
 		}
+		if err := scan.ClaimColumns(l.Width); err != nil {
+			return t, connect.WithFile(err, display)
+		}
 		if l.Fault != nil {
 			return t, connect.WithFile(l.Fault, display)
 		}

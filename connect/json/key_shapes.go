@@ -35,9 +35,9 @@ type keyShapes struct {
 	values int // of all keys
 	rows   int
 
-	room      *int // what is left of maxNestedKeys; shared by all objects of a sample
-	depth     int  // 0 for the keys of rows
-	truncated bool // some keys were not recorded
+	room      *keyBudget // shared by all objects of a sample
+	depth     int        // 0 for the keys of rows
+	truncated bool       // some keys were not recorded
 }
 
 // maxNestedKeys bounds the memory of a sample: a key takes a few bytes in the file and hundreds
@@ -45,11 +45,33 @@ type keyShapes struct {
 // Objects with keys beyond the limit have the type JSON.
 const maxNestedKeys = 200_000
 
+// keyBudget limits the keys that a sample records.
+type keyBudget struct {
+	left int   // of maxNestedKeys
+	keys int   // recorded so far, at any depth
+	err  error // the process has no memory for more
+}
+
+// take reports whether another key may be recorded at a depth.
+func (b *keyBudget) take(depth int) bool {
+	const keysPerClaim = 2048
+	if b.err != nil || b.left < depth {
+		return false
+	}
+	b.left -= depth
+	if b.keys++; b.keys%keysPerClaim == 0 {
+		b.err = scan.ClaimColumns(keysPerClaim)
+	}
+	return true
+}
+
 // newFields returns the shapes for the keys of rows.
-func newFields() *keyShapes { return &keyShapes{index: map[string]int{}, room: new(maxNestedKeys)} }
+func newFields() *keyShapes {
+	return &keyShapes{index: map[string]int{}, room: &keyBudget{left: maxNestedKeys}}
+}
 
 // objectShapes returns the shapes for the keys of the values that are objects.
-func (s *valueShape) objectShapes(room *int, depth int) *keyShapes {
+func (s *valueShape) objectShapes(room *keyBudget, depth int) *keyShapes {
 	if s.object == nil {
 		s.object = &keyShapes{index: map[string]int{}, room: room, depth: depth}
 	}
@@ -72,11 +94,10 @@ func (f *keyShapes) shapeOf(name []byte) *valueShape {
 	i, ok := f.index[string(name)]
 	f.next = i + 1
 	if !ok {
-		if len(f.names) == scan.MaxColumns || *f.room < f.depth {
+		if len(f.names) == scan.MaxColumns || !f.room.take(f.depth) {
 			f.truncated = true
 			return nil
 		}
-		*f.room -= f.depth
 		i = len(f.names)
 		f.index[string(name)] = i
 		f.names = append(f.names, string(name))
@@ -125,7 +146,7 @@ func (f *keyShapes) notices(given types.Schema) (list []string) {
 func (s *valueShape) seen() bool { return s.list != nil || s.object != nil || s.scalar.Seen() }
 
 // add notes a value, a token of b that has been checked.
-func (s *valueShape) add(b []byte, t token, depth int, room *int) {
+func (s *valueShape) add(b []byte, t token, depth int, room *keyBudget) {
 	switch t.kind {
 	case 'n':
 	case '"':

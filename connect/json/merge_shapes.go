@@ -12,7 +12,7 @@ func (f *keyShapes) merge(later *keyShapes) {
 	f.truncated = f.truncated || later.truncated
 }
 
-func (s *valueShape) merge(later *valueShape, room *int) {
+func (s *valueShape) merge(later *valueShape, room *keyBudget) {
 	s.scalar.Merge(later.scalar)
 	s.bare = s.bare || later.bare
 	s.quoted = s.quoted || later.quoted

@@ -148,7 +148,7 @@ func (s *sampler) cachedKeys(ctx context.Context, format string, o connect.Optio
 		return rows.keys, nil
 	}
 	keys, err := s.keys(ctx, format)
-	if err == nil {
+	if err == nil && keys.room.keys <= scan.MaxCachedColumns {
 		o.Samples.Add(s.in, s.display, o, s.loaded, sampledRows{keys, *s.layout, s.found})
 	}
 	return keys, err

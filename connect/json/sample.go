@@ -1,6 +1,7 @@
 package json
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"runtime"
@@ -23,13 +24,16 @@ func (s *sampler) readKeys(r connect.Reader) (*keyShapes, error) {
 			pending = pending[1:]
 			first.wait()
 			s.found, s.faults, s.parts = s.found || first.good > 0, s.faults || first.faults, s.parts || first.parts
+			if first.err == nil {
+				keys.merge(first.keys)
+				first.err = cmp.Or(first.keys.room.err, keys.room.err)
+			}
 			if first.err != nil {
 				for _, p := range pending {
 					p.wait()
 				}
 				return nil, connect.WithFile(first.err, s.display)
 			}
-			keys.merge(first.keys)
 			rows, coming = rows+first.good, coming-first.rows
 			continue
 		}

@@ -115,6 +115,10 @@ func readFooter(in scan.Input, display string) ([]byte, error) {
 	if n+trailBytes <= int64(len(tail)) {
 		return tail[int64(len(tail))-n-trailBytes : len(tail)-trailBytes], nil
 	}
+	const decodedFactor = 8
+	if err := scan.ClaimMemory("Parquet footer", decodedFactor*n); err != nil {
+		return nil, connect.WithFile(err, display)
+	}
 	footer := make([]byte, n)
 	if err := readFull(in, footer, size-n-trailBytes); err != nil {
 		return nil, &connect.Error{File: display, Msg: err.Error(), Err: err}

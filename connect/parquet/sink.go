@@ -11,14 +11,16 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 	"github.com/rainsql/rainsql/connect/write"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/headroom"
 )
 
 // How a file is cut. Row groups are what readers share out among cores, and
 // what a writer holds in memory, packed.
 const (
-	groupRows   = 4 * 122_880 // four of DuckDB's
-	groupBytes  = 64 << 20
-	rowsPerStep = 1024 // looked at between two checks of these limits
+	groupRows     = 4 * 122_880 // four of DuckDB's
+	groupBytes    = 64 << 20
+	minGroupBytes = 256 << 10 // when the process is short of memory, as with many files open at once
+	rowsPerStep   = 1024      // looked at between two checks of these limits
 )
 
 // createdBy has the form that other readers take apart.
@@ -85,7 +87,7 @@ func (s *Sink) Write(cols []arrow.Array, rows int) error {
 			return s.fail(err)
 		}
 		s.rows += int64(n)
-		if s.rows >= s.limit || s.heldBytes() >= groupBytes {
+		if held := s.heldBytes(); s.rows >= s.limit || held >= groupBytes || held >= minGroupBytes && headroom.IsLow() {
 			if err := s.endGroup(); err != nil {
 				return err
 			}

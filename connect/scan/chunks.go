@@ -25,7 +25,8 @@ type chunkReader struct {
 	ctx  context.Context
 	pool *recycle.Pool
 	// budget covers what can be far larger than a normal chunk: Format.HeldBytes and long rows.
-	budget *vec.MeteredAllocator
+	budget    *vec.MeteredAllocator
+	hasBudget bool // false while a file is sampled
 
 	split     connect.Split
 	from, end int64          // the split
@@ -55,6 +56,7 @@ func newChunks(ctx context.Context, s *Source, split connect.Split, end int64, p
 	from := split.Offset
 	c := chunkReader{src: s, ctx: ctx, pool: pool, split: split, from: from, end: end, until: end, pos: from, mid: true, wantLines: s.needsLineNumbers(scan)}
 	c.budget = vec.NewMeteredAllocator(scan.Alloc, "reader of "+s.Display)
+	_, c.hasBudget = scan.Alloc.(*vec.Limited)
 	if from < s.DataStart || from == s.start.from {
 		c.pos, c.mid = max(from, s.DataStart), false
 	}
@@ -138,6 +140,11 @@ func (c *chunkReader) read() error {
 	if held := c.src.HeldBytes + n; held > ChunkBytes+lookahead {
 		if err := c.budget.Request(held); err != nil {
 			return err
+		}
+	}
+	if !c.hasBudget {
+		if err := ClaimMemory("read buffer", n); err != nil {
+			return connect.WithFile(err, c.src.Display)
 		}
 	}
 	c.buf = c.pool.Buffer(int(n) + column.Padding)

@@ -26,6 +26,9 @@ func ReadHead(in Input, off int64, n int) (head []byte, eof bool, err error) {
 	if size := in.Size(); size >= 0 {
 		n = int(min(int64(n), size-off+1))
 	}
+	if err := ClaimMemory("read buffer", 2*int64(n)); err != nil { // callers make a decoded copy
+		return nil, false, err
+	}
 	head = make([]byte, n)
 	got, err := in.ReadAt(head, off)
 	if errors.Is(err, io.EOF) {

@@ -22,6 +22,9 @@ import (
 // maxSampleBytes bounds how far a stream is read for its types: the bytes stay in memory, for a stream is read once.
 const maxSampleBytes = 64 << 20
 
+// MaxCachedColumns is the widest sample that is cached. The cache bounds entries, not bytes.
+const MaxCachedColumns = 1000
+
 // Sample reads the first rows of a file, for a look at them.
 func (s *Source) Sample(ctx context.Context, columns []connect.Column) (connect.Reader, error) {
 	end := s.in.Size()
@@ -53,7 +56,9 @@ func (f *Format) Infer(ctx context.Context, in Input, columns []int, o connect.O
 	}
 	guesses, bytes, err := f.guess(ctx, in, columns, false)
 	if err == nil {
-		o.Samples.Add(in, f.Display, o, bytes, slices.Clone(guesses))
+		if len(guesses) <= MaxCachedColumns {
+			o.Samples.Add(in, f.Display, o, bytes, slices.Clone(guesses))
+		}
 		f.applyGuesses(columns, guesses)
 	}
 	return err

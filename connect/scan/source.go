@@ -13,6 +13,7 @@ import (
 	"github.com/rainsql/rainsql/connect/infer"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec/recycle"
+	"github.com/rainsql/rainsql/internal/headroom"
 )
 
 // Sizes that the readers of all text formats use.
@@ -263,4 +264,19 @@ func (s *Source) Line(off int64) int64 {
 		return 0
 	}
 	return n + 1
+}
+
+// ClaimMemory asks whether the process can afford an allocation that no query's budget covers, as
+// when a file is sampled during planning.
+func ClaimMemory(purpose string, bytes int64) error {
+	if err := headroom.Claim(purpose, bytes); err != nil {
+		return &connect.Error{Msg: err.Error(), Err: err}
+	}
+	return nil
+}
+
+// ClaimColumns is ClaimMemory for sampling and reading a file with so many columns.
+func ClaimColumns(columns int) error {
+	const bytesPerColumn = 3 << 10
+	return ClaimMemory("list of columns", bytesPerColumn*int64(columns))
 }

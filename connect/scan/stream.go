@@ -49,7 +49,11 @@ func (s *BufferedStream) ReadAt(p []byte, off int64) (int, error) {
 func (s *BufferedStream) fill(need int) {
 	n := len(s.window)
 	if cap(s.window) < need {
-		grown := make([]byte, n, max(need, 2*cap(s.window)))
+		size := max(need, 2*cap(s.window))
+		if s.err = ClaimMemory("read buffer", int64(size)); s.err != nil {
+			return
+		}
+		grown := make([]byte, n, size)
 		copy(grown, s.window)
 		s.window = grown
 	}

@@ -10,6 +10,8 @@
 //   - At the limit, accounts that grow get an *op.ExhaustedError.
 //   - Above 17/16, confirmed by a garbage collection, the largest query is aborted (Track).
 //
+// Code without an account asks before a large allocation (Claim, through package headroom).
+//
 // The Go runtime's soft limit follows the memory that is mapped outside its heap, so garbage cannot
 // take the process past the limit either.
 package governor
@@ -21,6 +23,7 @@ import (
 
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/expr/vec/recycle"
+	"github.com/rainsql/rainsql/internal/headroom"
 )
 
 // MinProcessBytes is the smallest limit for a whole process. A lower limit applies to the accounts
@@ -37,10 +40,12 @@ type Governor struct {
 	processLimit int64
 	process      process
 
-	mu       sync.Mutex
-	admitted int
-	queries  map[*query]struct{}
-	sampled  chan struct{} // closed and replaced after each measurement
+	mu              sync.Mutex
+	admitted        int
+	queries         map[*query]struct{}
+	claims          []claim       // oldest first
+	wantsCollection bool          // a claim is waiting
+	sampled         chan struct{} // closed and replaced after each measurement
 
 	stop func()
 }
@@ -55,12 +60,14 @@ func Start(limit int64) *Governor {
 	runtime := newGoProcess(processLimit)
 	g := newGovernor(limit, processLimit, runtime)
 	recycle.LimitTotalIdle(processLimit / 16)
+	headroom.SetMonitor(g)
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() { g.run(ctx) })
 	g.stop = func() {
 		cancel()
 		running.Wait()
+		headroom.SetMonitor(nil)
 		recycle.LimitTotalIdle(0)
 		runtime.restore()
 	}
@@ -113,18 +120,29 @@ func (g *Governor) run(ctx context.Context) {
 
 // sample measures the process and reacts to the result.
 func (g *Governor) sample() {
-	usage := g.process.measure()
-	// The live heap is known only as of the last collection, and may include finished queries.
-	isFresh := usage > g.processLimit/2 && g.process.collect(g.memory.Used())
-	if isFresh {
-		usage = g.process.measure()
+	usage, began := g.process.measure(), time.Now()
+	g.mu.Lock()
+	isTight := usage+g.claimedBytes(time.Time{}) > g.processLimit/2
+	isUrgent := g.wantsCollection || isTight && len(g.claims) > 0
+	g.wantsCollection = false
+	g.mu.Unlock()
+
+	// The live heap is known only as of the last collection: it may include finished queries and lack
+	// claimed memory. With plenty of room, that does not matter.
+	var accurateAt time.Time
+	if !isTight {
+		accurateAt = began
 	}
-	g.memory.SetProcessUsage(usage)
-	if isFresh && usage > g.processLimit+g.processLimit/16 {
-		g.abortLargest()
+	if (isUrgent || isTight) && g.process.collect(g.memory.Used(), isUrgent) {
+		usage, accurateAt = g.process.measure(), began
+		if usage > g.processLimit+g.processLimit/16 {
+			g.abortLargest()
+		}
 	}
+
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	g.memory.SetProcessUsage(usage + g.claimedBytes(accurateAt))
 	close(g.sampled)
 	g.sampled = make(chan struct{})
 }

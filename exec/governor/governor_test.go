@@ -18,7 +18,7 @@ type fakeProcess struct{ used, garbage atomic.Int64 }
 
 func (p *fakeProcess) measure() int64 { return p.used.Load() + p.garbage.Load() }
 
-func (p *fakeProcess) collect(int64) bool {
+func (p *fakeProcess) collect(int64, bool) bool {
 	p.garbage.Store(0)
 	return true
 }
@@ -104,6 +104,24 @@ func TestAbortsLargestQueries(t *testing.T) {
 		}
 		if n := len(aborted); n != 2 || <-aborted != 50 || <-aborted != 20 {
 			t.Errorf("%d queries were aborted; want those of 50 and 20 MB, in that order", n)
+		}
+	})
+}
+
+func TestClaims(t *testing.T) {
+	withGovernor(t, func(t *testing.T, g *Governor, use func(bytes, garbage int64)) {
+		use(50*mb, 0)
+		began := time.Now()
+		if err := g.Claim("first", 150*mb); err != nil || time.Since(began) != 0 {
+			t.Fatalf("%v after %v", err, time.Since(began))
+		}
+		// The second claim must wait until a measurement shows that the first one's memory is gone.
+		if err := g.Claim("second", 150*mb); err != nil || time.Since(began) < claimLifetime {
+			t.Errorf("%v after %v", err, time.Since(began))
+		}
+		use(200*mb, 0)
+		if err := g.Claim("third", 150*mb); !errors.As(err, new(*op.ExhaustedError)) {
+			t.Errorf("while the second one's memory is in use: %v", err)
 		}
 	})
 }

@@ -14,9 +14,9 @@ import (
 type process interface {
 	// measure returns the bytes in use, without garbage.
 	measure() int64
-	// collect runs a garbage collection and reports true, unless it is too soon for another or
-	// nothing has changed. accounted is what the accounts hold.
-	collect(accounted int64) bool
+	// collect runs a garbage collection and reports true, unless it is too soon for another or,
+	// without isUrgent, nothing has changed. accounted is what the accounts hold.
+	collect(accounted int64, isUrgent bool) bool
 }
 
 // executableBytes is about how much of the executable is resident in a server.
@@ -86,10 +86,10 @@ func (p *goProcess) adjustSoftLimit(needed, outside int64) {
 	}
 }
 
-func (p *goProcess) collect(accounted int64) bool {
+func (p *goProcess) collect(accounted int64, isUrgent bool) bool {
 	began := time.Now()
 	const granularity = 1 << 20
-	isIdle := p.lastCollected == [2]int64{accounted / granularity, p.resident / granularity}
+	isIdle := !isUrgent && p.lastCollected == [2]int64{accounted / granularity, p.resident / granularity}
 	if began.Before(p.nextCollection) || isIdle && p.resident <= p.limit {
 		return false
 	}

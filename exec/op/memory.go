@@ -92,11 +92,13 @@ func (m *Memory) adjustHeld(bytes int64, operator string, holds int64) error {
 	return nil
 }
 
-// Queries that hold at most a maxLittleShare of the limit of all may go beyond that by a spareMemoryShare of it: large ones that take all there is, and keep
-// it while a client is slow, are not to stop the others.
+// Large queries can take all memory and keep it while a client is slow. So that they do not stop all
+// others, a query that holds at most 1/maxLittleShare of the limit may exceed it by 1/spareMemoryShare,
+// and one that holds at most tinyBytes by as much again.
 const (
 	maxLittleShare   = 64
 	spareMemoryShare = 16
+	tinyBytes        = 128 << 10
 )
 
 // IsSmall reports whether a query that holds so many bytes is exempt from the strict limit.
@@ -110,9 +112,13 @@ func (m *Memory) isExceeded(together, used int64) bool {
 	limit, processLimit, overhead := m.limit, m.processLimit, m.overhead.Load()
 	if m.IsSmall(used) {
 		// Small queries must work even if the overhead alone, such as a large namespace, fills the process.
-		limit += limit / spareMemoryShare
 		overhead = min(overhead, processLimit/2)
+		limit += limit / spareMemoryShare
 		processLimit += processLimit / spareMemoryShare
+		if used <= tinyBytes && processLimit > 0 {
+			limit, overhead = limit+m.limit/spareMemoryShare, 0
+			processLimit += m.processLimit / spareMemoryShare
+		}
 	}
 	return together > limit || processLimit > 0 && together+overhead > processLimit
 }

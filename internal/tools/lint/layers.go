@@ -44,7 +44,7 @@ func layers() (*analysis.Analyzer, error) {
 		"connect": {
 			ListMode: "lax",
 			Files:    []string{"**/connect/**", "!$test"},
-			Allow:    []string{module + "/connect", module + "/expr/types", module + "/expr/text", module + "/expr/vec", module + "/internal/human", module + "/internal/secrets", module + "/internal/syserror", module + "/internal/vfs", module + "/internal/suggest"},
+			Allow:    []string{module + "/connect", module + "/expr/types", module + "/expr/text", module + "/expr/vec", module + "/internal/headroom", module + "/internal/human", module + "/internal/secrets", module + "/internal/syserror", module + "/internal/vfs", module + "/internal/suggest"},
 			Deny: map[string]string{
 				module: "connect knows values and bytes, not queries",
 			},

@@ -1,0 +1,66 @@
+package governor
+
+import (
+	"time"
+
+	"github.com/rainsql/rainsql/exec/op"
+)
+
+const (
+	// claimLifetime is how long a claim counts as usage. By then its memory has been allocated, so a
+	// measurement after a collection includes it.
+	claimLifetime = 200 * time.Millisecond
+	// maxClaimWait is how long a claim waits for earlier ones to expire and for garbage to be collected.
+	maxClaimWait = 2 * time.Second
+)
+
+// claim is memory that is about to be allocated without an account.
+type claim struct {
+	bytes int64
+	made  time.Time
+}
+
+// Claim implements headroom.Monitor.
+func (g *Governor) Claim(purpose string, bytes int64) error {
+	for began := time.Now(); ; {
+		ok, sampled := g.tryClaim(bytes)
+		if ok {
+			return nil
+		}
+		if bytes > g.processLimit || time.Since(began) >= maxClaimWait {
+			return &op.ExhaustedError{Operator: purpose, Holds: bytes, Limit: g.memory.Limit(), All: true}
+		}
+		select {
+		case <-sampled:
+		case <-time.After(4 * sampleInterval): // the governor may have been closed
+		}
+	}
+}
+
+func (g *Governor) tryClaim(bytes int64) (ok bool, sampled <-chan struct{}) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	usage := g.memory.ProcessUsage() + bytes
+	if usage > g.processLimit {
+		g.wantsCollection = true
+		return false, g.sampled
+	}
+	g.claims = append(g.claims, claim{bytes, time.Now()})
+	g.memory.SetProcessUsage(usage)
+	return true, nil
+}
+
+// claimedBytes drops the claims that an accurate measurement at a time includes, and returns the sum
+// of the others. The caller holds the mutex.
+func (g *Governor) claimedBytes(accurateAt time.Time) (sum int64) {
+	for len(g.claims) > 0 && accurateAt.Sub(g.claims[0].made) >= claimLifetime {
+		g.claims = g.claims[1:]
+	}
+	for _, c := range g.claims {
+		sum += c.bytes
+	}
+	return sum
+}
+
+// IsUnderPressure implements headroom.Monitor.
+func (g *Governor) IsUnderPressure() bool { return g.memory.IsUnderPressure() }
