@@ -331,7 +331,9 @@ func (s *Session) runStatement(ctx context.Context, cat *catalog, meaning analyz
 }
 
 // planQuery takes a query from its meaning to its stages.
-func (s *Session) planQuery(ctx context.Context, cat *catalog, plan *logical.Sink, trace func(string, *logical.Sink)) (optimized *logical.Sink, g *dag.Graph, err error) {
+func (s *Session) planQuery(
+	ctx context.Context, cat *catalog, plan *logical.Sink, trace func(string, *logical.Sink),
+) (optimized *logical.Sink, g *dag.Graph, err error) {
 	err = cat.budget.phase(func() error {
 		if cat.budget.endPhase != nil {
 			ctx = cat.budget.ctx
@@ -347,12 +349,14 @@ func (s *Session) reserveGraph(b *planningBudget, plan *logical.Sink) error {
 	structure, data := logical.PlanBytes(plan)
 	bytes := 2 * structure // a rule's input and output, or the optimized plan and the graph
 	if s.engine.cfg.Remote {
-		bytes += structure + 3*data // the encoded graph and the copy that is decoded from it
+		bytes += structure + 2*data // the encoded graph and the copy that is decoded from it
 	}
 	return b.reserve(&b.graph, bytes-b.graph)
 }
 
-func (s *Session) optimizeAndBuild(ctx context.Context, cat *catalog, plan *logical.Sink, trace func(string, *logical.Sink)) (*logical.Sink, *dag.Graph, error) {
+func (s *Session) optimizeAndBuild(
+	ctx context.Context, cat *catalog, plan *logical.Sink, trace func(string, *logical.Sink),
+) (*logical.Sink, *dag.Graph, error) {
 	if err := s.reserveGraph(cat.budget, plan); err != nil {
 		return nil, nil, err
 	}

@@ -24,6 +24,7 @@ type rowPacker struct {
 	queue    []lexer.Token // scanned, but not yet emitted
 	buffer   []lexer.Token // backs queue
 	previous lexer.Token   // the last emitted token other than a comment
+	lexer    rowLexer
 	inList   bool
 	depth    int // of parentheses within the list
 	rows     int // of the list so far
@@ -85,21 +86,22 @@ func (p *rowPacker) readRun(r *statementReader) {
 	}
 	stopIfDone(r.ctx)
 	p.buffer, p.queue = run, run
-	if whole == 0 || tooDeep(run[:whole]) != nil {
-		return
-	}
-	complete := false
-	syntaxErr := runGrammar("VALUES", func() error {
-		c := newRowCursor(run[:whole])
-		c.valueRows(&ast.Values{})
-		complete = c.peek().EOF()
-		return nil
-	})
-	if syntaxErr == nil && complete { // otherwise the parser reports the error from the tokens
+	if whole > 0 && (r.isTrial || p.lexer.checkRows(run[:whole])) { // otherwise the parser reports the error
 		start, end := run[0].Pos, run[whole-1].Pos.Offset+len(")")
 		p.queue = run[whole-1:]
 		p.queue[0] = lexer.Token{Type: lex.Rows, Value: r.src[start.Offset:end], Pos: start}
 	}
+}
+
+// checkRows reports whether the tokens are rows without a syntax error.
+func (r *rowLexer) checkRows(toks []lexer.Token) bool {
+	complete := false
+	return tooDeep(toks) == nil && runGrammar("VALUES", func() error {
+		c := r.load(toks)
+		c.valueRows(&ast.Values{})
+		complete = c.peek().EOF()
+		return nil
+	}) == nil && complete
 }
 
 // isPackable reports whether a token can only be part of an expression without a subquery.
@@ -117,9 +119,23 @@ func isPackable(t lexer.Token) bool {
 	return false
 }
 
-func newRowCursor(toks []lexer.Token) *cursor {
-	l, _ := lexer.Upgrade(&rowTokens{toks}) // Next never fails
-	return &cursor{lex: l}
+// rowLexer reuses one lexer for many runs of rows. A new lexer copies its tokens, which would double
+// the garbage that a long list creates.
+type rowLexer struct {
+	lex   *lexer.PeekingLexer
+	start lexer.Checkpoint
+	toks  []lexer.Token // the lexer's own slice
+}
+
+// load returns a cursor over toks, which contain no comments. It invalidates the previous cursor.
+func (r *rowLexer) load(toks []lexer.Token) *cursor {
+	if len(toks) >= len(r.toks) {
+		r.lex, _ = lexer.Upgrade(&rowTokens{toks}) // Next never fails
+		r.start, r.toks = r.lex.MakeCheckpoint(), r.lex.Range(0, lexer.RawCursor(len(toks)+1))
+	}
+	r.toks[copy(r.toks, toks)] = lexer.EOFToken(lexer.Position{})
+	r.lex.LoadCheckpoint(r.start)
+	return &cursor{lex: r.lex}
 }
 
 type rowTokens struct{ rest []lexer.Token }
@@ -139,6 +155,7 @@ func ValueRows(v *ast.Values) iter.Seq2[[]ast.Expr, bool] {
 	return func(yield func([]ast.Expr, bool) bool) {
 		packed := v.Packed
 		var toks []lexer.Token
+		var rows rowLexer
 		for i, row := range v.Rows {
 			if !yield(row, false) {
 				return
@@ -151,7 +168,7 @@ func ValueRows(v *ast.Values) iter.Seq2[[]ast.Expr, bool] {
 					toks = append(toks, t)
 				}
 				var run ast.Values
-				newRowCursor(toks).valueRows(&run)
+				rows.load(toks).valueRows(&run)
 				for _, row := range run.Rows {
 					if !yield(row, true) {
 						return

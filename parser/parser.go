@@ -64,6 +64,7 @@ func ParseContext(ctx context.Context, at lexer.Position, src string, o Options)
 		}
 	}()
 	r := &statementReader{ctx: ctx, Options: o, src: src, scanner: lex.NewScanner(at, src)}
+	r.prepay()
 	var lexErrs []*lex.Error
 	for !r.atEnd {
 		l, part, errs := r.readStatement()
@@ -82,7 +83,7 @@ func ParseContext(ctx context.Context, at lexer.Position, src string, o Options)
 			diags.List = append(diags.List, p.diags...)
 		}
 		lexErrs = append(lexErrs, errs...)
-		r.pending -= int64(len(part)) * tokenBytes
+		r.releaseTokens()
 	}
 	r.settle()
 	script.Comments = r.comments

@@ -18,12 +18,14 @@ type statementReader struct {
 	src     string
 	scanner *lex.Scanner
 
-	atEnd    bool          // the last statement has been read
-	errs     []*lex.Error  // of the current statement
-	comments []ast.Comment // of the whole script
-	lastLine int           // on which the previous token ends
-	pending  int64         // bytes not yet passed to Reserve
-	packer   rowPacker
+	atEnd        bool          // the last statement has been read
+	errs         []*lex.Error  // of the current statement
+	comments     []ast.Comment // of the whole script
+	lastLine     int           // on which the previous token ends
+	pending      int64         // bytes not yet passed to Reserve; negative if they are prepaid
+	reservations int
+	isTrial      bool // it only counts, for prepay
+	packer       rowPacker
 }
 
 // readStatement returns the tokens up to the next ";", which becomes an EOF token.
@@ -60,12 +62,43 @@ func (r *statementReader) scan() lexer.Token {
 	return t
 }
 
-// reserveStep batches reservations and cancellation checks.
-const reserveStep = 64 << 10
+const (
+	reserveStep = 64 << 10 // batches the calls of Reserve
+	// A script of at least minPrepaidText bytes reserves its memory before it allocates any. Large
+	// scripts that compete for memory would otherwise all take a part, fail, and leave it as garbage.
+	minPrepaidText = 128 << 10
+)
+
+// prepay reserves what parsing the whole script needs at its peak, by scanning it once.
+func (r *statementReader) prepay() {
+	if r.Reserve == nil || len(r.src) < minPrepaidText {
+		return
+	}
+	scanner := *r.scanner
+	trial := &statementReader{ctx: r.ctx, src: r.src, scanner: &scanner, isTrial: true}
+	trial.PackRows = r.PackRows
+	var peak int64
+	for !trial.atEnd {
+		trial.packer = rowPacker{}
+		for t, _ := trial.Next(); !t.EOF(); t, _ = trial.Next() {
+			trial.errs, trial.comments = trial.errs[:0], trial.comments[:0]
+		}
+		peak = max(peak, trial.pending)
+		trial.releaseTokens()
+	}
+	r.pending = peak
+	r.settle()
+	r.pending = -peak
+}
+
+// releaseTokens makes the memory of the current statement's tokens available to later statements.
+func (r *statementReader) releaseTokens() { r.pending -= int64(r.packer.emitted) * tokenBytes }
 
 func (r *statementReader) reserve(bytes int64) {
-	if r.pending += bytes; r.pending >= reserveStep || r.pending <= -reserveStep {
+	if r.reservations++; r.reservations%256 == 0 {
 		stopIfDone(r.ctx)
+	}
+	if r.pending += bytes; r.pending >= reserveStep && !r.isTrial {
 		r.settle()
 	}
 }

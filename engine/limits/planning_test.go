@@ -18,7 +18,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// repeated joins n copies of a pattern, in which # is the number of the copy from 1 and @ the one before.
+// repeated joins n copies of a pattern, with # replaced by 1 to n and @ by one less.
 func repeated(n int, pattern, separator string) string {
 	parts := make([]string, n)
 	for i := range parts {

@@ -2,6 +2,7 @@ package analyze
 
 import (
 	"strconv"
+	"strings"
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
@@ -18,6 +19,9 @@ const maxRowsAsExprs = 16
 // types and another for the values, so that the expressions of packed rows are never all in memory.
 func (a *Analyzer) bindValues(t *boundTable, v *ast.Values) {
 	b := &exprBinder{a: a, table: t, scope: t.scope, where: "VALUES"}
+	// Reserving up front makes a list that does not fit fail before the work of binding it.
+	prepaid := packedValueBytes(v)
+	a.reserve(prepaid)
 	unpacked, common, count, ok := b.bindValueTypes(v)
 	if !ok {
 		t.scope = &scope{poison: true}
@@ -42,7 +46,9 @@ func (a *Analyzer) bindValues(t *boundTable, v *ast.Values) {
 		if count > maxRowsAsExprs {
 			if values := a.constantValues(row); values != nil {
 				a.releaseTo(mark)
-				a.reserve(logical.ValueBytes(values))
+				bytes := logical.ValueBytes(values)
+				a.reserve(max(0, bytes-prepaid))
+				prepaid = max(0, prepaid-bytes)
 				rows.AddValues(values)
 				continue
 			}
@@ -50,6 +56,7 @@ func (a *Analyzer) bindValues(t *boundTable, v *ast.Values) {
 		a.reserveExprNodes(len(row) + 1)
 		rows.AddExprs(row)
 	}
+	a.reserve(-prepaid)
 	t.scope = &scope{}
 	cols := make([]logical.Column, len(names))
 	element := a.newID()
@@ -58,6 +65,16 @@ func (a *Analyzer) bindValues(t *boundTable, v *ast.Values) {
 		t.scope.entries = append(t.scope.entries, scopeEntry{name: name, col: cols[i]})
 	}
 	t.node = rows.Unnest(t.node, element, cols)
+}
+
+// packedValueBytes estimates the memory of the values of the packed rows from their text.
+func packedValueBytes(v *ast.Values) (bytes int64) {
+	columns := len(v.Rows[0])
+	for _, run := range v.Packed {
+		rows := min(strings.Count(run.Text, "("), (strings.Count(run.Text, ",")+1)/columns)
+		bytes += int64(rows*(columns+1)) * logical.ValueBytes(nil)
+	}
+	return bytes
 }
 
 // bindValueTypes checks all rows. It returns the bound rows that are not packed, the common type of

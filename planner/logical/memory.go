@@ -10,7 +10,7 @@ import (
 const (
 	nodeBytes         = 512
 	passedColumnBytes = 128 // the column and type that a join or an exchange lists
-	valueBytes        = 32  // an element of a list or struct constant, or a cell of a Listing
+	valueBytes        = 48  // an element of a list or struct constant, or a cell of a Listing
 )
 
 // ExprNodeBytes is an upper estimate of the memory of an expression node.

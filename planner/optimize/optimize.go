@@ -68,8 +68,8 @@ func ReplaceScans(plan *logical.Sink, f func(*logical.Scan) logical.Node) *logic
 	})
 }
 
-// transformPlan applies rewrite to every node below the sink and of the tables it shares, bottom up. Once
-// ctx has ended, it leaves the remaining nodes unchanged.
+// transformPlan applies rewrite to every node below the sink and of its shared tables, bottom up.
+// Once ctx has ended, it leaves the remaining nodes unchanged.
 func transformPlan(ctx context.Context, plan *logical.Sink, rewrite func(logical.Node) logical.Node) *logical.Sink {
 	f := func(n logical.Node) logical.Node {
 		if ctx.Err() != nil {
