@@ -26,8 +26,9 @@ const (
 // planningBudget limits the time and memory that parsing and planning one script take. It is not safe
 // for concurrent use.
 type planningBudget struct {
-	session *Session
-	src     string
+	session  *Session
+	src      string
+	checking *ast.Statement // the latest statement that checkScript has started
 
 	memoryLimit int64 // 0 means none
 	exempt      int64 // bytes that do not count against memoryLimit

@@ -66,6 +66,9 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 		return bindAll()
 	})
 	for err != nil {
+		if budget.checking != nil && errors.As(err, new(*timeLimitError)) {
+			return withStatementNumber(script, at, budget.checking, err)
+		}
 		waited, ended := cat.waitForFirstRows(ctx, err, h)
 		switch {
 		case errors.As(ended, new(*timeLimitError)):
@@ -219,6 +222,7 @@ func (s *Session) checkScript(a *analyze.Analyzer, budget *planningBudget, scrip
 	hinted := 0 // later errors are not shown
 	defer func() { s.checkedZone = "" }()
 	for i, st := range script.Statements {
+		budget.checking = st
 		if ready[i], _ = a.Check(st); a.Stopped() != nil {
 			break
 		}

@@ -51,7 +51,7 @@ func TestSetLimitsLaterPlanning(t *testing.T) {
 	}
 	const sleeps = "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r WHERE pg_sleep(0.01) IS NULL OR n > 0) FROM r"
 	_, err = runScript(t.Context(), newSession(t, engine.Config{}), "SET time_limit = '100ms';"+sleeps)
-	if err == nil || !strings.Contains(err.Error(), "time_limit = 100ms") {
+	if err == nil || err.Error() != "q:1:26: the query ran longer than time_limit = 100ms" {
 		t.Errorf("time_limit: %.300v", err)
 	}
 }
