@@ -14,6 +14,7 @@ import (
 type sharedInputs struct {
 	env    *op.Env
 	exprs  []expr.Expr
+	index  expr.Index // of exprs
 	evals  evaluators
 	reads  columnReads
 	batch  *op.Batch
@@ -25,12 +26,17 @@ type sharedInputs struct {
 func (s *sharedInputs) add(exprs []expr.Expr) []int {
 	at := make([]int, len(exprs))
 	for i, e := range exprs {
-		at[i] = slices.IndexFunc(s.exprs, func(o expr.Expr) bool { return expr.Equal(o, e) && !expr.Volatile(e) })
-		if at[i] < 0 {
-			at[i] = len(s.exprs)
-			s.exprs = append(s.exprs, e)
-			s.reads.add(e)
+		same := s.index.Candidates(e)
+		if k := slices.IndexFunc(same, func(o int) bool { return expr.Equal(s.exprs[o], e) }); k >= 0 {
+			at[i] = same[k]
+			continue
 		}
+		at[i] = len(s.exprs)
+		if !expr.Volatile(e) {
+			s.index.Add(at[i], e)
+		}
+		s.exprs = append(s.exprs, e)
+		s.reads.add(e)
 	}
 	return at
 }

@@ -55,6 +55,7 @@ func (a *Analyzer) guard(bind func()) {
 			panic(r)
 		}
 		*a.env, a.src, a.params, a.diags, a.inLet, a.exprDepth = env, src, params, diags, 0, 0
+		a.viewDepth = 0
 		if limit, ok := stop.err.(*parser.Diagnostic); ok { //nolint:errorlint // only refuse creates it, unwrapped
 			a.diags.List = append(a.diags.List, limit)
 			return

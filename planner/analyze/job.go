@@ -1,7 +1,6 @@
 package analyze
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/rainsql/rainsql/connect"
@@ -26,15 +25,6 @@ type ControlJob struct{ Action, Name string }
 type definitionText struct {
 	text string
 	pipe *ast.Pipeline // of a LET
-}
-
-// keepDefinition keeps the text of a definition, for jobs.
-func (a *Analyzer) keepDefinition(n ast.Node, pipe *ast.Pipeline) {
-	start, end := n.Extent()
-	if end.Offset < start.Offset {
-		return // the grammar has an error in it, and no end
-	}
-	a.env.texts = append(slices.Clip(a.env.texts), definitionText{a.src[start.Offset:end.Offset], pipe})
 }
 
 func (a *Analyzer) bindCreateJob(b *ast.CreateJob) *CreateJob {

@@ -5,6 +5,8 @@ import (
 	"path"
 	"strings"
 
+	"github.com/alecthomas/participle/v2/lexer"
+
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
@@ -47,7 +49,7 @@ func (a *Analyzer) bindView(n *ast.Name, file string) *boundTable {
 			a.reportFileError(n, err)
 			return unknownTable()
 		}
-		script, err := parser.Parse(file, text)
+		script, err := a.parseView(file, text)
 		var pipe *ast.Pipeline
 		if err == nil && len(script.Statements) == 1 {
 			pipe, _ = script.Statements[0].Body.(*ast.Pipeline)
@@ -79,6 +81,21 @@ func (a *Analyzer) bindView(n *ast.Name, file string) *boundTable {
 		return unknownTable()
 	}
 	return t
+}
+
+// parseView parses the text of a view within the statement's memory budget. It returns syntax errors,
+// and stops binding for others.
+func (a *Analyzer) parseView(file, text string) (*ast.Script, error) {
+	a.reserve(int64(len(text)))
+	options := parser.Options{PackRows: true, Reserve: func(bytes int64) error {
+		a.reserve(bytes)
+		return nil
+	}}
+	script, err := parser.ParseContext(a.ctx, lexer.Position{Filename: file, Line: 1, Column: 1}, text, options)
+	if err != nil && !errors.As(err, new(*parser.Diagnostics)) && !a.BestEffort {
+		panic(stopPanic{err})
+	}
+	return script, err
 }
 
 // A view runs with the rights of whoever reads it, but anyone who may write files can store one. So
