@@ -165,7 +165,7 @@ var done = map[string]string{"PAUSE": "is paused; RESUME JOB has it go on", "RES
 
 // controlJob does something with a continuous job.
 func (s *Session) controlJob(ctx context.Context, cat *catalog, m *analyze.ControlJob, h Handler) error {
-	if err := cat.checkMayChange(); err != nil {
+	if err := cat.checkMayAdminister(); err != nil {
 		return err
 	}
 	if err := cat.jobs.Control(ctx, m.Action, m.Name); err != nil {
@@ -177,7 +177,7 @@ func (s *Session) controlJob(ctx context.Context, cat *catalog, m *analyze.Contr
 
 // createJob makes a continuous job, or has the one of that name go on with another text.
 func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.CreateJob, h Handler) error {
-	if err := cat.checkMayChange(); err != nil {
+	if err := cat.checkMayAdminister(); err != nil {
 		return err
 	}
 	does, create, begins := "runs", cat.jobs.Create, true

@@ -83,7 +83,7 @@ func tablesAmong(names []string, name string) (found []string) {
 
 // dropTable removes the files of a table.
 func (s *Session) dropTable(ctx context.Context, cat *catalog, m *analyze.DropTable, h Handler) error {
-	if err := cat.checkMayChange(); err != nil {
+	if err := cat.checkMayAdminister(); err != nil {
 		return err
 	}
 	store, err := cat.opener.Store.Open(ctx)
@@ -135,7 +135,7 @@ func (cat *catalog) ReadView(ctx context.Context, path string) (string, error) {
 
 // createView writes the text of a view into the store.
 func (s *Session) createView(ctx context.Context, cat *catalog, m *analyze.CreateView, h Handler) error {
-	if err := cat.checkMayChange(); err != nil {
+	if err := cat.checkMayAdminister(); err != nil {
 		return err
 	}
 	store, err := cat.opener.Store.Open(ctx)

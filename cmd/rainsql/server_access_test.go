@@ -14,6 +14,9 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/rainsql/rainsql/cluster/client"
+	"github.com/rainsql/rainsql/cluster/queryclient"
 )
 
 // TestAuditNamesTheClient: the address in an audit line is the client's, whichever way the change
@@ -116,6 +119,32 @@ func TestStoredTextGainsNoRights(t *testing.T) {
 	}
 	if status, _ := s.request(t.Context(), "", "GET", "/cluster/settings?arg=user_slots&arg=7", ""); status != http.StatusMethodNotAllowed {
 		t.Errorf("GET changes a setting: %d", status)
+	}
+}
+
+// TestJobTextGainsNoRights: a client can submit any text as a job, without the checks of CREATE JOB.
+func TestJobTextGainsNoRights(t *testing.T) {
+	dir := t.TempDir()
+	s := startServer(t)
+	s.request(t.Context(), "", http.MethodPut, "/files/system/keep/a.csv", "a\n1\n")
+	cl := client.New(client.Config{Addrs: []string{s.Addr()}})
+	defer cl.Close()
+	local := filepath.Join(dir, "on_server.csv")
+	for name, tt := range map[string]struct{ text, want string }{
+		"writes": {"SELECT 1 AS a INTO '" + local + "'", "is on the disk of a server"},
+		"drops":  {"DROP TABLE system", "a job can only define names and run a query"},
+		"views":  {"CREATE VIEW v AS SELECT 1 AS a", "a job can only define names and run a query"},
+	} {
+		if err := (queryclient.ContinuousJobs{Client: cl}).Create(t.Context(), name, tt.text, nil, nil); err != nil {
+			t.Fatal(err)
+		}
+		s.waitForLog("the loop of a continuous job has ended", `"`+name+`"`, tt.want)
+	}
+	if _, err := os.Stat(local); err == nil {
+		t.Error("a job has written to the server's disk")
+	}
+	if status, _ := s.request(t.Context(), "", http.MethodGet, "/files/system/keep/a.csv", ""); status != http.StatusOK {
+		t.Error("a job has removed a system file")
 	}
 }
 

@@ -24,6 +24,8 @@ type SessionOpener struct {
 	Followed map[string]Place // by path: where the current epoch reads a local source that the statement follows
 	Memory   *MemoryTables    // the tables that the statement keeps from epoch to epoch; nil: it follows nothing
 
+	NoLocalFiles bool // refuse files on this machine's disk, even if the store is not confined
+
 	opened   map[string]connect.Source // by SourceKey: sources for the first run that reads them
 	once     map[string]connect.Source // by path: pipes and terminals, for the one run that reads them; nil: that has begun
 	external *Versions                 // those of other systems that the statement reads, where Seen has none
@@ -48,7 +50,7 @@ func NewSessionOpener(s *Store, programs bool) *SessionOpener {
 
 // Place returns where a path leads.
 func (h *SessionOpener) Place(ctx context.Context, path string) (Place, error) {
-	if h.Store.confined && connect.IsLocal(path) {
+	if (h.Store.confined || h.NoLocalFiles) && connect.IsLocal(path) {
 		return nil, &connect.Error{File: path, Msg: "is on the disk of a server, which this query may not touch", Hint: "name a file of SDFS"}
 	}
 	if connect.IsLocal(path) {
