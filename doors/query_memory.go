@@ -35,12 +35,30 @@ func Tokens(text string) iter.Seq[lexer.Token] {
 // DefinitionMemory estimates what a session keeps after running a script: the syntax tree if the
 // script defines a name with LET or CREATE FUNCTION, and otherwise nothing.
 func DefinitionMemory(script string) int64 {
+	var words []string // the first of the current statement
 	for t := range Tokens(script) {
-		if t.Type != lex.String && (strings.EqualFold(t.Value, "LET") || strings.EqualFold(t.Value, "FUNCTION") || strings.EqualFold(t.Value, "MACRO")) {
-			return parser.MemoryEstimate(script) / 2 // the estimate includes tokens and formatting
+		switch word := strings.ToUpper(t.Value); {
+		case t.Type == lex.Op && word == ";":
+			words = words[:0]
+		case len(words) < maxDefinitionWords:
+			if words = append(words, word); isDefinition(words) {
+				return parser.MemoryEstimate(script) / 2 // the estimate includes tokens and formatting
+			}
 		}
 	}
 	return 0
+}
+
+// maxDefinitionWords is the length of CREATE OR REPLACE TEMP.
+const maxDefinitionWords = 4
+
+// isDefinition reports whether a statement that starts with these words defines a name of the session.
+func isDefinition(words []string) bool {
+	switch strings.Replace(strings.Join(words, " "), " OR REPLACE", "", 1) {
+	case "LET", "CREATE FUNCTION", "CREATE MACRO", "CREATE TEMP", "CREATE TEMPORARY":
+		return true
+	}
+	return false
 }
 
 // UploadMemory returns what to reserve while a client uploads size bytes to the store; -1 is an

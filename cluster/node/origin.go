@@ -47,7 +47,7 @@ func (n *Node) originOf(ctx context.Context) string {
 }
 
 // isHousekeeping reports whether a server makes a call for itself. The role is not enough to
-// decide: without certificates every client has that of a node.
+// decide: without certificates every client has the node role.
 func isHousekeeping(ctx context.Context) bool {
 	return requireRole(ctx, identity.Node) == nil && len(metadata.ValueFromIncomingContext(ctx, housekeepingHeader)) > 0
 }

@@ -19,10 +19,10 @@ func StreamStateFile(name string) (file string, ok bool) {
 	if !ok {
 		return "", false
 	}
-	query, file, ok := strings.Cut(rest, "/")
+	query, file, _ := strings.Cut(rest, "/") // fs rm -r also names the folder itself
 	const hashDigits = 16
 	isHash := len(query) == hashDigits && strings.Trim(query, "0123456789abcdef") == ""
-	return file, ok && (isHash || strings.HasPrefix(query, "session-"))
+	return file, isHash || strings.HasPrefix(query, "session-")
 }
 
 // IsProtected reports whether only admins and servers may change a file.

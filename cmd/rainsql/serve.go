@@ -10,9 +10,11 @@ import (
 	"net/netip"
 	"os"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/rainsql/rainsql/cluster/identity"
 	"github.com/rainsql/rainsql/doors"
@@ -24,6 +26,8 @@ import (
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/exec/governor"
 	"github.com/rainsql/rainsql/exec/task"
+	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/expr/vec/recycle"
 	"github.com/rainsql/rainsql/internal/connlimit"
 	"github.com/rainsql/rainsql/internal/peeruser"
 	"github.com/rainsql/rainsql/planner/dag"
@@ -89,7 +93,7 @@ func (f *serveFlags) serve(ctx context.Context) (err error) {
 	gov := governor.Start(memory)
 	defer gov.Close()
 	access.Budget = gov.Memory()
-	access.Engine = engine.New(engine.Config{Store: f.storeConfig(), MemoryLimit: memory, SharedMemory: gov.Memory(), Run: governedRunner(gov)})
+	access.Engine = engine.New(engine.Config{Store: f.storeConfig(), MemoryLimit: memory, SharedMemory: gov.Memory(), Run: governedRunner(gov, memory)})
 
 	requests, endRequests := context.WithCancel(context.Background())
 	defer endRequests()
@@ -160,17 +164,44 @@ func readOrCreateToken(path string) (string, error) {
 	return token, err
 }
 
+// A query takes about startBytes within startTime for the buffers of its scans, which no account
+// covers. A server's slots limit how many start at once; here a semaphore does.
+const (
+	startBytes = 128 << 20
+	startTime  = 500 * time.Millisecond
+)
+
 // governedRunner runs graphs in this process, when the governor has room for them.
-func governedRunner(gov *governor.Governor) engine.GraphRunner {
+func governedRunner(gov *governor.Governor, memory int64) engine.GraphRunner {
+	starting := semaphore.NewWeighted(max(2, memory/startBytes))
 	return func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
+		if gov == nil {
+			return task.RunGraph(ctx, g, rt, stats)
+		}
+		if starting.Acquire(ctx, 1) != nil {
+			return nil, context.Cause(ctx)
+		}
+		started := sync.OnceFunc(func() { starting.Release(1) })
+		defer started()
 		release, err := gov.Admit(ctx)
 		if err != nil {
 			return nil, err
 		}
 		defer release()
+		defer time.AfterFunc(startTime, started).Stop()
 		ctx, abort := context.WithCancelCause(ctx)
 		defer abort(nil)
-		defer gov.Track(rt.Env.Memory.Used, abort)()
+		defer gov.Track(func() int64 { return max(rt.Env.Memory.Used(), allocatedBytes(rt)) }, abort)()
 		return task.RunGraph(ctx, g, rt, stats)
 	}
+}
+
+// allocatedBytes returns what a query has taken from its buffer pool, accounted for or not.
+func allocatedBytes(rt *task.Runtime) int64 {
+	if limited, ok := rt.Env.Alloc.(*vec.Limited); ok {
+		if pool, ok := limited.Allocator.(*recycle.Pool); ok {
+			return pool.InUse()
+		}
+	}
+	return 0
 }

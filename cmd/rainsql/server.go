@@ -299,7 +299,7 @@ func parseMemoryFlag(flag, text string, byDefault int64) (int64, error) {
 	}
 	n, err := analyze.ParseSize(text)
 	if err == nil && n == 0 {
-		err = errors.New("queries need some")
+		err = errors.New("must be greater than 0")
 	}
 	if err != nil {
 		return 0, usagef("--%s: %v", flag, err)

@@ -29,7 +29,7 @@ type clientSession struct {
 	mu          sync.Mutex
 	state       engine.SessionState             // after the last text without a result, such as SET or LET
 	options     map[string]messages.OptionValue // that SetSessionOptions has set
-	definitions *op.Reservation                 // for the names in state
+	definitions []*op.Reservation               // for the names in state
 }
 
 func (c *client) sessionOf(who doors.Caller) *clientSession {
@@ -37,25 +37,26 @@ func (c *client) sessionOf(who doors.Caller) *clientSession {
 	defer c.mu.Unlock()
 	s := c.sessions[who]
 	if s == nil {
-		s = &clientSession{options: map[string]messages.OptionValue{}, definitions: c.budget.Reserve("session")}
+		s = &clientSession{options: map[string]messages.OptionValue{}}
 		c.sessions[who] = s
 		context.AfterFunc(c.connected, s.reset)
 	}
 	return s
 }
 
-// keepState makes the state after a script that of later calls.
-func (c caller) keepState(script string, state engine.SessionState) error {
+// keepState saves the session state for later calls, with the memory that was reserved for its new
+// definitions. It cannot fail for lack of memory, since the script has already taken effect.
+func (c caller) keepState(state engine.SessionState, definitions *op.Reservation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.connected.Err() != nil {
-		return errGone // the session has been reset for the last time
-	}
-	if err := c.definitions.Grow(doors.DefinitionMemory(script)); err != nil {
-		return err
+	if c.connected.Err() != nil { // the session has been reset for the last time
+		definitions.Release()
+		return
 	}
 	c.state = state
-	return nil
+	if definitions != nil {
+		c.definitions = append(c.definitions, definitions)
+	}
 }
 
 // reset forgets what earlier calls have left.
@@ -63,7 +64,10 @@ func (s *clientSession) reset() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.state, s.options = engine.SessionState{}, map[string]messages.OptionValue{}
-	s.definitions.Release()
+	for _, reserved := range s.definitions {
+		reserved.Release()
+	}
+	s.definitions = nil
 }
 
 // listener yields connections with a client as their address.

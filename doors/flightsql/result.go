@@ -16,6 +16,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/doors"
 	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec/recycle"
 )
@@ -68,6 +69,14 @@ func (s *server) start(c caller, text string) (*result, error) {
 
 // run runs a text. If it gives no rows, its names and settings stay for later calls of the client.
 func (s *server) run(ctx context.Context, c caller, text string, r *result) error {
+	var definitions *op.Reservation
+	defer func() { definitions.Release() }()
+	if bytes := doors.DefinitionMemory(text); bytes > 0 {
+		definitions = s.access.Memory().Reserve("session")
+		if err := definitions.Grow(bytes); err != nil {
+			return err
+		}
+	}
 	session, done, err := s.open(ctx, c)
 	if err != nil {
 		return err
@@ -79,7 +88,8 @@ func (s *server) run(ctx context.Context, c caller, text string, r *result) erro
 		return err
 	}
 	if r.schema == nil {
-		return c.keepState(text, session.State())
+		c.keepState(session.State(), definitions)
+		definitions = nil
 	}
 	return nil
 }

@@ -27,6 +27,9 @@ func (a *API) openStore(r *http.Request) (store *sdfs.Store, done func(error) er
 // transferBytes is about what a download buffers.
 const transferBytes = 1 << 20
 
+// maxDrainedBytes is how much of a refused upload is read so that its client gets the error.
+const maxDrainedBytes = 256 << 20
+
 // getFile sends a file of the store as it is.
 func (a *API) getFile(w http.ResponseWriter, r *http.Request) error {
 	store, done, err := a.openStore(r)
@@ -68,6 +71,9 @@ func (a *API) putFile(w http.ResponseWriter, r *http.Request) error {
 	memory := a.access.Memory().Reserve("upload")
 	defer memory.Release()
 	if err := memory.Grow(doors.UploadMemory(r.ContentLength)); err != nil {
+		if r.Header.Get("Expect") == "" { // such a client reads the response only after it has sent everything
+			_, _ = io.CopyN(io.Discard, r.Body, maxDrainedBytes)
+		}
 		return done(err)
 	}
 	mode := sdfs.MustNotExist

@@ -18,8 +18,8 @@ import (
 var patience = maxPause
 
 // pressureCheckInterval is how often an idle result checks whether the server is short of memory. If
-// so, it goes to disk early.
-const pressureCheckInterval = 100 * time.Millisecond
+// so, it goes to disk early. A client that fetches steadily does not pause this long.
+const pressureCheckInterval = time.Second
 
 // Limits on the rows on disk: of one result, and of all in the process.
 const (
@@ -113,7 +113,7 @@ func (p *pausedRows) add(b batch) {
 	defer p.mu.Unlock()
 	switch {
 	case p.err != nil:
-	case p.file.Size() > maxPausedBytes, totalPausedBytes.Load() > maxTotalPausedBytes:
+	case p.file.Size()-p.next > maxPausedBytes, totalPausedBytes.Load() > maxTotalPausedBytes:
 		p.err = errPaused
 	default:
 		before := p.file.Size()

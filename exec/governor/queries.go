@@ -51,7 +51,7 @@ func (g *Governor) Admit(ctx context.Context) (release func(), err error) {
 }
 
 // tryAdmit admits a query if the process stays below ceiling. The first query is always admitted:
-// waiting would not free the memory of one that is running.
+// with no query running, waiting would free nothing.
 func (g *Governor) tryAdmit(buffers *op.Reservation, size, ceiling int64) (ok bool, sampled <-chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
