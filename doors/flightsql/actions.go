@@ -185,12 +185,12 @@ func textOf(v messages.OptionValue) string {
 }
 
 // encodeOptions tells the options that setOptions has set.
-func (c *clientSession) encodeOptions() []byte {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+func (s *clientSession) encodeOptions() []byte {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	var answer messages.SessionOptions
-	for _, name := range slices.Sorted(maps.Keys(c.options)) {
-		answer.Options = append(answer.Options, messages.SessionOption{Name: name, Value: c.options[name]})
+	for _, name := range slices.Sorted(maps.Keys(s.options)) {
+		answer.Options = append(answer.Options, messages.SessionOption{Name: name, Value: s.options[name]})
 	}
 	return messages.Marshal(&answer)
 }
