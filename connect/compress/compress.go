@@ -46,8 +46,11 @@ func Open(in scan.Input, kind, display string) (scan.Input, error) {
 	} else if n > 0 && Detect(head[:n]) != kind {
 		return nil, damageError(gzip.ErrHeader, kind, display)
 	}
-	if in.Size() >= 0 { // on a pipe, waiting for more bytes could hold back the first rows
-		n, _ := in.ReadAt(head[:windowHeadBytes], 0) // the reader reports errors
+	if in.Size() >= 0 && (kind == Zstd || kind == Xz) { // on a pipe, waiting for more bytes could hold back the first rows
+		n, err := in.ReadAt(head[:windowHeadBytes], 0)
+		if err != nil && !errors.Is(err, io.EOF) {
+			return nil, scan.ReadError(err, display)
+		}
 		if err := scan.ClaimMemory("decompression window", declaredWindow(kind, head[:n])); err != nil {
 			return nil, connect.WithFile(err, display)
 		}
