@@ -23,6 +23,7 @@ var untyped = []string{
 	"give names to its parts with EXTEND", "a LET that uses another several times multiplies it", "is its closing quote missing?",
 	"a script is UTF-8 text: save it as that, unless this is the wrong file", "write the one that you mean in single quotes", "write it anew with CREATE OR REPLACE VIEW",
 	"leave it out, and have the servers find it in the file that their --secrets names", "end its name with /", "such as result.parquet", "such as totals.parquet", "name a file of the store",
+	"put the password into ~/.netrc or, on a cluster, into the servers' --secrets file",
 }
 
 // TestTypedHints types what hints advise. testdata/hints.txt has a refused query, its hint, and the query that follows the hint and must run.

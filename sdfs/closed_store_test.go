@@ -84,7 +84,8 @@ func TestBadNames(t *testing.T) {
 			if !errors.Is(err, ErrName) {
 				t.Errorf("%s(%q): %v", name, bad, err)
 			}
-		}, "Close", "List", "OpenFiles", "OpenLastGeneration", "Commit", "CombineOutputs", "CreateInFolder", "FinishWriters", "Restore") // they find none, or take other things
+		}, "Close", "List", "OpenFiles", "OpenLastGeneration", "Commit", "CombineOutputs", "CreateInFolder", "FinishWriters", "Restore", // they find none, or take other things
+			"OpenLeft", "Together", "CreatePart", "Detach") // deprecated names of the same methods
 		if got, err := readAllFiles(s); err != nil || !maps.Equal(got, want) {
 			t.Fatalf("%q: the store holds %s: %v", bad, sizes(got), err)
 		}
@@ -101,7 +102,7 @@ func TestCancelledCalls(t *testing.T) {
 		if !errors.Is(err, context.Canceled) && !errors.Is(err, ErrNotFound) { // which may be known before
 			t.Errorf("%s: %v", name, err)
 		}
-	}, "Close", "List", "OpenFiles", "Commit", "CombineOutputs") // they have it in memory, or nothing to do
+	}, "Close", "List", "OpenFiles", "Commit", "CombineOutputs", "Together") // they have it in memory, or nothing to do
 	if got, err := readAllFiles(s); err != nil || !maps.Equal(got, want) {
 		t.Errorf("the store holds %s: %v", sizes(got), err)
 	}

@@ -127,7 +127,7 @@ func TestRefusedStatements(t *testing.T) {
 		"FROM itself":             "itself: the view itself: the view itself reads itself",
 		"FROM setting":            "setting: the view setting has no query / write it anew with CREATE OR REPLACE VIEW",
 		"FROM wrong":              `wrong: the view wrong: no column "m" in t.csv / there are: k, n, at, l`,
-		"CREATE VIEW v AS FROM 't.csv' INTO 'u.csv'":                                   "FROM 't.csv' INTO 'u.csv': a view that ends with INTO has no rows to read / leave it out",
+		"CREATE VIEW v AS FROM 't.csv' INTO 'u.csv'":                                   "'u.csv': a view cannot write files with INTO / do that in the query that reads the view",
 		"CREATE VIEW v AS FROM 't.csv' FOLLOW":                                         "FROM 't.csv' FOLLOW: a view needs all rows of a table, and this one follows a source / name the query with LET",
 		"INSERT INTO few SELECT 1":                                                     "INSERT INTO few: a view takes no rows / INSERT INTO one of the tables that it reads",
 		"INSERT INTO folder SELECT 1":                                                  "INSERT INTO folder: the table is a folder of files / end the query with INTO 'folder/NAME.csv'",
