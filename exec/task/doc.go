@@ -7,7 +7,7 @@
 // in one process. The plan has three stages: scan, filter and first counts; final counts; writing. (A file of one split
 // needs only one.)
 //
-//   - 1: the session plans the statement, for which it opens the file, and runs the graph; engine/run_script.go,
+//   - 1: the session plans the statement, for which it opens the file, and runs the graph; engine/run_script.go, engine/run_query.go,
 //     engine/catalog.go
 //   - 2: Graph makes exchanges and operators, takes over the source that planning opened, starts the tasks, and commits in
 //     the end; exec/task/run_graph.go, exec/task/run_part.go, engine/places/session_opener.go
