@@ -56,7 +56,11 @@ func newCatalog(s *Session) *catalog {
 	e := s.engine
 	opener := places.NewSessionOpener(e.store, !e.cfg.NoPrograms)
 	opener.NoLocalFiles = s.job != nil && e.cfg.Remote // the disk is that of a server
-	return &catalog{opener: opener, session: s, budget: newPlanningBudget(s), jobs: e.cfg.Jobs, tables: map[string]*analyze.Table{}, userTables: map[bool][]pgcatalog.UserTable{}, streams: map[string]*plannedPipe{}, pipes: map[string]*tails.PipeTail{}}
+	return &catalog{
+		opener: opener, session: s, budget: newPlanningBudget(s), jobs: e.cfg.Jobs,
+		tables: map[string]*analyze.Table{}, userTables: map[bool][]pgcatalog.UserTable{},
+		streams: map[string]*plannedPipe{}, pipes: map[string]*tails.PipeTail{},
+	}
 }
 
 // close frees what planning has opened and no statement has taken over.

@@ -109,7 +109,7 @@ func (n *Node) identifyCaller(ctx context.Context) (who identity.Peer, token *st
 	return who, token, nil
 }
 
-// findToken looks up a token, or a ticket that stands for one. The role is None if the cluster does
+// findToken looks up a token, or a ticket that represents one. The role is None if the cluster does
 // not have it, and an error means that the text is malformed.
 func (n *Node) findToken(text string) (token state.Token, role identity.Role, err error) {
 	hash, isTicket := n.cfg.Certs.ReadTicket(text)

@@ -35,7 +35,11 @@ func (n *Node) startQueries(dialer wire.Dialer) {
 		QueryTimeout: n.cfg.QueryTime, QueryMemory: n.cfg.QueryMemory, TotalMemory: n.cfg.Memory, Governor: n.cfg.Governor, Alloc: n.cfg.Alloc, Logger: n.log,
 	})
 	n.stop.push(func() error { q.worker.Close(); return nil })
-	q.gateway = queryjobs.NewGateway(q.worker, queryjobs.GatewayConfig{Client: n.store.client, ConnectedContext: n.contact.connectedContext, ReadState: n.readState, RequireRole: requireRole, UserName: userName, CheckAccess: checkNotRevoked, OnBehalfOfCaller: n.onBehalfOfCaller})
+	q.gateway = queryjobs.NewGateway(q.worker, queryjobs.GatewayConfig{
+		Client: n.store.client, ConnectedContext: n.contact.connectedContext, ReadState: n.readState,
+		RequireRole: requireRole, UserName: userName, CheckAccess: checkNotRevoked,
+		OnBehalfOfCaller: n.onBehalfOfCaller,
+	})
 	n.stop.push(func() error { q.gateway.Close(); return nil })
 	scheduler := queryjobs.NewScheduler(n.coord, n.canGetWork, n.isStopping, q.gateway.UnloggedSlots, n.log)
 	n.stop.push(func() error { scheduler.Close(); return nil })

@@ -413,7 +413,9 @@ func (r *gatewayJob) runAttempt(j *state.Job) error {
 	if errors.As(err, new(*op.ExhaustedError)) {
 		ctx, cancel := r.detachedContext()
 		defer cancel()
-		return r.proposeEnd(ctx, state.Entry{Kind: state.JobEnd, Job: r.id, Attempt: j.Attempt, Outcome: state.Failed, Value: err.Error()}, nil)
+		return r.proposeEnd(ctx, state.Entry{
+			Kind: state.JobEnd, Job: r.id, Attempt: j.Attempt, Outcome: state.Failed, Value: err.Error(),
+		}, nil)
 	} else if err != nil {
 		return err
 	}

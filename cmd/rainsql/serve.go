@@ -93,7 +93,10 @@ func (f *serveFlags) serve(ctx context.Context) (err error) {
 	gov := governor.Start(memory)
 	defer gov.Close()
 	access.Budget = gov.Memory()
-	access.Engine = engine.New(engine.Config{Store: f.storeConfig(), MemoryLimit: memory, SharedMemory: gov.Memory(), Run: governedRunner(gov, memory)})
+	access.Engine = engine.New(engine.Config{
+		Store: f.storeConfig(), MemoryLimit: memory, SharedMemory: gov.Memory(),
+		Run: governedRunner(gov, memory),
+	})
 
 	requests, endRequests := context.WithCancel(context.Background())
 	defer endRequests()

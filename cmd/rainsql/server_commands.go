@@ -70,7 +70,10 @@ func (d *queryDoor) serveCommand(w http.ResponseWriter, r *http.Request) error {
 // describeSession tells a client which server it asks, and who it is there.
 func (d *queryDoor) describeSession(w http.ResponseWriter, r *http.Request) error {
 	who := doors.CallerOf(r.Context())
-	return httpapi.WriteJSON(w, sessionInfo{Cluster: true, Server: d.node.Load().Name(), User: who.Name, Role: who.Role, Version: thisBuild().version})
+	return httpapi.WriteJSON(w, sessionInfo{
+		Cluster: true, Server: d.node.Load().Name(), User: who.Name, Role: who.Role,
+		Version: thisBuild().version,
+	})
 }
 
 // sessionInfo is what GET /session answers.

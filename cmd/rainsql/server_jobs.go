@@ -17,7 +17,11 @@ func (f *serverFlags) runContinuousJob(ctx context.Context, job continuous.Job, 
 	if err := continuous.AdoptRestoredState(ctx, job, engine.ProgressFile); err != nil {
 		return fmt.Errorf("taking over the state from a backup: %w", err)
 	}
-	e := engine.New(engine.Config{Files: job.Store, Remote: true, MaxTasks: state.MaxSlots, Run: job.RunQuery, Parallelism: tasksForSlots(job.CountSlots()), NoPrograms: !f.programs, External: f.external, Log: f.cfg.Logger, SharedMemory: f.cfg.Governor.Memory()})
+	e := engine.New(engine.Config{
+		Files: job.Store, Remote: true, MaxTasks: state.MaxSlots, Run: job.RunQuery,
+		Parallelism: tasksForSlots(job.CountSlots()), NoPrograms: !f.programs, External: f.external,
+		Log: f.cfg.Logger, SharedMemory: f.cfg.Governor.Memory(),
+	})
 	err := e.RunJob(ctx, engine.Job{
 		Text: job.Text, Params: job.Params, Settings: job.Settings, Folder: job.Folder, Drain: job.Drain, Watch: job.NewFileWatcher,
 		Report: func(s engine.JobStatus) {

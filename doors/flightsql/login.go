@@ -34,7 +34,9 @@ func (s *server) authenticate(ctx context.Context, _ *tap.Info) (context.Context
 	if !ok {
 		return nil, status.Error(codes.Internal, "the call has no connection")
 	}
-	ctx, err := doors.Authenticate(ctx, s.access, doors.Credentials{Token: tokenOf(ctx), RemoteAddr: p.Addr.String(), LocalAddr: p.LocalAddr})
+	ctx, err := doors.Authenticate(ctx, s.access, doors.Credentials{
+		Token: tokenOf(ctx), RemoteAddr: p.Addr.String(), LocalAddr: p.LocalAddr,
+	})
 	return ctx, statusOf(err)
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 )
 
-// droppedMessage stands for a message that was skipped because the server had no memory for it. The
+// droppedMessage replaces a message that was skipped because the server had no memory for it. The
 // statement fails, and the connection stays usable.
 type droppedMessage struct {
 	pgproto3.Flush      // only to implement pgproto3.FrontendMessage
