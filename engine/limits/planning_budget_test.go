@@ -20,7 +20,7 @@ func TestPlanningCountsAgainstMemoryLimits(t *testing.T) {
 	for name, text := range map[string]string{
 		"parsing":   expand("SELECT 1 IN («#|,»)", 30_000),
 		"values":    expand("VALUES «(#, '"+strings.Repeat("x", 200)+"')|,»", 40_000),
-		"binding":   expand("FROM range(3) «EXTEND value + # AS a#| »", 500),
+		"binding":   expand("FROM range(3) EXTEND 0 AS a0 «EXTEND a@ + 1 AS a#| »", 500),
 		"recursion": wideRecursion,
 		"pivot":     "FROM range(900) SELECT repeat('x', 20000) || value::STRING AS k PIVOT count(*) FOR k",
 	} {

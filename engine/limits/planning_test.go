@@ -72,6 +72,10 @@ var growingQueries = []struct {
 	{"aliases", 300, "SELECT «value + # AS a#, a# + 1|,» FROM range(3)", false},
 	{"sets", 200, "FROM range(3) «SET value = value + #| »", false},
 	{"joins-comma", 20, "SELECT count(*) FROM range(3) t0 «, range(3) t#| » WHERE «t#.value = t@.value| AND »", false},
+	{"joins-star", 100, "SELECT * FROM range(3) t0 «JOIN range(3) t# ON t#.value = t0.value| »", false},
+	{"subqueries", 100, "SELECT «(SELECT #)|,»", false},
+	{"extends", 300, "FROM range(3) «EXTEND value + # AS a#| »", false},
+	{"aggregates-case", 300, "SELECT «sum(CASE WHEN value = # THEN 1 END)|,» FROM range(3)", false},
 	{"filters", 300, "FROM range(3) «FILTER value <> -#| »", false},
 	{"joins", 20, "SELECT count(*) FROM range(3) t0 «JOIN range(3) t# ON t#.value = t@.value| »", false},
 	{"joins-few", 9, "SELECT count(*) FROM range(3) t0 «JOIN range(3) t# ON t#.value = t@.value| »", false},
@@ -210,5 +214,15 @@ func TestLongListsKeepTheirRows(t *testing.T) {
 				t.Errorf("UNION ALL in %s: got\n%.500s\nwant\n%.500s", zone, got, want)
 			}
 		}
+	}
+}
+
+// A long run of EXTENDs shares projections, except where one reads the column of another.
+func TestLongRunOfExtends(t *testing.T) {
+	text := expand("FROM range(2) EXTEND 0 AS b0 «EXTEND value + # AS a# EXTEND a# AS c# EXTEND b@ + a# AS b#, (SELECT #) AS d#| » "+
+		"«EXTEND value * # AS e#| » SELECT a¶, b¶, c¶, d¶, e1, e¶", 100)
+	got, err := enginetest.Run(t, engine.Config{}, nil, "q", text)
+	if want := "a100,b100,c100,d100,e1,e100\n100,5050,100,100,0,0\n101,5150,101,100,1,100\n"; err != nil || got != want {
+		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
 }

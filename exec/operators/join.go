@@ -330,14 +330,21 @@ func (j *Join) emitPairs(ctx context.Context, b *op.Batch, out op.Output) (op.Fl
 	if n == 0 {
 		return op.More, nil
 	}
-	next := &op.Batch{Rows: n, Split: b.Split}
-	defer next.Release()
-	for _, at := range j.spec.Out {
+	// When each probe row has one partner, as in a join on a foreign key, its columns need no copy.
+	unchanged := b.Sel == nil && j.pairs.hasEachProbeRowOnce(b.Rows)
+	next := &op.Batch{Cols: make([]arrow.Array, len(j.spec.Out)), Rows: n, Split: b.Split}
+	var gathered []arrow.Array
+	defer func() { vec.ReleaseAll(gathered) }()
+	for i, at := range j.spec.Out {
+		if unchanged && at < len(j.spec.ProbeTypes) {
+			next.Cols[i] = b.Cols[at]
+			continue
+		}
 		col, err := j.gatherColumn(b, at)
 		if err != nil {
 			return op.Enough, err
 		}
-		next.Cols = append(next.Cols, col)
+		next.Cols[i], gathered = col, append(gathered, col)
 	}
 	j.pairs.reset()
 	return out.Push(ctx, next)

@@ -279,3 +279,16 @@ func (p *rowPairs) probeRows(sel []int32) []int32 {
 	}
 	return p.rows
 }
+
+// hasEachProbeRowOnce reports whether the probe rows of the pairs are 0 to rows-1, in order.
+func (p *rowPairs) hasEachProbeRowOnce(rows int) bool {
+	if len(p.probe) != rows {
+		return false
+	}
+	for i, row := range p.probe {
+		if int(row) != i {
+			return false
+		}
+	}
+	return true
+}

@@ -260,26 +260,25 @@ func isFinalStage(st *dag.Stage) bool {
 
 // leafGroups are the leaves in the order in which they must be read; those of one
 // group are read together.
-func (t *task) leafGroups() [][]*opNode { return t.leafGroupsUnder(len(t.nodes) - 1) }
+func (t *task) leafGroups() [][]*opNode { return t.appendLeafGroups(nil, len(t.nodes)-1) }
 
-func (t *task) leafGroupsUnder(at int) [][]*opNode {
+func (t *task) appendLeafGroups(groups [][]*opNode, at int) [][]*opNode {
 	inputs := t.stage.Ops[at].Inputs
 	if len(inputs) == 0 {
-		return [][]*opNode{{t.nodes[at]}}
+		return append(groups, []*opNode{t.nodes[at]})
 	}
-	var groups [][]*opNode
 	if order := t.stage.Ops[at].InputOrder(); order != nil {
 		for _, in := range order {
-			groups = append(groups, t.leafGroupsUnder(inputs[in])...)
+			groups = t.appendLeafGroups(groups, inputs[in])
 		}
 		return groups
 	}
 	// What an input waits for comes before the leaves that all inputs read together.
 	var together []*opNode
 	for _, in := range inputs {
-		under := t.leafGroupsUnder(in)
-		groups = append(groups, under[:len(under)-1]...)
-		together = append(together, under[len(under)-1]...)
+		groups = t.appendLeafGroups(groups, in)
+		last := len(groups) - 1
+		groups, together = groups[:last], append(together, groups[last]...)
 	}
 	return append(groups, together)
 }

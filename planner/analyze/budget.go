@@ -178,3 +178,11 @@ func (a *Analyzer) reservePlan(n logical.Node) {
 	}
 	a.reserve(logical.NodeBytes(n))
 }
+
+// reserveInsteadOf accounts for a node that replaces one that reservePlan has accounted for.
+func (a *Analyzer) reserveInsteadOf(old, replacement logical.Node) {
+	a.used.columns -= a.widths[old]
+	delete(a.widths, old)
+	a.reserve(-logical.NodeBytes(old))
+	a.reservePlan(replacement)
+}

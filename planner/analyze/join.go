@@ -46,7 +46,14 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 	}
 	var merged []logical.Item
 	// Appending in place keeps a chain of joins linear. Nothing else extends the left scope.
-	both := &scope{entries: append(t.scope.entries, right.scope.entries...), source: t.scope.source, rowless: append(slices.Clone(t.scope.rowless), right.scope.rowless...)}
+	both := &scope{
+		entries: append(t.scope.entries, right.scope.entries...),
+		source:  t.scope.source,
+		rowless: slices.Concat(t.scope.rowless, right.scope.rowless),
+	}
+	if j.Kind.Pairs() {
+		both.index, t.scope.index = t.scope.index, nil
+	}
 	switch {
 	case len(v.Using) > 0:
 		both, merged = a.bindUsing(t, right, j, v.Using)

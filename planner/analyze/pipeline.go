@@ -34,9 +34,16 @@ func (a *Analyzer) bindPipeline(p *ast.Pipeline) *boundTable {
 		if steps := a.streamVerbs(t, v); steps != nil {
 			v, verbs = steps[0], append(steps[1:], verbs...)
 		}
+		if _, ok := v.(*ast.Extend); !ok {
+			t.extends = nil
+		}
 		next := *t
 		switch v := v.(type) {
 		case *ast.Filter, *ast.Sort, *ast.Limit, *ast.Tee, *ast.Assert: // they leave the names as they are
+		case *ast.Extend: // it only appends, so the scope of an EXTEND before it needs no copy
+			if t.extends == nil {
+				next.scope = t.scope.clone()
+			}
 		case *ast.Join:
 			if v.Asof { // bindJoin makes a new scope
 				next.scope = t.scope.clone()
@@ -56,6 +63,7 @@ func (a *Analyzer) bindPipeline(p *ast.Pipeline) *boundTable {
 		t.dropDeadColumns()
 		a.reservePlan(t.node)
 	}
+	t.extends = nil
 	a.reservePlan(t.node)
 	return t
 }
@@ -206,18 +214,6 @@ func (a *Analyzer) bindTransform(t *boundTable, v *ast.Transform) {
 	if v.Distinct {
 		a.bindDistinct(t, &ast.Distinct{Span: v.Span})
 	}
-}
-
-func (a *Analyzer) bindExtend(t *boundTable, v *ast.Extend) {
-	for _, it := range v.Items {
-		if it.Star != nil {
-			a.errorf(it, "", "EXTEND keeps every column as it is")
-			return
-		}
-	}
-	entries, items := a.bindItems(t, v.Items, "EXTEND")
-	t.node = extendNode(t.node, items)
-	t.scope.entries = append(t.scope.entries, entries...)
 }
 
 func (a *Analyzer) bindSet(t *boundTable, v *ast.Set) {

@@ -36,7 +36,8 @@ type scope struct {
 
 // nameIndex finds entries by their folded names where there are many.
 type nameIndex struct {
-	of      []scopeEntry
+	of      []scopeEntry // the entries at the latest lookup; appending to them keeps the index valid
+	added   int          // how many of them are in the maps
 	tables  map[string]bool
 	at      map[qualifiedName][]int // nil until there have been enough lookups to pay for it
 	lookups int
@@ -53,22 +54,24 @@ func (s *scope) indexed() *nameIndex {
 	if len(s.entries) <= fewNames {
 		return nil
 	}
-	if s.index == nil || len(s.index.of) != len(s.entries) || &s.index.of[0] != &s.entries[0] {
-		s.index = &nameIndex{of: s.entries}
+	if s.index == nil || !logical.SharesPrefix(s.entries, s.index.of) {
+		s.index = &nameIndex{}
 	}
 	x := s.index
+	x.of = s.entries
 	if x.lookups++; x.lookups <= fewNames {
 		return nil
 	}
 	if x.at == nil {
 		x.at, x.tables = make(map[qualifiedName][]int, len(s.entries)), map[string]bool{}
-		for i, e := range s.entries {
-			bare, table := qualifiedName{name: foldName(e.name)}, foldName(e.table)
-			x.at[bare], x.tables[foldCase(e.table)] = append(x.at[bare], i), true
-			if table != "" {
-				key := qualifiedName{table, bare.name}
-				x.at[key] = append(x.at[key], i)
-			}
+	}
+	for ; x.added < len(s.entries); x.added++ {
+		e := &s.entries[x.added]
+		bare, table := qualifiedName{name: foldName(e.name)}, foldName(e.table)
+		x.at[bare], x.tables[foldCase(e.table)] = append(x.at[bare], x.added), true
+		if table != "" {
+			key := qualifiedName{table, bare.name}
+			x.at[key] = append(x.at[key], x.added)
 		}
 	}
 	return x

@@ -17,11 +17,12 @@ import (
 
 // boundTable is a pipeline bound so far.
 type boundTable struct {
-	node   logical.Node
-	flow   streamFlow
-	scope  *scope
-	target *logical.Target // set by INTO
-	sorted bool            // a SORT holds
+	node    logical.Node
+	flow    streamFlow
+	scope   *scope
+	target  *logical.Target // set by INTO
+	sorted  bool            // a SORT holds
+	extends *extendChain    // nil unless the previous verb was EXTEND
 }
 
 func unknownTable() *boundTable {

@@ -60,6 +60,7 @@ type builder struct {
 	shared       map[int]*stageOutput // the tables that several places read
 	sharedInputs map[int]logical.Node // of plan.Shared, by ID
 	sizes        *logical.Sizes
+	probeTypes   chainTypes
 	edges        int
 	err          error
 }
@@ -113,19 +114,28 @@ func (b *builder) positionOf(s *stageOutput, id int, name string) int {
 
 // columnIndex finds columns by id where there are many.
 type columnIndex struct {
-	of []logical.Column
-	at map[int]int
+	of      []logical.Column
+	at      map[int]int // nil until there have been enough lookups to pay for it
+	lookups int
 }
 
-// fewColumns are found soonest one after the other.
+// fewColumns is the number of columns, and of lookups, up to which a linear search is cheaper.
 const fewColumns = 32
 
 func (s *stageOutput) position(id int) int {
-	if len(s.cols) <= fewColumns {
-		return slices.IndexFunc(s.cols, func(c logical.Column) bool { return c.ID == id })
+	if len(s.cols) > fewColumns && (len(s.index.of) != len(s.cols) || &s.index.of[0] != &s.cols[0]) {
+		s.index = columnIndex{of: s.cols}
 	}
-	if len(s.index.of) != len(s.cols) || &s.index.of[0] != &s.cols[0] {
-		s.index = columnIndex{of: s.cols, at: make(map[int]int, len(s.cols))}
+	if s.index.lookups++; len(s.cols) <= fewColumns || s.index.lookups <= fewColumns {
+		for i := range s.cols {
+			if s.cols[i].ID == id {
+				return i
+			}
+		}
+		return -1
+	}
+	if s.index.at == nil {
+		s.index.at = make(map[int]int, len(s.cols))
 		for i, c := range slices.Backward(s.cols) { // the first of an id counts
 			s.index.at[c.ID] = i
 		}

@@ -2,8 +2,10 @@ package dag
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -27,25 +29,64 @@ func (b *builder) buildJoin(n *logical.Join) *stageOutput {
 		spec.NullSafe = append(spec.NullSafe, k.NullSafe)
 	}
 	spec.Probe, spec.Build = b.computeColumns(p.probe, p.probeKeys), b.computeColumns(p.build, p.buildKeys)
-	spec.ProbeTypes, spec.BuildTypes = typesOf(p.probe.cols), typesOf(p.build.cols)
+	spec.ProbeTypes, spec.BuildTypes = b.probeTypes.of(p.probe.cols), typesOf(p.build.cols)
 	s := b.exchangeSides(p, spec)
-	s.cols = append(append([]logical.Column(nil), p.probe.cols...), p.build.cols...)
 	if n.Residual != nil {
+		s.cols = slices.Concat(p.probe.cols, p.build.cols)
 		cond := b.bindColumns(s, n.Residual)
 		spec.Residual = &cond
 	}
-	if !p.kind.Pairs() {
-		s.cols = p.probe.cols
-		if n.Mark != nil {
-			s.cols = append(append([]logical.Column(nil), p.probe.cols...), *n.Mark)
-		}
+	var added []logical.Column // follow the probe side's columns
+	switch {
+	case p.kind.Pairs():
+		added = p.build.cols
+	case n.Mark != nil:
+		added = []logical.Column{*n.Mark}
 	}
-	spec.Out, s.cols = b.positions(s, n.Columns()), n.Columns()
+	s.cols = n.Columns()
+	if spec.Out = positionsInOrder(s.cols, p.probe.cols, added); spec.Out == nil {
+		spec.Out = b.positions(&stageOutput{cols: slices.Concat(p.probe.cols, added)}, s.cols)
+	}
 	if s.placed {
 		spec.Out = append(spec.Out, len(p.probe.cols)-1)
-		s.cols = append(s.cols, positionColumn)
+		s.cols = append(slices.Clip(s.cols), positionColumn)
 	}
 	return s
+}
+
+// chainTypes converts the columns along a chain of joins to types, each column only once.
+type chainTypes struct {
+	cols   []logical.Column // of the previous call
+	types  []types.Type
+	buffer logical.PrefixBuffer[types.Type]
+}
+
+func (c *chainTypes) of(cols []logical.Column) []types.Type {
+	if logical.SharesPrefix(cols, c.cols) {
+		c.types = c.buffer.Extend(c.types, typesOf(cols[len(c.cols):])...)
+	} else {
+		c.types = typesOf(cols)
+	}
+	c.cols = cols
+	return c.types
+}
+
+// positionsInOrder returns the positions of cols in first followed by second, or nil if they are not
+// in that order. It needs no index, which would dominate the planning of a long chain of joins.
+func positionsInOrder(cols, first, second []logical.Column) []int {
+	out := make([]int, 0, len(cols))
+	for offset, side := range [][]logical.Column{first, second} {
+		offset *= len(first)
+		for i := range side {
+			if len(out) < len(cols) && side[i].ID == cols[len(out)].ID {
+				out = append(out, offset+i)
+			}
+		}
+	}
+	if len(out) < len(cols) {
+		return nil
+	}
+	return out
 }
 
 // chooseSides chooses the side that is held: the smaller table, where the kind leaves the
@@ -72,42 +113,39 @@ func (b *builder) chooseSides(n *logical.Join) *plannedJoin {
 // computeColumns returns the positions of expressions, as new columns where they are none yet.
 func (b *builder) computeColumns(s *stageOutput, exprs []expr.Expr) []int {
 	out := make([]int, len(exprs))
-	p := &Project{Exprs: []Expr{}, Names: []string{}}
-	for i, c := range s.cols {
-		p.Exprs = append(p.Exprs, Expr{&expr.Column{ID: i, Name: c.Name, T: c.Type}})
-		p.Names = append(p.Names, c.Name)
-	}
-	cols := append([]logical.Column(nil), s.cols...)
+	var computed []Expr
 	for i, e := range exprs {
-		e := b.bindColumns(s, e)
-		if c, ok := e.Expr.(*expr.Column); ok {
+		bound := b.bindColumns(s, e)
+		if c, ok := bound.Expr.(*expr.Column); ok {
 			out[i] = c.ID
 			continue
 		}
-		out[i] = len(cols)
-		name := fmt.Sprintf("key %d", i+1)
-		p.Exprs, p.Names = append(p.Exprs, e), append(p.Names, name)
-		cols = append(cols, logical.Column{ID: -1, Name: name, Type: e.Type()})
+		out[i], computed = len(s.cols)+len(computed), append(computed, bound)
 	}
-	if len(cols) > len(s.cols) {
-		if s.placed { // the position stays behind all others
-			swap := func(i, j int) {
-				p.Exprs[i], p.Exprs[j] = p.Exprs[j], p.Exprs[i]
-				p.Names[i], p.Names[j] = p.Names[j], p.Names[i]
-				cols[i], cols[j] = cols[j], cols[i]
-			}
-			last := len(cols) - 1
-			position := len(s.cols) - 1
-			swap(position, last)
-			for i := range out {
-				if out[i] == last {
-					out[i] = position
-				}
-			}
+	if len(computed) == 0 {
+		return out
+	}
+	p := &Project{Names: namesOf(s.cols)}
+	for i, c := range s.cols {
+		p.Exprs = append(p.Exprs, Expr{&expr.Column{ID: i, Name: c.Name, T: c.Type}})
+	}
+	p.Exprs = append(p.Exprs, computed...)
+	cols := slices.Clone(s.cols)
+	for i, at := range out {
+		if at >= len(s.cols) {
+			name := fmt.Sprintf("key %d", i+1)
+			p.Names, cols = append(p.Names, name), append(cols, logical.Column{ID: -1, Name: name, Type: p.Exprs[at].Type()})
 		}
-		s.addOperator(p)
-		s.cols = cols
 	}
+	if s.placed { // the row's position stays the last column
+		position, last := len(s.cols)-1, len(cols)-1
+		p.Exprs[position], p.Exprs[last] = p.Exprs[last], p.Exprs[position]
+		p.Names[position], p.Names[last] = p.Names[last], p.Names[position]
+		cols[position], cols[last] = cols[last], cols[position]
+		out[slices.Index(out, last)] = position
+	}
+	s.addOperator(p)
+	s.cols = cols
 	return out
 }
 

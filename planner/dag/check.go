@@ -6,6 +6,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/planner/logical"
 )
 
 // Bounds of a graph, far above those that a planner makes.
@@ -57,6 +58,7 @@ type edgeEnd struct {
 }
 
 type graphChecker struct {
+	joined   logical.PrefixBuffer[types.Type]
 	g        *Graph
 	edges    map[int]edgeEnd
 	arriving map[int][]types.Type

@@ -39,26 +39,34 @@ func (c *graphChecker) checkJoin(s *Join, probe, build []types.Type) ([]types.Ty
 			return nil, fmt.Errorf("a join of %s with %s", probe[p], build[s.Build[i]])
 		}
 	}
-	both := slices.Concat(probe, build)
 	if s.Residual != nil {
-		if err := c.checkCondition(s.Residual, both); err != nil {
+		if err := c.checkCondition(s.Residual, slices.Concat(probe, build)); err != nil {
 			return nil, err
 		}
 	}
+	var added []types.Type // follow the probe side's columns
 	switch {
+	case s.Kind.Pairs():
+		added = build
 	case s.Kind == MarkJoin:
-		both = slices.Concat(probe, []types.Type{types.BOOL})
-	case !s.Kind.Pairs():
-		both = probe
+		added = []types.Type{types.BOOL}
 	}
-	if err := checkPositions(s.Out, len(both)); err != nil {
+	if err := checkPositions(s.Out, len(probe)+len(added)); err != nil {
 		return nil, err
 	}
-	out := make([]types.Type, len(s.Out))
-	for i, at := range s.Out {
-		out[i] = both[at]
+	same := 0 // leading columns that are passed on in place
+	for same < min(len(probe), len(s.Out)) && s.Out[same] == same {
+		same++
 	}
-	return out, nil
+	rest := make([]types.Type, 0, len(s.Out)-same)
+	for _, at := range s.Out[same:] {
+		if at < len(probe) {
+			rest = append(rest, probe[at])
+		} else {
+			rest = append(rest, added[at-len(probe)])
+		}
+	}
+	return c.joined.Extend(probe[:same], rest...), nil
 }
 
 func describeJoin(s *Join, probe, build []string) string {

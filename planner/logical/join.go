@@ -93,10 +93,19 @@ func ReadsOnly(e expr.Expr, n Node) bool {
 
 // hasColumn searches a chain of joins from its end, without listing the columns of the whole chain.
 func hasColumn(n Node, id int) bool {
-	if j, ok := n.(*Join); ok && j.Out == nil {
-		return j.Kind.Pairs() && hasColumn(j.Right, id) || j.Mark != nil && j.Mark.ID == id || hasColumn(j.Left, id)
+	for j, ok := n.(*Join); ok && j.Out == nil; j, ok = n.(*Join) {
+		if j.Kind.Pairs() && hasColumn(j.Right, id) || j.Mark != nil && j.Mark.ID == id {
+			return true
+		}
+		n = j.Left
 	}
-	return slices.ContainsFunc(n.Columns(), func(c Column) bool { return c.ID == id })
+	cols := n.Columns()
+	for i := range cols {
+		if cols[i].ID == id {
+			return true
+		}
+	}
+	return false
 }
 
 // newKey makes l = r a key, if both have one type or become it without fail.

@@ -18,14 +18,16 @@ func pruneColumns(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	out.Shared = make([]*logical.Shared, len(plan.Shared))
 	for i := len(plan.Shared) - 1; i >= 0; i-- { // those that read it come after it
 		sh := *plan.Shared[i]
-		sh.Input = p.prune(sh.Input, p.shared[sh.ID])
+		sh.Input = p.prune(sh.Input, p.neededOfShared(sh.ID))
 		out.Shared[i] = &sh
 	}
 	return &out
 }
 
-// columnPruner collects what all places that read a shared table need of it.
-type columnPruner struct{ shared map[int]columnSet }
+type columnPruner struct {
+	shared map[int]columnSet // what the readers of each shared table need
+	joined logical.PrefixBuffer[logical.Column]
+}
 
 // columnSet is a set of columns.
 type columnSet map[int]bool
@@ -60,11 +62,29 @@ func (s columnSet) with(more func(columnSet)) columnSet {
 	return out
 }
 
-func columnsIn(cols []logical.Column, needed columnSet) []logical.Column {
-	out := []logical.Column{}
-	for _, c := range cols {
-		if needed[c.ID] {
-			out = append(out, c)
+func (s columnSet) set(id int, member bool) {
+	if member {
+		s[id] = true
+	} else {
+		delete(s, id)
+	}
+}
+
+func (s columnSet) hasAll(cols []logical.Column) bool {
+	for i := range cols {
+		if !s[cols[i].ID] {
+			return false
+		}
+	}
+	return true
+}
+
+// filter returns those of cols that are in the set. The result is never nil.
+func (s columnSet) filter(cols []logical.Column) []logical.Column {
+	out := make([]logical.Column, 0, min(len(cols), len(s)))
+	for i := range cols {
+		if s[cols[i].ID] {
+			out = append(out, cols[i])
 		}
 	}
 	return out
@@ -77,7 +97,7 @@ func (p *columnPruner) prune(n logical.Node, needed columnSet) logical.Node {
 		return pruneScan(n, needed)
 	case *logical.Range:
 		out := *n
-		out.Out = columnsIn(n.Out, needed)
+		out.Out = needed.filter(n.Out)
 		return &out
 	case *logical.Nexmark:
 		out := &logical.Nexmark{Table: n.Table}
@@ -97,7 +117,7 @@ func (p *columnPruner) prune(n logical.Node, needed columnSet) logical.Node {
 		}
 		return &out
 	case *logical.Empty:
-		return &logical.Empty{Out: columnsIn(n.Out, needed)}
+		return &logical.Empty{Out: needed.filter(n.Out)}
 	case *logical.Filter:
 		return withInput(n, p.prune(n.Input, needed.with(func(s columnSet) { s.addColumnsOf(n.Cond) })))
 	case *logical.Project:
@@ -143,7 +163,7 @@ func (p *columnPruner) prune(n logical.Node, needed columnSet) logical.Node {
 	case *logical.Unnest:
 		below := needed.with(func(s columnSet) { s.addColumnsOf(n.List) })
 		out := *n
-		out.Out = columnsIn(n.KeptColumns(), needed) // above all not the list itself, once for each of its elements
+		out.Out = needed.filter(n.KeptColumns()) // above all not the list itself, once for each of its elements
 		return withInput(&out, p.prune(n.Input, below))
 	case *logical.Exec:
 		below := columnSet{}
@@ -230,34 +250,61 @@ func (p *columnPruner) pruneSetOp(n *logical.SetOp, needed columnSet) logical.No
 }
 
 func (p *columnPruner) pruneJoin(n *logical.Join, needed columnSet) logical.Node {
-	below := needed.with(func(s columnSet) {
-		s.addColumnsOf(n.Residual)
-		for _, k := range n.Keys {
-			s.addColumnsOf(k.Left)
-			s.addColumnsOf(k.Right)
+	// needed is changed in place and restored, because a copy for each join of a chain is quadratic.
+	previous := map[int]bool{}
+	setNeeded := func(id int, value bool) {
+		if _, saved := previous[id]; !saved {
+			previous[id] = needed[id]
 		}
-	})
-	out := *n
-	out.Right = p.prune(n.Right, below)
-	for _, c := range out.Right.Columns() { // otherwise the set grows along a chain of joins
-		delete(below, c.ID)
+		needed.set(id, value)
 	}
-	out.Left = p.prune(n.Left, below)
-	out.Out = columnsIn(out.Columns(), needed)
+	for _, e := range logical.Exprs(n) {
+		for _, id := range expr.Columns(e) {
+			setNeeded(id, true)
+		}
+	}
+	out := *n
+	out.Right = p.prune(n.Right, needed)
+	for _, c := range out.Right.Columns() { // otherwise the set grows along a chain of joins
+		setNeeded(c.ID, false)
+	}
+	out.Left = p.prune(n.Left, needed)
+	for id, value := range previous {
+		needed.set(id, value)
+	}
+	var added []logical.Column // follow the left side's columns
+	switch {
+	case n.Kind.Pairs():
+		added = out.Right.Columns()
+	case n.Mark != nil:
+		added = []logical.Column{*n.Mark}
+	}
+	switch left := out.Left.Columns(); {
+	case n.Out != nil:
+		out.Out = needed.filter(n.Out)
+	case len(left) > 0 && needed.hasAll(left):
+		out.Out = p.joined.Extend(left, needed.filter(added)...)
+	default:
+		out.Out = append(needed.filter(left), needed.filter(added)...)
+	}
 	return &out
 }
 
 func (p *columnPruner) pruneShared(n *logical.SharedScan, needed columnSet) logical.Node {
 	out := *n
 	out.Out = []logical.SharedColumn{}
-	if p.shared[n.ID] == nil {
-		p.shared[n.ID] = columnSet{}
-	}
 	for _, c := range n.Out {
 		if needed[c.ID] {
 			out.Out = append(out.Out, c)
-			p.shared[n.ID][c.From] = true
+			p.neededOfShared(n.ID)[c.From] = true
 		}
 	}
 	return &out
+}
+
+func (p *columnPruner) neededOfShared(id int) columnSet {
+	if p.shared[id] == nil {
+		p.shared[id] = columnSet{}
+	}
+	return p.shared[id]
 }
