@@ -9,11 +9,12 @@
 package api
 
 import (
-	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
-	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
+
+	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
+	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
 )
 
 const (
@@ -82,8 +83,9 @@ type CreateStreamRequest struct {
 	Text          string                 `protobuf:"bytes,3,opt,name=text,proto3" json:"text,omitempty"` // of the pipeline, all of it
 	Params        map[string]string      `protobuf:"bytes,4,rep,name=params,proto3" json:"params,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	Settings      map[string]string      `protobuf:"bytes,5,rep,name=settings,proto3" json:"settings,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	Same          bool                   `protobuf:"varint,6,opt,name=same,proto3" json:"same,omitempty"`       // a job of this name is as well if text, parameters and settings are the same
-	Replace       bool                   `protobuf:"varint,7,opt,name=replace,proto3" json:"replace,omitempty"` // a job of this name goes on with the text, parameters and settings
+	Same          bool                   `protobuf:"varint,6,opt,name=same,proto3" json:"same,omitempty"`                                     // a job of this name is as well if text, parameters and settings are the same
+	Replace       bool                   `protobuf:"varint,7,opt,name=replace,proto3" json:"replace,omitempty"`                               // a job of this name goes on with the text, parameters and settings
+	WithoutAdmin  bool                   `protobuf:"varint,8,opt,name=without_admin,json=withoutAdmin,proto3" json:"without_admin,omitempty"` // the job gets the rights of the role write, even if an admin creates it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -163,6 +165,13 @@ func (x *CreateStreamRequest) GetSame() bool {
 func (x *CreateStreamRequest) GetReplace() bool {
 	if x != nil {
 		return x.Replace
+	}
+	return false
+}
+
+func (x *CreateStreamRequest) GetWithoutAdmin() bool {
+	if x != nil {
+		return x.WithoutAdmin
 	}
 	return false
 }
@@ -482,6 +491,7 @@ type StreamInfo struct {
 	Clashes       []string               `protobuf:"bytes,19,rep,name=clashes,proto3" json:"clashes,omitempty"`                                // each a sentence about its files and those of another job; only in a list of all jobs
 	Tables        []string               `protobuf:"bytes,20,rep,name=tables,proto3" json:"tables,omitempty"`                                  // the files that it writes anew in each epoch; only there
 	Drains        bool                   `protobuf:"varint,17,opt,name=drains,proto3" json:"drains,omitempty"`                                 // it is to end, also where it waits or fails
+	WithoutAdmin  bool                   `protobuf:"varint,21,opt,name=without_admin,json=withoutAdmin,proto3" json:"without_admin,omitempty"` // it has the rights of the role write; not in a list
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -652,6 +662,13 @@ func (x *StreamInfo) GetTables() []string {
 func (x *StreamInfo) GetDrains() bool {
 	if x != nil {
 		return x.Drains
+	}
+	return false
+}
+
+func (x *StreamInfo) GetWithoutAdmin() bool {
+	if x != nil {
+		return x.WithoutAdmin
 	}
 	return false
 }
@@ -841,7 +858,7 @@ var File_streams_proto protoreflect.FileDescriptor
 
 const file_streams_proto_rawDesc = "" +
 	"\n" +
-	"\rstreams.proto\x12\x12rainsql.cluster.v1\x1a\rcluster.proto\"\x95\x03\n" +
+	"\rstreams.proto\x12\x12rainsql.cluster.v1\x1a\rcluster.proto\"\xba\x03\n" +
 	"\x13CreateStreamRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -849,7 +866,8 @@ const file_streams_proto_rawDesc = "" +
 	"\x06params\x18\x04 \x03(\v23.rainsql.cluster.v1.CreateStreamRequest.ParamsEntryR\x06params\x12Q\n" +
 	"\bsettings\x18\x05 \x03(\v25.rainsql.cluster.v1.CreateStreamRequest.SettingsEntryR\bsettings\x12\x12\n" +
 	"\x04same\x18\x06 \x01(\bR\x04same\x12\x18\n" +
-	"\areplace\x18\a \x01(\bR\areplace\x1a9\n" +
+	"\areplace\x18\a \x01(\bR\areplace\x12#\n" +
+	"\rwithout_admin\x18\b \x01(\bR\fwithoutAdmin\x1a9\n" +
 	"\vParamsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a;\n" +
@@ -875,7 +893,7 @@ const file_streams_proto_rawDesc = "" +
 	"\n" +
 	"now_micros\x18\x02 \x01(\x03R\tnowMicros\x12\x12\n" +
 	"\x04note\x18\x03 \x01(\tR\x04note\x12\x16\n" +
-	"\x06silent\x18\x04 \x03(\tR\x06silent\"\x97\x06\n" +
+	"\x06silent\x18\x04 \x03(\tR\x06silent\"\xbc\x06\n" +
 	"\n" +
 	"StreamInfo\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
@@ -898,7 +916,8 @@ const file_streams_proto_rawDesc = "" +
 	"\rfailed_driver\x18\x12 \x01(\tR\ffailedDriver\x12\x18\n" +
 	"\aclashes\x18\x13 \x03(\tR\aclashes\x12\x16\n" +
 	"\x06tables\x18\x14 \x03(\tR\x06tables\x12\x16\n" +
-	"\x06drains\x18\x11 \x01(\bR\x06drains\x1a9\n" +
+	"\x06drains\x18\x11 \x01(\bR\x06drains\x12#\n" +
+	"\rwithout_admin\x18\x15 \x01(\bR\fwithoutAdmin\x1a9\n" +
 	"\vParamsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a;\n" +

@@ -154,7 +154,7 @@ func jobInfo(s *state.State, job *state.ContinuousJob) *api.StreamInfo {
 // fullJobInfo returns a job with everything that the log has.
 func fullJobInfo(s *state.State, job *state.ContinuousJob) *api.StreamInfo {
 	m := jobInfo(s, job)
-	m.Params, m.Settings = job.Spec.Params, job.Spec.Settings
+	m.Params, m.Settings, m.WithoutAdmin = job.Spec.Params, job.Spec.Settings, !job.Spec.Programs
 	return m
 }
 

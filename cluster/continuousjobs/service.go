@@ -38,7 +38,7 @@ func (s *Service) Create(ctx context.Context, req *api.CreateStreamRequest) (*ap
 	}
 	spec := state.ContinuousJobSpec{
 		Name: req.GetName(), User: s.UserName(ctx), Text: req.GetText(), Params: req.GetParams(), Settings: req.GetSettings(),
-		Programs: s.RequireRole(ctx, identity.Admin) == nil,
+		Programs: !req.GetWithoutAdmin() && s.RequireRole(ctx, identity.Admin) == nil,
 	}
 	if len(req.GetKey()) != len(state.ID{}) {
 		return nil, status.Error(codes.InvalidArgument, "the key of a request has 16 bytes")

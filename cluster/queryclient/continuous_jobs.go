@@ -26,6 +26,12 @@ func (c ContinuousJobs) Create(ctx context.Context, name, text string, params, s
 	return err
 }
 
+// CreateWithoutAdmin is Create for a job that gets only the rights of the role write, whoever creates it.
+func (c ContinuousJobs) CreateWithoutAdmin(ctx context.Context, name, text string, params, settings map[string]string) error {
+	_, err := c.create(ctx, &api.CreateStreamRequest{Name: name, Text: text, Params: params, Settings: settings, WithoutAdmin: true})
+	return err
+}
+
 // Replace changes the text, parameters and settings of the job of a name, which goes on. If there is none, it is created.
 func (c ContinuousJobs) Replace(ctx context.Context, name, text string, params, settings map[string]string) error {
 	_, err := c.create(ctx, &api.CreateStreamRequest{Name: name, Text: text, Params: params, Settings: settings, Replace: true})

@@ -37,7 +37,7 @@ type ContinuousJobSpec struct {
 	User             string
 	Text             string // of the pipeline, all of it
 	Params, Settings map[string]string
-	Programs         bool // its creator may have servers run programs
+	Programs         bool // it has the rights of an admin: it may run programs and change system files
 }
 
 // WantedJobState is the state in which a continuous job should be. The numbers are part of the log's format.

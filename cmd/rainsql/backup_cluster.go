@@ -54,6 +54,8 @@ type savedJob struct {
 	Params   map[string]string `json:"params,omitempty"`
 	Settings map[string]string `json:"settings,omitempty"`
 	Paused   bool              `json:"paused,omitempty"`
+	// WithoutAdmin keeps a writer's job from gaining the rights of the admin who restores it.
+	WithoutAdmin bool `json:"without_admin,omitempty"`
 }
 
 // saveCluster writes settings, tokens and jobs of a cluster into the folder of a backup. Tokens are for admins only: without that role notice says that they are left out.
@@ -88,7 +90,10 @@ func saveCluster(ctx context.Context, c *client.Client, dir string, made time.Ti
 		if err != nil {
 			return err
 		}
-		saved.Jobs = append(saved.Jobs, savedJob{ID: full.GetId(), Name: full.GetName(), Text: full.GetText(), Params: full.GetParams(), Settings: full.GetSettings(), Paused: full.GetStatus() == "paused"})
+		saved.Jobs = append(saved.Jobs, savedJob{
+			ID: full.GetId(), Name: full.GetName(), Text: full.GetText(), Params: full.GetParams(), Settings: full.GetSettings(),
+			Paused: full.GetStatus() == "paused", WithoutAdmin: full.GetWithoutAdmin(),
+		})
 	}
 	text, err := json.MarshalIndent(saved, "", "  ")
 	if err != nil {
@@ -219,7 +224,11 @@ func (r clusterRestorer) restoreJob(ctx context.Context, job savedJob, before, n
 	if _, err := r.to.WriteAll(ctx, list, sdfs.WriteOptions{}); err != nil {
 		return err
 	}
-	if err := jobs.Create(ctx, job.Name, job.Text, job.Params, job.Settings); err != nil {
+	create := jobs.Create
+	if job.WithoutAdmin {
+		create = jobs.CreateWithoutAdmin
+	}
+	if err := create(ctx, job.Name, job.Text, job.Params, job.Settings); err != nil {
 		var refusal *state.Refusal
 		if errors.As(err, &refusal) && len(list) > 0 { // else a later job of this name would take the state
 			names := make([]string, len(list))

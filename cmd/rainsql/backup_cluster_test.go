@@ -2,6 +2,7 @@ package main
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -22,7 +23,10 @@ func TestRestoreCluster(t *testing.T) {
 		addr := serversWith(t, t.TempDir(), func(c *node.Config) { c.Certs, c.Streams = certs, (&serverFlags{}).runContinuousJob }, "n1")[0]
 		return func(want int, args ...string) string {
 			t.Helper()
-			code, out, errs := invoke(t, "", append(args, "--connect", addr, "--certs", "certs/boss")...)
+			if !slices.Contains(args, "--certs") {
+				args = append(args, "--certs", "certs/boss")
+			}
+			code, out, errs := invoke(t, "", append(args, "--connect", addr)...)
 			if code != want {
 				t.Fatal(args, code, errs)
 			}
@@ -46,7 +50,10 @@ func TestRestoreCluster(t *testing.T) {
 	secret := strings.TrimSpace(first(0, "token", "add", "reports", "--role", "read"))
 	first(0, "set", "replicas", "2")
 	first(0, "fs", "put", "in.csv", "in.csv")
-	first(0, "-c", "CREATE JOB rows AS FROM 'in.csv' FOLLOW INTO 'rows.csv'")
+	if code, _, errs := invoke(t, "", "cert", "client", "loader", "--role", "write"); code != 0 {
+		t.Fatal(errs)
+	}
+	first(0, "-c", "CREATE JOB rows AS FROM 'in.csv' FOLLOW INTO 'rows.csv'", "--certs", "certs/loader")
 	first(0, "-c", "CREATE JOB sums AS FROM 'in.csv' FOLLOW AGGREGATE sum(n) AS total INTO 'sums.csv'")
 	waitFor(first, "rows.csv", "n\n1\n2\n")
 	waitFor(first, "sums.csv", "total\n3\n")
@@ -74,5 +81,16 @@ func TestRestoreCluster(t *testing.T) {
 	}
 	if out := second(0, "fs", "cat", "sums.csv", "--token", secret); out != "total\n6\n" {
 		t.Error(out)
+	}
+
+	second(0, "backup", "again")
+	saved, err := readClusterBackup("again")
+	if err != nil || len(saved.Jobs) != 2 {
+		t.Fatal(saved, err)
+	}
+	for _, job := range saved.Jobs {
+		if isWriters := job.Name == "rows"; job.WithoutAdmin != isWriters {
+			t.Errorf("restored job %s: without admin rights: %t", job.Name, job.WithoutAdmin)
+		}
 	}
 }
