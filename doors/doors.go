@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"strings"
 
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/exec/op"
@@ -89,8 +90,7 @@ func IsDenied(err error) bool {
 // IsOverloaded reports whether a request failed because the server is out of memory or connections,
 // so that a later retry may succeed.
 func IsOverloaded(err error) bool {
-	exhausted, ok := errors.AsType[*op.ExhaustedError](err)
-	return ok && exhausted.All || errors.Is(err, connlimit.ErrTooMany)
+	return errors.Is(err, connlimit.ErrTooMany) || err != nil && strings.Contains(err.Error(), op.ServerExhaustedPrefix)
 }
 
 // TLS is the encryption of a port.

@@ -17,7 +17,7 @@ import (
 type cursor struct {
 	lex   *lexer.PeekingLexer
 	ctx   context.Context // nil in the cursors that participle's rules create
-	end   lexer.Position  // just behind the last token taken
+	end   lexer.Position  // just after the last token taken
 	depth int             // of recursion into expressions and pipelines
 	types int             // of recursion into types
 }
@@ -37,7 +37,7 @@ func (c *cursor) next() *lexer.Token {
 	return t
 }
 
-// after is the position just behind a token.
+// after is the position just after a token.
 func after(t lexer.Token) lexer.Position {
 	p := t.Pos
 	p.Offset += len(t.Value)

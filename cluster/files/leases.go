@@ -192,7 +192,9 @@ func (l *leaseManager) propose(ctx context.Context, kind namespace.Kind, id uint
 	if err == nil {
 		err = o.Err
 	}
-	if err != nil {
+	if errors.Is(err, client.ErrDenied) {
+		return 0, err
+	} else if err != nil {
 		return 0, fmt.Errorf("lease: %w", err)
 	}
 	return o.Index, nil

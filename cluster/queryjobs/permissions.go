@@ -22,7 +22,7 @@ func (g *Gateway) checkPermission(ctx context.Context, continuous uint64, graph 
 		case !ok:
 			return status.Errorf(codes.FailedPrecondition, "there is no continuous job %d", continuous)
 		case need == identity.Admin && !job.Spec.Programs:
-			return status.Errorf(codes.PermissionDenied, "programs are run for administrators only, and %s, who created the job, is none", job.Spec.User)
+			return status.Errorf(codes.PermissionDenied, "running a program needs the role admin, which the job's creator did not have")
 		}
 		need = identity.Node
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/doors/postgres"
 )
 
-// TestPostgresLogin: a token is the password, and only taken by TLS. Its role limits the statements.
+// TestPostgresLogin: a token is the password, and accepted only over TLS. Its role limits the statements.
 func TestPostgresLogin(t *testing.T) {
 	t.Chdir(t.TempDir())
 	certs := makeCerts(t)
@@ -46,7 +46,7 @@ func TestPostgresLogin(t *testing.T) {
 		}
 	}()
 	for _, tt := range []struct{ who, mode, query, want string }{
-		{"read", "disable", "", "a token is only taken by TLS"},
+		{"read", "disable", "", "a token is accepted only over TLS"},
 		{"stranger", "verify-ca", "", "password authentication failed"},
 		{"write", "verify-ca", "CREATE TABLE x AS SELECT 1 AS a", ""},
 		{"read", "verify-ca", "SELECT * FROM x", ""},

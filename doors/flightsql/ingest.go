@@ -33,11 +33,11 @@ func (s *server) ingest(c caller, stream grpc.ServerStream, cmd command, first *
 	if err := doors.RequireWriter(ctx); err != nil {
 		return 0, err
 	}
-	memory := s.access.Memory().Reserve("upload")
-	defer memory.Release()
-	if err := memory.Grow(doors.UploadMemory(-1)); err != nil {
+	release, err := s.access.Memory().ReserveQueued(ctx, "upload", doors.UploadMemory(-1))
+	if err != nil {
 		return 0, err
 	}
+	defer release()
 	session, done, err := s.open(ctx, c)
 	if err != nil {
 		return 0, err

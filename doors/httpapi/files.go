@@ -68,14 +68,14 @@ func (a *API) putFile(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	memory := a.access.Memory().Reserve("upload")
-	defer memory.Release()
-	if err := memory.Grow(doors.UploadMemory(r.ContentLength)); err != nil {
+	release, err := a.access.Memory().ReserveQueued(r.Context(), "upload", doors.UploadMemory(r.ContentLength))
+	if err != nil {
 		if r.Header.Get("Expect") == "" { // such a client reads the response only after it has sent everything
 			_, _ = io.CopyN(io.Discard, r.Body, maxDrainedBytes)
 		}
 		return done(err)
 	}
+	defer release()
 	mode := sdfs.MustNotExist
 	if r.URL.Query().Get("mode") == "replace" {
 		mode = sdfs.Replace

@@ -36,11 +36,11 @@ func (q *copyIn) execute(ctx context.Context, _ delivery) (string, bool, error) 
 	if err := doors.RequireWriter(ctx); err != nil {
 		return "", false, err
 	}
-	memory := c.budget.Reserve("upload")
-	defer memory.Release()
-	if err := memory.Grow(doors.UploadMemory(-1)); err != nil {
+	release, err := c.budget.ReserveQueued(ctx, "upload", doors.UploadMemory(-1))
+	if err != nil {
 		return "", false, err
 	}
+	defer release()
 	columns, _, err := c.inspect(ctx, q.source.selection(), nil, nil)
 	if err != nil {
 		return "", false, err

@@ -113,7 +113,7 @@ func (c *client) login(user string) error {
 	ctx, err := doors.Authenticate(c.ctx, c.server.access, credentials)
 	if errors.Is(err, doors.ErrLogin) {
 		if c.server.needsTLS && !c.isSecure() {
-			return refuse(invalidAuthorization, "connect with sslmode=require, or better verify-full with the ca.pem of the cluster", "a token is only taken by TLS")
+			return refuse(invalidAuthorization, "connect with sslmode=require, or better verify-full with the ca.pem of the cluster", "a token is accepted only over TLS")
 		}
 		if credentials.Token, err = c.askPassword(user); err != nil {
 			return err

@@ -3,6 +3,7 @@ package governor
 import (
 	"context"
 	"errors"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -122,6 +123,41 @@ func TestClaims(t *testing.T) {
 		use(200*mb, 0)
 		if err := g.Claim("third", 150*mb); !errors.As(err, new(*op.ExhaustedError)) {
 			t.Errorf("while the second one's memory is in use: %v", err)
+		}
+	})
+}
+
+// Twenty uploads need twice the memory that there is. They take turns, and all succeed.
+func TestLargeReservationsQueue(t *testing.T) {
+	withGovernor(t, func(t *testing.T, g *Governor, _ func(bytes, garbage int64)) {
+		var uploads sync.WaitGroup
+		for range 20 {
+			uploads.Go(func() {
+				release, err := g.Memory().ReserveQueued(t.Context(), "upload", 24*mb)
+				if err != nil {
+					t.Error(err)
+					return
+				}
+				time.Sleep(time.Second)
+				release()
+			})
+		}
+		uploads.Wait()
+		if peak, used := g.Memory().Peak(), g.Memory().Used(); peak != 5*24*mb || used != 0 {
+			t.Errorf("the uploads held %d bytes at most, and %d in the end", peak, used)
+		}
+	})
+}
+
+func TestIdleReservationsDoNotBlockTheQueue(t *testing.T) {
+	withGovernor(t, func(t *testing.T, g *Governor, _ func(bytes, garbage int64)) {
+		for i, want := range []bool{true, true, false} {
+			release, err := g.Memory().ReserveQueued(t.Context(), "upload", 100*mb)
+			if (err == nil) != want {
+				t.Errorf("upload %d: %v", i, err)
+			} else if err == nil {
+				defer release()
+			}
 		}
 	})
 }

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/internal/human"
@@ -20,8 +21,9 @@ type Memory struct {
 	away  memoryUse // on other nodes, as Report has it
 
 	// Only the budget of a whole process has these.
-	processLimit int64        // 0: the process is not measured
-	overhead     atomic.Int64 // bytes that the process uses and no account covers
+	processLimit int64               // 0: the process is not measured
+	overhead     atomic.Int64        // bytes that the process uses and no account covers
+	queue        *semaphore.Weighted // the bytes that ReserveQueued may hold
 }
 
 type memoryUse struct{ used, peak, spill atomic.Int64 }
@@ -38,7 +40,7 @@ func NewMemory(limit int64) *Memory { return &Memory{limit: limit} }
 // NewProcessMemory returns the budget that all work of a process shares. Accounts may hold limit
 // bytes together. They also fail when, with the overhead, the process would exceed processLimit.
 func NewProcessMemory(limit, processLimit int64) *Memory {
-	return &Memory{limit: limit, processLimit: processLimit}
+	return &Memory{limit: limit, processLimit: processLimit, queue: semaphore.NewWeighted(limit / 2)}
 }
 
 // SetProcessUsage records how many bytes the process was measured to use. What the accounts do not
@@ -151,18 +153,26 @@ type ExhaustedError struct {
 	All      bool // or that for all of them together
 }
 
+// ServerExhaustedPrefix starts the message of an ExhaustedError with All. It identifies that error
+// after it has passed through a cluster's log, which stores only the message.
+const ServerExhaustedPrefix = "the server is out of memory"
+
 // Error has advice for the user.
 func (e *ExhaustedError) Error() string {
+	limit, holds, reduce := human.Bytes(e.Limit), human.Bytes(e.Holds), "filter earlier"
+	if e.Operator == "parsing" || e.Operator == "planning" {
+		reduce = "split the statement"
+	}
 	switch {
 	case e.All:
-		return fmt.Sprintf("the server is out of memory (--memory = %s), and this query's %s needs %s; retry when other queries have finished, or filter earlier",
-			human.Bytes(e.Limit), e.Operator, human.Bytes(e.Holds))
+		return fmt.Sprintf("%s (--memory = %s), and this query's %s needs %s; retry when other queries have finished",
+			ServerExhaustedPrefix, limit, e.Operator, holds)
 	case e.Most:
-		return fmt.Sprintf("the query needs more than memory_limit = %s, the most that a server gives one: its %s holds %s; filter earlier, or have the server started with more --query-memory",
-			human.Bytes(e.Limit), e.Operator, human.Bytes(e.Holds))
+		return fmt.Sprintf("the query needs more than memory_limit = %s, the most that a server gives one: its %s holds %s; "+
+			"%s, or have the server started with more --query-memory", limit, e.Operator, holds, reduce)
 	}
-	return fmt.Sprintf("the query needs more than memory_limit = %s: its %s holds %s; raise it with SET memory_limit, or filter earlier",
-		human.Bytes(e.Limit), e.Operator, human.Bytes(e.Holds))
+	return fmt.Sprintf("the query needs more than memory_limit = %s: its %s holds %s; raise it with SET memory_limit, or %s",
+		limit, e.Operator, holds, reduce)
 }
 
 // Hold implements vec.Budget.

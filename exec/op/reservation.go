@@ -1,6 +1,10 @@
 package op
 
-import "sync"
+import (
+	"context"
+	"sync"
+	"time"
+)
 
 // Reservation holds part of a process's budget for memory outside of operators, such as a request
 // body or a prepared statement. Unlike an Account, it keeps its size when growing fails. It is safe
@@ -16,6 +20,34 @@ func (m *Memory) Reserve(purpose string) *Reservation {
 		return nil
 	}
 	return &Reservation{account: m.Share(0, 0).Account(purpose)}
+}
+
+// maxQueueWait bounds the wait in ReserveQueued, because the holders may be idle clients.
+const maxQueueWait = 10 * time.Second
+
+// ReserveQueued reserves a fixed number of bytes, such as the buffer of an upload. Large reservations
+// wait in line while they hold half of the budget together: if all were let in, none would find
+// memory for the rest of its work. Unless it fails, release must follow.
+func (m *Memory) ReserveQueued(ctx context.Context, purpose string, bytes int64) (release func(), err error) {
+	r := m.Reserve(purpose)
+	release = r.Release
+	if m != nil && m.queue != nil && !m.IsSmall(bytes) {
+		wait, cancel := context.WithTimeout(ctx, maxQueueWait)
+		defer cancel()
+		if weight := min(bytes, m.limit/2); m.queue.Acquire(wait, weight) == nil {
+			release = func() {
+				r.Release()
+				m.queue.Release(weight)
+			}
+		} else if ctx.Err() != nil {
+			return nil, context.Cause(ctx)
+		}
+	}
+	if err := r.Grow(bytes); err != nil {
+		release()
+		return nil, err
+	}
+	return release, nil
 }
 
 // Grow adds bytes, or returns an *ExhaustedError.
