@@ -14,7 +14,7 @@ import (
 // raft's VerifyLeader counts every answer that arrives after it was called, even an answer to an older
 // call: a leader that was paused would trust the old answers in its sockets.
 type confirmingTransport struct {
-	*raft.NetworkTransport
+	*splitTransport
 
 	mu       sync.Mutex
 	term     uint64

@@ -66,7 +66,7 @@ func Open(cfg Config) (*Coordinator, error) {
 	c.watchdog = newWatchdog(cfg.Timing.Write, c.releaseReserve, cfg.OnFatal)
 	c.machine = newMachine(c.watchdog, &c.started, c.checksums.request)
 	logger := logging.NewRaftLogger(cfg.Logger)
-	c.transport = &confirmingTransport{NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+	c.transport = &confirmingTransport{splitTransport: newSplitTransport(raft.NetworkTransportConfig{
 		Stream: cfg.Layer, Logger: logger, Timeout: cfg.Timing.RPC, MaxPool: 3,
 		MaxRPCsInFlight:       1, // pipelining can deadlock replication
 		ServerAddressProvider: c,
@@ -87,6 +87,7 @@ func Open(cfg Config) (*Coordinator, error) {
 	c.work.Go(c.verifyReads)
 	c.work.Go(c.runNotifier)
 	c.work.Go(c.computeChecksums)
+	c.work.Go(c.closeConnectionsToRemovedPeers)
 	if cfg.Stores.RestoreReserve != nil {
 		c.work.Go(c.regainReserve)
 	}

@@ -176,7 +176,7 @@ func TestJobsSoak(t *testing.T) {
 	const clients = 10
 	span := max(*chaos, 10*time.Minute)
 	q.warm(c)
-	before := c.stacks(t)
+	before, filesBefore := c.stacks(t), c.Servers[0].metric(t, "process_open_fds")
 	ctx, cancel := context.WithTimeout(t.Context(), span)
 	defer cancel()
 	var work sync.WaitGroup
@@ -219,6 +219,12 @@ func TestJobsSoak(t *testing.T) {
 	c.WaitUntil("all that queries needed is gone", time.Minute, func() string {
 		return moreStacks(before, c.stacks(t))
 	})
+	// Connection pools may have filled, but none may keep the connections to the servers that have left.
+	const pooledConnections = 12
+	files := c.Servers[0].metric(t, "process_open_fds")
+	if t.Logf("%.0f open files, then %.0f", filesBefore, files); files > filesBefore+pooledConnections {
+		t.Error("the first server leaks file descriptors")
+	}
 }
 
 // flat checks that what servers need, in MB over some time, does not grow: the last third has about what the second had.
