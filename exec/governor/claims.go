@@ -43,7 +43,7 @@ func (g *Governor) tryClaim(bytes int64) (ok bool, sampled <-chan struct{}) {
 	usage := g.memory.ProcessUsage() + bytes
 	if usage > g.processLimit {
 		g.wantsCollection = true
-		return false, g.sampled
+		return false, g.changed
 	}
 	g.claims = append(g.claims, claim{bytes, time.Now()})
 	g.memory.SetProcessUsage(usage)

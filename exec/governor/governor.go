@@ -8,7 +8,8 @@
 //   - Above 3/4 of the limit, operators spill and idle results move to disk (op.Memory.IsUnderPressure).
 //   - Above 7/8, new queries wait (Admit).
 //   - At the limit, accounts that grow get an *op.ExhaustedError.
-//   - Above 17/16, confirmed by a garbage collection, the largest query is aborted (Track).
+//   - Above 17/16, confirmed by a garbage collection, the largest queries are aborted (Track).
+//     Above 19/16 the governor does not wait until the next collection is due.
 //
 // Code without an account asks before a large allocation (Claim, through package headroom).
 //
@@ -43,9 +44,10 @@ type Governor struct {
 	mu              sync.Mutex
 	admitted        int
 	queries         map[*query]struct{}
-	claims          []claim       // oldest first
-	wantsCollection bool          // a claim is waiting
-	sampled         chan struct{} // closed and replaced after each measurement
+	claims          []claim                       // oldest first
+	wantsCollection bool                          // a claim is waiting
+	warmingUp       map[*op.Reservation]time.Time // when the recent queries were admitted
+	changed         chan struct{}                 // closed and replaced after each measurement, and when a query ends
 
 	stop func()
 }
@@ -77,7 +79,7 @@ func Start(limit int64) *Governor {
 func newGovernor(limit, processLimit int64, p process) *Governor {
 	return &Governor{
 		memory: op.NewProcessMemory(limit, processLimit), processLimit: processLimit, process: p,
-		queries: map[*query]struct{}{}, sampled: make(chan struct{}),
+		queries: map[*query]struct{}{}, warmingUp: map[*op.Reservation]time.Time{}, changed: make(chan struct{}),
 	}
 }
 
@@ -135,14 +137,25 @@ func (g *Governor) sample() {
 	}
 	if (isUrgent || isTight) && g.process.collect(g.memory.Used(), isUrgent) {
 		usage, accurateAt = g.process.measure(), began
-		if usage > g.processLimit+g.processLimit/16 {
-			g.abortLargest()
-		}
+		g.abortAbove(usage, g.processLimit+g.processLimit/16)
+	} else {
+		g.abortAbove(usage, g.processLimit+3*(g.processLimit/16))
 	}
 
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.memory.SetProcessUsage(usage + g.claimedBytes(accurateAt))
-	close(g.sampled)
-	g.sampled = make(chan struct{})
+	g.notifyWaiters()
+}
+
+func (g *Governor) abortAbove(usage, threshold int64) {
+	if usage > threshold {
+		g.abortLargest(usage - threshold)
+	}
+}
+
+// notifyWaiters wakes the callers of Admit and Claim. The caller holds the mutex.
+func (g *Governor) notifyWaiters() {
+	close(g.changed)
+	g.changed = make(chan struct{})
 }

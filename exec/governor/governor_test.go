@@ -93,14 +93,21 @@ func TestAbortsLargestQueries(t *testing.T) {
 	withGovernor(t, func(t *testing.T, g *Governor, use func(bytes, garbage int64)) {
 		aborted := make(chan int64, 10)
 		for _, size := range []int64{1, 50, 20} {
-			g.Track(func() int64 { return size * mb }, func(error) { aborted <- size })
+			var untrack func()
+			untrack = g.Track(func() int64 { return size * mb }, func(error) {
+				aborted <- size
+				time.AfterFunc(2*sampleInterval, untrack)
+			})
 		}
 		g.Track(func() int64 { return 90 * mb }, func(error) { aborted <- 90 })() // it has finished
 		use(260*mb, 100*mb)
 		if len(aborted) != 0 {
 			t.Fatal("a query was aborted for garbage")
 		}
-		for range 5 {
+		if use(300*mb, 0); len(aborted) != 1 {
+			t.Errorf("%d queries were aborted at once, though the first frees enough", len(aborted))
+		}
+		for range 8 {
 			use(300*mb, 0)
 		}
 		if n := len(aborted); n != 2 || <-aborted != 50 || <-aborted != 20 {
@@ -158,6 +165,46 @@ func TestIdleReservationsDoNotBlockTheQueue(t *testing.T) {
 			} else if err == nil {
 				defer release()
 			}
+		}
+	})
+}
+
+func TestBurstIsAdmittedGradually(t *testing.T) {
+	withGovernor(t, func(t *testing.T, g *Governor, use func(bytes, garbage int64)) {
+		use(100*mb, 0)
+		var admitted atomic.Int32
+		for range 20 {
+			go func() {
+				if _, err := g.Admit(t.Context()); err == nil {
+					admitted.Add(1)
+				}
+			}()
+		}
+		// 124 MB are free below 7/8 of the limit, and each query counts with 16 MB.
+		if synctest.Wait(); admitted.Load() < 6 || admitted.Load() > 8 {
+			t.Errorf("%d queries were admitted at once", admitted.Load())
+		}
+		if time.Sleep(4 * warmUpTime); admitted.Load() != 20 {
+			t.Errorf("%d of 20 queries were admitted, though they take no memory", admitted.Load())
+		}
+	})
+}
+
+func TestSmallQueriesSurviveAnOvershoot(t *testing.T) {
+	withGovernor(t, func(t *testing.T, g *Governor, _ func(bytes, garbage int64)) {
+		large := g.Memory().Share(0, 0)
+		defer large.Close()
+		if large.Account("join").Set(400*mb) == nil { // it counts until the query has ended
+			t.Error("400 MB were granted")
+		}
+		granted := 0
+		for range 10 {
+			if g.Memory().Reserve("plan").Grow(3*mb) == nil {
+				granted++
+			}
+		}
+		if granted != 5 {
+			t.Errorf("%d reservations of 3 MB were granted; the spare 16 MB hold 5", granted)
 		}
 	})
 }

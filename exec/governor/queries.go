@@ -1,7 +1,9 @@
 package governor
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"time"
 
 	"github.com/rainsql/rainsql/exec/op"
@@ -15,6 +17,10 @@ const (
 	maxAdmissionWait = 20 * time.Second
 	// resultBufferBytes is about what the queues between a query and its client hold.
 	resultBufferBytes = 4 << 20
+	// A query's batches and buffers take time to show in a measurement. For warmUpTime, admission assumes
+	// that it takes warmUpBytes, or else a burst of queries would all find the same room.
+	warmUpTime  = 2 * time.Second
+	warmUpBytes = 16 << 20
 )
 
 // Admit waits until the process has room for another query, and reserves memory for the buffers of
@@ -30,20 +36,16 @@ func (g *Governor) Admit(ctx context.Context) (release func(), err error) {
 		if waited < comfortWait {
 			ceiling -= ceiling / 8
 		}
-		admitted, sampled := g.tryAdmit(buffers, size, ceiling)
+		hasWaitedLongest := waited >= maxAdmissionWait
+		admitted, changed := g.tryAdmit(buffers, size, ceiling, hasWaitedLongest)
 		if admitted {
-			return func() {
-				buffers.Release()
-				g.mu.Lock()
-				defer g.mu.Unlock()
-				g.admitted--
-			}, nil
+			return func() { g.release(buffers) }, nil
 		}
-		if waited >= maxAdmissionWait {
+		if hasWaitedLongest {
 			return nil, &op.ExhaustedError{Operator: "result buffer", Holds: size, Limit: g.memory.Limit(), All: true}
 		}
 		select {
-		case <-sampled:
+		case <-changed:
 		case <-ctx.Done():
 			return nil, context.Cause(ctx)
 		}
@@ -51,22 +53,42 @@ func (g *Governor) Admit(ctx context.Context) (release func(), err error) {
 }
 
 // tryAdmit admits a query if the process stays below ceiling. The first query is always admitted:
-// with no query running, waiting would free nothing.
-func (g *Governor) tryAdmit(buffers *op.Reservation, size, ceiling int64) (ok bool, sampled <-chan struct{}) {
+// with no query running, waiting would free nothing. The estimate for queries that are warming up only
+// delays a query, so it is ignored at the last try.
+func (g *Governor) tryAdmit(buffers *op.Reservation, size, ceiling int64, isLastTry bool) (ok bool, changed <-chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	fits := g.memory.ProcessUsage()+size <= ceiling && buffers.Grow(size) == nil
+	usage := g.memory.ProcessUsage() + size
+	for other, since := range g.warmingUp {
+		if time.Since(since) >= warmUpTime {
+			delete(g.warmingUp, other)
+		} else if !isLastTry {
+			usage += warmUpBytes
+		}
+	}
+	fits := usage <= ceiling && buffers.Grow(size) == nil
 	if !fits && g.admitted > 0 {
-		return false, g.sampled
+		return false, g.changed
 	}
 	g.admitted++
+	g.warmingUp[buffers] = time.Now()
 	return true, nil
+}
+
+func (g *Governor) release(buffers *op.Reservation) {
+	buffers.Release()
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.admitted--
+	delete(g.warmingUp, buffers)
+	g.notifyWaiters()
 }
 
 // query is a running query that can be aborted to save the process.
 type query struct {
-	usage func() int64
-	abort func(error)
+	usage     func() int64
+	abort     func(error)
+	isAborted bool
 }
 
 // Track registers a running query until untrack is called. usage returns the bytes that it holds.
@@ -75,7 +97,7 @@ func (g *Governor) Track(usage func() int64, abort func(error)) (untrack func())
 	if g == nil {
 		return func() {}
 	}
-	q := &query{usage, abort}
+	q := &query{usage: usage, abort: abort}
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.queries[q] = struct{}{}
@@ -86,19 +108,29 @@ func (g *Governor) Track(usage func() int64, abort func(error)) (untrack func())
 	}
 }
 
-// abortLargest aborts the query that holds most, unless even that one is small.
-func (g *Governor) abortLargest() {
+// abortLargest aborts the largest queries until they hold excess bytes together, including those that
+// were aborted earlier and are still ending. It spares small queries.
+func (g *Governor) abortLargest(excess int64) {
+	type candidate struct {
+		*query
+		holds int64
+	}
+	var candidates []candidate
 	g.mu.Lock()
-	var largest *query
-	var most int64
 	for q := range g.queries {
-		if bytes := q.usage(); bytes > most && !g.memory.IsSmall(bytes) {
-			largest, most = q, bytes
+		if holds := q.usage(); q.isAborted {
+			excess -= holds
+		} else if !g.memory.IsSmall(holds) {
+			candidates = append(candidates, candidate{q, holds})
 		}
 	}
-	delete(g.queries, largest)
 	g.mu.Unlock()
-	if largest != nil {
-		largest.abort(&op.ExhaustedError{Operator: "execution", Holds: most, Limit: g.memory.Limit(), All: true})
+	slices.SortFunc(candidates, func(a, b candidate) int { return cmp.Compare(b.holds, a.holds) })
+	for _, c := range candidates {
+		if excess <= 0 {
+			return
+		}
+		excess, c.isAborted = excess-c.holds, true // only the governor's goroutine uses isAborted
+		c.abort(&op.ExhaustedError{Operator: "execution", Holds: c.holds, Limit: g.memory.Limit(), All: true})
 	}
 }

@@ -23,6 +23,7 @@ type Memory struct {
 	// Only the budget of a whole process has these.
 	processLimit int64               // 0: the process is not measured
 	overhead     atomic.Int64        // bytes that the process uses and no account covers
+	smallHeld    atomic.Int64        // by the shares for which IsSmall is true
 	queue        *semaphore.Weighted // the bytes that ReserveQueued may hold
 }
 
@@ -71,7 +72,9 @@ func (m *Memory) Share(maxBytes, requested int64) *Memory {
 // Close gives back what the accounts of a share have not.
 func (m *Memory) Close() {
 	if m.all != nil {
-		m.all.here.used.Add(-m.here.used.Swap(0)) // its accounts are not used any more
+		held := m.here.used.Swap(0) // its accounts are not used any more
+		m.all.here.used.Add(-held)
+		m.all.trackSmall(held, 0)
 	}
 }
 
@@ -83,6 +86,7 @@ func (m *Memory) adjustHeld(bytes int64, operator string, holds int64) error {
 	if m.all != nil {
 		together = m.all.here.used.Add(bytes)
 		m.all.here.updatePeak(together)
+		m.all.trackSmall(used-bytes, used)
 	}
 	switch {
 	case bytes <= 0:
@@ -106,6 +110,20 @@ const (
 // IsSmall reports whether a query that holds so many bytes is exempt from the strict limit.
 func (m *Memory) IsSmall(bytes int64) bool { return bytes <= m.limit/maxLittleShare }
 
+// trackSmall updates smallHeld for a share that held before bytes and now holds after.
+func (m *Memory) trackSmall(before, after int64) {
+	var change int64
+	if m.IsSmall(before) {
+		change -= before
+	}
+	if m.IsSmall(after) {
+		change += after
+	}
+	if change != 0 {
+		m.smallHeld.Add(change)
+	}
+}
+
 // isExceeded reports whether a query that holds used bytes must not grow while all hold together.
 func (m *Memory) isExceeded(together, used int64) bool {
 	if m.limit <= 0 {
@@ -113,6 +131,10 @@ func (m *Memory) isExceeded(together, used int64) bool {
 	}
 	limit, processLimit, overhead := m.limit, m.processLimit, m.overhead.Load()
 	if m.IsSmall(used) {
+		// Large queries may be far past the limit until they have failed. That must not use up the spare memory.
+		if m.smallHeld.Load() <= limit/spareMemoryShare {
+			return false
+		}
 		// Small queries must work even if the overhead alone, such as a large namespace, fills the process.
 		overhead = min(overhead, processLimit/2)
 		limit += limit / spareMemoryShare

@@ -103,9 +103,10 @@ func TestMemoryOfBusyServer(t *testing.T) {
 		t.Skip("servers are processes of their own, which the race detector does not see")
 	}
 	const clients, maxResident = 32, 384_000_000
-	rows, span := 300_000, 3*time.Second
+	rows, span, partitions := 300_000, 3*time.Second, ""
 	if *chaos > 0 {
-		rows, span = 1_000_000, min(*chaos, time.Minute)
+		// One partition must fit into --query-memory.
+		rows, span, partitions = 1_000_000, min(*chaos, time.Minute), "PARTITION BY id % 4"
 	}
 	c := New(t, program(t), Options{Servers: 1, Args: []string{"--memory", "256MB"}})
 	s := busyServer{c.Servers[0].httpAddr()}
@@ -120,7 +121,8 @@ func TestMemoryOfBusyServer(t *testing.T) {
 	// {n} makes each query different, so that none is answered from the result cache.
 	workloads := []struct{ name, query, want string }{
 		{"join", "SELECT count(*) FROM big a JOIN big b ON a.s = b.s WHERE a.id <> {n}", fmt.Sprint(rows)},
-		{"sort", "SELECT max(r) FROM (SELECT row_number() OVER (ORDER BY s DESC, id) AS r FROM big WHERE id <> {n})", fmt.Sprint(rows)},
+		{"sort", fmt.Sprintf("SELECT count(r) FROM (SELECT row_number() OVER (%s ORDER BY s DESC, id) AS r FROM big WHERE id <> {n})",
+			partitions), fmt.Sprint(rows)},
 		{"VALUES", "SELECT count(*) FROM (VALUES " + values.String() + "({n},'',0)) v(a, b, c)", fmt.Sprint(rows/10 + 1)},
 		{"IN list", "SELECT count(*) FROM big WHERE id IN (" + inList.String() + "{n})", fmt.Sprint(rows / 10)},
 		{"long literal", "SELECT length('" + strings.Repeat("x", 8*rows) + "') + 0 * {n}", fmt.Sprint(8 * rows)},
