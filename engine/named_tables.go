@@ -5,10 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/engine/places"
@@ -17,66 +20,93 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TablesOfName implements analyze.Catalog: those of the store or, without a cluster, else those of the current folder.
+// TablesOfName implements analyze.Catalog. Without a cluster, it searches the current directory after the store.
 func (cat *catalog) TablesOfName(ctx context.Context, name string) ([]string, error) {
+	return cat.findTables(ctx, name, []string{name}, func(s string) bool { return s == name })
+}
+
+// TablesOfNameInAnyCase implements analyze.CaseInsensitiveCatalog.
+func (cat *catalog) TablesOfNameInAnyCase(ctx context.Context, name string) ([]string, error) {
+	return cat.findTables(ctx, name, globsInAnyCase(name), func(s string) bool { return strings.EqualFold(s, name) })
+}
+
+// globsInAnyCase returns globs that together match a name in any case. Each starts with a literal
+// character, so that the store need not list all of its files.
+func globsInAnyCase(name string) []string {
+	_, size := utf8.DecodeRuneInString(name)
+	var rest strings.Builder
+	for _, r := range name[size:] {
+		if lower, upper := unicode.ToLower(r), unicode.ToUpper(r); lower != upper {
+			fmt.Fprintf(&rest, "[%c%c]", lower, upper)
+		} else {
+			rest.WriteRune(r)
+		}
+	}
+	return slices.Compact([]string{strings.ToLower(name[:size]) + rest.String(), strings.ToUpper(name[:size]) + rest.String()})
+}
+
+func (cat *catalog) findTables(ctx context.Context, name string, globs []string, isName func(string) bool) ([]string, error) {
 	if name == "" || strings.ContainsAny(name, `*?[]{}\/`) {
 		return nil, nil
 	}
-	files, err := cat.opener.Store.List(ctx, name+"/**")
-	if err != nil {
-		return nil, cat.recordFault(err)
-	}
-	more, err := cat.opener.Store.List(ctx, name+".*")
-	if err != nil {
-		return nil, cat.recordFault(err)
-	}
 	var names []string
-	for _, f := range append(files, more...) {
-		names = append(names, f.Name)
+	for _, glob := range globs {
+		for _, suffix := range []string{"/**", ".*"} {
+			files, err := cat.opener.Store.List(ctx, glob+suffix)
+			if err != nil {
+				return nil, cat.recordFault(err)
+			}
+			for _, f := range files {
+				names = append(names, f.Name)
+			}
+		}
 	}
-	found := tablesAmong(names, name)
+	found := tablesAmong(names, isName)
 	if len(found) > 0 || cat.opener.Store.Remote {
 		return found, nil
 	}
 	names = nil
-	here, _ := os.ReadDir(".") // in a folder that is gone a name means nothing
+	here, _ := os.ReadDir(".") // a directory that is gone has no tables
 	for _, f := range here {
 		switch {
 		case !f.IsDir():
 			names = append(names, f.Name())
-		case f.Name() == name:
-			within, err := os.ReadDir(name)
+		case isName(f.Name()):
+			within, err := os.ReadDir(f.Name())
 			if err != nil {
 				return nil, err
 			}
 			for _, inner := range within {
-				names = append(names, name+"/"+inner.Name())
+				names = append(names, f.Name()+"/"+inner.Name())
 			}
 		}
 	}
-	for _, p := range tablesAmong(names, name) {
+	for _, p := range tablesAmong(names, isName) {
 		found = append(found, "./"+p)
 	}
 	return found, nil
 }
 
-// tablesAmong returns the files that have a name but for their ending, and a pattern for the folder of that name if it has files of one format.
-func tablesAmong(names []string, name string) (found []string) {
-	var endings []string // of the files in the folder
+// tablesAmong returns the files whose names match without their extension, and a glob for each
+// matching directory whose files have one format.
+func tablesAmong(names []string, isName func(string) bool) (found []string) {
+	extensions := map[string][]string{} // by directory
 	for _, file := range names {
 		if _, known := formats.DetectByName(file); !known && !strings.HasSuffix(file, analyze.ViewEnding) {
 			continue
 		}
-		stem, ending, _ := strings.Cut(path.Base(file), ".")
-		switch folder, _, nested := strings.Cut(file, "/"); {
-		case nested && folder == name && !slices.Contains(endings, ending):
-			endings = append(endings, ending)
-		case !nested && stem == name:
+		stem, extension, _ := strings.Cut(path.Base(file), ".")
+		switch dir, _, nested := strings.Cut(file, "/"); {
+		case nested && isName(dir) && !slices.Contains(extensions[dir], extension):
+			extensions[dir] = append(extensions[dir], extension)
+		case !nested && isName(stem):
 			found = append(found, file)
 		}
 	}
-	if len(endings) == 1 {
-		found = append(found, name+"/**/*."+endings[0])
+	for _, dir := range slices.Sorted(maps.Keys(extensions)) {
+		if len(extensions[dir]) == 1 {
+			found = append(found, dir+"/**/*."+extensions[dir][0])
+		}
 	}
 	return found
 }

@@ -150,6 +150,7 @@ func (s *Session) bindScript(ctx context.Context, cat *catalog, script *ast.Scri
 		s.env = before
 		a = analyze.New(ctx, cat, &s.env, s.params, src)
 		a.Zoned, a.Typed, a.Postgres = func() bool { return s.timeZone() != "" }, s.typed, s.postgres != nil
+		a.Warn = func(message string) { cat.notices = append(cat.notices, message) }
 		a.SetEpoch(s.firstEpoch())
 		cat.budget.release(&cat.budget.bound)
 		a.Reserve = cat.budget.reserver(&cat.budget.bound)
@@ -309,6 +310,9 @@ func (s *Session) runStatement(ctx context.Context, cat *catalog, meaning analyz
 	case *analyze.Setting:
 		return s.Set(m.Name, m.Value)
 	case *analyze.Let, *analyze.CreateFunction:
+		return nil
+	case *analyze.Skipped:
+		h.Notice(m.Notice)
 		return nil
 	case *analyze.CreateView:
 		return s.createView(ctx, cat, m, h)

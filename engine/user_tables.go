@@ -97,7 +97,7 @@ func tablesOfFiles(files []sdfs.FileInfo, prefix string) (tables []namedTable) {
 		}
 	}
 	for name, files := range names {
-		if found := tablesAmong(files, name); len(found) == 1 {
+		if found := tablesAmong(files, func(s string) bool { return s == name }); len(found) == 1 {
 			tables = append(tables, namedTable{name, prefix + found[0], bytes[name]})
 		}
 	}

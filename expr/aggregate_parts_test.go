@@ -99,6 +99,9 @@ func TestPartsOfQuantiles(t *testing.T) {
 	x := types.Field{Name: "x", Type: types.FLOAT}
 	for _, name := range []string{"quantile_cont", "quantile_disc", "approx_quantile"} {
 		for part, want := range map[string]string{"0": "", "1": "", "0.5": "", "1.01": "from 0 to 1, not 1.01", "-0.01": "from 0 to 1, not -0.01", "'nan'::FLOAT": "from 0 to 1, not NaN", "NULL::FLOAT": "from 0 to 1", "x": "must be a constant from 0 to 1"} {
+			if name == "quantile_disc" && part == "-0.01" { // it counts from the greatest value
+				want = ""
+			}
 			r := &reader{toks: lex("x, " + part + ")"), cols: []types.Field{x}}
 			args := r.args(")")
 			for _, distinct := range []bool{false, true} {

@@ -71,7 +71,7 @@ func dateFunctions() []*functionEntry {
 			addOverload("TIMESTAMP -> INT", reinterpretMicros).
 			addOverload("INTERVAL -> INT", unaryKernel(intervalIn, intOut, intervalMicros)),
 		newEntry("epoch", "seconds since 1970, with their fraction", "epoch(TIMESTAMP '1970-01-01 00:00:01.5')", "1.5").
-			addOverload("TIMESTAMP -> FLOAT", unaryKernel(stampIn, floatOut, epochOf)).
+			addOverload("TIMESTAMP -> FLOAT", tryUnaryKernel(stampIn, floatOut, nullIfInfinite(epochOf))).
 			addOverload("INTERVAL -> FLOAT", unaryKernel(intervalIn, floatOut, intervalSeconds)),
 		newEntry("date", "the day of a moment", "date(TIMESTAMP '2026-01-31 10:20:00')", "2026-01-31").
 			addOverload("TIMESTAMP -> DATE", unaryKernel(wallIn, dateOut, timestampToDate)),
@@ -81,9 +81,9 @@ func dateFunctions() []*functionEntry {
 				return arrow.Date32(floorDiv(time.Date(y, m, daysIn(y, m), 0, 0, 0, 0, time.UTC).Unix(), 86400))
 			})),
 		newEntry("dayname", "the name of the day of the week", "dayname(DATE '2026-01-31')", "Saturday").
-			addOverload("TIMESTAMP -> STRING", unaryKernel(wallIn, textOut, func(t arrow.Timestamp) string { return timeOf(t).Weekday().String() })),
+			addOverload("TIMESTAMP -> STRING", tryUnaryKernel(wallIn, textOut, nullIfInfinite(func(t arrow.Timestamp) string { return timeOf(t).Weekday().String() }))),
 		newEntry("monthname", "the name of the month", "monthname(DATE '2026-01-31')", "January").
-			addOverload("TIMESTAMP -> STRING", unaryKernel(wallIn, textOut, func(t arrow.Timestamp) string { return timeOf(t).Month().String() })),
+			addOverload("TIMESTAMP -> STRING", tryUnaryKernel(wallIn, textOut, nullIfInfinite(func(t arrow.Timestamp) string { return timeOf(t).Month().String() }))),
 		newEntry("time_bucket", "the start of the span of that width that the moment lies in; spans are aligned to 2000-01-03, of months to 2000-01-01, moved by an interval, or aligned to another moment", "time_bucket(INTERVAL '15 minutes', TIMESTAMP '2026-01-31 10:20:00')", "2026-01-31 10:15:00").
 			addFailingOverload("INTERVAL, TIMESTAMP -> TIMESTAMP", inZone(func(z *text.Zone) kernel {
 				return tryBinaryKernel(intervalIn, stampIn, stampOut, func(w arrow.MonthDayNanoInterval, t arrow.Timestamp) (arrow.Timestamp, error) {
@@ -127,7 +127,7 @@ func dateFunctions() []*functionEntry {
 		{"decade", nil, partDecade, "202"}, {"century", nil, partCentury, "21"}, {"millennium", nil, partMillennium, "3"}, {"era", nil, partEra, "1"},
 	} {
 		e := newEntry(p.name, "the "+p.name+" of a moment", p.name+"(TIMESTAMP '2026-01-31 10:20:30.5')", p.shown).alias(p.alias...).
-			addOverload("TIMESTAMP -> INT", unaryKernel(wallIn, intOut, p.part.extract))
+			addOverload("TIMESTAMP -> INT", tryUnaryKernel(wallIn, intOut, nullIfInfinite(p.part.extract)))
 		e.calendar = true
 		if p.part.inIntervals() {
 			e.addOverload("INTERVAL -> INT", unaryKernel(intervalIn, intOut, p.part.ofInterval))

@@ -25,11 +25,33 @@ func dayTime(d arrow.Date32) time.Time { return time.Unix(int64(d)*86400, 0).UTC
 // TIMESTAMP reaches, become the first or the last one.
 func dateToTimestamp(d arrow.Date32) arrow.Timestamp {
 	const most = math.MaxInt64 / usDay
+	if d == math.MaxInt32 || d == -math.MaxInt32 {
+		return arrow.Timestamp(int64(d/math.MaxInt32) * math.MaxInt64)
+	}
 	return arrow.Timestamp(max(-most, min(most, int64(d))) * usDay)
 }
 
 // timestampToDate is the day that t lies in.
-func timestampToDate(t arrow.Timestamp) arrow.Date32 { return arrow.Date32(floorDiv(int64(t), usDay)) }
+func timestampToDate(t arrow.Timestamp) arrow.Date32 {
+	if isInfinite(t) {
+		return arrow.Date32(t / math.MaxInt64 * math.MaxInt32)
+	}
+	return arrow.Date32(floorDiv(int64(t), usDay))
+}
+
+// isInfinite reports whether t is how DuckDB stores infinity or -infinity in files. The extreme dates
+// mean the same.
+func isInfinite(t arrow.Timestamp) bool { return t == math.MaxInt64 || t == -math.MaxInt64 }
+
+// nullIfInfinite wraps a function of a timestamp that has no result for infinity.
+func nullIfInfinite[R any](f func(arrow.Timestamp) R) func(arrow.Timestamp) (R, error) {
+	return func(t arrow.Timestamp) (none R, err error) {
+		if isInfinite(t) {
+			return none, errNull
+		}
+		return f(t), nil
+	}
+}
 
 func floorDiv(a, b int64) int64 {
 	q := a / b

@@ -100,7 +100,7 @@ func wallIn(v vector) func(i int) arrow.Timestamp {
 
 // wallOf is what the clocks show at t.
 func wallOf(z *text.Zone, t arrow.Timestamp) arrow.Timestamp {
-	if wall, ok := z.Wall(t); ok {
+	if wall, ok := z.Wall(t); ok && !isInfinite(t) {
 		return wall
 	}
 	return t
@@ -178,6 +178,9 @@ func dateDifferenceKernel(count func(p datePart, a, b arrow.Timestamp) (int64, e
 			if err != nil {
 				return 0, err
 			}
+			if isInfinite(a) || isInfinite(b) {
+				return 0, errNull
+			}
 			if unit := p.fixed(); unit == 0 || unit >= usDay {
 				a, b = wallOf(z, a), wallOf(z, b)
 			}
@@ -190,6 +193,9 @@ func dateDifferenceKernel(count func(p datePart, a, b arrow.Timestamp) (int64, e
 func partsOf(z *text.Zone) kernel {
 	return tryBinaryKernel(textIn, stampIn, intOut, func(name string, t arrow.Timestamp) (int64, error) {
 		p, err := parsePart(name)
+		if err == nil && isInfinite(t) {
+			return 0, errNull
+		}
 		switch p {
 		case partEpoch:
 			return p.extract(t), err

@@ -32,6 +32,9 @@ func (c *cursor) call(name ast.Name) ast.Expr {
 		if c.acceptWord("ORDER") {
 			c.expectWord("BY", "after ORDER")
 			f.OrderBy = c.sortKeys()
+			if key, fn := f.OrderBy[0], strings.ToLower(name.Text); isQuantile(fn) && key.Dir == "DESC" && len(f.Args) == 2 {
+				f.Args[1], f.OrderBy = descendingFraction(fn, f.Args[1], key), nil
+			}
 		}
 	}
 	c.parseNullTreatment(f)
@@ -138,7 +141,7 @@ func (c *cursor) sortKeys() []*ast.SortKey {
 		start := c.peek().Pos
 		k := &ast.SortKey{Expr: c.operand(precOr, "to order by")}
 		for _, dir := range []string{"ASC", "DESC"} {
-			if c.acceptWord(dir) {
+			if k.Dir == "" && c.acceptWord(dir) {
 				k.Dir = dir
 			}
 		}

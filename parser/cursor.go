@@ -20,6 +20,9 @@ type cursor struct {
 	end   lexer.Position  // just after the last token taken
 	depth int             // of recursion into expressions and pipelines
 	types int             // of recursion into types
+
+	selected    []*ast.Item    // the items of the SELECT whose FROM is being parsed
+	unitlessEnd lexer.Position // the end of the latest INTERVAL that is a number without a unit
 }
 
 // syntaxPanic carries a syntax error out of the grammar to parseBody. Participle

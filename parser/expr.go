@@ -100,6 +100,9 @@ func (c *cursor) expr(min int) ast.Expr {
 			c.refuseChained(&compared, precCompare, t)
 			c.next()
 			x = c.binary(start, x, "NEAREST", t, precConcat)
+		case min <= precCompare && (c.isWord("ISNULL") || c.isWord("NOTNULL")):
+			c.next()
+			x = &ast.Is{Span: c.span(start), X: x, What: "NULL", Not: strings.EqualFold(t.Value, "NOTNULL")}
 		case word == "OR" && min <= precOr, word == "AND" && min <= precAnd:
 			prec := precOr
 			if word == "AND" {
@@ -276,10 +279,12 @@ func (c *cursor) comparison(start lexer.Position, x ast.Expr) ast.Expr {
 		op = "NOT " + word
 	}
 	y := c.operand(precConcat, "after "+word)
+	var escape ast.Expr
 	if c.isWord("ESCAPE") && startsExpr(c.peek2()) {
-		return c.likeEscape(start, x, y, word, not, opAt)
+		c.next()
+		escape = c.operand(precConcat, "after ESCAPE")
 	}
-	return &ast.Binary{Span: c.span(start), Op: op, OpAt: opAt, X: x, Y: y}
+	return &ast.Binary{Span: c.span(start), Op: op, OpAt: opAt, X: x, Y: y, Escape: escape}
 }
 
 func unwrapParen(e ast.Expr) ast.Expr {
@@ -287,17 +292,6 @@ func unwrapParen(e ast.Expr) ast.Expr {
 		return p.X
 	}
 	return e
-}
-
-// likeEscape parses ESCAPE behind x LIKE pattern, which is the function like with three arguments.
-func (c *cursor) likeEscape(start lexer.Position, x, pattern ast.Expr, word string, not bool, opAt ast.Span) ast.Expr {
-	c.next()
-	args := []ast.Expr{x, pattern, c.operand(precConcat, "after ESCAPE")}
-	var like ast.Expr = &ast.Call{Span: c.span(start), Name: ast.Name{Span: opAt, Text: strings.ToLower(word)}, Args: args, Brackets: c.span(start)}
-	if not {
-		like = &ast.Unary{Span: c.span(start), Op: "NOT", X: like}
-	}
-	return like
 }
 
 func (c *cursor) list(where string) []ast.Expr {

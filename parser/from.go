@@ -10,8 +10,12 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// sources parses what follows FROM: sources, with commas or joins between them.
-func (c *cursor) sources(pipe *ast.Pipeline) {
+// sources parses what follows FROM: sources, with commas or joins between them. items are those of the
+// SELECT that it belongs to.
+func (c *cursor) sources(pipe *ast.Pipeline, items []*ast.Item) {
+	outer := c.selected
+	c.selected = items
+	defer func() { c.selected = outer }()
 	for first := true; first || c.acceptOp(","); first = false {
 		start := c.peek().Pos
 		lateral := c.acceptWord("LATERAL")
@@ -20,22 +24,77 @@ func (c *cursor) sources(pipe *ast.Pipeline) {
 			c.next()
 		}
 		if c.isWord("UNNEST") {
-			pipe.Verbs = append(pipe.Verbs, c.unnest(start))
-		} else if s := c.source(); pipe.From == nil && len(pipe.Verbs) == 0 {
-			pipe.From = s
-		} else {
-			joins := c.joins()
-			if slices.ContainsFunc(joins, dependsOnLeftSide) {
-				s = &ast.Source{Span: c.span(start), Sub: &ast.Pipeline{Span: c.span(start), From: s, Verbs: joins}}
-				joins = nil
-			}
-			j := &ast.Join{Span: s.Span, Kind: "CROSS", Source: s, Lateral: lateral}
-			j.Pos = start
-			pipe.Verbs = append(append(pipe.Verbs, j), joins...)
+			pipe.Verbs = append(append(pipe.Verbs, c.unnest(start)), c.joins()...)
 			continue
 		}
-		pipe.Verbs = append(pipe.Verbs, c.joins()...)
+		s, joins := c.joinedSource()
+		if pipe.From == nil && len(pipe.Verbs) == 0 {
+			pipe.From, pipe.Verbs = s, joins
+			continue
+		}
+		if slices.ContainsFunc(joins, dependsOnLeftSide) {
+			s, joins = c.asSubquery(start, s, joins...), nil
+		}
+		j := &ast.Join{Span: s.Span, Kind: "CROSS", Source: s, Lateral: lateral}
+		j.Pos = start
+		pipe.Verbs = append(append(pipe.Verbs, j), joins...)
 	}
+}
+
+// joinedSource parses a source and the joins after it. A PIVOT after a join applies to the joined rows.
+func (c *cursor) joinedSource() (*ast.Source, []ast.Verb) {
+	start := c.peek().Pos
+	s, joins := c.source(), c.joins()
+	for pivot := c.pivot(); pivot != nil; pivot = c.pivot() {
+		s = c.asSubquery(start, s, append(joins, pivot)...)
+		c.sourceAlias(s)
+		joins = c.joins()
+	}
+	return s, joins
+}
+
+// asSubquery returns the source (FROM s verbs), which began at start.
+func (c *cursor) asSubquery(start lexer.Position, s *ast.Source, verbs ...ast.Verb) *ast.Source {
+	return &ast.Source{Span: c.span(start), Sub: &ast.Pipeline{Span: c.span(start), From: s, Verbs: verbs}}
+}
+
+// pivot parses PIVOT (…) or UNPIVOT (…) as a part of FROM, or returns nil. If the SELECT lists a column
+// that the operation consumes, it can only be the verb that follows the SELECT, and is left for that.
+func (c *cursor) pivot() ast.Verb {
+	word := strings.ToUpper(c.peek().Value)
+	if !c.isWord("PIVOT") && !c.isWord("UNPIVOT") || c.peek2().Value != "(" {
+		return nil
+	}
+	at := c.lex.MakeCheckpoint()
+	v, err := softVerbs[word](c.lex)
+	if err != nil {
+		panic(syntaxPanic{explainError(err, word)})
+	}
+	var consumed string
+	switch v := v.(type) {
+	case *ast.Pivot:
+		consumed = v.Key.Text
+	case *ast.Unpivot:
+		if name := columnName(v.Items[0].Expr); !strings.EqualFold(name, v.Value.Text) && !strings.EqualFold(name, v.Key.Text) {
+			consumed = name
+		}
+	}
+	if consumed != "" && slices.ContainsFunc(c.selected, func(it *ast.Item) bool {
+		return it.Alias == nil && strings.EqualFold(columnName(it.Expr), consumed)
+	}) {
+		c.lex.LoadCheckpoint(at)
+		return nil
+	}
+	_, c.end = v.Extent()
+	return v
+}
+
+// columnName returns the name of an unqualified column reference, or "".
+func columnName(e ast.Expr) string {
+	if r, ok := e.(*ast.Ref); ok {
+		return r.Name.Text
+	}
+	return ""
 }
 
 // joins parses the joins behind a source.
@@ -75,22 +134,31 @@ func (c *cursor) source() *ast.Source {
 		}
 		c.end = s.EndPos
 	}
-	if s.Alias == nil {
-		if s.Alias = c.alias(false); s.Alias != nil && c.isOp("(") {
-			s.Columns = c.columnNames()
-		}
+	s.Pos = start
+	c.sourceAlias(s)
+	for pivot := c.pivot(); pivot != nil; pivot = c.pivot() {
+		s = c.asSubquery(start, s, pivot)
+		c.sourceAlias(s)
 	}
-	s.Span = c.span(start)
 	if strings.EqualFold(c.peek().Value, "TABLESAMPLE") {
 		sample, err := sampleRule(c.lex)
 		if err != nil {
 			panic(syntaxPanic{explainError(err, "TABLESAMPLE")})
 		}
 		_, c.end = sample.Extent()
-		s = &ast.Source{Sub: &ast.Pipeline{Span: c.span(start), From: s, Verbs: []ast.Verb{sample}}}
-		s.Span = c.span(start)
+		s = c.asSubquery(start, s, sample)
 	}
 	return s
+}
+
+// sourceAlias parses the alias of a source and its column names, if it has none yet.
+func (c *cursor) sourceAlias(s *ast.Source) {
+	if s.Alias == nil && !(c.isWord("OUTER") && lex.WordOf(c.peek2()) == "JOIN") {
+		if s.Alias = c.alias(false); s.Alias != nil && c.isOp("(") {
+			s.Columns = c.columnNames()
+		}
+	}
+	s.EndPos = c.end
 }
 
 // columnNames parses (a, b).
@@ -111,7 +179,7 @@ func (c *cursor) joinedSources() *ast.Pipeline {
 	defer c.leave()
 	p := &ast.Pipeline{}
 	start := c.peek().Pos
-	c.sources(p)
+	c.sources(p, nil)
 	p.Span = c.span(start)
 	return p
 }
@@ -156,7 +224,9 @@ func (c *cursor) join() ast.Verb {
 	if j.Kind == "LEFT" && (c.isWord("SEMI") || c.isWord("ANTI")) {
 		j.Kind = strings.ToUpper(c.next().Value)
 	}
-	c.acceptWord("OUTER")
+	if t := *c.peek(); c.acceptWord("OUTER") && j.Kind == "" && c.isWord("JOIN") {
+		panic(syntaxPanic{diagAt(t.Pos, after(t), "OUTER JOIN does not say which side to keep", "write LEFT, RIGHT or FULL before it")})
+	}
 	j.Asof = c.acceptWord("ASOF")
 	if j.Asof && c.acceptWord("LEFT") {
 		j.Kind = "LEFT"

@@ -228,6 +228,12 @@ func fetchRule(l *lexer.PeekingLexer) (ast.Verb, error) {
 		c.expectWord("ROW", "in FETCH FIRST")
 	}
 	c.expectWord("ONLY", "to end FETCH FIRST")
+	if c.acceptWord("OFFSET") { // it applies first, wherever it is written
+		v.Offset = c.operand(precOr, "after OFFSET")
+		if !c.acceptWord("ROWS") {
+			c.acceptWord("ROW")
+		}
+	}
 	v.Span = c.span(start)
 	return v, nil
 }

@@ -56,7 +56,7 @@ func (p *statementParser) pipeline(c *cursor, pipe *ast.Pipeline) bool {
 	case c.isWord("SELECT") && c.isSQLSelect():
 		p.run(c, "SELECT", func() error { c.selectQuery(pipe); return nil })
 	case c.isWord("SELECT") && lex.WordOf(c.peek2()) != "USING":
-		p.run(c, "SELECT", func() error { pipe.Verbs = append(pipe.Verbs, c.selectWithoutFrom()); return nil })
+		p.run(c, "SELECT", func() error { pipe.Verbs = append(pipe.Verbs, c.selectWithoutFrom(false)); return nil })
 	case c.isWord("VALUES"):
 		p.run(c, "VALUES", func() error { pipe.Verbs = append(pipe.Verbs, c.values()); return nil })
 	case c.isOp("("):

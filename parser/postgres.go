@@ -1,7 +1,6 @@
 package parser
 
 import (
-	"math/big"
 	"strings"
 
 	"github.com/alecthomas/participle/v2/lexer"
@@ -38,28 +37,6 @@ func (c *cursor) wrappedOperator() (op string, at lexer.Token) {
 		panic(syntaxPanic{diagAt(at.Pos, c.end, "no operator "+quoteToken(op), "")})
 	}
 	return op, at
-}
-
-// withinGroup parses WITHIN GROUP (ORDER BY x) behind an aggregate, whose first argument x is here: percentile_cont(x, 0.5).
-func (c *cursor) withinGroup(f *ast.Call) {
-	c.next()
-	c.next()
-	open := c.peek().Pos
-	c.expectOp("(", "after WITHIN GROUP")
-	c.expectWord("ORDER", "in WITHIN GROUP")
-	c.expectWord("BY", "after ORDER")
-	key := c.sortKeys()[0]
-	if share, ok := new(big.Rat), false; key.Dir == "DESC" && len(f.Args) == 1 { // the share is counted from the other end
-		if n, isNumber := f.Args[0].(*ast.NumberLit); isNumber {
-			_, ok = share.SetString(n.Text)
-		}
-		if !ok {
-			panic(syntaxPanic{diagAt(key.Pos, key.EndPos, "the share of a descending order is a number here", "leave out DESC, and count the share from the other end")})
-		}
-		f.Args[0] = &ast.NumberLit{Span: key.Span, Text: strings.TrimRight(share.Sub(big.NewRat(1, 1), share).FloatString(15), "0")}
-	}
-	f.Args = append([]ast.Expr{key.Expr}, f.Args...)
-	c.expectClose(")", "to end WITHIN GROUP", open)
 }
 
 // matchOperator takes the rest of ~* and ~~, of which the first sign is taken: the regular expression that ignores case, and LIKE.

@@ -87,6 +87,8 @@ func (c *cursor) word(t lexer.Token) ast.Expr {
 			return c.groupingKey()
 		case (ahead.Type == lex.String || ahead.Type == lex.Number) && up == "INTERVAL":
 			return c.interval(t)
+		case ahead.Value == "(" && up == "INTERVAL" && c.hasUnitAfterParentheses():
+			return c.computedInterval(t)
 		case ahead.Type == lex.String && (up == "DATE" || up == "TIMESTAMP" || up == "DATETIME"):
 			c.next()
 			s := c.next()
@@ -121,29 +123,6 @@ func (c *cursor) callHasQuery() bool {
 	c.lex.Next()
 	c.lex.Next()
 	return c.startsQuery()
-}
-
-func (c *cursor) interval(t lexer.Token) ast.Expr {
-	c.next()
-	s := c.next()
-	iv := &ast.IntervalLit{Value: s.Value}
-	if s.Type == lex.String {
-		iv.Value = lex.Unquote(s.Value)
-	}
-	if u := c.peek(); u.Type == lex.Ident && isUnit(u.Value) {
-		iv.Unit = strings.ToUpper(u.Value)
-		c.next()
-	}
-	iv.Span = c.span(t.Pos)
-	return iv
-}
-
-func isUnit(w string) bool {
-	switch strings.TrimSuffix(strings.ToUpper(w), "S") {
-	case "YEAR", "QUARTER", "MONTH", "WEEK", "DAY", "HOUR", "MINUTE", "SECOND", "MILLISECOND", "MICROSECOND":
-		return true
-	}
-	return false
 }
 
 // extract parses extract(part FROM x); extract(a, b) is an ordinary call, for which it returns nil.

@@ -82,7 +82,7 @@ func (c *cursor) isSQLSelect() bool {
 		case isSetOp(t) && before.Value != "*": // the FROM behind it is that of another block
 			return false
 		case isSetOp(t):
-		case word == "UNNEST" && c.peek().Value == "(" && (before.Value == "" || before.Value == ","): // an item
+		case word == "UNNEST" && c.peek().Value == "(": // the function; no FROM can follow the verb
 		case verbs[word] != nil && word != "LEFT" && word != "RIGHT" && word != "AS" && word != "DISTINCT" && word != "FILTER":
 			return false
 		}
@@ -110,8 +110,15 @@ func (c *cursor) selectBlock(pipe *ast.Pipeline) {
 	}
 	s.Items = c.selectItems(false)
 	if c.acceptWord("FROM") {
-		c.sources(pipe)
+		c.sources(pipe, s.Items)
 	}
+	c.selectClauses(s)
+	s.Span = c.span(start)
+	pipe.Verbs = append(pipe.Verbs, s)
+}
+
+// selectClauses parses the clauses between FROM and ORDER BY.
+func (c *cursor) selectClauses(s *ast.Select) {
 	if c.acceptWord("WHERE") {
 		s.Where = c.operand(precOr, "after WHERE")
 	}
@@ -134,12 +141,12 @@ func (c *cursor) selectBlock(pipe *ast.Pipeline) {
 	if c.acceptWord("QUALIFY") {
 		s.Qualify = c.operand(precOr, "after QUALIFY")
 	}
-	s.Span = c.span(start)
-	pipe.Verbs = append(pipe.Verbs, s)
 }
 
-// selectWithoutFrom parses a SELECT over no source: the verb, whose aliases may lack their AS here.
-func (c *cursor) selectWithoutFrom() *ast.Transform {
+// selectWithoutFrom parses a SELECT over no source. With clauses it is a block of SQL, and otherwise
+// the verb, whose aliases may lack their AS here. The operand of a set operation takes all clauses,
+// which would otherwise be verbs over the combined rows.
+func (c *cursor) selectWithoutFrom(isOperand bool) ast.Verb {
 	if d := c.sqlPrefix("SELECT"); d != nil {
 		panic(syntaxPanic{d})
 	}
@@ -150,7 +157,41 @@ func (c *cursor) selectWithoutFrom() *ast.Transform {
 	}
 	v.Items = c.selectItems(true)
 	v.Span = c.span(start)
+	if isOperand && slices.ContainsFunc(selectClauseWords, c.isWord) || c.isWord("WHERE") && !c.mentionsAlias(v.Items) {
+		s := &ast.Select{Distinct: v.Distinct, Items: v.Items}
+		c.selectClauses(s)
+		s.Span = c.span(start)
+		return s
+	}
 	return v
+}
+
+var selectClauseWords = []string{"WHERE", "GROUP", "HAVING", "WINDOW", "QUALIFY"}
+
+// mentionsAlias reports whether the rest of the pipeline has the alias of an item among its names. A
+// WHERE before it is then the verb, which filters the selected rows.
+func (c *cursor) mentionsAlias(items []*ast.Item) bool {
+	aliases := map[string]bool{}
+	for _, it := range items {
+		if it.Alias != nil {
+			aliases[strings.ToLower(it.Alias.Text)] = true
+		}
+	}
+	at := c.lex.MakeCheckpoint()
+	defer c.lex.LoadCheckpoint(at)
+	for depth := 0; len(aliases) > 0 && depth >= 0; {
+		switch t := *c.lex.Next(); {
+		case t.EOF(), depth == 0 && (isSetOp(t) || isPipe(t)):
+			return false
+		case t.Type == lex.Op && t.Value == "(":
+			depth++
+		case t.Type == lex.Op && t.Value == ")":
+			depth--
+		case t.Type == lex.Ident && aliases[strings.ToLower(t.Value)], t.Type == lex.Quoted && aliases[strings.ToLower(lex.Unquote(t.Value))]:
+			return true
+		}
+	}
+	return false
 }
 
 // selectQuery parses a block of SQL with its order, which can name what its list leaves out.
@@ -200,6 +241,7 @@ func (c *cursor) selectItem(beforeVerbs bool) *ast.Item {
 	}
 	it.Expr = c.operand(precOr, "in SELECT")
 	if !beforeVerbs || c.isWord("AS") || c.endsItem(c.peek2()) {
+		c.refuseUnknownUnit()
 		it.Alias = c.alias(true)
 	}
 	it.Span = c.span(start)
@@ -208,7 +250,8 @@ func (c *cursor) selectItem(beforeVerbs bool) *ast.Item {
 
 // endsItem reports whether an item of a SELECT ends before a token.
 func (c *cursor) endsItem(t lexer.Token) bool {
-	return t.EOF() || t.Type == lex.Op && (t.Value == "," || t.Value == ")") || isPipe(t) || verbs[lex.WordOf(t)] != nil
+	return t.EOF() || t.Type == lex.Op && (t.Value == "," || t.Value == ")") || isPipe(t) || verbs[lex.WordOf(t)] != nil ||
+		t.Type == lex.Ident && slices.Contains(selectClauseWords, strings.ToUpper(t.Value))
 }
 
 func (c *cursor) isQualifiedStar() bool {

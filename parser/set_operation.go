@@ -63,7 +63,7 @@ func (c *cursor) setOperand() *ast.Pipeline {
 	case c.isWord("SELECT") && c.isSQLSelect():
 		c.selectBlock(p)
 	case c.isWord("SELECT"):
-		p.Verbs = append(p.Verbs, c.selectWithoutFrom())
+		p.Verbs = append(p.Verbs, c.selectWithoutFrom(true))
 	case c.isWord("VALUES"):
 		p.Verbs = append(p.Verbs, c.values())
 	default:

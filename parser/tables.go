@@ -49,7 +49,9 @@ func (c *cursor) createTable() *ast.Pipeline {
 		panic(syntaxPanic{diagAt(t.Pos, after(t), "a table is a file, and stays", "write LET name = (SELECT …); for the rest of the script")})
 	}
 	c.expectWord("TABLE", "after CREATE")
+	table := &ast.CreateTable{Replace: mode == "replace", IfNotExists: c.acceptIfNotExists(mode == "replace")}
 	name := c.tableName()
+	table.Name = &name
 	var p *ast.Pipeline
 	if c.isOp("(") {
 		p = c.emptyTable()
@@ -57,9 +59,23 @@ func (c *cursor) createTable() *ast.Pipeline {
 		c.expectWord("AS", "or (columns) after the name of the table")
 		p = c.query("after AS")
 	}
-	appendInto(p, name.Span, name.Text+".parquet", mode)
+	p.Verbs = append(p.Verbs, &ast.Into{Span: name.Span, Sink: tableSink(name, mode), Table: table})
 	p.Span = c.span(start)
 	return p
+}
+
+func (c *cursor) acceptIfNotExists(replaces bool) bool {
+	t := *c.peek()
+	if !c.isWord("IF") || lex.WordOf(c.peek2()) != "NOT" {
+		return false
+	}
+	c.next()
+	c.next()
+	c.expectWord("EXISTS", "after IF NOT")
+	if replaces {
+		panic(syntaxPanic{diagAt(t.Pos, c.end, "OR REPLACE and IF NOT EXISTS contradict each other", "")})
+	}
+	return true
 }
 
 // tableName parses the name of a table or view, also behind the schema public, in which they all are.
@@ -98,15 +114,15 @@ func (c *cursor) emptyTable() *ast.Pipeline {
 	return &ast.Pipeline{Span: block.Span, Verbs: []ast.Verb{block, none}}
 }
 
-// appendInto ends a pipeline with INTO 'path' (mode = '…').
-func appendInto(p *ast.Pipeline, at ast.Span, path, mode string) {
-	text := func(s string) *ast.StringLit { return &ast.StringLit{Span: at, Value: s} }
-	sink := &ast.Sink{Span: at, Path: &ast.Text{Span: at, Value: text(path)}}
-	if mode != "" {
-		name := &ast.Name{Span: at, Text: "mode"}
-		sink.Options = &ast.Options{Span: at, List: []*ast.Option{{Span: at, Name: name, Value: text(mode)}}}
+// tableSink returns the sink 'name.parquet' (mode = '…').
+func tableSink(table ast.Name, mode string) *ast.Sink {
+	at := table.Span
+	option := &ast.Option{Span: at, Name: &ast.Name{Span: at, Text: "mode"}, Value: &ast.StringLit{Span: at, Value: mode}}
+	return &ast.Sink{
+		Span:    at,
+		Path:    &ast.Text{Span: at, Value: &ast.StringLit{Span: at, Value: table.Text + ".parquet"}},
+		Options: &ast.Options{Span: at, List: []*ast.Option{option}},
 	}
-	p.Verbs = append(p.Verbs, &ast.Into{Span: at, Sink: sink})
 }
 
 // createView parses CREATE [OR REPLACE] VIEW v AS query. With TEMP it is a LET.
@@ -118,13 +134,17 @@ func (c *cursor) createView() ast.Body {
 	}
 	temp := c.acceptWord("TEMP") || c.acceptWord("TEMPORARY")
 	c.expectWord("VIEW", "after CREATE")
+	ifNotExists := c.acceptIfNotExists(replace)
+	if temp && ifNotExists {
+		panic(syntaxPanic{diagAt(start, c.end, "a temporary view does not take IF NOT EXISTS", "")})
+	}
 	name := c.tableName()
 	c.expectWord("AS", "after the name of the view")
 	query := c.query("after AS")
 	if temp {
 		return &ast.Let{Span: c.span(start), Name: &name, Value: query}
 	}
-	return &ast.CreateView{Span: c.span(start), Replace: replace, Name: &name, Value: query}
+	return &ast.CreateView{Span: c.span(start), Replace: replace, IfNotExists: ifNotExists, Name: &name, Value: query}
 }
 
 // insert parses INSERT INTO t [(columns)] query, where t is a name or a path.

@@ -86,6 +86,13 @@ func (c *cursor) typeText() string {
 		c.next()
 		text += "[]"
 	}
+	if c.isWord("ARRAY") && c.peek2().Value != "[" {
+		c.next()
+		text += "[]"
+	}
+	if t := *c.peek(); text == "INTERVAL" && isUnitIn(unitNames, t) { // as an alias, it would leave seconds
+		panic(syntaxPanic{diagAt(t.Pos, after(t), "the type INTERVAL takes no unit; write the unit in the value", "")})
+	}
 	return text
 }
 

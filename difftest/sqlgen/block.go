@@ -11,6 +11,12 @@ func (g *generator) block(kinds []byte, outer *frame, order string) (text string
 	if g.chance(12) {
 		return g.values(kinds, order)
 	}
+	if order == "" && g.chance(12) {
+		return g.withoutFrom(kinds, outer)
+	}
+	if g.depth < 2 && g.chance(16) {
+		return g.special(kinds, order)
+	}
 	from, f := g.from(outer)
 	where := ""
 	if g.chance(2) {
@@ -66,7 +72,7 @@ func (g *generator) block(kinds []byte, outer *frame, order string) (text string
 		distinct = "DISTINCT "
 	} else if order != "" && tail == "" && g.chance(10) { // the first row of each key, by an order that only leaves out equal rows
 		key := g.n(len(cols)) + 1
-		distinct = fmt.Sprintf("DISTINCT ON (%s) ", cols[key-1].name)
+		distinct = fmt.Sprintf("DISTINCT ON (%s) ", pick(g.choices, cols[key-1].name, fmt.Sprint(key)))
 		return "SELECT " + distinct + g.named(items, cols) + from + where + fmt.Sprintf(" ORDER BY %d, ", key) + order, cols
 	}
 	text = "SELECT " + distinct + g.named(items, cols) + from + where + tail
@@ -292,6 +298,9 @@ func (g *generator) from(outer *frame) (string, *frame) {
 			}
 			if g.chance(4) {
 				on += " AND " + g.comparison(joint, 0)
+			}
+			if kind == 2 && g.depth < 2 && g.chance(6) { // DuckDB has subqueries in the ON of inner joins only
+				on += " AND " + g.subquery(joint)
 			}
 			text += []string{" JOIN ", " LEFT JOIN ", " FULL JOIN "}[kind-2] + source + " ON " + on
 		}

@@ -51,6 +51,14 @@ func (g *generator) value(f *frame, kind byte, depth int) string {
 		return "(" + g.condition(f, depth-1) + ")"
 	}
 	a, b := g.value(f, kind, depth-1), g.value(f, kind, depth-1)
+	if g.chance(8) {
+		switch kind {
+		case 's':
+			return "json_object('a', json_array(" + a + ", json_object('b', " + b + ")))::VARCHAR"
+		case 'd':
+			return "(" + a + " + INTERVAL " + pick(g.choices, "1 DECADE", "2 weeks", "'3' DAY", "1 CENTURY", "(1 + 1) MONTH") + ")::DATE"
+		}
+	}
 	switch g.n(4) {
 	case 0:
 		return "coalesce(" + a + ", " + b + ")"
@@ -74,7 +82,7 @@ func (g *generator) comparison(f *frame, depth int) string {
 	switch g.n(8) {
 	case 7:
 		if k == 's' {
-			return a + pick(g.choices, " LIKE ", " NOT LIKE ", " ILIKE ") + pick(g.choices, "'a%'", "'%b'", "'_'", "NULL")
+			return a + pick(g.choices, " LIKE ", " NOT LIKE ", " ILIKE ") + pick(g.choices, "'a%'", "'%b'", "'_'", "NULL", "'#a%' ESCAPE '#'")
 		}
 	case 4:
 		return a + pick(g.choices, " IS NULL", " IS NOT NULL")

@@ -102,3 +102,45 @@ func (c *groupedRows) values(rows []int32, compare func(i, j int) int, valid vec
 	slices.SortStableFunc(rows, func(a, b int32) int { return compare(int(a), int(b)) })
 	return rows
 }
+
+// pickMode picks the most frequent value, and among those the one that comes first in rows.
+func pickMode(c *groupedRows, rows []int32) int32 {
+	compare, valid := vec.Comparer(c.cols[0], c.cols[0]), vec.ValidityOf(c.cols[0])
+	var positions []int // in rows
+	for i, row := range rows {
+		if valid.Valid(int(row)) {
+			positions = append(positions, i)
+		}
+	}
+	byValue := func(a, b int) int { return compare(int(rows[a]), int(rows[b])) }
+	slices.SortStableFunc(positions, byValue)
+	best, most := -1, 0
+	for len(positions) > 0 {
+		first, n := positions[0], 1
+		for n < len(positions) && byValue(first, positions[n]) == 0 {
+			n++
+		}
+		if n > most || n == most && first < best {
+			best, most = first, n
+		}
+		positions = positions[n:]
+	}
+	if best < 0 {
+		return -1
+	}
+	return rows[best]
+}
+
+// pickArg picks the first row whose second argument is greatest (sign 1) or least (sign -1).
+func pickArg(sign int) func(c *groupedRows, rows []int32) int32 {
+	return func(c *groupedRows, rows []int32) int32 {
+		compare, value, key := vec.Comparer(c.cols[1], c.cols[1]), vec.ValidityOf(c.cols[0]), vec.ValidityOf(c.cols[1])
+		best := int32(-1)
+		for _, row := range rows {
+			if value.Valid(int(row)) && key.Valid(int(row)) && (best < 0 || sign*compare(int(row), int(best)) > 0) {
+				best = row
+			}
+		}
+		return best
+	}
+}

@@ -81,18 +81,19 @@ func Functions() []*Function {
 		agg("first", "the value of the first row", "first(x)", "1", "T -> T").withKeptRow(keepStates, keepFirst).withCollectedRows(collectPick(pickFirst)).ignoreDistinct(),
 		agg("last", "the value of the last row", "last(x)", "3", "T -> T").withKeptRow(keepStates, keepLast).withCollectedRows(collectPick(pickLast)).ignoreDistinct(),
 		agg("arg_min", "the first argument where the second is least", "arg_min(x, -x)", "3", "any, any -> any").withAliases("argmin", "min_by").
-			withKeptRow(keepStates, keepArg(-1)).withPartialStates().ignoreDistinct(),
+			withKeptRow(keepStates, keepArg(-1)).withCollectedRows(collectPick(pickArg(-1))).withPartialStates().ignoreDistinct(),
 		agg("arg_max", "the first argument where the second is greatest", "arg_max(x, -x)", "1", "any, any -> any").withAliases("argmax", "max_by").
-			withKeptRow(keepStates, keepArg(1)).withPartialStates().ignoreDistinct(),
+			withKeptRow(keepStates, keepArg(1)).withCollectedRows(collectPick(pickArg(1))).withPartialStates().ignoreDistinct(),
 		agg("list", "all values, NULLs too, as a list", "list(x)", "[1,2,3]", "T -> LIST<T>").withAliases("array_agg").withCollectedRows(collectList),
 		agg("string_agg", "all texts joined, by the second argument or a comma", "string_agg(x::STRING, '-')", "1-2-3", "STRING -> STRING", "STRING, STRING -> STRING").
 			withAliases("listagg", "group_concat").withCollectedRows(collectText),
 		agg("median", "the middle value, or the mean of the two in the middle", "median(x)", "2.0", "FLOAT -> FLOAT", "TIMESTAMP -> TIMESTAMP", "INTERVAL -> INTERVAL").free(newQuantiles),
 		agg("quantile_cont", "the value below which such a part of the values lies, interpolated", "quantile_cont(x, 0.25)", "1.5", "FLOAT, FLOAT -> FLOAT", "TIMESTAMP, FLOAT -> TIMESTAMP", "INTERVAL, FLOAT -> INTERVAL").withAliases("percentile_cont").
 			free(newQuantiles),
-		agg("quantile_disc", "quantile_cont, but always one of the values", "quantile_disc(x, 0.5)", "2", "T, FLOAT -> T").withAliases("quantile", "percentile_disc").
+		agg("quantile_disc", "quantile_cont, but always one of the values; a negative part counts from the greatest", "quantile_disc(x, 0.5)", "2", "T, FLOAT -> T").withAliases("quantile", "percentile_disc").
 			free(newRankedValues),
-		agg("mode", "the most frequent value, of several the one met first", "mode(x)", "1", "T -> T").withValueCounts(newMode),
+		agg("mode", "the most frequent value, of several the one met first", "mode(x)", "1", "T -> T").
+			withValueCounts(newMode).withCollectedRows(collectPick(pickMode)),
 		agg("approx_count_distinct", "about how many different values there are, within 2 %", "approx_count_distinct(x)", "3", "any -> INT").
 			withGroupState(stateOf(types.BYTES), newHyperLogLog).ignoreDistinct(),
 		agg("approx_quantile", "about quantile_cont, from a sketch of constant size", "approx_quantile(x, 0.5)", "2.0", "FLOAT, FLOAT -> FLOAT").

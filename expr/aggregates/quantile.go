@@ -21,7 +21,7 @@ type quantiles[T int64 | float64] struct {
 }
 
 func newQuantiles(c *Call, mem memory.Allocator) (Accumulator, error) {
-	part, err := quantileOf(c)
+	part, err := quantileOf(c, 0)
 	if err != nil {
 		return nil, err
 	}
@@ -148,20 +148,25 @@ func selectNthAndNext[T int64 | float64](vals []T, k int) (v, next T) {
 	return v, next
 }
 
-// newRankedValues makes quantile_disc.
+// newRankedValues makes quantile_disc. As in DuckDB, a negative part counts from the greatest value.
 func newRankedValues(c *Call, mem memory.Allocator) (Accumulator, error) {
-	part, err := quantileOf(c)
+	part, err := quantileOf(c, -1)
 	if err != nil {
 		return nil, err
 	}
 	return newValueCollector(c, mem, func(values []valueRun) valueRun {
-		v, _ := valuesOfRank(values, max(1, int64(math.Ceil(part*float64(count(values)))))-1)
+		n := count(values)
+		rank := max(1, int64(math.Ceil(math.Abs(part)*float64(n)))) - 1
+		if part < 0 {
+			rank = n - 1 - rank
+		}
+		v, _ := valuesOfRank(values, rank)
 		return v
 	}), nil
 }
 
-// quantileOf reads the part that a quantile asks for, a constant from 0 to 1.
-func quantileOf(c *Call) (float64, error) {
+// quantileOf reads the part that a quantile asks for, a constant from least to 1.
+func quantileOf(c *Call, least float64) (float64, error) {
 	if len(c.Args) < 2 {
 		return 0.5, nil // the median
 	}
@@ -169,7 +174,7 @@ func quantileOf(c *Call) (float64, error) {
 		return 0, errors.New("the part that a quantile takes must be a constant from 0 to 1")
 	}
 	q, ok := (*c.Second).(float64)
-	if !ok || !(q >= 0 && q <= 1) {
+	if !ok || !(q >= least && q <= 1) {
 		return 0, fmt.Errorf("the part that a quantile takes is from 0 to 1, not %v", *c.Second)
 	}
 	return q, nil

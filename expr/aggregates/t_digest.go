@@ -140,7 +140,7 @@ func (d *tDigest) merge(b []byte) error {
 }
 
 func newDigest(c *Call, mem memory.Allocator) (Accumulator, error) {
-	q, err := quantileOf(c)
+	q, err := quantileOf(c, 0)
 	if err != nil {
 		return nil, err
 	}

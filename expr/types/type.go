@@ -42,7 +42,10 @@ const MaxPrecision = 38
 // Type is an immutable logical type. Its zero value is the type of NULL.
 // Types are compared with Equal, not ==, since STRUCT holds a slice.
 type Type struct {
-	Kind      Kind
+	Kind Kind
+	// HoldsJSON marks a STRING that a JSON function has produced, so that another one embeds it instead of
+	// quoting it. Only the binder uses it: Equal ignores it, and plans do not carry it.
+	HoldsJSON bool
 	Precision int     // DECIMAL: digits in all, 1 to MaxPrecision
 	Scale     int     // DECIMAL: digits after the point, 0 to Precision
 	Elem      *Type   // LIST: its elements

@@ -90,9 +90,10 @@ type Unary struct {
 // and IS NOT DISTINCT FROM.
 type Binary struct {
 	Span
-	Op   string
-	OpAt Span
-	X, Y Expr
+	Op     string
+	OpAt   Span
+	X, Y   Expr
+	Escape Expr // of LIKE and ILIKE; nil without ESCAPE
 }
 
 // Is is x IS [NOT] NULL | TRUE | FALSE; What is upper case.

@@ -10,9 +10,10 @@ type Let struct {
 // CreateView is CREATE [OR REPLACE] VIEW name AS query: one that lasts.
 type CreateView struct {
 	Span
-	Replace bool
-	Name    *Name
-	Value   *Pipeline
+	Replace     bool
+	IfNotExists bool
+	Name        *Name
+	Value       *Pipeline
 }
 
 // CreateFunction is CREATE FUNCTION f(x TYPE, …) = e: a macro.
@@ -39,13 +40,16 @@ type CreateJob struct {
 	Value     *Pipeline `parser:"AS @@"`
 }
 
-// Control is DROP JOB | SOURCE | FUNCTION | TABLE | VIEW name, DROP JOB name DRAIN, PAUSE JOB name, RESUME JOB name.
+// Control is DROP JOB | SOURCE | FUNCTION | TABLE | VIEW [IF EXISTS] name [DRAIN] [CASCADE], PAUSE JOB name
+// or RESUME JOB name.
 type Control struct {
 	Span
-	Action string `parser:"( @( DROP | 'PAUSE' | 'RESUME' )"`
-	Object string `parser:"@( 'JOB' | 'SOURCE' | 'FUNCTION' | 'TABLE' | 'VIEW' ) )"`
-	Name   *Name  `parser:"@@"`
-	Drain  bool   `parser:"@'DRAIN'?"`
+	Action   string `parser:"( @( DROP | 'PAUSE' | 'RESUME' )"`
+	Object   string `parser:"@( 'JOB' | 'SOURCE' | 'FUNCTION' | 'TABLE' | 'VIEW' ) )"`
+	IfExists bool   `parser:"@( (?= 'IF' EXISTS ) 'IF' EXISTS )?"`
+	Name     *Name  `parser:"( (?= 'public' '.' ) 'public' '.' )? @@"`
+	Drain    bool   `parser:"@'DRAIN'?"`
+	Cascade  bool   `parser:"@'CASCADE'?"`
 }
 
 // Explain is EXPLAIN [ANALYZE] [(format = …)] pipeline.

@@ -298,6 +298,14 @@ type As struct {
 type Into struct {
 	Span
 	Sink *Sink `parser:"INTO @@"`
+	// Table is set if the statement was written as CREATE TABLE. Sink is then the table's file.
+	Table *CreateTable
+}
+
+// CreateTable is the start of CREATE [OR REPLACE] TABLE [IF NOT EXISTS] name.
+type CreateTable struct {
+	Name                 *Name
+	Replace, IfNotExists bool
 }
 
 func (*Filter) verb()    {}

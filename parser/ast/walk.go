@@ -22,7 +22,7 @@ func children(e Expr) []Expr {
 	case *Unary:
 		return []Expr{e.X}
 	case *Binary:
-		return []Expr{e.X, e.Y}
+		return []Expr{e.X, e.Y, e.Escape}
 	case *Is:
 		return []Expr{e.X}
 	case *Between:

@@ -121,6 +121,9 @@ func (b *builder) chain(e ast.Expr) *doc {
 			gap = lineBreak(n.OpAt.Pos.Offset)
 		}
 		kids = append(kids, gap, text(n.Op+" "), b.expr(n.Y))
+		if n.Escape != nil {
+			kids = append(kids, text(" ESCAPE "), b.expr(n.Escape))
+		}
 	}
 	d := group(nest(kids...))
 	if logical(spine[0].Op) != "" {

@@ -53,21 +53,20 @@ func (b *builder) body(body ast.Body) *doc {
 		if last < 0 {
 			return b.pipeline(s)
 		}
-		insert, ok := s.Verbs[last].(*ast.Insert)
-		if !ok {
-			return b.pipeline(s)
-		}
 		query := *s
 		query.Verbs = s.Verbs[:last]
-		return cat(b.verb(insert), hardBreak(b.toks.at(insert.EndPos.Offset)), b.pipeline(&query))
+		if insert, ok := s.Verbs[last].(*ast.Insert); ok {
+			return cat(b.verb(insert), hardBreak(b.toks.at(insert.EndPos.Offset)), b.pipeline(&query))
+		}
+		if into, ok := s.Verbs[last].(*ast.Into); ok && into.Table != nil {
+			head := createHead("TABLE", into.Table.Replace, into.Table.IfNotExists, into.Table.Name)
+			return cat(text(head), hardBreak(b.toks.at(into.EndPos.Offset)), b.pipeline(&query))
+		}
+		return b.pipeline(s)
 	case *ast.Let:
 		return cat(text("LET "+name(s.Name)+" = "), b.nested(s.Value))
 	case *ast.CreateView:
-		head := "CREATE VIEW "
-		if s.Replace {
-			head = "CREATE OR REPLACE VIEW "
-		}
-		return cat(text(head+name(s.Name)+" AS"), hardBreak(s.Value.Pos.Offset), b.pipeline(s.Value))
+		return cat(text(createHead("VIEW", s.Replace, s.IfNotExists, s.Name)), hardBreak(s.Value.Pos.Offset), b.pipeline(s.Value))
 	case *ast.CreateFunction:
 		params := make([]*doc, len(s.Params))
 		for i, c := range s.Params {
@@ -87,11 +86,8 @@ func (b *builder) body(body ast.Body) *doc {
 		}
 		return cat(head, hardBreak(s.Value.Pos.Offset), b.pipeline(s.Value))
 	case *ast.Control:
-		end := ""
-		if s.Drain {
-			end = " DRAIN"
-		}
-		return text(strings.ToUpper(s.Action+" "+s.Object) + " " + name(s.Name) + end)
+		head := strings.ToUpper(s.Action+" "+s.Object) + optional(s.IfExists, " IF EXISTS")
+		return text(head + " " + name(s.Name) + optional(s.Drain, " DRAIN") + optional(s.Cascade, " CASCADE"))
 	case *ast.Explain:
 		head := text("EXPLAIN")
 		if s.Analyze {
@@ -112,6 +108,17 @@ func (b *builder) body(body ast.Body) *doc {
 		return cat(text("SET "+name(s.Name)+" = "), b.expr(s.Value))
 	}
 	return text("")
+}
+
+func createHead(object string, replace, ifNotExists bool, n *ast.Name) string {
+	return "CREATE " + optional(replace, "OR REPLACE ") + object + optional(ifNotExists, " IF NOT EXISTS") + " " + name(n) + " AS"
+}
+
+func optional(isPresent bool, words string) string {
+	if isPresent {
+		return words
+	}
+	return ""
 }
 
 // pipeline is its source and verbs, one a line.
@@ -216,6 +223,7 @@ func (b *builder) source(s *ast.Source) *doc {
 	default:
 		kids = append(kids, text(sourceName(s)))
 	}
+	kids = append(kids, text(optional(s.Ordinality, " WITH ORDINALITY")))
 	if s.Follow {
 		kids = append(kids, text(" FOLLOW"))
 	}

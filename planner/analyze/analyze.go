@@ -102,7 +102,7 @@ type Setting struct{ Name, Value string }
 type Let struct{ Name string }
 
 // Statement is the meaning of a statement: *Query, *Explain, *Describe, *Summarize,
-// *Show, *Setting, *Let, *CreateFunction, *CreateJob or *ControlJob.
+// *Show, *Setting, *Let, *CreateFunction, *CreateView, *DropTable, *Skipped, *CreateJob or *ControlJob.
 type Statement any
 
 // Env lasts for a session: it has the names that LET and CREATE FUNCTION define. Its zero value
@@ -146,6 +146,7 @@ type Analyzer struct {
 	views      map[string]letDefinition   // by path: the views that it has read
 	names      map[*ast.Statement]Env     // as each statement was checked with them
 	written    map[string]bool            // files that earlier statements of the script write
+	hasDropped bool                       // an earlier statement drops a table or view
 	defers     bool                       // the statement reads one of them
 	reads      map[int]textParsing        // by column of text: the expression that reads its numbers or dates, of the text that names it
 	broken     bool                       // a statement before it has an error of the grammar
@@ -157,6 +158,8 @@ type Analyzer struct {
 	// Reserve is called with an estimate of the memory that binding is about to use, and with a negative
 	// amount for memory that it no longer needs. An error stops binding. nil means no accounting.
 	Reserve func(bytes int64) error
+	// Warn receives warnings for the user, possibly more than once. nil discards them.
+	Warn func(message string)
 	// BestEffort lets binding continue after the context has ended, with what the catalog still
 	// returns. Completion uses it to offer names when a file is slow to open.
 	BestEffort bool
@@ -175,7 +178,8 @@ type Analyzer struct {
 	// Postgres is set for clients of PostgreSQL, where names of types and a few functions mean what they do there.
 	Postgres bool
 
-	unfolded map[*ast.Call]expr.Expr // calls whose rows are those of the table at hand: the column of each
+	unfolded        map[*ast.Call]expr.Expr // calls whose rows are those of the table at hand: the column of each
+	outerAggregates outerAggregates
 	// Typed has the parameters whose types are known, or asked for; nil: there is none.
 	Typed *TypedParameters
 
@@ -248,7 +252,7 @@ func (a *Analyzer) Bind(st *ast.Statement) (Statement, error) {
 	names, all := a.names[st], a.env
 	a.env = &names
 	defer func() { a.env = all }()
-	a.written = map[string]bool{}
+	a.written, a.hasDropped = map[string]bool{}, false
 	a.resetStatement()
 	a.diags = &parser.Diagnostics{Source: a.src}
 	var meaning Statement
@@ -285,6 +289,12 @@ func (a *Analyzer) errorf(n ast.Node, hint, format string, args ...any) {
 		d := parser.At(n, hint, format, args...)
 		a.reserve(diagnosticBytes + int64(len(d.Msg)+len(d.Hint)))
 		a.diags.List = append(a.diags.List, d)
+	}
+}
+
+func (a *Analyzer) warn(message string) {
+	if a.Warn != nil {
+		a.Warn(message)
 	}
 }
 

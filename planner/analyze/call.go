@@ -29,12 +29,13 @@ func (b *exprBinder) bindCall(n ast.Expr, fn string, args ...ast.Expr) expr.Expr
 }
 
 func (b *exprBinder) newCall(n ast.Expr, args []ast.Expr, fn string, list ...expr.Expr) expr.Expr {
+	fn, list = adaptToJSONText(fn, list)
 	x, err := expr.NewCall(fn, list...)
 	if err != nil {
 		b.reportCallError(n, args, err)
 		return nil
 	}
-	return x
+	return markJSONText(x)
 }
 
 // reportCallError reports an error of a call at the argument at fault, or at the call.
@@ -80,6 +81,9 @@ func (b *exprBinder) bindFunction(c *ast.Call) expr.Expr {
 	if x := b.a.unfolded[c]; x != nil {
 		return x
 	}
+	if b.a.outerAggregates.owner[c] != nil {
+		return b.bindOuterAggregate(c)
+	}
 	if m := b.a.env.macros.get(name); m != nil {
 		return b.expandMacro(c, m)
 	}
@@ -90,6 +94,9 @@ func (b *exprBinder) bindFunction(c *ast.Call) expr.Expr {
 		return nil
 	}
 	switch {
+	case name == "unnest" && len(c.Args) > 1:
+		b.a.errorf(c, "", "unnest takes one list")
+		return nil
 	case name == "unnest":
 		b.a.errorf(c, "write UNNEST list AS x before it, and use x", "unnest stands in the items of SELECT")
 		return nil
@@ -165,4 +172,29 @@ func (b *exprBinder) reorderDateArguments(name string, args []ast.Expr) []ast.Ex
 // isDateUnit reports whether a name is no column, but a unit of dates.
 func (b *exprBinder) isDateUnit(e *ast.Ref) bool {
 	return !b.scope.hasColumn(e.Name.Text) && !e.Name.Quoted && expr.IsDatePart(e.Name.Text)
+}
+
+// bindAtTimeZone warns about t AT TIME ZONE 'UTC' AT TIME ZONE z of a TIMESTAMP. In PostgreSQL the idiom
+// converts a value without a zone from UTC to z. A TIMESTAMP has a zone, so it shifts the other way.
+func (b *exprBinder) bindAtTimeZone(e *ast.AtTimeZone) expr.Expr {
+	x := b.bindCall(e, "timezone", e.Zone, e.X)
+	inner, ok := withoutParentheses(e.X).(*ast.AtTimeZone)
+	if ok && x != nil && x.Type().Kind == types.Timestamp && isUTC(inner.Zone) && !isUTC(e.Zone) {
+		t, zone := b.a.nodeText(inner.X), b.a.nodeText(e.Zone)
+		b.a.warn(fmt.Sprintf("%s is a TIMESTAMP, so AT TIME ZONE 'UTC' AT TIME ZONE %s converts from that zone to UTC; "+
+			"for the local time write %[1]s AT TIME ZONE %[2]s", t, zone))
+	}
+	return x
+}
+
+func withoutParentheses(e ast.Expr) ast.Expr {
+	for p, ok := e.(*ast.Paren); ok; p, ok = e.(*ast.Paren) {
+		e = p.X
+	}
+	return e
+}
+
+func isUTC(zone ast.Expr) bool {
+	s, ok := zone.(*ast.StringLit)
+	return ok && slices.Contains([]string{"UTC", "GMT", "ETC/UTC"}, strings.ToUpper(s.Value))
 }

@@ -18,6 +18,7 @@ type exprBinder struct {
 	scope       *scope            // the names that can be used
 	where       string            // the verb, for messages
 	whole       ast.Expr          // the bound item, if it is a whole one; else nil
+	sides       *joinSides        // set for the ON of a join
 	group       *aggregateContext // set for the items of AGGREGATE
 	inAggregate bool
 	inOver      bool               // inside OVER, or in an argument of the function before it
@@ -110,7 +111,7 @@ func (b *exprBinder) bindNode(e ast.Expr) expr.Expr {
 		}
 		return b.bindScalarSubquery(e)
 	case *ast.AtTimeZone:
-		return b.bindCall(e, "timezone", e.Zone, e.X)
+		return b.bindAtTimeZone(e)
 	case *ast.Index:
 		if list := b.singleElementArray(e); list != nil {
 			return b.bind(list)
@@ -153,6 +154,9 @@ func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Ex
 		}
 		if table == "" && !name.Quoted && postgresValues[strings.ToLower(name.Text)] {
 			return b.bind(&ast.Call{Span: name.Span, Name: name, Brackets: name.Span})
+		}
+		if found, ok := b.scope.findSynonym(table, name.Text); ok {
+			e, msg = found, ""
 		}
 	}
 	switch {
@@ -215,7 +219,7 @@ func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 	if x.Type().Kind == types.Null {
 		return expr.Null(types.NULL)
 	}
-	if !expr.HasFields(x.Type()) {
+	if !expr.HasFields(x.Type()) && !x.Type().HoldsJSON {
 		b.a.errorf(e, "", "%s is %s, which has no fields", b.a.nodeText(e.X), x.Type())
 		return nil
 	}
@@ -297,6 +301,9 @@ func (b *exprBinder) bindBinary(e *ast.Binary) expr.Expr {
 }
 
 func (b *exprBinder) bindOperator(e *ast.Binary, fn string) expr.Expr {
+	if e.Escape != nil {
+		return b.bindCall(e, fn, e.X, e.Y, e.Escape)
+	}
 	args, ok := b.bindAll([]ast.Expr{e.X, e.Y})
 	if !ok {
 		return nil

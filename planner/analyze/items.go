@@ -118,11 +118,8 @@ func (a *Analyzer) bindStar(t *boundTable, st *ast.Star) (entries []scopeEntry, 
 		replaced[strings.ToLower(r.Name.Text)] = r
 	}
 	used := map[string]bool{}
-	for _, e := range s.visible() {
+	for _, e := range s.starEntries(st.Table) {
 		key := strings.ToLower(e.name)
-		if st.Table != nil && !strings.EqualFold(e.table, st.Table.Text) {
-			continue
-		}
 		used[key] = true
 		if left[key] != nil {
 			continue
@@ -245,6 +242,12 @@ func (a *Analyzer) bindKeyColumns(t *boundTable, list []ast.Expr, where string) 
 	var cols []logical.Column
 	var items []logical.Item
 	for _, e := range list {
+		if _, isPosition := e.(*ast.NumberLit); isPosition {
+			if entry, found, _ := a.findOrdered(e, &scope{entries: t.scope.visible()}); found && !entry.poison {
+				cols = append(cols, entry.col)
+			}
+			continue
+		}
 		x := a.bind(t, e, where)
 		if x == nil {
 			continue

@@ -30,6 +30,8 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 	switch conditional := v.On != nil || len(v.Using) > 0; {
 	case kind == "CROSS" && conditional:
 		a.errorf(v, "write JOIN … ON", "CROSS JOIN takes no condition")
+	case v.Natural && (conditional || kind == "CROSS"):
+		a.errorf(v, "", "NATURAL JOIN takes neither a condition nor CROSS")
 	case v.Natural:
 		v = a.joinNaturally(t, right, v)
 	case kind != "CROSS" && !conditional && len(used) == 0:
@@ -45,6 +47,7 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 		return
 	}
 	var merged []logical.Item
+	var sides *joinSides
 	// Appending in place keeps a chain of joins linear. Nothing else extends the left scope.
 	both := &scope{
 		entries: append(t.scope.entries, right.scope.entries...),
@@ -63,12 +66,18 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 			t.scope = &scope{poison: true}
 			return
 		}
-		if b := (&exprBinder{a: a, scope: both, where: "ON"}); !b.bindJoinCondition(j, v.On) {
+		if t.flow.kind == bounded && right.flow.kind == bounded {
+			sides = &joinSides{join: j}
+		}
+		if !a.bindJoinCondition(j, both, sides, v.On) {
 			t.scope = &scope{poison: true}
 			return
 		}
 	}
 	t.node = extendNode(j, merged)
+	if sides != nil && !sides.filterPairs(t) {
+		both = &scope{poison: true}
+	}
 	if j.Kind.Pairs() || both.poison {
 		both.all = append(slices.Clone(t.scope.all), right.scope.all...)
 		both.rowless = append(slices.Clone(t.scope.rowless), right.scope.rowless...)
@@ -122,13 +131,18 @@ func (a *Analyzer) joinNaturally(t, right *boundTable, v *ast.Join) *ast.Join {
 // bindJoinCondition takes a condition apart: equalities between the sides become keys, the
 // rest is checked of each pair. An equality that can fail stays behind a
 // condition before it, as that condition may keep it from failing.
-func (b *exprBinder) bindJoinCondition(j *logical.Join, e ast.Expr) bool {
+// sides is nil if the condition cannot have subqueries.
+func (a *Analyzer) bindJoinCondition(j *logical.Join, both *scope, sides *joinSides, e ast.Expr) bool {
+	b := &exprBinder{a: a, scope: both, where: "ON", sides: sides}
 	cond := b.bindCondition(e, "ON")
 	if cond == nil {
 		return false
 	}
 	var rest []expr.Expr
 	for _, c := range logical.Conjuncts(cond) {
+		if sides.deferCondition(c) {
+			continue
+		}
 		key, ok := logical.KeyOf(c, j.Left, j.Right)
 		if !ok || len(rest)+len(j.Keys) > 0 && expr.CanFail(c) {
 			rest = append(rest, c)
@@ -192,7 +206,7 @@ func (a *Analyzer) bindUsing(t, right *boundTable, j *logical.Join, names []*ast
 func hideEntry(entries []scopeEntry, e scopeEntry) {
 	for i, have := range entries {
 		if have.table == e.table && have.name == e.name && have.col.ID == e.col.ID && !have.hidden {
-			entries[i].hidden = true
+			entries[i].hidden, entries[i].usingKey = true, true
 			return
 		}
 	}

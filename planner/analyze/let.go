@@ -44,7 +44,7 @@ func (a *Analyzer) scanShared(u *usedLet, name string) *boundTable {
 		scan.Out = append(scan.Out, logical.SharedColumn{Column: col, From: c.ID})
 	}
 	for i, e := range out.scope.entries {
-		out.scope.entries[i].table = name
+		out.scope.entries[i].table, out.scope.entries[i].usingKey = name, false
 		out.scope.entries[i].col = fresh[e.col.ID]
 	}
 	out.node, out.scope.source = scan, name

@@ -1,6 +1,7 @@
 package analyze
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"path"
@@ -13,6 +14,11 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
+// CaseInsensitiveCatalog is a Catalog that can find a table whose name differs in case.
+type CaseInsensitiveCatalog interface {
+	TablesOfNameInAnyCase(ctx context.Context, name string) ([]string, error)
+}
+
 // tableOfName finds the file or folder that a name without quotes means. ok is false after an error.
 func (a *Analyzer) tableOfName(n *ast.Name) (file string, found, ok bool) {
 	for p := range a.written {
@@ -21,6 +27,9 @@ func (a *Analyzer) tableOfName(n *ast.Name) (file string, found, ok bool) {
 		}
 	}
 	paths, err := a.catalog.TablesOfName(a.ctx, n.Text)
+	if finder, ok := a.catalog.(CaseInsensitiveCatalog); ok && err == nil && len(paths) == 0 && !n.Quoted {
+		paths, err = finder.TablesOfNameInAnyCase(a.ctx, n.Text)
+	}
 	switch {
 	case err != nil:
 		a.reportFileError(n, err)
@@ -147,42 +156,4 @@ func (a *Analyzer) fitTable(t *boundTable, v *ast.Insert, there *Table) bool {
 	}
 	t.node, t.scope = newProject(t.node, items), out
 	return true
-}
-
-// DropTable removes the files of a table from the store.
-type DropTable struct{ Name, Path string }
-
-func (a *Analyzer) bindDropTable(n *ast.Name) *DropTable {
-	file, found, ok := a.tableOfName(n)
-	switch {
-	case !ok:
-		return nil
-	case !found:
-		a.errorf(n, "", "no table %q", n.Text)
-		return nil
-	case strings.HasSuffix(file, ViewEnding):
-		a.errorf(n, "write DROP VIEW "+n.Text, "%q is a view", n.Text)
-		return nil
-	case connect.IsLocal(file):
-		a.errorf(n, "remove the file with the means of your system", "DROP TABLE is for tables of the store, and %q is %s", n.Text, file)
-		return nil
-	}
-	return &DropTable{Name: n.Text, Path: file}
-}
-
-// bindDropView forgets a LET.
-func (a *Analyzer) bindDropView(n *ast.Name) Statement {
-	if a.env.lets.get(n.Text) == nil {
-		file, found, valid := a.tableOfName(n)
-		switch {
-		case !valid:
-			return nil
-		case !found || !strings.HasSuffix(file, ViewEnding):
-			a.errorf(n, a.nameHint(n), "no view %q", n.Text)
-			return nil
-		}
-		return &DropTable{Name: n.Text, Path: file}
-	}
-	a.env.lets = a.env.lets.without(n.Text)
-	return &Let{Name: n.Text}
 }

@@ -9,9 +9,10 @@ import (
 // outerTable is a table that a subquery under way can look back at, and the columns
 // of it that the subquery uses: where there are any, it is correlated.
 type outerTable struct {
-	table *boundTable
-	scope *scope
-	used  []logical.Column
+	table  *boundTable
+	scope  *scope
+	clause string // in which the subquery appears
+	used   []logical.Column
 }
 
 // useOuterColumn finds a name in the tables around a subquery, the nearest first.

@@ -198,7 +198,7 @@ func (a *Analyzer) bindCondition(t *boundTable, e ast.Expr, where string) expr.E
 
 func (a *Analyzer) bindTransform(t *boundTable, v *ast.Transform) {
 	before := len(a.diags.List)
-	entries, items := a.bindItems(t, a.unfoldItems(t, v.Items), "TRANSFORM")
+	entries, items := a.bindItems(t, a.unfoldItems(t, &ast.Select{Items: v.Items}), "TRANSFORM")
 	if len(entries) == 0 && !t.scope.poison && len(t.scope.rowless) == 0 && len(a.diags.List) == before {
 		a.errorf(v, "", "TRANSFORM leaves no column")
 	}
@@ -290,7 +290,7 @@ func (a *Analyzer) bindSort(t *boundTable, v *ast.Sort) {
 	}
 	visible := &scope{entries: t.scope.visible()}
 	for _, k := range v.Keys {
-		if _, ok := k.Expr.(*ast.NumberLit); ok {
+		if _, ok := withoutParentheses(k.Expr).(*ast.NumberLit); ok {
 			if e, found, _ := a.findOrdered(k.Expr, visible); found && !e.poison {
 				add(k, e.col)
 			}

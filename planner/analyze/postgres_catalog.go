@@ -111,7 +111,7 @@ var oidTypes = map[string]string{"regclass": "pg_class", "regtype": "pg_type", "
 
 // inCatalogType gives an expression the name that a catalog has for its type, or takes that away.
 func inCatalogType(x expr.Expr, t types.Type) expr.Expr {
-	if x.Type().Catalog == t.Catalog {
+	if x.Type().Catalog == t.Catalog && x.Type().HoldsJSON == t.HoldsJSON {
 		return x
 	}
 	return &expr.Cast{Arg: x, T: t}
@@ -120,6 +120,9 @@ func inCatalogType(x expr.Expr, t types.Type) expr.Expr {
 // castOID converts to and from the types whose values are oids. ok is false where another conversion is right.
 func (b *exprBinder) castOID(e *ast.Cast, x expr.Expr, to types.Type) (out expr.Expr, ok bool) {
 	from := x.Type()
+	if from.Catalog == postgresArray && to.Kind == types.String {
+		return postgresArrayText(x), true
+	}
 	if which := oidTypes[from.Catalog]; which != "" && to.Kind == types.String { // text of a name
 		return b.lookUp(e, which, &expr.Cast{Arg: x, T: types.INT}), true
 	}

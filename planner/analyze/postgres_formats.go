@@ -1,6 +1,7 @@
 package analyze
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/rainsql/rainsql/expr"
@@ -8,22 +9,40 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
+type datePart struct{ postgres, ours string }
+
 // dateParts are the parts of a pattern of to_char, and those of strftime; the longer one stands first where one begins another.
-var dateParts = []struct{ postgres, ours string }{
+var dateParts = []datePart{
 	{"YYYY", "%Y"}, {"YY", "%y"}, {"MM", "%m"}, {"MONTH", "%B"}, {"MON", "%b"}, {"MI", "%M"}, {"MS", "%g"}, {"DDD", "%j"}, {"DD", "%d"}, {"DAY", "%A"}, {"DY", "%a"},
 	{"HH24", "%H"}, {"HH12", "%I"}, {"HH", "%I"}, {"SS", "%S"}, {"US", "%f"}, {"AM", "%p"}, {"PM", "%p"}, {"IYYY", "%G"}, {"IW", "%V"}, {"ID", "%u"},
 }
 
-// paddedNames are parts whose names to_char fills with blanks, unless FM stands before them.
+// paddedNames are the parts that to_char pads to nameWidth, unless FM precedes them.
 var paddedNames = map[string]bool{"%B": true, "%A": true}
 
-// strftimePattern returns a pattern of PostgreSQL as one of strftime. wrong is a part that has none there.
-func strftimePattern(pattern string, fill bool) (out, wrong string) {
-	var b strings.Builder
+const nameWidth = 9
+
+// dateSegment is a part of a pattern: a pattern of strftime, and how to_char changes its result.
+type dateSegment struct {
+	pattern  string
+	function string // upper, lower or ""
+	padded   bool
+}
+
+// splitDatePattern converts a pattern of PostgreSQL. wrong is a part that strftime does not have.
+func splitDatePattern(pattern string) (segments []dateSegment, wrong string) {
+	add := func(s dateSegment) {
+		if last := len(segments) - 1; last >= 0 && s.isPlain() && segments[last].isPlain() {
+			segments[last].pattern += s.pattern
+		} else {
+			segments = append(segments, s)
+		}
+	}
+	add(dateSegment{})
 	for rest := pattern; rest != ""; {
 		if rest[0] == '"' {
 			text, after, _ := strings.Cut(rest[1:], `"`)
-			b.WriteString(strings.ReplaceAll(text, "%", "%%"))
+			add(dateSegment{pattern: strings.ReplaceAll(text, "%", "%%")})
 			rest = after
 			continue
 		}
@@ -31,35 +50,38 @@ func strftimePattern(pattern string, fill bool) (out, wrong string) {
 		if bare {
 			rest = rest[2:]
 		}
-		found := false
-		for _, p := range dateParts {
-			if len(rest) < len(p.postgres) || !strings.EqualFold(rest[:len(p.postgres)], p.postgres) {
-				continue
-			}
-			switch {
-			case paddedNames[p.ours] && fill && !bare:
-				return "", "FM" + rest[:len(p.postgres)]
-			case bare && !paddedNames[p.ours]:
-				b.WriteString("%-" + p.ours[1:])
-			default:
-				b.WriteString(p.ours)
-			}
-			rest, found = rest[len(p.postgres):], true
-			break
-		}
-		if found {
+		at := slices.IndexFunc(dateParts, func(p datePart) bool {
+			return len(rest) >= len(p.postgres) && strings.EqualFold(rest[:len(p.postgres)], p.postgres)
+		})
+		if at >= 0 {
+			p := dateParts[at]
+			add(newDateSegment(rest[:len(p.postgres)], p.ours, bare))
+			rest = rest[len(p.postgres):]
 			continue
 		}
 		if c := rest[0] | 0x20; c >= 'a' && c <= 'z' && c != 't' {
-			return "", rest[:1]
+			return nil, rest[:1]
 		}
-		if rest[0] == '%' {
-			b.WriteByte('%')
-		}
-		b.WriteByte(rest[0])
+		add(dateSegment{pattern: strings.ReplaceAll(rest[:1], "%", "%%")})
 		rest = rest[1:]
 	}
-	return b.String(), ""
+	return segments, ""
+}
+
+func (s dateSegment) isPlain() bool { return s.function == "" && !s.padded }
+
+// newDateSegment returns the segment of one part. A name gets the case in which its part was written.
+func newDateSegment(written, ours string, bare bool) dateSegment {
+	s := dateSegment{pattern: ours, padded: paddedNames[ours] && !bare}
+	switch isName := strings.Contains("%B%b%A%a%p", ours); {
+	case !isName && bare:
+		s.pattern = "%-" + ours[1:]
+	case isName && written == strings.ToLower(written):
+		s.function = "lower"
+	case isName && written == strings.ToUpper(written) && ours != "%p":
+		s.function = "upper"
+	}
+	return s
 }
 
 // bindDateFormat binds to_char(x, pattern), to_date(x, pattern) and to_timestamp(x, pattern) of PostgreSQL.
@@ -74,21 +96,45 @@ func (b *exprBinder) bindDateFormat(c *ast.Call, name string) expr.Expr {
 		return nil
 	}
 	text, _ := pattern.Value.(string)
-	ours, wrong := strftimePattern(text, name == "to_char")
+	segments, wrong := splitDatePattern(text)
 	if wrong != "" {
-		if strings.HasPrefix(wrong, "FM") {
-			b.a.errorf(c.Args[1], "write "+wrong, "%s would fill the name in %q with blanks", name, text)
-			return nil
-		}
 		b.a.errorf(c.Args[1], "write strftime(x, '%Y-%m') or strptime(x, '%Y-%m')", "%s does not know %q of %q", name, wrong, text)
 		return nil
 	}
 	if name == "to_char" {
-		return b.newCall(c, c.Args, "strftime", x, expr.Constant(ours))
+		return b.formatDate(c, x, segments)
+	}
+	ours := ""
+	for _, s := range segments {
+		ours += s.pattern
 	}
 	at := b.newCall(c, c.Args, "strptime", x, expr.Constant(ours))
 	if at == nil || name == "to_timestamp" {
 		return at
 	}
 	return mustCast(at, types.DATE)
+}
+
+func (b *exprBinder) formatDate(c *ast.Call, x expr.Expr, segments []dateSegment) (out expr.Expr) {
+	b.a.reserveCopies(x, len(segments)-1)
+	for _, s := range segments {
+		if s.pattern == "" && len(segments) > 1 {
+			continue
+		}
+		part := b.newCall(c, c.Args, "strftime", x, expr.Constant(s.pattern))
+		if part == nil {
+			return nil
+		}
+		if s.function != "" {
+			part = expr.MustCall(s.function, part)
+		}
+		if s.padded {
+			part = expr.MustCall("rpad", part, expr.Constant(int64(nameWidth)), expr.Constant(" "))
+		}
+		if out != nil {
+			part = expr.MustCall("||", out, part)
+		}
+		out = part
+	}
+	return out
 }

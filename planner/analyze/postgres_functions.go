@@ -2,7 +2,6 @@ package analyze
 
 import (
 	"strconv"
-	"strings"
 	"sync"
 
 	"github.com/rainsql/rainsql/expr"
@@ -17,6 +16,7 @@ import (
 var postgresFunctions = map[string]string{
 	"version":          "'PostgreSQL ' || current_setting('server_version') || ' (rainsql)'",
 	"current_schema":   "'public'",
+	"localtimestamp":   "now()::DATETIME",
 	"current_schemas":  "CASE WHEN $1 THEN ['pg_catalog', 'public'] ELSE ['public'] END",
 	"current_database": "current_setting('rainsql.database')", "current_catalog": "current_setting('rainsql.database')",
 	"current_user": "current_setting('rainsql.user')", "session_user": "current_setting('rainsql.user')", "current_role": "current_setting('rainsql.user')", "user": "current_setting('rainsql.user')", "pg_get_userbyid": "CASE WHEN $1 = 10 THEN current_setting('rainsql.user') ELSE 'unknown (OID=' || $1 || ')' END",
@@ -59,7 +59,10 @@ var postgresFunctions = map[string]string{
 }
 
 // postgresValues are functions that are called without parentheses.
-var postgresValues = map[string]bool{"current_user": true, "session_user": true, "current_role": true, "current_catalog": true, "current_schema": true, "user": true}
+var postgresValues = map[string]bool{
+	"current_user": true, "session_user": true, "current_role": true, "current_catalog": true, "current_schema": true, "user": true,
+	"current_date": true, "current_timestamp": true, "localtimestamp": true,
+}
 
 // postgresBodies has the expressions of functions that were called.
 var postgresBodies sync.Map
@@ -122,36 +125,4 @@ func (b *exprBinder) argument(name string) expr.Expr {
 		return expr.Null(types.NULL)
 	}
 	return b.arguments[n-1]
-}
-
-// bindFormat binds format('%s is %I', x, y) of PostgreSQL.
-func (b *exprBinder) bindFormat(c *ast.Call) expr.Expr {
-	pattern, ok := c.Args[0].(*ast.StringLit)
-	if !ok {
-		b.a.errorf(c.Args[0], "join texts with ||", "format takes a pattern in quotes")
-		return nil
-	}
-	var parts []ast.Expr
-	rest, used := pattern.Value, 1
-	for {
-		before, after, found := strings.Cut(rest, "%")
-		parts = append(parts, &ast.StringLit{Span: pattern.Span, Value: before})
-		if !found {
-			break
-		}
-		kind := after[:min(1, len(after))]
-		rest = after[len(kind):]
-		if kind == "%" {
-			parts = append(parts, &ast.StringLit{Span: pattern.Span, Value: "%"})
-			continue
-		}
-		function := map[string]string{"s": "concat", "I": "quote_ident", "L": "quote_literal"}[kind]
-		if function == "" || used >= len(c.Args) {
-			b.a.errorf(pattern, "it has %s, %I and %L, each for one argument", "the pattern has %q, for which there is no argument", "%"+kind)
-			return nil
-		}
-		parts = append(parts, &ast.Call{Span: c.Span, Name: ast.Name{Span: c.Span, Text: function}, Args: []ast.Expr{c.Args[used]}})
-		used++
-	}
-	return b.bind(&ast.Call{Span: c.Span, Name: ast.Name{Span: c.Span, Text: "concat"}, Args: parts})
 }

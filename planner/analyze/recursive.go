@@ -57,8 +57,12 @@ func (a *Analyzer) splitRecursion(l letDefinition) (first, step *ast.Pipeline, a
 
 // bindRecursive computes the table. The names that its query can see are set.
 func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all bool) *boundTable {
+	errors := len(a.diags.List)
 	t := a.bindPipeline(first)
 	a.renameColumns(t, l.columns)
+	if len(a.diags.List) > errors { // a part with an error must not run: it lacks the faulty clause
+		return unknownTable()
+	}
 	if t.scope.poison || !a.refuseStream(t, first, "WITH RECURSIVE", "leave FOLLOW out") {
 		return t
 	}
@@ -93,7 +97,10 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 	}
 	if len(a.outer) > 0 {
 		readRows(&textRows{names: found.names, types: found.types})
-		if a.bindPipeline(step); !a.findOuterOfRecursion(step, found) {
+		// Tables of WITH within the step must not stay bound to these empty rows.
+		shared, uses := slices.Clone(a.shared), maps.Clone(a.letUses)
+		a.bindPipeline(step)
+		if a.shared, a.letUses = shared, uses; len(a.diags.List) > errors || !a.findOuterOfRecursion(step, found) {
 			return unknownTable()
 		}
 	}
@@ -120,8 +127,8 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 		mark, sources, widths := a.used, a.nodes, a.widths
 		a.widths = nil
 		next := a.bindPipeline(step)
-		if next.scope.poison {
-			return next
+		if next.scope.poison || len(a.diags.List) > errors {
+			return unknownTable()
 		}
 		if n := len(next.scope.visible()); n != len(found.names) {
 			a.errorf(step, "", "UNION needs as many columns on both sides: there are %d and %d", len(found.names), n)

@@ -9,16 +9,19 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/suggest"
 	"github.com/rainsql/rainsql/parser"
+	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
 // scopeEntry is a name that an expression can use.
 type scopeEntry struct {
-	table  string // the qualifier that leads to it; empty when it has none any more
-	name   string
-	col    logical.Column
-	hidden bool // a pseudo-column: found by name, left out of *
-	poison bool // its definition was an error, already reported
+	table    string // the qualifier that leads to it; empty when it has none any more
+	name     string
+	col      logical.Column
+	hidden   bool   // a pseudo-column: found by name, left out of *
+	poison   bool   // its definition was an error, already reported
+	usingKey bool   // hidden because USING has merged it; table.* still has it
+	synonym  string // another name, which is tried after all other meanings of a name
 }
 
 // scope is the names visible at a point of a pipeline, in column order.
@@ -267,6 +270,32 @@ func (s *scope) visible() []scopeEntry {
 		}
 	}
 	return out
+}
+
+// starEntries returns the columns of *, or of table.*.
+func (s *scope) starEntries(table *ast.Name) (out []scopeEntry) {
+	if table == nil {
+		return s.visible()
+	}
+	for _, e := range s.entries {
+		if (!e.hidden || e.usingKey) && strings.EqualFold(e.table, table.Text) {
+			out = append(out, e)
+		}
+	}
+	return out
+}
+
+// findSynonym returns the only entry that has a name as its synonym.
+func (s *scope) findSynonym(table, name string) (found scopeEntry, ok bool) {
+	for _, e := range s.entries {
+		if e.synonym != "" && strings.EqualFold(e.synonym, name) && (table == "" || strings.EqualFold(e.table, table)) {
+			if ok {
+				return found, false
+			}
+			found, ok = e, true
+		}
+	}
+	return found, ok
 }
 
 // columns are the visible columns and their names.

@@ -12,6 +12,7 @@ import (
 
 // selectNames are the names that the clauses of one SELECT share beside its columns.
 type selectNames struct {
+	block   *ast.Select
 	items   []*ast.Item
 	windows []*ast.NamedWindow
 	aliases map[string][]*ast.Item // the items by folded alias; built on first use
@@ -27,6 +28,7 @@ func (a *Analyzer) selectBlock(t *boundTable, verbs []ast.Verb) (*ast.Select, in
 		return nil, 0
 	}
 	block := &ast.Select{Span: v.Span, Distinct: v.Distinct, Items: v.Items}
+	a.findOuterAggregates(t.scope, block)
 	calls := a.aggregatesOf(block)
 	if len(calls) == 0 || slices.ContainsFunc(calls, func(c *ast.Call) bool { return t.scope.hasColumn(a.nodeText(c)) }) {
 		return nil, 0
@@ -47,7 +49,16 @@ func (a *Analyzer) selectBlock(t *boundTable, verbs []ast.Verb) (*ast.Select, in
 
 // bindSelect binds a block of SQL over its FROM.
 func (a *Analyzer) bindSelect(t *boundTable, v *ast.Select) {
-	names := &selectNames{items: v.Items, windows: v.Windows, within: map[*ast.Item]bool{}}
+	a.findOuterAggregates(t.scope, v)
+	a.retryWithOuterAggregates(t, v, func() { a.bindSelectClauses(t, v) })
+}
+
+func newSelectNames(v *ast.Select, groups *selectGroups) *selectNames {
+	return &selectNames{block: v, items: v.Items, windows: v.Windows, within: map[*ast.Item]bool{}, groups: groups}
+}
+
+func (a *Analyzer) bindSelectClauses(t *boundTable, v *ast.Select) {
+	names := newSelectNames(v, nil)
 	t.scope.names = names
 	if v.Where != nil {
 		if cond := a.bindCondition(t, v.Where, "WHERE"); cond != nil {
@@ -64,7 +75,7 @@ func (a *Analyzer) bindSelect(t *boundTable, v *ast.Select) {
 		}
 	}
 	before := len(a.diags.List)
-	entries, items := a.bindItems(t, a.unfoldItems(t, v.Items), "SELECT")
+	entries, items := a.bindItems(t, a.unfoldItems(t, v), "SELECT")
 	out := &scope{entries: entries}
 	if hasStar(v.Items) && names.groups == nil {
 		out.poison, out.all, out.rowless = t.scope.poison, t.scope.all, t.scope.rowless
@@ -74,7 +85,7 @@ func (a *Analyzer) bindSelect(t *boundTable, v *ast.Select) {
 		return
 	}
 	keys, keyItems, ok := a.bindSelectOrder(t, v, entries, items)
-	distinct := a.bindAll(t, v.On, "DISTINCT ON")
+	distinct := a.bindDistinctOn(t, v.On, out)
 	if v.Qualify != nil { // after all window functions, which see the rows that it leaves out
 		if cond := a.bindCondition(t, v.Qualify, "QUALIFY"); cond != nil {
 			t.node = &logical.Filter{Input: t.node, Cond: cond}
@@ -115,11 +126,17 @@ func (a *Analyzer) bindSelect(t *boundTable, v *ast.Select) {
 	}
 }
 
-// bindAll binds expressions that are computed beside the items of a SELECT.
-func (a *Analyzer) bindAll(t *boundTable, list []ast.Expr, where string) (out []expr.Expr) {
-	for _, e := range list {
-		if x := a.bind(t, e, where); x != nil {
-			out = append(out, x)
+// bindDistinctOn binds the keys of DISTINCT ON. As in ORDER BY, a position or name means a selected column.
+func (a *Analyzer) bindDistinctOn(t *boundTable, keys []ast.Expr, selected *scope) (out []expr.Expr) {
+	for _, k := range keys {
+		switch e, found, valid := a.findOrdered(k, selected); {
+		case !valid || e.poison:
+		case found:
+			out = append(out, e.col.Ref())
+		default:
+			if x := a.bind(t, k, "DISTINCT ON"); x != nil {
+				out = append(out, x)
+			}
 		}
 	}
 	return out
@@ -186,7 +203,7 @@ func isWordAll(e ast.Expr) bool {
 // findOrdered finds the item that a key of ORDER BY names by its number or its name. valid is false after an error.
 func (a *Analyzer) findOrdered(e ast.Expr, s *scope) (found scopeEntry, ok, valid bool) {
 	entries := s.entries
-	switch e := e.(type) {
+	switch e := withoutParentheses(e).(type) {
 	case *ast.NumberLit:
 		if len(entries) == 0 { // after an error
 			return found, false, false

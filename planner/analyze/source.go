@@ -3,6 +3,7 @@ package analyze
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"path"
 	"path/filepath"
 	"slices"
@@ -97,6 +98,9 @@ func (a *Analyzer) bindSourceRows(s *ast.Source) *boundTable {
 	default:
 		t = a.bindNamedSource(s)
 	}
+	if s.Ordinality && s.Call == nil {
+		a.errorf(s, "", "WITH ORDINALITY is for functions; row_number() OVER () numbers the rows of a table")
+	}
 	if s.Follow && s.Path == nil && s.Stdin == nil && t.flow.kind != endless && !t.scope.poison {
 		a.errorf(s, "write it behind the path, within the parentheses or the LET", "FOLLOW is for files")
 	}
@@ -108,7 +112,7 @@ func (t *boundTable) setAlias(name string) *boundTable {
 	out := *t
 	out.scope = t.scope.clone()
 	for i := range out.scope.entries {
-		out.scope.entries[i].table = name
+		out.scope.entries[i].table, out.scope.entries[i].usingKey = name, false
 	}
 	return &out
 }
@@ -124,7 +128,28 @@ func (a *Analyzer) bindFile(s *ast.Source) *boundTable {
 	if len(a.diags.List) > before {
 		return unknownTable()
 	}
+	if !s.Follow && a.isOnlyInCurrentDirectory(p, o) {
+		p = "./" + p
+	}
 	return a.bindFiles(s, s.Path, p, o)
+}
+
+// isOnlyInCurrentDirectory reports whether a path of the store matches nothing there, but does as a local
+// path. Like a bare name, it then means the local file, unless the session has a cluster.
+func (a *Analyzer) isOnlyInCurrentDirectory(p string, o connect.Options) bool {
+	if !connect.IsStored(p) || a.readsWrittenFiles(p) {
+		return false
+	}
+	isMissing := func(p string) bool {
+		_, err := a.catalog.Table(a.ctx, p, o)
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	return isMissing(p) && !a.catalog.HasCluster() && (a.readsWrittenFiles("./"+p) || !isMissing("./"+p))
+}
+
+// readsWrittenFiles reports whether a path can match a file that an earlier statement writes.
+func (a *Analyzer) readsWrittenFiles(p string) bool {
+	return a.isWritten(p) || connect.HasPattern(p) && len(a.written) > 0
 }
 
 // bindStdin binds standard input, or the LET of that name.
@@ -144,7 +169,7 @@ func (a *Analyzer) bindStdin(s *ast.Source) *boundTable {
 
 // bindFiles binds a source that is the files of a path, which is as at names it.
 func (a *Analyzer) bindFiles(s *ast.Source, at ast.Node, p string, o connect.Options) *boundTable {
-	if a.isWritten(p) || connect.HasPattern(p) && len(a.written) > 0 {
+	if a.readsWrittenFiles(p) {
 		a.defers = true
 		return unknownTable()
 	}

@@ -16,15 +16,16 @@ import (
 func (a *Analyzer) bindStatement(body ast.Body) Statement {
 	switch b := body.(type) {
 	case *ast.Pipeline:
-		if plan := a.bindQuery(b); plan != nil {
-			return &Query{Plan: plan, Stream: a.stream}
+		if n := len(b.Verbs); n > 0 {
+			if into, ok := b.Verbs[n-1].(*ast.Into); ok && into.Table != nil {
+				return a.bindCreateTable(b, into)
+			}
 		}
+		return a.bindQueryStatement(b)
 	case *ast.Let:
 		return a.bindDefinition(b, false)
 	case *ast.CreateView:
-		if m := a.bindCreateView(b); m != nil {
-			return m
-		}
+		return a.bindCreateView(b)
 	case *ast.Explain:
 		return a.bindExplain(b)
 	case *ast.Describe:
@@ -48,26 +49,14 @@ func (a *Analyzer) bindStatement(body ast.Body) Statement {
 			return m
 		}
 	case *ast.Control:
-		switch {
-		case strings.EqualFold(b.Object, "JOB"):
-			if m := a.bindControlJob(b); m != nil {
-				return m
-			}
-			return nil
-		case b.Drain:
-			a.errorf(b, "leave it out", "DRAIN is for jobs")
-			return nil
-		case strings.EqualFold(b.Object, "TABLE") && strings.EqualFold(b.Action, "DROP"):
-			if m := a.bindDropTable(b.Name); m != nil {
-				return m
-			}
-			return nil
-		case strings.EqualFold(b.Object, "VIEW") && strings.EqualFold(b.Action, "DROP"):
-			return a.bindDropView(b.Name)
-		case strings.EqualFold(b.Action, "DROP") && strings.EqualFold(b.Object, "FUNCTION"):
-			return a.bindDropFunction(b.Name)
-		}
-		a.reportUnsupported(b, strings.ToUpper(b.Action+" "+b.Object))
+		return a.bindControl(b)
+	}
+	return nil
+}
+
+func (a *Analyzer) bindQueryStatement(p *ast.Pipeline) Statement {
+	if plan := a.bindQuery(p); plan != nil {
+		return &Query{Plan: plan, Stream: a.stream}
 	}
 	return nil
 }
@@ -102,6 +91,8 @@ func (a *Analyzer) noteWrittenFiles(body ast.Body, meaning Statement) {
 	}
 	if v, ok := meaning.(*CreateView); ok {
 		a.written[v.Path] = true
+	} else if v, ok := body.(*ast.CreateView); ok && a.defers {
+		a.written[v.Name.Text+ViewEnding] = true
 	}
 	pipe, ok := body.(*ast.Pipeline)
 	if !ok {

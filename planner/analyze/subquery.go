@@ -19,11 +19,15 @@ type boundSubquery struct {
 
 // bindSubquery binds a subquery, which may use the columns of the table around it.
 func (b *exprBinder) bindSubquery(p *ast.Pipeline, what string) (boundSubquery, bool) {
-	if b.table == nil {
+	around := b.table
+	if b.sides != nil {
+		around = b.sides.allPairs()
+	}
+	if around == nil {
 		b.a.errorf(p, "compute it with EXTEND before", "%s cannot stand in %s", what, b.where)
 		return boundSubquery{}, false
 	}
-	f := &outerTable{table: b.table, scope: b.scope}
+	f := &outerTable{table: around, scope: b.scope, clause: b.where}
 	b.a.outer = append(b.a.outer, f)
 	t := b.a.bindPipeline(p)
 	b.a.outer = b.a.outer[:len(b.a.outer)-1]
@@ -68,6 +72,9 @@ func (b *exprBinder) singleColumn(p *ast.Pipeline, t *boundTable, what string) (
 // joinSubquery puts a subquery beside the table at hand: of an AGGREGATE, once it is computed.
 func (b *exprBinder) joinSubquery(at ast.Node, in boundSubquery, j *logical.Join) bool {
 	apply := func(t *boundTable) bool { return b.a.attachSubquery(at, t, in, j) }
+	if b.sides != nil {
+		return b.sides.attach(b.a, at, in, j)
+	}
 	if b.group != nil && !b.inAggregate {
 		b.group.after = append(b.group.after, apply)
 		return true

@@ -72,6 +72,9 @@ func (a *Analyzer) bindRange(s *ast.Source) *boundTable {
 	return a.newRange(s, "range", "value", false)
 }
 
+// rangeArgumentNames are the names that may label each position. Any other would suggest another order.
+var rangeArgumentNames = [][]string{{"start", "from"}, {"stop", "end", "to"}, {"step", "by"}}
+
 // newRange binds the whole numbers from the first argument to the second, which last includes.
 func (a *Analyzer) newRange(s *ast.Source, function, name string, last bool) *boundTable {
 	args := []int64{0, 0, 1}
@@ -88,6 +91,10 @@ func (a *Analyzer) newRange(s *ast.Source, function, name string, last bool) *bo
 		at := i
 		if len(given) == 1 {
 			at = 1
+		}
+		if arg.Name != nil && !slices.Contains(rangeArgumentNames[at], strings.ToLower(arg.Name.Text)) {
+			a.errorf(arg, "", "%s takes its arguments by position: from, to, step", function)
+			return unknownTable()
 		}
 		n, ok := a.parseWholeNumber(arg.Value, "an argument of "+function)
 		if !ok {
@@ -112,7 +119,7 @@ func (a *Analyzer) newRange(s *ast.Source, function, name string, last bool) *bo
 	col := a.newColumn(name, types.INT)
 	return &boundTable{
 		node:  &logical.Range{From: args[0], To: args[1], Step: args[2], Closed: closed, Out: []logical.Column{col}},
-		scope: &scope{source: function, entries: []scopeEntry{{table: function, name: name, col: col}}},
+		scope: &scope{source: function, entries: []scopeEntry{{table: function, name: name, synonym: function, col: col}}},
 	}
 }
 
@@ -147,7 +154,7 @@ func (a *Analyzer) bindGenerateSeries(s *ast.Source) *boundTable {
 	}
 	t.scope.source = "generate_series"
 	for i := range t.scope.entries {
-		t.scope.entries[i].table = "generate_series"
+		t.scope.entries[i].table, t.scope.entries[i].synonym = "generate_series", "generate_series"
 	}
 	return t
 }

@@ -2,6 +2,7 @@ package analyze
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/rainsql/rainsql/expr"
@@ -62,10 +63,17 @@ func (a *Analyzer) rowFunction(name string, args []ast.Expr) ast.Expr {
 	x, n := ast.Name{Span: at, Text: "x"}, ast.Name{Span: at, Text: "n"}
 	switch name {
 	case "unnest":
-		return args[0]
-	case "generate_series":
+		if len(args) == 1 {
+			return args[0]
+		}
+	case "regexp_matches":
+		return regexpMatchRows(at, args)
+	case "generate_series", "range":
 		return call(name, args...)
 	case "generate_subscripts":
+		if n, isNumber := args[len(args)-1].(*ast.NumberLit); len(args) > 1 && (!isNumber || n.Text != "1") {
+			a.errorf(args[len(args)-1], "", "generate_subscripts supports only the dimension 1")
+		}
 		return call("generate_series", &ast.NumberLit{Span: at, Text: "1"}, call("len", args[0]))
 	case "_pg_expandarray":
 		row := &ast.StructLit{Span: at, Names: []ast.Name{x, n}, Values: []ast.Expr{&ast.Ref{Span: at, Name: x}, &ast.Ref{Span: at, Name: n}}}
@@ -83,9 +91,10 @@ func spanOf(n ast.Node) ast.Span {
 
 // unfoldItems gives a row for each element of the lists that items of SELECT unfold, by unnest(list) for example. Of several lists the rows have the
 // elements side by side, with NULL where one is shorter.
-func (a *Analyzer) unfoldItems(t *boundTable, list []*ast.Item) []*ast.Item {
+func (a *Analyzer) unfoldItems(t *boundTable, v *ast.Select) []*ast.Item {
 	var calls []*ast.Call
 	var lists []ast.Expr
+	list, unfoldedNames := v.Items, map[string]bool{}
 	for _, it := range list {
 		ast.Walk(it.Expr, func(e ast.Expr) bool {
 			c, ok := e.(*ast.Call)
@@ -93,11 +102,17 @@ func (a *Analyzer) unfoldItems(t *boundTable, list []*ast.Item) []*ast.Item {
 			if ok {
 				name = strings.ToLower(c.Name.Text)
 			}
-			if !ok || c.Over != nil || name == "generate_series" && !a.Postgres { // a list, as in DuckDB
+			if !ok || c.Over != nil || name == "range" || name == "generate_series" && !a.Postgres { // a list, as in DuckDB
 				return true
 			}
 			if rows := a.rowFunction(name, c.Args); rows != nil {
+				if c.Distinct || c.Filter != nil || len(c.OrderBy) > 0 {
+					a.errorf(c, "", "%s is no aggregate: it takes neither *, DISTINCT, ORDER BY nor FILTER", name)
+				}
 				calls, lists = append(calls, c), append(lists, rows)
+				if it.Alias != nil && !t.scope.hasColumn(it.Alias.Text) {
+					unfoldedNames[foldName(it.Alias.Text)] = true
+				}
 				return false
 			}
 			return true
@@ -105,6 +120,12 @@ func (a *Analyzer) unfoldItems(t *boundTable, list []*ast.Item) []*ast.Item {
 	}
 	if len(calls) == 0 {
 		return list
+	}
+	if a.unfolded == nil {
+		a.unfolded = map[*ast.Call]expr.Expr{}
+	}
+	if !a.bindWindowsBeforeUnfolding(t, v, calls, unfoldedNames) {
+		return nil
 	}
 	at := calls[0].Span
 	rows := lists[0]
@@ -116,16 +137,52 @@ func (a *Analyzer) unfoldItems(t *boundTable, list []*ast.Item) []*ast.Item {
 	if last.hidden = true; last.poison {
 		return nil
 	}
-	if a.unfolded == nil {
-		a.unfolded = map[*ast.Call]expr.Expr{}
-	}
 	for i, c := range calls {
 		a.unfolded[c] = last.col.Ref()
 		if len(lists) > 1 {
 			a.unfolded[c] = expr.MustBuild(expr.NewCall("struct_extract", last.col.Ref(), expr.Constant(fmt.Sprintf("list_%d", i+1))))
 		}
+		if strings.EqualFold(c.Name.Text, "regexp_matches") {
+			a.unfolded[c] = asPostgresArray(a.unfolded[c])
+		}
 	}
 	return list
+}
+
+// bindWindowsBeforeUnfolding binds the window functions of a SELECT, which see its rows before unnest
+// multiplies them. A window function that reads an unnested value is left for later.
+func (a *Analyzer) bindWindowsBeforeUnfolding(t *boundTable, v *ast.Select, unfolding []*ast.Call, names map[string]bool) bool {
+	readsUnfolded := func(e ast.Expr) (found bool) {
+		ast.Walk(e, func(e ast.Expr) bool {
+			c, isCall := e.(*ast.Call)
+			r, isName := e.(*ast.Ref)
+			found = found || isCall && slices.Contains(unfolding, c) || isName && names[foldName(r.Name.Text)]
+			return !found
+		})
+		return found
+	}
+	if slices.ContainsFunc(v.Windows, func(w *ast.NamedWindow) bool { return readsUnfolded(&ast.Call{Over: w.Over}) }) {
+		return true
+	}
+	ok := true
+	visit := func(e ast.Expr) bool {
+		c, isCall := e.(*ast.Call)
+		if !isCall || c.Over == nil || readsUnfolded(c) {
+			return true
+		}
+		delete(a.unfolded, c) // from an earlier binding of the same text
+		a.unfolded[c] = a.bind(t, c, "SELECT")
+		ok = ok && a.unfolded[c] != nil
+		return false
+	}
+	for _, it := range v.Items {
+		ast.Walk(it.Expr, visit)
+	}
+	ast.Walk(v.Qualify, visit)
+	for _, k := range v.OrderBy {
+		ast.Walk(k.Expr, visit)
+	}
+	return ok
 }
 
 // bindRowFunction binds a function in FROM, which gives the rows of a list or one row with its value. ok is false where there is no such function.

@@ -22,7 +22,14 @@ type CreateView struct {
 }
 
 // bindCreateView checks the query among the names that it will see later: files and other views, but no LET, function or parameter of this session.
-func (a *Analyzer) bindCreateView(v *ast.CreateView) *CreateView {
+func (a *Analyzer) bindCreateView(v *ast.CreateView) Statement {
+	if v.IfNotExists {
+		if file, ok := a.storedTable(v.Name); !ok {
+			return nil
+		} else if file != "" {
+			return &Skipped{Notice: "view " + v.Name.Text + " already exists, skipping"}
+		}
+	}
 	env, params, before := *a.env, a.params, len(a.diags.List)
 	a.env.lets, a.env.macros, a.params = nil, nil, nil
 	a.viewDepth++
@@ -33,7 +40,10 @@ func (a *Analyzer) bindCreateView(v *ast.CreateView) *CreateView {
 		return nil
 	}
 	start, end := v.Value.Extent()
-	return &CreateView{Name: v.Name.Text, Path: v.Name.Text + ViewEnding, Text: strings.TrimSpace(a.src[start.Offset:end.Offset]), Replace: v.Replace}
+	return &CreateView{
+		Name: v.Name.Text, Path: a.existingSpelling(v.Name, ViewEnding), Replace: v.Replace,
+		Text: strings.TrimSpace(a.src[start.Offset:end.Offset]),
+	}
 }
 
 // bindView binds a use of a view. It is bound once for a statement, however often it is read.

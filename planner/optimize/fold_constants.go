@@ -20,6 +20,10 @@ func foldConstants(ctx context.Context, plan *logical.Sink) *logical.Sink {
 		switch n := n.(type) {
 		case *logical.Filter:
 			return f.foldFilter(n, w)
+		case *logical.Limit:
+			if n.Count == 0 && !w.hasWriter(n.Input) {
+				return &logical.Empty{Out: n.Columns()}
+			}
 		case *logical.SetOp:
 			return f.mergeConstantRows(n)
 		case *logical.Project:

@@ -1,0 +1,116 @@
+package analyze
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/planner/logical"
+)
+
+// repeatForSets repeats each row for each set of keys, with NULL in the keys that the set leaves out, so that one pass groups by all sets.
+func (a *Analyzer) repeatForSets(t *boundTable, g *selectGroups, keys []logical.Item) []logical.Item {
+	numbers := make([]expr.Expr, len(g.sets))
+	for i := range numbers {
+		numbers[i] = expr.Constant(int64(i))
+	}
+	list := expr.MustBuild(expr.NewCall("list_value", numbers...))
+	set := a.newColumn("grouping_set", types.INT)
+	t.node = &logical.Unnest{Input: t.node, List: list, Element: set}
+	g.set = &set
+	var computed, out []logical.Item
+	for i, k := range keys {
+		a.reserveExprNodes(len(g.setsWith(i)))
+		x := expr.MustBuild(expr.NewCase([]expr.When{{If: g.isInSet(i), Then: k.Expr}}, nil))
+		col := a.newColumn(k.Name, k.Type)
+		computed = append(computed, logical.Item{Column: col, Expr: x})
+		out = append(out, logical.Item{Column: col, Expr: col.Ref()})
+		g.keys[i].col = col
+	}
+	t.node = extendNode(t.node, computed)
+	return append(out, logical.Item{Column: set, Expr: set.Ref()})
+}
+
+// addGrandTotals adds the groups of the empty sets of keys, which exist even if there are no rows. The others do not then.
+func (a *Analyzer) addGrandTotals(agg *logical.Aggregate, g *selectGroups) logical.Node {
+	var all, empty []expr.Expr
+	for i, set := range g.sets {
+		all = append(all, expr.Constant(int64(i)))
+		if len(set) == 0 {
+			empty = append(empty, expr.Constant(int64(i)))
+		}
+	}
+	if len(empty) == 0 {
+		return agg
+	}
+	number := a.newColumn("grouping_set", types.INT)
+	sets := &logical.Unnest{Input: &logical.Values{Rows: 1}, List: expr.MustBuild(expr.NewCall("list_value", all...)), Element: number}
+	join := &logical.Join{Kind: logical.RightJoin, Left: agg, Right: sets, Keys: []logical.JoinKey{{Left: g.set.Ref(), Right: number.Ref()}}}
+	found := not(expr.MustBuild(expr.NewCall("is_null", g.set.Ref())))
+	exists := &expr.Logic{Or: true, Args: []expr.Expr{found, expr.MustBuild(expr.NewIn(number.Ref(), empty, false))}}
+	var items []logical.Item
+	for _, k := range agg.Keys {
+		if k.ID != g.set.ID {
+			items = append(items, logical.Item{Column: k.Column, Expr: k.Ref()})
+		}
+	}
+	g.set = &number
+	items = append(items, logical.Item{Column: number, Expr: number.Ref()})
+	agg.Aggs = slices.Clone(agg.Aggs)
+	for i, it := range agg.Aggs {
+		value := expr.Expr(it.Ref())
+		if none := resultOfNoRows(it.Call); none != nil {
+			agg.Aggs[i].Column = a.newColumn(it.Name, it.Type)
+			value = expr.MustBuild(expr.NewCall("coalesce", agg.Aggs[i].Ref(), none))
+		}
+		items = append(items, logical.Item{Column: it.Column, Expr: value})
+	}
+	return newProject(&logical.Filter{Input: join, Cond: exists}, items)
+}
+
+// isInSet is the condition that a row is grouped by a key.
+func (g *selectGroups) isInSet(key int) expr.Expr {
+	return expr.MustBuild(expr.NewIn(g.set.Ref(), g.setsWith(key), false))
+}
+
+// setsWith returns the numbers of the sets that contain a key.
+func (g *selectGroups) setsWith(key int) []expr.Expr {
+	if g.setsOfKey == nil {
+		g.setsOfKey = make([][]expr.Expr, len(g.keys))
+		for i, set := range g.sets {
+			var number expr.Expr = expr.Constant(int64(i))
+			for _, k := range set {
+				if with := g.setsOfKey[k]; len(with) == 0 || with[len(with)-1] != number {
+					g.setsOfKey[k] = append(with, number)
+				}
+			}
+		}
+	}
+	return g.setsOfKey[key]
+}
+
+// bindGrouping binds grouping(a, b): a number with a bit for each of the keys, 1 where the row is not grouped by it.
+func (b *exprBinder) bindGrouping(c *ast.Call) expr.Expr {
+	g := b.scope.names.groups
+	var sum expr.Expr = expr.Constant(int64(0))
+	for _, arg := range c.Args {
+		at := g.keyPosition(b.bindSilently(arg, g.input))
+		if at < 0 {
+			b.a.errorf(arg, "", "%s takes keys of GROUP BY, and %s is none", strings.ToLower(c.Name.Text), b.a.nodeText(arg))
+			return nil
+		}
+		var bit expr.Expr = expr.Constant(int64(0))
+		if g.set != nil {
+			bit = expr.MustBuild(expr.NewCase([]expr.When{{If: g.isInSet(at), Then: bit}}, expr.Constant(int64(1))))
+		}
+		if sum = b.newCall(c, nil, "*", sum, expr.Constant(int64(2))); sum != nil {
+			sum = b.newCall(c, nil, "+", sum, bit)
+		}
+		if sum == nil {
+			return nil
+		}
+	}
+	return sum
+}

@@ -1,0 +1,80 @@
+package analyze
+
+import (
+	"slices"
+
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/planner/logical"
+)
+
+// joinSides places the subqueries of a join condition. One that reads a single side is computed on that
+// side before the join, so that its value can be a key. One that reads both is computed for the joined
+// rows, which is right only for an inner join.
+type joinSides struct {
+	join       *logical.Join
+	after      []func(*boundTable) bool // attach the subqueries that read both sides
+	results    map[int]bool             // their columns
+	conditions []expr.Expr              // that read them
+}
+
+// allPairs returns the table whose columns a subquery can read.
+func (s *joinSides) allPairs() *boundTable {
+	return &boundTable{node: &logical.Join{Kind: logical.InnerJoin, Left: s.join.Left, Right: s.join.Right}}
+}
+
+// attach adds a subquery, which j joins to the rows that it is computed for.
+func (s *joinSides) attach(a *Analyzer, at ast.Node, in boundSubquery, j *logical.Join) bool {
+	var reads []int
+	for _, c := range in.used {
+		reads = append(reads, c.ID)
+	}
+	for _, k := range j.Keys {
+		reads = append(reads, slices.DeleteFunc(expr.Columns(k.Left), a.isOuterColumn)...)
+	}
+	for _, side := range []*logical.Node{&s.join.Left, &s.join.Right} {
+		if !slices.ContainsFunc(reads, func(id int) bool { return !logical.ReadsOnly(&expr.Column{ID: id}, *side) }) {
+			t := &boundTable{node: *side}
+			ok := a.attachSubquery(at, t, in, j)
+			*side = t.node
+			return ok
+		}
+	}
+	if s.join.Kind != logical.InnerJoin {
+		a.errorf(at, "", "a subquery in the ON of a %s join can use the columns of only one side", s.join.Kind)
+		return false
+	}
+	if s.results == nil {
+		s.results = map[int]bool{}
+	}
+	for _, c := range in.table.node.Columns() {
+		s.results[c.ID] = true
+	}
+	if j.Mark != nil {
+		s.results[j.Mark.ID] = true
+	}
+	s.after = append(s.after, func(t *boundTable) bool { return a.attachSubquery(at, t, in, j) })
+	return true
+}
+
+// deferCondition takes a condition that can only be checked after the join. s may be nil.
+func (s *joinSides) deferCondition(cond expr.Expr) bool {
+	if s == nil || len(s.after) == 0 || !slices.ContainsFunc(expr.Columns(cond), func(id int) bool { return s.results[id] }) {
+		return false
+	}
+	s.conditions = append(s.conditions, cond)
+	return true
+}
+
+// filterPairs applies the deferred conditions to the joined rows.
+func (s *joinSides) filterPairs(t *boundTable) bool {
+	for _, attach := range s.after {
+		if !attach(t) {
+			return false
+		}
+	}
+	for _, cond := range s.conditions {
+		t.node = &logical.Filter{Input: t.node, Cond: cond}
+	}
+	return true
+}

@@ -1,0 +1,80 @@
+package analyze
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
+)
+
+// The JSON functions return STRING, which clients and files depend on. types.Type.HoldsJSON follows such
+// a string through columns, lists and structs, and the functions that care convert it to JSON.
+
+var (
+	jsonProducers = []string{"json_object", "json_array", "to_json", "json", "json_extract"}
+	jsonEmbedders = []string{"json_object", "json_array", "to_json", "json_quote", "array_to_json", "row_to_json"}
+	jsonIndexers  = []string{"list_extract", "list_element", "array_extract", "struct_extract"}
+)
+
+// markJSONText sets HoldsJSON in the type of a call that produces JSON text, or a list of it.
+func markJSONText(x expr.Expr) expr.Expr {
+	call, ok := x.(*expr.Call)
+	if !ok || !slices.Contains(jsonProducers, call.Fn) {
+		return x
+	}
+	marked, text := *call, types.STRING
+	text.HoldsJSON = true
+	if marked.T = text; call.T.Kind == types.List {
+		marked.T = types.ListOf(text)
+	}
+	return &marked
+}
+
+// adaptToJSONText rewrites a call that has JSON text among its arguments. A function that builds JSON
+// embeds the text, and a subscript or field selects from it like json_extract, which counts from 0.
+func adaptToJSONText(fn string, args []expr.Expr) (string, []expr.Expr) {
+	if !slices.ContainsFunc(args, func(x expr.Expr) bool { return containsJSONText(x.Type()) }) {
+		return fn, args
+	}
+	switch name := strings.ToLower(fn); {
+	case slices.Contains(jsonIndexers, name) && args[0].Type().HoldsJSON:
+		return "json_extract", args
+	case slices.Contains(jsonEmbedders, name):
+		args = slices.Clone(args)
+		for i, x := range args {
+			if isKey := name == "json_object" && i%2 == 0; !isKey {
+				args[i] = asJSON(x)
+			}
+		}
+	}
+	return fn, args
+}
+
+func containsJSONText(t types.Type) bool {
+	return t.HoldsJSON || t.Elem != nil && containsJSONText(*t.Elem) ||
+		slices.ContainsFunc(t.Fields, func(f types.Field) bool { return containsJSONText(f.Type) })
+}
+
+// asJSON converts all JSON text in a value to the type JSON.
+func asJSON(x expr.Expr) expr.Expr {
+	switch t := x.Type(); {
+	case !containsJSONText(t):
+		return x
+	case t.Kind == types.List:
+		return expr.MustBuild(expr.NewLambda("list_transform", x, []string{"x"}, asJSON(&expr.Element{Name: "x", T: *t.Elem})))
+	case t.Kind == types.Struct:
+		names, values := make([]string, len(t.Fields)), make([]expr.Expr, len(t.Fields))
+		for i, f := range t.Fields {
+			names[i], values[i] = f.Name, asJSON(expr.MustCall("struct_extract", x, expr.Constant(f.Name)))
+		}
+		converted := expr.MustBuild(expr.NewStruct(names, values))
+		return expr.MustBuild(expr.NewCase([]expr.When{{If: not(expr.MustCall("is_null", x)), Then: converted}}, nil))
+	}
+	parsed := expr.MustCall("parse_json", x)
+	if call, ok := x.(*expr.Call); ok && slices.Contains(jsonProducers, call.Fn) {
+		return parsed
+	}
+	// UNION, CASE and coalesce may have mixed it with plain text, which stays a JSON string.
+	return expr.MustBuild(expr.NewCase([]expr.When{{If: expr.MustCall("json_valid", x), Then: parsed}}, mustCast(x, types.JSON)))
+}

@@ -1,0 +1,126 @@
+package analyze
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/planner/logical"
+)
+
+// In SQL, an aggregate belongs to the innermost SELECT whose columns it reads. So SELECT (SELECT max(t.x))
+// FROM t has one row. That shows only when the subquery is bound, and the outer SELECT is then bound again.
+
+// outerAggregates are the aggregates that appear in a subquery and belong to a SELECT around it.
+type outerAggregates struct {
+	owner map[*ast.Call]*ast.Select
+	of    map[*ast.Select][]*ast.Call
+}
+
+// clausesOverGroups are the clauses in which a SELECT can use its aggregates.
+var clausesOverGroups = []string{"SELECT", "HAVING", "QUALIFY", "ORDER BY", "DISTINCT ON"}
+
+// findOuterAggregates records the aggregates of v, which reads rows, that belong to an outer SELECT.
+func (a *Analyzer) findOuterAggregates(rows *scope, v *ast.Select) {
+	if len(a.outer) == 0 {
+		return
+	}
+	for _, c := range a.aggregatesOf(v) {
+		if a.outerAggregates.owner[c] != nil || mayRead(c, rows, v.Items) {
+			continue
+		}
+		for _, f := range slices.Backward(a.outer) {
+			input, names := f.scope, f.scope.names
+			if names != nil && names.groups != nil {
+				input = names.groups.input
+			}
+			if !readsColumnOf(c, input) {
+				continue
+			}
+			if names != nil && slices.Contains(clausesOverGroups, f.clause) {
+				a.outerAggregates.add(c, names.block)
+			}
+			break
+		}
+	}
+}
+
+func (o *outerAggregates) add(c *ast.Call, owner *ast.Select) {
+	if o.owner == nil {
+		o.owner, o.of = map[*ast.Call]*ast.Select{}, map[*ast.Select][]*ast.Call{}
+	}
+	o.owner[c], o.of[owner] = owner, append(o.of[owner], c)
+}
+
+// mayRead reports whether an expression can depend on the rows, directly, through the alias of an item,
+// or in a subquery.
+func mayRead(e ast.Expr, rows *scope, items []*ast.Item) bool {
+	found := readsColumnOf(e, rows)
+	ast.Walk(e, func(e ast.Expr) bool {
+		switch e := e.(type) {
+		case *ast.Subquery, *ast.Exists, *ast.Quantified:
+			found = found || len(rows.entries) > 0
+		case *ast.In:
+			found = found || e.Sub != nil && len(rows.entries) > 0
+		case *ast.Ref:
+			found = found || len(rows.entries) > 0 && slices.ContainsFunc(items, func(it *ast.Item) bool {
+				return it.Alias != nil && foldName(it.Alias.Text) == foldName(e.Name.Text)
+			})
+		}
+		return !found
+	})
+	return found
+}
+
+// readsColumnOf reports whether an expression names a column of a scope outside of its subqueries.
+func readsColumnOf(e ast.Expr, s *scope) (found bool) {
+	ast.Walk(e, func(e ast.Expr) bool {
+		switch e := e.(type) {
+		case *ast.Field:
+			if table, ok := e.X.(*ast.Ref); ok && s.hasTable(table.Name.Text) {
+				found = true
+			}
+		case *ast.Ref:
+			_, isSynonym := s.findSynonym("", e.Name.Text)
+			found = found || s.poison || isSynonym || len(s.matches("", e.Name.Text)) > 0
+		}
+		return !found
+	})
+	return found
+}
+
+// retryWithOuterAggregates calls bind, and calls it again from the same state if a subquery has turned
+// out to contain aggregates of v.
+func (a *Analyzer) retryWithOuterAggregates(t *boundTable, v *ast.Select, bind func()) {
+	table, entries, errors, shared := *t, len(t.scope.entries), len(a.diags.List), len(a.shared)
+	for {
+		known := len(a.outerAggregates.of[v])
+		if bind(); len(a.outerAggregates.of[v]) == known {
+			return
+		}
+		*t = table
+		t.scope.entries, t.scope.index = t.scope.entries[:entries], nil
+		a.diags.List, a.shared, a.window = a.diags.List[:errors], a.shared[:shared], nil
+		maps.DeleteFunc(a.letUses, func(_ *ast.Pipeline, u *usedLet) bool { return u.shared == nil || u.shared.ID > shared })
+	}
+}
+
+// bindOuterAggregate returns the column that an outer SELECT computes for an aggregate.
+func (b *exprBinder) bindOuterAggregate(c *ast.Call) expr.Expr {
+	for _, f := range slices.Backward(b.a.outer) {
+		names := f.scope.names
+		if names == nil || names.groups == nil {
+			continue
+		}
+		if col, ok := names.groups.calls[c]; ok {
+			if !slices.ContainsFunc(f.used, func(used logical.Column) bool { return used.ID == col.ID }) {
+				f.used = append(f.used, col)
+			}
+			return col.Ref()
+		}
+	}
+	// This error is dropped when the owner is bound again.
+	b.a.errorf(c, "", "%s belongs to the outer query, which cannot use an aggregate here", b.a.nodeText(c))
+	return nil
+}
