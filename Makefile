@@ -319,9 +319,17 @@ flight-clients: build $(FLIGHT_JDBC) ## Test Flight SQL with the clients ADBC, p
 bench-flight: build $(FLIGHT_ENV)/ready ## Compare a million rows through Flight SQL with reading their file (needs Python 3.10)
 	RAINSQL=$(abspath $(BIN))/rainsql $(FLIGHT_ENV)/bin/python testing/flightclients/speed.py
 
+$(BIN)/versitygw:
+	GOFLAGS= GOBIN=$(abspath $(BIN)) $(GO) install github.com/versity/versitygw/cmd/versitygw@v1.8.0
+
+.PHONY: s3
+S3_SERVERS ?= $(BIN)/versitygw $(shell command -v rclone; command -v moto_server)
+s3: $(filter $(BIN)/versitygw,$(S3_SERVERS)) ## Run the S3 tests against versitygw, and rclone or moto_server from PATH; S3_SERVERS lists others
+	@test $(words $(S3_SERVERS)) -gt 1 || { echo 'install rclone or moto[server] for a second implementation'; exit 1; }
+	RAINSQL_TEST_S3=$$(echo $(abspath $(S3_SERVERS)) | tr ' ' :) $(GO) test -vet=off -count=1 -v -run '^TestS3' ./engine
+
 .PHONY: objects
-objects: ## Kill clients, servers and a real S3 server while they write objects, KILLS times each (default 100); twenty minutes
-	@test -x $(BIN)/versitygw || GOFLAGS= GOBIN=$(abspath $(BIN)) go install github.com/versity/versitygw/cmd/versitygw@v1.8.0
+objects: $(BIN)/versitygw ## Kill clients, servers and a real S3 server while they write objects, KILLS times each (default 100); twenty minutes
 	RAINSQL_TEST_S3=$(abspath $(BIN))/versitygw RAINSQL_TEST_KILLS=$(or $(KILLS),100) $(GO) test -count=1 -v -timeout 2h -run 'Objects' ./testing/clusters/process
 
 .PHONY: upgrade

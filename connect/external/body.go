@@ -7,21 +7,26 @@ import (
 	"io"
 )
 
-// fill reads the bytes of a file from off on into b. Where an answer breaks off, it asks for the rest.
+// fill reads the bytes of a file from off on into b. If a response ends early, it requests the rest.
 func (f *File) fill(ctx context.Context, b []byte, off int64) error {
-	got := 0
-	return Retry(ctx, func() (bool, error) {
-		body, err := f.Fetch(ctx, off+int64(got), off+int64(len(b)))
+	for len(b) > 0 {
+		err := Retry(ctx, func() (bool, error) {
+			body, err := f.Fetch(ctx, off, off+int64(len(b)))
+			if err != nil {
+				return false, err
+			}
+			defer body.Close() //nolint:errcheck // it was only read
+			n, err := io.ReadFull(body, b)
+			if b, off = b[n:], off+int64(n); n > 0 {
+				return true, nil // without a pause: servers may limit the length of every range
+			}
+			return false, brokenAnswer(err)
+		})
 		if err != nil {
-			return false, err
+			return err
 		}
-		defer body.Close() //nolint:errcheck // it was only read
-		n, err := io.ReadFull(body, b[got:])
-		if got += n; got == len(b) {
-			return true, nil
-		}
-		return n > 0, brokenAnswer(err)
-	})
+	}
+	return nil
 }
 
 // brokenAnswer is the error of an answer that ended too early.

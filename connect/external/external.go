@@ -56,10 +56,18 @@ type Output interface {
 	io.Writer
 	// Prepare ends the content. The system has all of it then, and shows none.
 	Prepare() error
+	// Require makes Commit fail with an error that matches ErrChanged unless p holds at that time.
+	Require(p Precondition)
 	// Commit makes the file visible, whole. After it, Abort does nothing.
 	Commit() error
 	// Abort drops the file. It is idempotent.
 	Abort() error
+}
+
+// Precondition is the state in which a read-modify-write found the file that it replaces.
+type Precondition struct {
+	Absent  bool   // the file did not exist
+	Version string // otherwise, the version that was read
 }
 
 // FileInfo is a file as a listing has it.
@@ -78,8 +86,11 @@ type File struct {
 	Ranges bool
 	Head   []byte        // the first bytes, which have come already
 	Rest   io.ReadCloser // without Ranges: what follows Head; nil: nothing has been asked for
-	// Fetch asks for the bytes from off up to end, of this very version.
+	// Fetch requests the bytes from off up to end, of this very version. It may return fewer.
 	Fetch func(ctx context.Context, off, end int64) (io.ReadCloser, error)
+	// Encodings are the compressions of Content-Encoding. Sizes and offsets count encoded bytes.
+	Encodings []string
+	Labels    Labels
 }
 
 // ErrChanged is found by errors.Is in the error of a file that has another content than before.

@@ -12,7 +12,6 @@ import (
 	"net/url"
 	"os"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/rainsql/rainsql/connect"
@@ -40,24 +39,6 @@ func RetryAfter(answer *http.Response) time.Duration {
 		return max(0, time.Until(at))
 	}
 	return 0
-}
-
-// ContentRange reads the header of an answer with a part of a file; size is -1 where the server does not know it.
-func ContentRange(h http.Header) (from, size int64, ok bool) {
-	text, ok := strings.CutPrefix(h.Get("Content-Range"), "bytes ")
-	if !ok {
-		return 0, 0, false
-	}
-	part, all, _ := strings.Cut(text, "/")
-	first, _, _ := strings.Cut(part, "-")
-	from, err := strconv.ParseInt(strings.TrimSpace(first), 10, 64)
-	if err != nil {
-		return 0, 0, false
-	}
-	if size, err = strconv.ParseInt(strings.TrimSpace(all), 10, 64); err != nil {
-		size = -1
-	}
-	return from, size, true
 }
 
 // TransportError is the error of a request without an answer. Go's own has the whole address in its text, secrets too.

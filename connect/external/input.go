@@ -22,18 +22,31 @@ const (
 // NewInput returns the input that reads a file. Its reads last until ctx ends. cache may have parts of it; nil: there is none. explain makes an error of the system one for users.
 func NewInput(ctx context.Context, f *File, address string, cache *Cache, explain func(error) error) scan.Input {
 	ctx, cancel := context.WithCancel(ctx)
-	if !f.Ranges || f.Size < 0 {
-		r := &bodyReader{ctx: ctx, file: f, head: f.Head, body: f.Rest}
-		return &streamInput{BufferedStream: scan.NewBufferedStream(explainingReader{r, explain}), body: r, cancel: cancel}
+	if f.Ranges && f.Size >= 0 {
+		in := &rangedInput{ctx: ctx, cancel: cancel, file: f, address: address, cache: cache, explain: explain, head: f.Head}
+		if len(f.Encodings) == 0 {
+			return in
+		}
+		in.explain = func(err error) error { return err } // the stream explains it
+		in.Prefetch(0, f.Size)
+		return newStreamInput(io.NopCloser(io.NewSectionReader(in, 0, f.Size)), f, cancel, explain)
 	}
-	return &rangedInput{ctx: ctx, cancel: cancel, file: f, address: address, cache: cache, explain: explain, head: f.Head}
+	return newStreamInput(&bodyReader{ctx: ctx, file: f, head: f.Head, body: f.Rest}, f, cancel, explain)
 }
 
-// streamInput is a file that comes in one piece.
+// streamInput is a file that can only be read sequentially.
 type streamInput struct {
 	*scan.BufferedStream
-	body   *bodyReader
+	body   io.Closer
 	cancel context.CancelFunc
+}
+
+func newStreamInput(body io.ReadCloser, f *File, cancel context.CancelFunc, explain func(error) error) *streamInput {
+	var r io.Reader = body
+	if len(f.Encodings) > 0 {
+		r = &decodingReader{r: body, encodings: f.Encodings}
+	}
+	return &streamInput{BufferedStream: scan.NewBufferedStream(explainingReader{r, explain}), body: body, cancel: cancel}
 }
 
 // Compression implements formats.packedInput.

@@ -164,7 +164,7 @@ func TestSilentAnswers(t *testing.T) {
 				return io.NopCloser(&numberedBytes{off, min(end, off+1)}), nil
 			}}
 			in := NewInput(t.Context(), f, "a", nil, func(err error) error { return err })
-			if n, err := in.ReadAt(make([]byte, 100), 0); n != 0 || !errors.Is(err, io.ErrUnexpectedEOF) || calls != max(steps, 1)+maxAttempts-1 {
+			if n, err := in.ReadAt(make([]byte, 100), 0); n != 0 || !errors.Is(err, io.ErrUnexpectedEOF) || calls != steps+maxAttempts {
 				t.Errorf("%d steps: %d bytes, %v, after %d calls", steps, n, err, calls)
 			}
 			if err := in.Close(); err != nil {

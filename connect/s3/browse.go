@@ -23,11 +23,11 @@ func (c *client) Browse(ctx context.Context, typed string) ([]external.Entry, er
 	}
 	var list []external.Entry
 	for _, folder := range page.CommonPrefixes {
-		list = append(list, external.Entry{Address: "s3://" + bucket + "/" + unescape(folder.Prefix)})
+		list = append(list, external.Entry{Address: "s3://" + bucket + "/" + folder.Prefix})
 	}
 	for _, o := range page.Contents {
-		if key := unescape(o.Key); !strings.HasSuffix(key, "/") {
-			list = append(list, external.Entry{Address: "s3://" + bucket + "/" + key, Size: o.Size})
+		if !strings.HasSuffix(o.Key, "/") {
+			list = append(list, external.Entry{Address: "s3://" + bucket + "/" + o.Key, Size: o.Size})
 		}
 	}
 	return list, nil

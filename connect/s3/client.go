@@ -9,13 +9,11 @@ package s3
 
 import (
 	"cmp"
-	"context"
 	"net/http"
 	"net/url"
 	"strings"
 	"sync"
-
-	"github.com/bmatcuk/doublestar/v4"
+	"sync/atomic"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/external"
@@ -36,6 +34,8 @@ type client struct {
 	endpoint    *url.URL // of another store than Amazon's; nil: there is none
 	credentials *credentials
 	region      string
+
+	enforcesConditions atomic.Pointer[bool] // on writes; nil: not probed yet
 
 	mu      sync.Mutex
 	regions map[string]string // of buckets that are not in region
@@ -71,46 +71,4 @@ func split(address string) (bucket, key string, err error) {
 		return "", "", &connect.Error{File: address, Msg: "names no object", Hint: "an address is s3://BUCKET/NAME; s3://BUCKET/** means all of them"}
 	}
 	return bucket, key, nil
-}
-
-// List implements external.Client.
-func (c *client) List(ctx context.Context, pattern string) ([]external.FileInfo, error) {
-	bucket, keys, err := split(pattern)
-	if err != nil {
-		return nil, err
-	}
-	if err := c.prepare(); err != nil {
-		return nil, err
-	}
-	if !doublestar.ValidatePattern(keys) {
-		return nil, &connect.Error{File: pattern, Msg: "is not a valid pattern", Hint: "close its brackets; * ? [a-z] {a,b} and ** have a meaning"}
-	}
-	prefix := keys
-	if i := strings.IndexAny(keys, `*?[{\`); i >= 0 {
-		prefix = keys[:i]
-	}
-	delimiter := "/" // keys of deeper folders need not be sent if the pattern has one level
-	if strings.ContainsAny(keys[len(prefix):], "/") || strings.Contains(keys, "**") {
-		delimiter = ""
-	}
-	var found []external.FileInfo
-	for next := ""; ; {
-		page, err := c.listPage(ctx, bucket, prefix, delimiter, next)
-		if err != nil {
-			return nil, c.explain(err, pattern)
-		}
-		for _, o := range page.Contents {
-			if key := unescape(o.Key); !strings.HasSuffix(key, "/") && doublestar.MatchUnvalidated(keys, key) {
-				found = append(found, external.FileInfo{Address: "s3://" + bucket + "/" + key, Size: o.Size, Version: strings.Trim(o.ETag, `"`), Modified: o.LastModified})
-			}
-		}
-		if !page.IsTruncated {
-			return found, nil
-		}
-		if next = page.NextContinuationToken; next == "" { // as stores do that know only the first version of the request
-			return nil, &connect.Error{
-				File: pattern, Msg: "the store lists only some of the objects, and names no page with the others", Hint: "write more of the name before the first wildcard",
-			}
-		}
-	}
 }

@@ -17,6 +17,9 @@ func (c *client) explain(err error, address string) error {
 	if err == nil || errors.As(err, new(*connect.Error)) || errors.Is(err, context.Canceled) || errors.Is(err, external.ErrChanged) {
 		return err
 	}
+	if errors.Is(err, errIncompleteListing) {
+		return &connect.Error{File: address, Msg: err.Error(), Hint: "write more of the name before the first wildcard"}
+	}
 	host := "S3"
 	if c.endpoint != nil {
 		host = c.endpoint.Host

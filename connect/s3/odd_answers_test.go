@@ -80,30 +80,6 @@ func TestWrongSettings(t *testing.T) {
 	}
 }
 
-// TestOddParts has a store send other parts of an object than were asked for.
-func TestOddParts(t *testing.T) {
-	for _, c := range []struct{ first, second, want string }{ // the headers Content-Range of two answers
-		{"bytes 0-3/4", "bytes 2-3/4", ""},
-		{"bytes 0-3/*", "", "it sends a part of the object, but not its size"},
-		{"bytes 0-3/4", "bytes 1-3/4", "it sent another part of the object than was asked for"},
-	} {
-		ranges := []string{c.first, c.second}
-		f, err := clientOf(func(w http.ResponseWriter, _ *http.Request) bool {
-			w.Header().Set("Content-Range", ranges[0])
-			w.WriteHeader(http.StatusPartialContent)
-			_, _ = io.WriteString(w, "abcd")
-			ranges = ranges[1:]
-			return false
-		}, nil).Open(t.Context(), "s3://b/x", "")
-		if err == nil {
-			_, err = f.Fetch(t.Context(), 2, 4)
-		}
-		if (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s, then %s: %v", c.first, c.second, err)
-		}
-	}
-}
-
 // TestAnswersThatBreakOff: the first bytes of an object, and a list, are asked for again if they do not come whole.
 func TestAnswersThatBreakOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/xml"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -40,7 +41,7 @@ func (c *client) do(ctx context.Context, r request) (*http.Response, error) {
 		if err != nil {
 			return nil, err
 		}
-		if answer.StatusCode/100 == 2 {
+		if answer.StatusCode/100 == 2 || answer.StatusCode == http.StatusRequestedRangeNotSatisfiable && r.header.Get("Range") != "" {
 			return answer, nil
 		}
 		refused := newRefusal(answer)
@@ -113,63 +114,41 @@ func (c *client) address(r request, region string) *url.URL {
 	return u
 }
 
-// call sends a request until it succeeds or will not, and reads the answer into a value, if there is one.
+// call is callOnce with retries.
 func (c *client) call(ctx context.Context, r request, into any) (header http.Header, err error) {
 	err = external.Retry(ctx, func() (bool, error) {
-		answer, err := c.do(ctx, r)
-		if err != nil {
-			return false, err
-		}
-		defer answer.Body.Close() //nolint:errcheck // it was only read
-		header = answer.Header
-		text, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswerBytes))
-		if err != nil {
-			return false, &external.TemporaryError{Err: err}
-		}
-		if bytes.Contains(text[:min(len(text), 200)], []byte("<Error>")) { // after a long wait the status has been sent already
-			return false, parseRefusal(answer, text).asError(answer)
-		}
-		if into == nil {
-			return false, nil
-		}
-		if err := xml.Unmarshal(text, into); err != nil {
-			return false, fmt.Errorf("an answer that is not understood: %w", err)
-		}
-		return false, nil
+		header, err = c.callOnce(ctx, r, into)
+		return false, err
 	})
 	return header, err
 }
 
-// page is a part of a listing.
-type page struct {
-	IsTruncated           bool
-	NextContinuationToken string
-	CommonPrefixes        []struct{ Prefix string }
-	Contents              []struct {
-		Key, ETag    string
-		Size         int64
-		LastModified time.Time
+// callOnce sends a request and decodes the XML response into a value, unless that is nil.
+func (c *client) callOnce(ctx context.Context, r request, into any) (http.Header, error) {
+	answer, err := c.do(ctx, r)
+	if err != nil {
+		return nil, err
 	}
-}
-
-func (c *client) listPage(ctx context.Context, bucket, prefix, delimiter, next string) (p page, err error) {
-	query := url.Values{"list-type": {"2"}, "encoding-type": {"url"}, "prefix": {prefix}}
-	if delimiter != "" {
-		query.Set("delimiter", delimiter)
+	defer answer.Body.Close() //nolint:errcheck // it was only read
+	text, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswerBytes))
+	if err != nil {
+		return nil, &external.TemporaryError{Err: err}
 	}
-	if next != "" {
-		query.Set("continuation-token", next)
+	// A slow operation sends status 200 and whitespace before it knows its outcome.
+	text = bytes.TrimSpace(text)
+	head := text[:min(len(text), 1024)]
+	if bytes.Contains(head, []byte("<Error>")) {
+		return nil, parseRefusal(answer, text).asError(answer)
 	}
-	_, err = c.call(ctx, request{method: http.MethodGet, bucket: bucket, query: query}, &p)
-	return p, err
-}
-
-// unescape returns a key of a listing, in which signs that XML has not are escaped.
-func unescape(key string) string {
-	if plain, err := url.QueryUnescape(key); err == nil {
-		return plain
+	if external.IsWebPage(head, "") {
+		return nil, errors.New("it answered with a web page, such as the login page of a proxy")
 	}
-	return key
+	if into != nil {
+		if err := xml.Unmarshal(text, into); err != nil {
+			return nil, fmt.Errorf("an answer that is not understood: %w", err)
+		}
+	}
+	return answer.Header, nil
 }
 
 // refusal is an answer that refuses.
@@ -211,7 +190,8 @@ func (r *refusal) asError(answer *http.Response) error {
 	switch {
 	case r.status == http.StatusPreconditionFailed:
 		return external.ErrChanged
-	case external.IsTemporary(r.status), r.code == "SlowDown", r.code == "InternalError", r.code == "RequestTimeout", r.code == "ServiceUnavailable":
+	case external.IsTemporary(r.status), r.code == "SlowDown", r.code == "InternalError", r.code == "RequestTimeout", r.code == "ServiceUnavailable",
+		r.code == "ConditionalRequestConflict", r.code == "OperationAborted":
 		return &external.TemporaryError{Err: r, After: external.RetryAfter(answer)}
 	}
 	return r

@@ -3,7 +3,6 @@ package s3
 import (
 	"context"
 	"crypto/rand"
-	"encoding/xml"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -36,6 +35,8 @@ type upload struct {
 	mustBeNew   bool
 	writer      string // a random text that tells this writer from others
 
+	precondition *external.Precondition // nil: the write is unconditional
+
 	part  []byte // that is being filled
 	id    string // of the upload in parts; "": the object has been smaller than a part
 	done  bool
@@ -65,20 +66,11 @@ func (c *client) Create(ctx context.Context, address string, mode connect.WriteM
 	}
 	u := &upload{ctx: ctx, client: c, address: address, bucket: bucket, key: key, mustBeNew: mode == connect.MustFail, writer: rand.Text(), turns: make(chan struct{}, partsUnderWay)}
 	if u.mustBeNew {
-		if _, exists, err := u.findWriter(); err != nil || exists {
-			return nil, u.explain(err, exists)
+		if now, err := u.stat(ctx); err != nil || now.exists {
+			return nil, u.explain(err, now.exists)
 		}
 	}
 	return u, nil
-}
-
-// findWriter tells whether there is such an object, and which writer has made it.
-func (u *upload) findWriter() (writer string, exists bool, err error) {
-	header, err := u.client.call(u.ctx, u.request(http.MethodHead, nil, nil), nil)
-	if refused, ok := errors.AsType[*refusal](err); ok && refused.status == http.StatusNotFound {
-		return "", false, nil
-	}
-	return header.Get(writerHeader), err == nil, err
 }
 
 // explain makes an error for users.
@@ -163,38 +155,6 @@ func (u *upload) Prepare() error {
 	}
 	u.all.Wait()
 	return u.explain(u.err, false)
-}
-
-// Commit implements external.Output.
-func (u *upload) Commit() error {
-	end := u.request(http.MethodPut, nil, u.part)
-	if u.id == "" {
-		end.header.Set(writerHeader, u.writer)
-	} else {
-		list, err := xml.Marshal(struct {
-			XMLName xml.Name `xml:"CompleteMultipartUpload"`
-			Part    []completedPart
-		}{Part: u.parts})
-		if err != nil {
-			return err
-		}
-		end = u.request(http.MethodPost, url.Values{"uploadId": {u.id}}, list)
-	}
-	if u.mustBeNew {
-		end.header.Set("If-None-Match", "*")
-	}
-	if _, err := u.client.call(u.ctx, end, nil); err != nil { // the answer to an earlier try may have been lost
-		writer, exists, look := u.findWriter()
-		switch {
-		case look == nil && writer == u.writer:
-		case errors.Is(err, external.ErrChanged) && exists:
-			return u.explain(nil, true)
-		default:
-			return u.explain(err, false)
-		}
-	}
-	u.done = true
-	return nil
 }
 
 // abortTimeout bounds how long the store is waited for when an upload is given up.

@@ -54,12 +54,8 @@ func (c *client) Open(ctx context.Context, address, version string) (*external.F
 	if _, err := url.Parse(address); err != nil {
 		return nil, &connect.Error{File: secrets.Mask(address), Msg: "is not a valid address", Hint: "write signs such as spaces as in %20"}
 	}
-	f := &file{client: c, original: address, address: address, version: version}
-	var opened *external.File
-	err := external.Retry(ctx, func() (_ bool, err error) {
-		opened, err = f.open(ctx)
-		return false, err
-	})
+	f := &file{client: c, original: address, address: address}
+	opened, err := external.HTTPFile{Get: f.get, VersionOf: versionOf}.Open(ctx, version)
 	return opened, explain(err, address)
 }
 

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -20,69 +19,13 @@ import (
 type file struct {
 	client   *client
 	original string // as the query names it
-	version  string // that is read; "": any
 
 	mu      sync.Mutex
 	address string // where the original has led to
 }
 
-// open asks for the first bytes.
-func (f *file) open(ctx context.Context) (*external.File, error) {
-	answer, err := f.get(ctx, 0, external.HeadBytes)
-	if err != nil {
-		return nil, external.WithoutRetryOfDial(err)
-	}
-	opened := &external.File{Size: answer.ContentLength, Version: versionOf(answer.Header), Fetch: f.fetch, Rest: answer.Body}
-	f.version = opened.Version
-	switch answer.StatusCode {
-	case http.StatusRequestedRangeNotSatisfiable: // no byte is there to be sent
-		_ = answer.Body.Close()
-		opened.Size, opened.Ranges, opened.Rest = 0, true, nil
-		return opened, nil
-	case http.StatusOK:
-		if answer.Header.Get("Content-Encoding") != "" {
-			opened.Size = -1 // it is that of the packed bytes
-		}
-		return opened, nil
-	}
-	_, size, ok := external.ContentRange(answer.Header)
-	if !ok || size < 0 {
-		_ = answer.Body.Close()
-		return nil, errors.New("it sends a part of the file, but not its size")
-	}
-	opened.Size, opened.Ranges, opened.Rest = size, true, nil
-	opened.Head = make([]byte, min(size, external.HeadBytes))
-	_, err = io.ReadFull(answer.Body, opened.Head)
-	if err = errors.Join(err, answer.Body.Close()); err != nil {
-		return nil, &external.TemporaryError{Err: fmt.Errorf("the answer broke off: %w", err)}
-	}
-	return opened, nil
-}
-
-// fetch asks for the bytes from off up to end, or for the whole file where end is less than 0.
-func (f *file) fetch(ctx context.Context, off, end int64) (io.ReadCloser, error) {
-	answer, err := f.get(ctx, off, end)
-	if err != nil {
-		return nil, err
-	}
-	from, _, ok := external.ContentRange(answer.Header)
-	switch {
-	case end < 0 && answer.StatusCode == http.StatusOK:
-	case answer.StatusCode == http.StatusOK && off == 0: // the server has changed its mind
-	case answer.StatusCode == http.StatusPartialContent && ok && from == off:
-	default:
-		_ = answer.Body.Close()
-		return nil, errors.New("it sent another part of the file than was asked for")
-	}
-	if f.version != "" && versionOf(answer.Header) != f.version {
-		_ = answer.Body.Close()
-		return nil, external.ErrChanged
-	}
-	return answer.Body, nil
-}
-
-// get sends a request, and returns an answer with a part of the file or with all of it.
-func (f *file) get(ctx context.Context, off, end int64) (*http.Response, error) {
+// get implements external.HTTPFile.Get.
+func (f *file) get(ctx context.Context, off, end int64, version string) (*http.Response, error) {
 	f.mu.Lock()
 	address := f.address
 	f.mu.Unlock()
@@ -95,16 +38,15 @@ func (f *file) get(ctx context.Context, off, end int64) (*http.Response, error) 
 	if end >= 0 {
 		r.Header.Set("Range", fmt.Sprintf("bytes=%d-%d", off, end-1))
 	}
-	if tag, ok := strings.CutPrefix(f.version, tagPrefix); ok {
+	if tag, ok := strings.CutPrefix(version, tagPrefix); ok {
 		r.Header.Set("If-Match", tag)
 	}
 	answer, err := f.client.http.Do(r)
 	if err != nil {
 		return nil, external.TransportError(ctx, err)
 	}
-	switch {
-	case answer.StatusCode == http.StatusOK, answer.StatusCode == http.StatusPartialContent:
-	case answer.StatusCode == http.StatusRequestedRangeNotSatisfiable && off == 0 && end > 0:
+	switch answer.StatusCode {
+	case http.StatusOK, http.StatusPartialContent, http.StatusRequestedRangeNotSatisfiable:
 	default:
 		defer answer.Body.Close() //nolint:errcheck // it is an error already
 		if address != f.original && (answer.StatusCode == http.StatusForbidden || answer.StatusCode == http.StatusUnauthorized || answer.StatusCode == http.StatusGone) {

@@ -150,9 +150,10 @@ func TestServers(t *testing.T) {
 			}
 			return false
 		}},
-		"does not tell the size": {want: "it sends a part of the file, but not its size", before: func(w http.ResponseWriter, _ *http.Request, _ int) bool {
+		"does not tell the size": {want: "it sends only a part of the file", before: func(w http.ResponseWriter, _ *http.Request, _ int) bool {
 			w.Header().Set("Content-Range", "bytes 0-99/*")
 			w.WriteHeader(http.StatusPartialContent)
+			_, _ = w.Write(content[:100])
 			return true
 		}},
 		"has another file now": {want: external.ErrChanged.Error(), before: func(w http.ResponseWriter, _ *http.Request, call int) bool {

@@ -1,7 +1,6 @@
 package web
 
 import (
-	"compress/gzip"
 	"errors"
 	"net/http"
 	"strings"
@@ -19,10 +18,10 @@ func TestAnswersToLaterRequests(t *testing.T) {
 		contentRange string
 		want         string
 	}{
-		{0, 10, http.StatusOK, "", ""},
-		{5, 10, http.StatusOK, "", other},
+		{0, 10, http.StatusOK, "", external.ErrChanged.Error()},
+		{5, 10, http.StatusOK, "", external.ErrChanged.Error()},
 		{0, 10, http.StatusPartialContent, "", other},
-		{0, -1, http.StatusPartialContent, "bytes 5-9/10", other},
+		{0, -1, http.StatusPartialContent, "bytes 5-9/10", "contradicts the Content-Range"},
 		{5, 10, http.StatusRequestedRangeNotSatisfiable, "", "answered 416"},
 		{0, -1, http.StatusRequestedRangeNotSatisfiable, "", "answered 416"},
 	} {
@@ -72,29 +71,5 @@ func TestInvalidAddress(t *testing.T) {
 	s := serve(t, nil)
 	if _, err := readAll(t, s.URL+"/100%"); err == nil || !strings.Contains(err.Error(), "is not a valid address") {
 		t.Error(err)
-	}
-}
-
-// TestSizeOfWholeAnswer: a server without ranges tells the size of a file, unless it packs the answer.
-func TestSizeOfWholeAnswer(t *testing.T) {
-	for encoding, want := range map[string]int64{"": 4, "gzip": -1} {
-		s := serve(t, func(w http.ResponseWriter, _ *http.Request, _ int) bool {
-			if encoding == "" {
-				_, _ = w.Write([]byte("a\n1\n"))
-				return true
-			}
-			w.Header().Set("Content-Encoding", encoding)
-			packed := gzip.NewWriter(w)
-			_, _ = packed.Write([]byte("a\n1\n"))
-			_ = packed.Close()
-			return true
-		})
-		f, err := newClient(external.Access{Getenv: noSecrets}).Open(t.Context(), s.URL, "")
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := f.Rest.Close(); err != nil || f.Size != want {
-			t.Errorf("encoding %q: size %d, not %d: %v", encoding, f.Size, want, err)
-		}
 	}
 }

@@ -24,6 +24,7 @@ type ExternalPlace struct {
 	seen   *Versions            // what files are read as
 	ahead  *externalPrefetcher  // opens files that are asked for next; nil: none does
 	batch  *externalTransaction // gathers the files that are written; nil: none are
+	upsert bool                 // files are written with the rows that they had
 }
 
 func newExternalPlace(ctx context.Context, clients *ExternalClients, path string, seen *Versions, batch *externalTransaction) (ExternalPlace, error) {
@@ -112,12 +113,16 @@ func (p ExternalPlace) Open(path, _ string) (scan.Input, error) {
 		open = p.ahead.take
 	}
 	f, err := open(p.ctx, path)
-	if err == nil {
-		err = p.seen.pin(path, f.Version, f.Size)
-	}
 	if err != nil {
+		return nil, explainExternalError(p.seen.missingFileError(path, err), path)
+	}
+	if err := p.seen.pin(path, f.Version, f.Size); err != nil {
+		if f.Rest != nil {
+			_ = f.Rest.Close() // it was only read
+		}
 		return nil, explainExternalError(err, path)
 	}
+	p.seen.setOpened(path, true)
 	return external.NewInput(p.ctx, f, path, p.cache, func(err error) error { return explainExternalError(err, path) }), nil
 }
 
@@ -146,5 +151,5 @@ func (p ExternalPlace) Create(path, display string, mode connect.WriteMode) (for
 	if err != nil {
 		return nil, err
 	}
-	return externalTarget{Output: out, display: secrets.Mask(path), batch: p.batch}, nil
+	return externalTarget{Output: out, address: path, batch: p.batch, seen: p.seen, upsert: p.upsert}, nil
 }

@@ -9,7 +9,9 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/connect/formats"
+	"github.com/rainsql/rainsql/connect/local"
 	"github.com/rainsql/rainsql/connect/scan"
+	"github.com/rainsql/rainsql/internal/secrets"
 )
 
 // externalTransaction gathers the files of systems outside that one query writes. All of them are complete before the first appears; there is no one step for
@@ -25,14 +27,14 @@ func (b *externalTransaction) commit() error {
 	defer b.mu.Unlock()
 	var written []string
 	for i, f := range b.files {
-		if err := f.Output.Commit(); err != nil {
+		if err := f.publish(); err != nil {
 			b.files = b.files[i:]
 			if len(written) > 0 {
 				err = fmt.Errorf("%s: written before this failed: %s", err, strings.Join(written, ", ")) // not %w: the query must not be run again
 			}
 			return err
 		}
-		written = append(written, f.display)
+		written = append(written, secrets.Mask(f.address))
 	}
 	b.files = nil
 	return nil
@@ -53,8 +55,28 @@ func (b *externalTransaction) abort() error {
 // externalTarget is a file that is written anew. It implements formats.Target.
 type externalTarget struct {
 	external.Output
-	display string
+	address string
 	batch   *externalTransaction
+	seen    *Versions
+	upsert  bool
+}
+
+// publish makes the file visible. If the query has read the file, or is an upsert that found none,
+// the write succeeds only while that still holds; otherwise the query runs again.
+func (t externalTarget) publish() error {
+	if version, ok := t.seen.openedVersion(t.address); ok {
+		t.Require(external.Precondition{Version: version})
+	} else if t.upsert {
+		t.Require(external.Precondition{Absent: true})
+	}
+	err := t.Output.Commit()
+	if errors.Is(err, external.ErrChanged) {
+		return local.OvertakenError(secrets.Mask(t.address))
+	}
+	if err == nil {
+		t.seen.setOpened(t.address, false) // a later statement of the script may replace it again
+	}
+	return err
 }
 
 // Commit implements write.Output. The file appears with the others of its query.

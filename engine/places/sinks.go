@@ -87,6 +87,10 @@ func newSink(p Place, path string, schema types.Schema, o connect.Options) (conn
 			return nil, err
 		}
 		o.Key = nil
+		if in, ok := p.(ExternalPlace); ok {
+			in.upsert = true
+			p = in
+		}
 	}
 	if by := o.PartitionBy; len(by) > 0 {
 		o.PartitionBy = nil

@@ -12,6 +12,7 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/connect/multi"
 	"github.com/rainsql/rainsql/connect/scan"
+	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
 )
@@ -28,6 +29,8 @@ type Versions struct {
 	paths map[string][]string // the files behind a pattern; of a graph also that behind a name
 	files map[string]dag.InputFile
 	looks map[string][]*multi.FileMetadata // by pattern, in the order of its files; empty: two scans saw them otherwise
+
+	opened map[string]bool // external files whose content was read, unlike those that were only listed
 
 	unvalidated []dag.InputFile // that a cache had
 }
@@ -256,11 +259,29 @@ func (v *Versions) pin(address, version string, size int64) error {
 	defer v.mu.Unlock()
 	size = max(size, 0) // it may not be known
 	before, ok := v.files[address]
-	if ok && (before.Version != version || version == "" && before.Size != size) {
+	bothSizesKnown := before.Size > 0 && size > 0
+	if ok && (before.Version != version || before.Size != size && (version == "" || bothSizesKnown)) {
 		return external.ErrChanged
 	}
-	v.files[address] = dag.InputFile{Name: address, Version: version, Size: size}
+	v.files[address] = dag.InputFile{Name: address, Version: version, Size: max(size, before.Size)}
 	return nil
+}
+
+// setOpened records whether what the query writes may depend on the content of an external file.
+func (v *Versions) setOpened(address string, opened bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.opened == nil {
+		v.opened = map[string]bool{}
+	}
+	v.opened[address] = opened
+}
+
+// openedVersion returns the version of an external file that the query has read.
+func (v *Versions) openedVersion(address string) (version string, ok bool) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.files[address].Version, v.opened[address]
 }
 
 // lastGeneration tells whether a file is to be read as it was before it was replaced or removed.
@@ -282,7 +303,7 @@ func (v *Versions) missingFileError(name string, err error) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if _, ok := v.files[name]; ok {
-		return changedFileError(name, "removed")
+		return changedFileError(secrets.Mask(name), "removed")
 	}
 	return err
 }

@@ -120,7 +120,7 @@ func TestPinnedVersions(t *testing.T) {
 		size, laterSize       int64
 		changed               bool
 	}{
-		{"a", "a", 5, 5, false}, {"a", "b", 5, 5, true}, {"a", "a", 5, 6, false}, {"", "", 5, 5, false}, {"", "", 5, 6, true}, {"", "", -1, 0, false}, {"", "b", 5, 5, true},
+		{"a", "a", 5, 5, false}, {"a", "b", 5, 5, true}, {"a", "a", 5, 6, true}, {"a", "a", 5, -1, false}, {"", "", 5, 5, false}, {"", "", 5, 6, true}, {"", "", -1, 0, false}, {"", "b", 5, 5, true},
 	} {
 		v := NewVersions()
 		if err := v.pin("s3://b/x", tc.version, tc.size); err != nil {

@@ -29,6 +29,10 @@ type Server struct {
 	Before func(w http.ResponseWriter, r *http.Request) (answered, dropAnswer bool)
 	// PageKeys is how many keys a page of a listing has; default 1000.
 	PageKeys int
+	// IgnoreConditions makes writes ignore If-Match and If-None-Match, as some stores do.
+	IgnoreConditions bool
+	// PlainKeys makes listings ignore the request to URL-encode keys, as some stores do.
+	PlainKeys bool
 
 	mu      sync.Mutex
 	objects map[string]object         // by BUCKET/KEY
@@ -159,13 +163,22 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request) {
 	case r.Method == http.MethodDelete && id != "":
 		delete(s.uploads, id)
 		w.WriteHeader(http.StatusNoContent)
+	case r.Method == http.MethodDelete:
+		delete(s.objects, name)
+		w.WriteHeader(http.StatusNoContent)
 	default:
 		refuse(w, http.StatusNotImplemented, "NotImplemented")
 	}
 }
 
 func (s *Server) store(w http.ResponseWriter, r *http.Request, name string, data []byte, writer string) bool {
-	if _, exists := s.objects[name]; exists && r.Header.Get("If-None-Match") == "*" {
+	old, exists := s.objects[name]
+	switch match := r.Header.Get("If-Match"); {
+	case s.IgnoreConditions:
+	case match != "" && !exists:
+		refuse(w, http.StatusNotFound, "NoSuchKey")
+		return false
+	case match != "" && match != old.tag(), exists && r.Header.Get("If-None-Match") == "*":
 		refuse(w, http.StatusPreconditionFailed, "PreconditionFailed")
 		return false
 	}
@@ -197,9 +210,13 @@ func (s *Server) list(w http.ResponseWriter, bucket string, query url.Values) {
 		IsTruncated           bool
 		CommonPrefixes        []folder
 		NextContinuationToken string `xml:",omitempty"`
+		EncodingType          string `xml:",omitempty"`
 		Contents              []contents
 	}
-	var page result
+	page, encode, last := result{EncodingType: "url"}, url.QueryEscape, ""
+	if s.PlainKeys {
+		page.EncodingType, encode = "", func(key string) string { return key }
+	}
 	for _, name := range slices.Sorted(maps.Keys(s.objects)) {
 		key, ok := strings.CutPrefix(name, bucket+"/")
 		rest, wanted := strings.CutPrefix(key, query.Get("prefix"))
@@ -207,28 +224,21 @@ func (s *Server) list(w http.ResponseWriter, bucket string, query url.Values) {
 			continue
 		}
 		if below, _, deeper := strings.Cut(rest, query.Get("delimiter")); deeper && query.Get("delimiter") != "" {
-			if f := (folder{url.QueryEscape(query.Get("prefix") + below + query.Get("delimiter"))}); !slices.Contains(page.CommonPrefixes, f) {
+			if f := (folder{encode(query.Get("prefix") + below + query.Get("delimiter"))}); !slices.Contains(page.CommonPrefixes, f) {
 				page.CommonPrefixes = append(page.CommonPrefixes, f)
 			}
 			continue
 		}
 		if len(page.Contents) == cmp.Or(s.PageKeys, 1000) {
-			page.IsTruncated, page.NextContinuationToken = true, mustUnescape(page.Contents[len(page.Contents)-1].Key)
+			page.IsTruncated, page.NextContinuationToken = true, last
 			break
 		}
 		o := s.objects[name]
-		page.Contents = append(page.Contents, contents{url.QueryEscape(key), o.tag(), len(o.data), o.modified})
+		last = key
+		page.Contents = append(page.Contents, contents{encode(key), o.tag(), len(o.data), o.modified})
 	}
 	text, _ := xml.Marshal(page)
 	answer(w, string(text))
-}
-
-func mustUnescape(key string) string {
-	plain, err := url.QueryUnescape(key)
-	if err != nil {
-		panic(err)
-	}
-	return plain
 }
 
 func answer(w http.ResponseWriter, text string) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,72 +20,26 @@ import (
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/internal/enginetest"
 	"github.com/rainsql/rainsql/sdfs"
+	"github.com/rainsql/rainsql/testing/objectstore"
 )
 
-// realStore is an S3 server, a process that can be killed.
-type realStore struct {
-	t        *testing.T
-	program  string
-	dir, url string
-	cmd      *exec.Cmd
-}
-
-// newRealStore starts the server that RAINSQL_TEST_S3 names (make objects does): versitygw, over a folder with one bucket.
-func newRealStore(t *testing.T) *realStore {
+// newRealStore starts the first server that RAINSQL_TEST_S3 lists (make objects sets it).
+func newRealStore(t *testing.T) *objectstore.Process {
 	t.Helper()
-	program := os.Getenv("RAINSQL_TEST_S3")
-	if program == "" {
+	programs := objectstore.Programs()
+	if len(programs) == 0 {
 		t.Skip("make objects runs it, with a real S3 server")
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	s := &realStore{t: t, program: program, dir: t.TempDir(), url: "http://" + l.Addr().String()}
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Mkdir(filepath.Join(s.dir, "bucket"), 0o700); err != nil {
-		t.Fatal(err)
-	}
-	s.start()
-	t.Cleanup(s.kill)
-	return s
-}
-
-func (s *realStore) start() {
-	s.cmd = exec.Command(s.program, "--port", strings.TrimPrefix(s.url, "http://"), "posix", s.dir)
-	s.cmd.Env = append(os.Environ(), "ROOT_ACCESS_KEY=test", "ROOT_SECRET_KEY=testtest")
-	s.cmd.SysProcAttr = endWithParent()
-	if err := s.cmd.Start(); err != nil {
-		s.t.Fatal(err)
-	}
-	for range 100 {
-		if c, err := net.Dial("tcp", strings.TrimPrefix(s.url, "http://")); err == nil {
-			_ = c.Close()
-			return
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
-	s.t.Fatal("the S3 server does not listen")
-}
-
-func (s *realStore) kill() {
-	_ = s.cmd.Process.Kill()
-	_ = s.cmd.Wait()
-}
-
-func (s *realStore) getenv(name string) string {
-	return map[string]string{"AWS_ENDPOINT_URL": s.url, "AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "testtest", "AWS_REGION": "us-east-1"}[name]
+	return objectstore.StartProcess(t, programs[0], endWithParent())
 }
 
 // objectsCluster is three servers that reach the store, and an engine whose queries run on them.
-func objectsCluster(t *testing.T, s *realStore) (*Cluster, *client.Client, engine.Config) {
+func objectsCluster(t *testing.T, s *objectstore.Process) (*Cluster, *client.Client, engine.Config) {
 	t.Helper()
 	secrets := filepath.Join(t.TempDir(), "secrets")
 	text := ""
 	for _, name := range []string{"AWS_ENDPOINT_URL", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_REGION"} {
-		text += name + "=" + s.getenv(name) + "\n"
+		text += name + "=" + s.Getenv(name) + "\n"
 	}
 	if err := os.WriteFile(secrets, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
@@ -95,7 +48,7 @@ func objectsCluster(t *testing.T, s *realStore) (*Cluster, *client.Client, engin
 	cl := c.Client()
 	store := files.OpenStore(cl)
 	t.Cleanup(func() { _ = store.Close() })
-	return c, cl, engine.Config{Files: store, Remote: true, Run: queryclient.NewRunner(cl), External: places.NewExternalClients(external.Access{Getenv: s.getenv})}
+	return c, cl, engine.Config{Files: store, Remote: true, Run: queryclient.NewRunner(cl), External: places.NewExternalClients(external.Access{Getenv: s.Getenv})}
 }
 
 func kills(t *testing.T) int {
@@ -116,7 +69,7 @@ func TestObjectsClientKilled(t *testing.T) {
 	for i := range all {
 		name := fmt.Sprintf("s3://bucket/w/%d.csv", i)
 		writer := exec.Command(program(t), "-c", fmt.Sprintf("FROM range(%d) AS r TRANSFORM value AS n, value * 7 AS m INTO '%s'", rows, name))
-		writer.Env = append(os.Environ(), "AWS_ENDPOINT_URL="+s.url, "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=testtest", "AWS_REGION=us-east-1")
+		writer.Env = append(os.Environ(), "AWS_ENDPOINT_URL="+s.URL, "AWS_ACCESS_KEY_ID=test", "AWS_SECRET_ACCESS_KEY=testtest", "AWS_REGION=us-east-1")
 		began := time.Now()
 		if err := writer.Start(); err != nil {
 			t.Fatal(err)
@@ -124,9 +77,9 @@ func TestObjectsClientKilled(t *testing.T) {
 		switch {
 		case i%10 == 0: // a store that comes back is waited for
 			time.Sleep(rand.N(usual))
-			s.kill()
+			s.Kill()
 			time.Sleep(rand.N(time.Second))
-			s.start()
+			s.Start()
 		case i%10 > 1:
 			time.Sleep(rand.N(usual))
 			_ = writer.Process.Kill()
@@ -135,7 +88,7 @@ func TestObjectsClientKilled(t *testing.T) {
 		if i == 1 {
 			usual = time.Since(began)
 		}
-		info, missing := os.Stat(filepath.Join(s.dir, "bucket", "w", fmt.Sprint(i, ".csv")))
+		info, missing := os.Stat(filepath.Join(s.Dir, "bucket", "w", fmt.Sprint(i, ".csv")))
 		switch {
 		case err == nil && missing != nil:
 			t.Errorf("%s was written, and is not there", name)
@@ -143,7 +96,7 @@ func TestObjectsClientKilled(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		case missing == nil:
 			whole++
-			text, err := os.ReadFile(filepath.Join(s.dir, "bucket", "w", info.Name()))
+			text, err := os.ReadFile(filepath.Join(s.Dir, "bucket", "w", info.Name()))
 			if err != nil || strings.Count(string(text), "\n") != rows+1 || !strings.HasSuffix(string(text), fmt.Sprintf("\n%d,%d\n", rows-1, 7*(rows-1))) {
 				t.Errorf("%s is not whole: %d bytes, %v", name, len(text), err)
 			}
@@ -192,9 +145,9 @@ func TestObjectsServersKilled(t *testing.T) {
 		next += 50
 		time.Sleep(rand.N(300 * time.Millisecond))
 		if rand.IntN(5) == 0 {
-			s.kill()
+			s.Kill()
 			time.Sleep(rand.N(time.Second))
-			s.start()
+			s.Start()
 			continue
 		}
 		victim := c.Servers[rand.IntN(len(c.Servers))]

@@ -1,0 +1,105 @@
+package objectstore
+
+import (
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// Programs returns the real S3 servers that RAINSQL_TEST_S3 lists, separated as in PATH.
+func Programs() []string { return filepath.SplitList(os.Getenv("RAINSQL_TEST_S3")) }
+
+// Process is a real S3 server on a loopback port, with one bucket called "bucket".
+type Process struct {
+	URL string
+	Dir string // holds the bucket, except with moto
+
+	t             testing.TB
+	program, port string
+	attr          *syscall.SysProcAttr
+	cmd           *exec.Cmd
+}
+
+// StartProcess runs versitygw, rclone or moto_server until the test ends. attr may be nil.
+func StartProcess(t testing.TB, program string, attr *syscall.SysProcAttr) *Process {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := &Process{URL: "http://" + l.Addr().String(), Dir: t.TempDir(), t: t, program: program, attr: attr}
+	_, p.port, _ = net.SplitHostPort(l.Addr().String())
+	if err := l.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Mkdir(filepath.Join(p.Dir, "bucket"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	p.Start()
+	t.Cleanup(p.Kill)
+	if filepath.Base(program) == "moto_server" {
+		p.createBucket()
+	}
+	return p
+}
+
+// Start starts the server, or restarts it after Kill.
+func (p *Process) Start() {
+	address := "127.0.0.1:" + p.port
+	args, ok := map[string][]string{
+		"versitygw":   {"--port", address, "posix", p.Dir},
+		"rclone":      {"serve", "s3", "--config", "", "--addr", address, "--auth-key", "test,testtest", p.Dir},
+		"moto_server": {"--host", "127.0.0.1", "--port", p.port},
+	}[filepath.Base(p.program)]
+	if !ok {
+		p.t.Fatalf("%s is not versitygw, rclone or moto_server", p.program)
+	}
+	p.cmd = exec.Command(p.program, args...)
+	p.cmd.Env = append(os.Environ(), "ROOT_ACCESS_KEY=test", "ROOT_SECRET_KEY=testtest")
+	p.cmd.SysProcAttr = p.attr
+	if err := p.cmd.Start(); err != nil {
+		p.t.Fatal(err)
+	}
+	for range 1200 {
+		if c, err := net.Dial("tcp", address); err == nil {
+			_ = c.Close()
+			return
+		}
+		time.Sleep(50 * time.Millisecond)
+	}
+	p.Kill()
+	p.t.Fatalf("%s does not listen", p.program)
+}
+
+func (p *Process) createBucket() {
+	r, err := http.NewRequestWithContext(p.t.Context(), http.MethodPut, p.URL+"/bucket", nil)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	response, err := http.DefaultClient.Do(r)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	if err := response.Body.Close(); err != nil || response.StatusCode != http.StatusOK {
+		p.t.Fatalf("creating the bucket: %s, %v", response.Status, err)
+	}
+}
+
+// Kill stops the server without warning.
+func (p *Process) Kill() {
+	_ = p.cmd.Process.Kill()
+	_ = p.cmd.Wait()
+}
+
+// Getenv returns the settings for clients of the server.
+func (p *Process) Getenv(name string) string {
+	return map[string]string{
+		"AWS_ENDPOINT_URL": p.URL, "AWS_REGION": "us-east-1",
+		"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "testtest",
+	}[name]
+}
