@@ -8,8 +8,15 @@ require (
 	github.com/andybalholm/brotli v1.2.3 // pure Go, bounded in memory
 	github.com/anishathalye/porcupine v1.3.1 // tests: whether a history is linearizable
 	github.com/apache/arrow-go/v18 v18.8.0 // columns in memory. v17 panicked on damaged files
-	github.com/aws/aws-sdk-go-v2 v1.50.0 // signs requests to object stores; clients for all of S3 would cost every query 0.7 ms at its start
-	github.com/aws/smithy-go v1.30.1
+	github.com/aws/aws-sdk-go-v2 v1.51.1 // signs requests to object stores; clients for all of S3 would cost every query 0.7 ms at its start
+	github.com/aws/aws-sdk-go-v2/config v1.34.2 // parses the profiles in ~/.aws
+	github.com/aws/aws-sdk-go-v2/credentials v1.22.2 // roles, SSO, web identity and containers; the modules below are its clients
+	github.com/aws/aws-sdk-go-v2/feature/ec2/imds v1.20.16
+	github.com/aws/aws-sdk-go-v2/service/signin v1.16.2
+	github.com/aws/aws-sdk-go-v2/service/sso v1.41.2
+	github.com/aws/aws-sdk-go-v2/service/ssooidc v1.46.2
+	github.com/aws/aws-sdk-go-v2/service/sts v1.57.2
+	github.com/aws/smithy-go v1.31.2
 	github.com/bmatcuk/doublestar/v4 v4.10.4 // patterns of files: ** and braces, over any tree of names
 	github.com/clipperhouse/displaywidth v0.11.0
 	github.com/clipperhouse/uax29/v2 v2.7.0
@@ -57,6 +64,11 @@ require github.com/hashicorp/go-msgpack/v2 v2.1.5
 require (
 	github.com/apache/thrift v0.24.0 // indirect
 	github.com/armon/go-metrics v0.4.1 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/configsources v1.5.19 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/endpoints/v2 v2.8.19 // indirect
+	github.com/aws/aws-sdk-go-v2/internal/v4a v1.5.19 // indirect
+	github.com/aws/aws-sdk-go-v2/service/internal/accept-encoding v1.13.31 // indirect
+	github.com/aws/aws-sdk-go-v2/service/internal/presigned-url v1.14.19 // indirect
 	github.com/boltdb/bolt v1.3.1 // indirect
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
 	github.com/charmbracelet/colorprofile v0.4.3 // indirect

@@ -7,6 +7,7 @@ package external
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"io"
 	"net/netip"
@@ -33,6 +34,8 @@ type Access struct {
 	CheckIP func(netip.Addr) error
 	// Getenv returns the settings and secrets of the process, which are named as the users of each system know them.
 	Getenv func(name string) string
+	// RootCAs are the trusted certificate authorities; nil: those of the system.
+	RootCAs *x509.CertPool
 	// CacheBytes is the size of the cache of downloaded data; 0: DefaultCacheBytes.
 	CacheBytes int
 }

@@ -70,6 +70,12 @@ func WithoutRetryOfDial(err error) error {
 	return err
 }
 
+// isResponseTimeout reports whether a server accepted a request and then took too long.
+func isResponseTimeout(err error) bool {
+	timeout, ok := errors.AsType[net.Error](err)
+	return errors.Is(err, ErrSilence) || ok && timeout.Timeout() && !errors.As(err, new(*net.OpError))
+}
+
 func isCertificateError(err error) bool {
 	return errors.As(err, new(*tls.CertificateVerificationError)) || errors.As(err, new(x509.UnknownAuthorityError)) || errors.As(err, new(tls.RecordHeaderError))
 }
@@ -88,6 +94,8 @@ func ExplainTransport(err error, address, host string) *connect.Error {
 		e.Msg, e.Hint = "there is no host "+lookup.Name, "check the address, and whether this machine reaches the internet"
 	case isCertificateError(err):
 		e.Hint = "the connection is not safe: check the address; SSL_CERT_FILE names further authorities to trust"
+	case isResponseTimeout(err) && !errors.Is(err, ErrSilence):
+		e.Hint = timeoutHint
 	case ok && call.Op == "dial":
 		cause := call.Err
 		if inner, ok := errors.AsType[*os.SyscallError](err); ok {

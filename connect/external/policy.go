@@ -97,6 +97,10 @@ func AllowList(list []string) (func(address string) error, error) {
 
 func allows(entry, address string) bool {
 	e, entryErr := url.Parse(entry)
+	if rest, ok := strings.CutPrefix(address, "s3://"); ok { // %, ? and # are ordinary characters in a key
+		bucket, key, _ := strings.Cut(rest, "/")
+		address = (&url.URL{Scheme: "s3", Host: bucket, Path: "/" + key}).String()
+	}
 	a, err := url.Parse(address)
 	if entryErr != nil || err != nil || !strings.EqualFold(e.Scheme, a.Scheme) || e.Port() != a.Port() {
 		return false

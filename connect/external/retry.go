@@ -10,6 +10,7 @@ import (
 // How long a failing call is repeated: about half a minute in all.
 const (
 	maxAttempts = 10
+	maxTimeouts = 3 // each has taken long already
 	firstPause  = 50 * time.Millisecond
 	maxPause    = 30 * time.Second
 )
@@ -17,11 +18,13 @@ const (
 // Retry repeats a call while its error is a TemporaryError, with pauses that grow, or that the system asks for. The call reports whether
 // it got further than before: only calls that did not are counted.
 func Retry(ctx context.Context, call func() (progress bool, err error)) error {
-	pause := firstPause
+	pause, timeouts := firstPause, 0
 	for attempt := 1; ; attempt++ {
 		progress, err := call()
 		if progress {
-			attempt, pause = 1, firstPause
+			attempt, pause, timeouts = 1, firstPause, 0
+		} else if isResponseTimeout(err) {
+			timeouts++
 		}
 		temporary, ok := errors.AsType[*TemporaryError](err)
 		switch {
@@ -31,7 +34,7 @@ func Retry(ctx context.Context, call func() (progress bool, err error)) error {
 			return context.Cause(ctx)
 		case !ok:
 			return err
-		case attempt >= maxAttempts, temporary.After > maxPause:
+		case attempt >= maxAttempts, timeouts >= maxTimeouts, temporary.After > maxPause:
 			return temporary.Err
 		}
 		wait := max(temporary.After, pause/2+rand.N(pause/2))

@@ -3,8 +3,8 @@ package external
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -15,26 +15,36 @@ import (
 	"time"
 )
 
-// Time limits of a request, and how many go to one host at a time.
 const (
-	dialTimeout    = 10 * time.Second
-	answerTimeout  = 30 * time.Second // from the end of a request to the beginning of its answer
-	maxSilence     = 30 * time.Second // within an answer
-	maxConnections = 16
+	dialTimeout = 10 * time.Second
+	// defaultTimeout bounds the wait for a response and each pause within it. It is long because
+	// servers generate exports before they send the first byte.
+	defaultTimeout  = 2 * time.Minute
+	timeoutVariable = "RAINSQL_HTTP_TIMEOUT"
 )
 
-// ErrSilence is found by errors.Is in the error of an answer that stopped.
-var ErrSilence = fmt.Errorf("nothing came for %s", maxSilence)
+// ErrSilence is matched by the error of a response that stalled.
+var ErrSilence = errors.New("the response stalled; " + timeoutHint)
 
-// NewTransport returns a transport for requests by HTTP that reaches what access allows. It ends an answer that stops, and leaves compressed bodies as
-// they are, so that offsets in them are those of the file.
+const timeoutHint = "set " + timeoutVariable + " to wait longer, such as 10m"
+
+// NewTransport returns an HTTP transport that connects only to what access allows. It cancels a
+// response that stalls, and does not decompress bodies, so that offsets refer to the stored bytes.
 func NewTransport(access Access) http.RoundTripper {
 	d := &dialer{access: access}
-	return silenceLimit{&http.Transport{
+	t := &limitedTransport{timeout: defaultTimeout}
+	if access.Getenv != nil && access.Getenv(timeoutVariable) != "" {
+		if t.timeout, _ = time.ParseDuration(access.Getenv(timeoutVariable)); t.timeout <= 0 {
+			t.err = errors.New(timeoutVariable + " is not a duration such as 90s or 10m")
+		}
+	}
+	t.next = &http.Transport{
 		Proxy: d.findProxy, DialContext: d.dial, ForceAttemptHTTP2: true, DisableCompression: true,
-		TLSHandshakeTimeout: dialTimeout, ResponseHeaderTimeout: answerTimeout, ExpectContinueTimeout: time.Second,
-		IdleConnTimeout: 90 * time.Second, MaxIdleConnsPerHost: maxConnections, MaxConnsPerHost: maxConnections,
-	}}
+		TLSClientConfig: &tls.Config{RootCAs: access.RootCAs}, TLSHandshakeTimeout: dialTimeout,
+		ResponseHeaderTimeout: t.timeout, ExpectContinueTimeout: time.Second,
+		IdleConnTimeout: 90 * time.Second, MaxIdleConnsPerHost: maxRequestsPerHost,
+	}
+	return t
 }
 
 // dialer makes connections to what access allows, and to the proxy that the operator has set, wherever that is.
@@ -72,31 +82,48 @@ func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, e
 	return to.DialContext(ctx, network, address)
 }
 
-// silenceLimit ends an answer in which nothing comes for maxSilence.
-type silenceLimit struct{ http.RoundTripper }
+// limitedTransport limits the concurrent requests to a host, and the pauses within a response.
+type limitedTransport struct {
+	next    http.RoundTripper
+	timeout time.Duration
+	err     error // of the configuration
+	hosts   hostLimit
+}
 
 // RoundTrip implements http.RoundTripper.
-func (t silenceLimit) RoundTrip(r *http.Request) (*http.Response, error) {
-	ctx, cancel := context.WithCancelCause(r.Context())
-	answer, err := t.RoundTripper.RoundTrip(r.WithContext(ctx))
+func (t *limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if t.err != nil {
+		return nil, t.err
+	}
+	release, err := t.hosts.acquire(r.Context(), r.URL.Host)
 	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancelCause(r.Context())
+	answer, err := t.next.RoundTrip(r.WithContext(ctx))
+	if err != nil {
+		release()
 		cancel(nil)
 		return nil, err
 	}
-	answer.Body = &limitedBody{ReadCloser: answer.Body, ctx: ctx, cancel: cancel}
+	if answer.StatusCode != http.StatusPartialContent || r.Header.Get("Range") == "" {
+		release() // a whole file stays open for as long as the query wants
+	}
+	answer.Body = &limitedBody{ReadCloser: answer.Body, ctx: ctx, cancel: cancel, timeout: t.timeout, release: release}
 	return answer, nil
 }
 
-// limitedBody is the body of such an answer.
 type limitedBody struct {
 	io.ReadCloser
-	ctx    context.Context
-	cancel context.CancelCauseFunc
+	ctx     context.Context
+	cancel  context.CancelCauseFunc
+	timeout time.Duration
+	release func()
 }
 
 // Read implements io.Reader.
 func (b *limitedBody) Read(p []byte) (int, error) {
-	silence := time.AfterFunc(maxSilence, func() { b.cancel(ErrSilence) })
+	silence := time.AfterFunc(b.timeout, func() { b.cancel(ErrSilence) })
 	defer silence.Stop()
 	n, err := b.ReadCloser.Read(p)
 	if err != nil && errors.Is(context.Cause(b.ctx), ErrSilence) {
@@ -107,6 +134,7 @@ func (b *limitedBody) Read(p []byte) (int, error) {
 
 // Close ends the request.
 func (b *limitedBody) Close() error {
+	defer b.release()
 	b.cancel(nil)
 	return b.ReadCloser.Close()
 }

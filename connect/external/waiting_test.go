@@ -34,13 +34,13 @@ func TestAnswerThatStops(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		answer, err := silenceLimit{stoppedServer{}}.RoundTrip(r)
+		answer, err := (&limitedTransport{next: stoppedServer{}, timeout: defaultTimeout}).RoundTrip(r)
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer answer.Body.Close()
 		began := time.Now()
-		if _, err := io.ReadAll(answer.Body); !errors.Is(err, ErrSilence) || time.Since(began) != maxSilence {
+		if _, err := io.ReadAll(answer.Body); !errors.Is(err, ErrSilence) || time.Since(began) != defaultTimeout {
 			t.Errorf("%v after %v", err, time.Since(began))
 		}
 	})
@@ -95,13 +95,14 @@ func TestAllowedAddresses(t *testing.T) {
 	if err := AllowAllBut(unknown)(netip.MustParseAddr("192.0.2.1")); !errors.Is(err, ErrNotAllowed) {
 		t.Errorf("without the machine's addresses: %v", err)
 	}
-	check, err := AllowList([]string{"https://*.example.org/public", "s3://logs", "http://10.0.0.1:8080/"})
+	check, err := AllowList([]string{"https://*.example.org/public", "s3://logs", "s3://mixed/public", "http://10.0.0.1:8080/"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for address, allowed := range map[string]bool{
 		"https://a.example.org/public/x.csv": true, "https://a.example.org/public": true, "https://a.example.org/publicity": false, "https://a.example.org/public/../x": false,
 		"https://example.org/public/x": false, "https://evil-example.org/public/x": false, "http://a.example.org/public/x": false, "https://a.example.org:8443/public/x": false,
+		"s3://logs/50%.csv": true, "s3://mixed/public/a?.csv": true, "s3://mixed/public?/x": false, "s3://mixed/publi%63/x": false,
 		"s3://logs/a/b": true, "s3://logs2/a": false, "http://10.0.0.1:8080/x": true, "http://10.0.0.1/x": false, "https://a.example.org@evil.example/public/": false,
 	} {
 		if err := check(address); (err == nil) != allowed {

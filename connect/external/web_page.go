@@ -6,8 +6,7 @@ import (
 	"strings"
 )
 
-// pageTags are the tags with which pages begin that omit <html>. The list is explicit because some
-// CSV headers look like <TICKER>,<DATE>.
+// pageTags are the tags with which pages begin that omit <html>.
 var pageTags = []string{
 	"head", "body", "meta", "title", "script", "style", "link", "form", "div", "h1", "h2", "p", "a", "br", "center",
 	"iframe", "span", "main", "table",
@@ -27,6 +26,9 @@ func IsWebPage(head []byte, mediaType string) bool {
 		default:
 			tag, isTag := strings.CutPrefix(text, "<")
 			if end := strings.IndexAny(tag, "> \t\r\n/"); end >= 0 {
+				if strings.HasPrefix(tag[end:], ">,") || strings.HasPrefix(tag[end:], ">;") {
+					return false // a CSV header such as <TITLE>,<DATE>
+				}
 				tag = tag[:end]
 			}
 			return isTag && (tag == "html" || tag == "!doctype" || labelled && slices.Contains(pageTags, tag))

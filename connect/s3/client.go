@@ -1,19 +1,20 @@
 // Package s3 reads, lists and writes the objects of stores that speak the protocol of Amazon S3. Their addresses are s3://BUCKET/KEY.
 //
-// Keys, region and endpoint are taken from where AWS's own tools have them: variables such as AWS_ACCESS_KEY_ID and AWS_ENDPOINT_URL, and the files in ~/.aws. Without
-// any key, requests are not signed, which is enough for public buckets.
+// Profiles and credentials come from the AWS SDK. Without credentials, requests are not signed, which
+// is enough for public buckets.
 //
-// The few requests that it takes are made here, and signed by AWS's own package. Complete clients such as minio-go make every query start 0.7 ms later, as their packages
-// prepare much when they are loaded.
+// The few S3 requests are built here and signed by the SDK, because the initialization of a complete
+// client would slow down the start of every query.
 package s3
 
 import (
-	"cmp"
 	"net/http"
 	"net/url"
 	"strings"
 	"sync"
 	"sync/atomic"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/external"
@@ -30,9 +31,10 @@ type client struct {
 
 	once        sync.Once
 	err         error
-	http        *http.Client
-	endpoint    *url.URL // of another store than Amazon's; nil: there is none
-	credentials *credentials
+	http        *http.Client            // for the store
+	restricted  *http.Client            // for other hosts, to which a server's rules apply
+	endpoint    *url.URL                // nil: Amazon S3
+	credentials aws.CredentialsProvider // nil: requests are not signed
 	region      string
 
 	enforcesConditions atomic.Pointer[bool] // on writes; nil: not probed yet
@@ -47,21 +49,37 @@ func newClient(access external.Access) external.Client {
 
 // prepare reads the settings when the first address is used.
 func (c *client) prepare() error {
-	c.once.Do(func() {
-		getenv, access := c.access.Getenv, c.access
-		c.credentials = &credentials{getenv: getenv}
-		c.region = cmp.Or(getenv("AWS_REGION"), getenv("AWS_DEFAULT_REGION"), c.credentials.setting("region"), defaultRegion)
-		if endpoint := cmp.Or(getenv("AWS_ENDPOINT_URL_S3"), getenv("AWS_ENDPOINT_URL"), c.credentials.setting("endpoint_url")); endpoint != "" {
-			u, err := url.Parse(endpoint)
-			if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-				c.err = &connect.Error{Msg: "AWS_ENDPOINT_URL is not the address of a server", Hint: "it is such as https://minio.example.org:9000"}
-				return
-			}
-			c.endpoint, access.CheckIP = u, nil // no query has named it
-		}
-		c.http = &http.Client{Transport: external.NewTransport(access), CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	})
+	c.once.Do(func() { c.err = c.configure() })
 	return c.err
+}
+
+func (c *client) configure() error {
+	s, err := loadSettings(c.access.Getenv)
+	if err != nil {
+		return err
+	}
+	if c.endpoint, err = s.s3Endpoint(); err != nil {
+		return err
+	}
+	access := c.access
+	if access.RootCAs, err = s.rootCAs(); err != nil {
+		return err
+	}
+	c.restricted = newHTTPClient(access)
+	access.CheckIP = nil // for endpoints that the operator has named, and no query can choose
+	trusted := newHTTPClient(access)
+	if c.region, c.http = s.region(), c.restricted; c.endpoint != nil {
+		c.http = trusted
+	}
+	c.credentials, err = credentialChain{settings: s, trusted: trusted, restricted: c.restricted}.provider()
+	return err
+}
+
+func newHTTPClient(access external.Access) *http.Client {
+	return &http.Client{
+		Transport:     external.NewTransport(access),
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+	}
 }
 
 // split parts an address into bucket and key.

@@ -56,7 +56,7 @@ func (u *upload) Commit() error {
 func (u *upload) finalRequest() (request, error) {
 	if u.id == "" {
 		put := u.request(http.MethodPut, nil, u.part)
-		put.header.Set(writerHeader, u.writer)
+		u.describe(put.header)
 		return put, nil
 	}
 	list, err := xml.Marshal(struct {

@@ -1,130 +1,237 @@
 package s3
 
 import (
-	"bytes"
 	"cmp"
-	"context"
-	"encoding/json"
+	"crypto/sha1" //nolint:gosec // the AWS CLI names its token files by it
 	"errors"
 	"fmt"
+	"io/fs"
+	"net/http"
+	"net/netip"
+	"net/url"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/config"
+	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/aws-sdk-go-v2/credentials/ec2rolecreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/endpointcreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/logincreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/ssocreds"
+	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
+	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
+	"github.com/aws/aws-sdk-go-v2/service/signin"
+	"github.com/aws/aws-sdk-go-v2/service/sso"
+	"github.com/aws/aws-sdk-go-v2/service/ssooidc"
+	"github.com/aws/aws-sdk-go-v2/service/sts"
 
 	"github.com/rainsql/rainsql/connect"
 )
 
-// credentials finds keys where AWS's tools have them: in the environment, then in the profile of the files in ~/.aws, which may name a program that tells them. The metadata services of
-// machines are not asked: on a shared server every user would have what the machine may.
-type credentials struct {
-	getenv func(string) string
-
-	once    sync.Once
-	profile map[string]string
-
-	mu   sync.Mutex
-	told aws.Credentials // by the program
+// credentialChain selects one of the SDK's credential providers, in the order of its default chain.
+// Unlike that chain, it uses instance metadata only on request.
+type credentialChain struct {
+	*settings
+	// Requests to endpoints that the settings name use trusted. All others use restricted, which
+	// applies the server's rules. Neither follows redirects.
+	trusted, restricted *http.Client
 }
 
-// beforeExpiry is how long before their end keys are asked for anew.
-const beforeExpiry = time.Minute
-
-// find returns the keys; none: requests are not signed.
-func (c *credentials) find(ctx context.Context) (aws.Credentials, error) {
-	if id, secret := c.getenv("AWS_ACCESS_KEY_ID"), c.getenv("AWS_SECRET_ACCESS_KEY"); id != "" && secret != "" {
-		return aws.Credentials{AccessKeyID: id, SecretAccessKey: secret, SessionToken: c.getenv("AWS_SESSION_TOKEN")}, nil
+// provider returns nil if there are no credentials, so that requests are not signed.
+func (c credentialChain) provider() (p aws.CredentialsProvider, err error) {
+	switch keys, tokenFile := c.environmentKeys(), c.getenv("AWS_WEB_IDENTITY_TOKEN_FILE"); {
+	case keys.HasKeys():
+		p = credentials.StaticCredentialsProvider{Value: keys}
+	case tokenFile != "":
+		p, err = c.webIdentity(tokenFile, c.getenv("AWS_ROLE_ARN"), c.getenv("AWS_ROLE_SESSION_NAME"))
+	default:
+		p, err = c.fromProfile(&c.profile)
 	}
-	if id, secret := c.setting("aws_access_key_id"), c.setting("aws_secret_access_key"); id != "" && secret != "" {
-		return aws.Credentials{AccessKeyID: id, SecretAccessKey: secret, SessionToken: c.setting("aws_session_token")}, nil
+	if p == nil || err != nil {
+		return nil, credentialsError(err)
 	}
-	command := c.setting("credential_process")
-	if command == "" {
-		if name := c.profileName(); c.setting("sso_session")+c.setting("sso_start_url")+c.setting("role_arn") != "" {
-			return aws.Credentials{}, &connect.Error{
-				Msg:  fmt.Sprintf("profile %s of ~/.aws/config gets its keys by a login or a role, which only AWS's own program does", name),
-				Hint: "add to a profile: credential_process = aws configure export-credentials --profile " + name + " --format process",
-			}
-		}
-		return aws.Credentials{}, nil
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.told.AccessKeyID != "" && (!c.told.CanExpire || time.Until(c.told.Expires) > beforeExpiry) {
-		return c.told, nil
-	}
-	var err error
-	c.told, err = askProgram(ctx, command)
-	return c.told, err
+	return cached(p), nil
 }
 
-// askProgram runs the command of credential_process. Its output is secret, and in no message.
-func askProgram(ctx context.Context, command string) (aws.Credentials, error) {
-	run := exec.CommandContext(ctx, "sh", "-c", command)
-	var problem bytes.Buffer
-	run.Stderr = &problem
-	text, err := run.Output()
-	var said struct {
-		AccessKeyID     string `json:"AccessKeyId"`
-		SecretAccessKey string
-		SessionToken    string
-		Expiration      time.Time
-	}
+func cached(p aws.CredentialsProvider) aws.CredentialsProvider {
+	return aws.NewCredentialsCache(p, func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = time.Minute })
+}
+
+// credentialsError does not wrap its cause: a missing token file must not pass for a missing object.
+func credentialsError(err error) error {
 	if err == nil {
-		if json.Unmarshal(text, &said) != nil || said.AccessKeyID == "" {
-			err = errors.New("it has not answered with keys in JSON")
-		}
+		return nil
 	}
-	if err != nil {
-		return aws.Credentials{}, &connect.Error{Msg: fmt.Sprintf("credential_process of ~/.aws/config failed: %s", cmp.Or(strings.TrimSpace(problem.String()), err.Error())), Err: err}
-	}
+	return &connect.Error{Msg: "cannot get AWS credentials: " + err.Error(), Err: fs.ErrPermission}
+}
+
+func (s *settings) environmentKeys() aws.Credentials {
 	return aws.Credentials{
-		AccessKeyID: said.AccessKeyID, SecretAccessKey: said.SecretAccessKey, SessionToken: said.SessionToken, CanExpire: !said.Expiration.IsZero(), Expires: said.Expiration,
-	}, nil
-}
-
-func (c *credentials) profileName() string {
-	return cmp.Or(c.getenv("AWS_PROFILE"), c.getenv("AWS_DEFAULT_PROFILE"), "default")
-}
-
-// setting returns a line of the profile; "": it has none.
-func (c *credentials) setting(name string) string {
-	c.once.Do(func() {
-		c.profile = map[string]string{}
-		folder := ""
-		if home := c.getenv("HOME"); home != "" {
-			folder = filepath.Join(home, ".aws")
-		}
-		for _, file := range []struct{ variable, name string }{{"AWS_CONFIG_FILE", "config"}, {"AWS_SHARED_CREDENTIALS_FILE", "credentials"}} {
-			path := c.getenv(file.variable)
-			if path == "" && folder != "" {
-				path = filepath.Join(folder, file.name)
-			}
-			if text, err := os.ReadFile(path); path != "" && err == nil {
-				readProfile(string(text), c.profileName(), c.profile)
-			}
-		}
-	})
-	return c.profile[name]
-}
-
-// readProfile adds the lines of a profile to settings. The file config calls it [profile NAME], but for the default one.
-func readProfile(text, name string, settings map[string]string) {
-	within := false
-	for line := range strings.Lines(text) {
-		trimmed := strings.TrimSpace(line)
-		switch {
-		case trimmed == "", trimmed[0] == '#', trimmed[0] == ';':
-		case trimmed[0] == '[':
-			title := strings.Fields(strings.Trim(trimmed, "[]"))
-			within = len(title) > 0 && strings.Join(title, " ") == name || len(title) > 1 && title[0] == "profile" && strings.Join(title[1:], " ") == name
-		case within && line[0] != ' ' && line[0] != '\t': // others belong to the setting above
-			key, value, _ := strings.Cut(trimmed, "=")
-			settings[strings.ToLower(strings.TrimSpace(key))] = strings.TrimSpace(value)
-		}
+		AccessKeyID:     cmp.Or(s.getenv("AWS_ACCESS_KEY_ID"), s.getenv("AWS_ACCESS_KEY")),
+		SecretAccessKey: cmp.Or(s.getenv("AWS_SECRET_ACCESS_KEY"), s.getenv("AWS_SECRET_KEY")),
+		SessionToken:    s.getenv("AWS_SESSION_TOKEN"),
 	}
+}
+
+func (c credentialChain) fromProfile(profile *config.SharedConfig) (p aws.CredentialsProvider, err error) {
+	switch {
+	case profile.Source != nil:
+		p, err = c.fromProfile(profile.Source)
+	case profile.Credentials.HasKeys():
+		p = credentials.StaticCredentialsProvider{Value: profile.Credentials}
+	case profile.CredentialSource != "":
+		p, err = c.fromSource(profile.CredentialSource)
+	case profile.WebIdentityTokenFile != "":
+		return c.webIdentity(profile.WebIdentityTokenFile, profile.RoleARN, profile.RoleSessionName)
+	case profile.CredentialProcess != "": // before SSO, since helpers such as aws-vault share its profile
+		p = credentialProcess(profile.CredentialProcess)
+	case profile.SSOSession != nil, profile.SSOStartURL != "":
+		p, err = c.singleSignOn(profile)
+	case profile.LoginSession != "":
+		p, err = c.consoleLogin(profile.LoginSession)
+	case c.containerURL() != "":
+		p, err = c.container()
+	case strings.EqualFold(c.getenv("AWS_EC2_METADATA_DISABLED"), "false"):
+		p, err = c.instanceMetadata()
+	}
+	if err != nil || profile.RoleARN == "" {
+		return p, err
+	}
+	return c.assumeRole(profile, p)
+}
+
+func (c credentialChain) fromSource(source string) (aws.CredentialsProvider, error) {
+	switch source {
+	case "Environment":
+		return credentials.StaticCredentialsProvider{Value: c.environmentKeys()}, nil
+	case "EcsContainer":
+		return c.container()
+	case "Ec2InstanceMetadata":
+		return c.instanceMetadata()
+	}
+	return nil, fmt.Errorf("credential_source %q is not Environment, EcsContainer or Ec2InstanceMetadata", source)
+}
+
+// service returns the configured endpoint of a service, if any, and the HTTP client for it.
+func (c credentialChain) service(name string) (*string, *http.Client) {
+	if endpoint := c.endpoint(name); endpoint != "" {
+		return &endpoint, c.trusted
+	}
+	return nil, c.restricted
+}
+
+func (c credentialChain) sts(source aws.CredentialsProvider) *sts.Client {
+	o := sts.Options{Region: c.region(), Credentials: source}
+	o.BaseEndpoint, o.HTTPClient = c.service("sts")
+	return sts.New(o)
+}
+
+func (c credentialChain) assumeRole(profile *config.SharedConfig, source aws.CredentialsProvider) (aws.CredentialsProvider, error) {
+	switch {
+	case source == nil:
+		return nil, fmt.Errorf("profile %q has role_arn, but neither source_profile nor credential_source", profile.Profile)
+	case profile.MFASerial != "":
+		return nil, fmt.Errorf("profile %q needs an MFA code; run: eval \"$(aws configure export-credentials --format env)\"",
+			profile.Profile)
+	}
+	return stscreds.NewAssumeRoleProvider(c.sts(cached(source)), profile.RoleARN, func(o *stscreds.AssumeRoleOptions) {
+		o.RoleSessionName = profile.RoleSessionName
+		if profile.RoleDurationSeconds != nil {
+			o.Duration = max(*profile.RoleDurationSeconds, stscreds.DefaultDuration)
+		}
+		if profile.ExternalID != "" {
+			o.ExternalID = &profile.ExternalID
+		}
+	}), nil
+}
+
+func (c credentialChain) webIdentity(tokenFile, role, session string) (aws.CredentialsProvider, error) {
+	if role == "" {
+		return nil, errors.New("AWS_WEB_IDENTITY_TOKEN_FILE needs AWS_ROLE_ARN")
+	}
+	return stscreds.NewWebIdentityRoleProvider(c.sts(nil), role, stscreds.IdentityTokenFile(tokenFile),
+		func(o *stscreds.WebIdentityRoleOptions) { o.RoleSessionName = session }), nil
+}
+
+var errNoHome = errors.New("HOME is not set, so the cached login cannot be found")
+
+func (c credentialChain) singleSignOn(profile *config.SharedConfig) (aws.CredentialsProvider, error) {
+	key, region, startURL := profile.SSOStartURL, profile.SSORegion, profile.SSOStartURL
+	if s := profile.SSOSession; s != nil {
+		key, region, startURL = s.Name, s.SSORegion, s.SSOStartURL
+	}
+	tokenFile := c.inAWSDirectory(fmt.Sprintf("sso/cache/%x.json", sha1.Sum([]byte(key)))) //nolint:gosec // a file name
+	if tokenFile == "" {
+		return nil, errNoHome
+	}
+	portal, oidc := sso.Options{Region: region}, ssooidc.Options{Region: region}
+	portal.BaseEndpoint, portal.HTTPClient = c.service("sso")
+	oidc.BaseEndpoint, oidc.HTTPClient = c.service("sso_oidc")
+	return ssocreds.New(sso.New(portal), profile.SSOAccountID, profile.SSORoleName, startURL, func(o *ssocreds.Options) {
+		o.CachedTokenFilepath = tokenFile
+		if profile.SSOSession != nil {
+			o.SSOTokenProvider = ssocreds.NewSSOTokenProvider(ssooidc.New(oidc), tokenFile)
+		}
+	}), nil
+}
+
+// consoleLogin uses the session of `aws login`.
+func (c credentialChain) consoleLogin(session string) (aws.CredentialsProvider, error) {
+	directory := cmp.Or(c.getenv("AWS_LOGIN_CACHE_DIRECTORY"), c.inAWSDirectory("login/cache"))
+	if directory == "" {
+		return nil, errNoHome
+	}
+	tokenFile, err := logincreds.StandardCachedTokenFilepath(session, directory)
+	o := signin.Options{Region: c.region()}
+	o.BaseEndpoint, o.HTTPClient = c.service("signin")
+	return logincreds.New(signin.New(o), tokenFile, func(o *logincreds.Options) { o.RestrictPermissions = true }), err
+}
+
+func (c credentialChain) containerURL() string {
+	if path := c.getenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"); path != "" {
+		return "http://169.254.170.2" + path
+	}
+	return c.getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI")
+}
+
+// container uses the credential endpoint of ECS or EKS Pod Identity.
+func (c credentialChain) container() (aws.CredentialsProvider, error) {
+	u, err := url.Parse(c.containerURL())
+	if err != nil || u.Scheme != "https" && !isContainerHost(u.Hostname()) {
+		return nil, errors.New("AWS_CONTAINER_CREDENTIALS_FULL_URI must use https, loopback or the address of ECS or EKS")
+	}
+	return endpointcreds.New(u.String(), func(o *endpointcreds.Options) {
+		o.HTTPClient, o.AuthorizationToken = c.trusted, c.getenv("AWS_CONTAINER_AUTHORIZATION_TOKEN")
+		if file := c.getenv("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"); file != "" {
+			o.AuthorizationTokenProvider = endpointcreds.TokenProviderFunc(func() (string, error) {
+				token, err := os.ReadFile(file)
+				return strings.TrimSpace(string(token)), err
+			})
+		}
+	}), nil
+}
+
+func isContainerHost(host string) bool {
+	ip, _ := netip.ParseAddr(host)
+	return ip.IsLoopback() || host == "localhost" || host == "169.254.170.2" || host == "169.254.170.23" ||
+		host == "fd00:ec2::23"
+}
+
+func (c credentialChain) instanceMetadata() (aws.CredentialsProvider, error) {
+	if strings.EqualFold(c.getenv("AWS_EC2_METADATA_DISABLED"), "true") {
+		return nil, errors.New("the profile needs instance metadata, which AWS_EC2_METADATA_DISABLED turns off")
+	}
+	standard := "http://169.254.169.254"
+	if strings.EqualFold(c.getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE"), "IPv6") ||
+		c.profile.EC2IMDSEndpointMode == imds.EndpointModeStateIPv6 {
+		standard = "http://[fd00:ec2::254]"
+	}
+	// The endpoint and the state are explicit, or the SDK would take them from the process.
+	client := imds.New(imds.Options{
+		Endpoint:          cmp.Or(c.getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), c.profile.EC2IMDSEndpoint, standard),
+		ClientEnableState: imds.ClientEnabled, EnableFallback: aws.FalseTernary, HTTPClient: c.trusted,
+	})
+	return ec2rolecreds.New(func(o *ec2rolecreds.Options) { o.Client = client }), nil
 }

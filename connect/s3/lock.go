@@ -56,10 +56,10 @@ func (u *upload) enforcesConditions() (bool, error) {
 	case err == nil, errors.Is(err, external.ErrChanged):
 	case !isRefusal || external.IsTemporary(refused.status):
 		return false, err
-	case refused.status == http.StatusNotImplemented, refused.status == http.StatusBadRequest:
+	case refused.status == http.StatusNotImplemented, refused.code == "InvalidArgument":
 		enforced = false
 	case refused.status != http.StatusNotFound:
-		return true, nil // the credentials may be limited to the target, so no lock is possible
+		return true, nil // no lock is possible, as when the credentials are limited to the target
 	}
 	u.client.enforcesConditions.Store(&enforced)
 	return enforced, nil

@@ -37,6 +37,7 @@ func clientOf(store scriptedStore, settings map[string]string) *client {
 	c := newClient(external.Access{Getenv: func(name string) string { return settings[name] }}).(*client)
 	_ = c.prepare() // its error comes again with each use
 	c.http = &http.Client{Transport: store}
+	c.restricted = c.http
 	return c
 }
 
@@ -62,7 +63,7 @@ func TestWrongSettings(t *testing.T) {
 		address, want string
 	}{
 		{map[string]string{"AWS_ENDPOINT_URL": "ftp://127.0.0.1"}, "s3://b/x", "AWS_ENDPOINT_URL is not the address of a server"},
-		{map[string]string{"AWS_CONFIG_FILE": config}, "s3://b/x", "profile default of ~/.aws/config gets its keys by a login"},
+		{map[string]string{"AWS_CONFIG_FILE": config}, "s3://b/x", `AWS profile "default" is invalid`},
 		{nil, "s3://b/", "s3://b/: names no object"},
 	} {
 		for name, use := range uses {

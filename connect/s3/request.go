@@ -2,6 +2,7 @@ package s3
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -14,7 +15,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 	"github.com/aws/smithy-go/encoding/httpbinding"
 
@@ -33,25 +33,35 @@ type request struct {
 // maxAnswerBytes bounds the answers that are read whole: a listing has 1,000 keys of 1 KB at most.
 const maxAnswerBytes = 16 << 20
 
-// do sends a request, once or a second time if the bucket is in another region. An answer that refuses is a *refusal, which may be within an external.TemporaryError.
+// do sends a request. It follows redirects, and repeats the request once if the bucket is in another
+// region. An error response becomes a *refusal, possibly inside an external.TemporaryError.
 func (c *client) do(ctx context.Context, r request) (*http.Response, error) {
-	for again := true; ; again = false {
-		region := c.regionOf(r.bucket)
-		answer, err := c.send(ctx, r, region)
+	region := c.regionOf(r.bucket)
+	to, moved := c.address(r, region), false
+	for redirects := 0; ; redirects++ {
+		answer, err := c.send(ctx, r, to, region)
 		if err != nil {
 			return nil, err
 		}
-		if answer.StatusCode/100 == 2 || answer.StatusCode == http.StatusRequestedRangeNotSatisfiable && r.header.Get("Range") != "" {
+		unsatisfiable := answer.StatusCode == http.StatusRequestedRangeNotSatisfiable && r.header.Get("Range") != ""
+		if answer.StatusCode/100 == 2 || unsatisfiable {
 			return answer, nil
 		}
 		refused := newRefusal(answer)
-		if actual := refused.region; actual != "" && actual != region && again {
-			c.mu.Lock()
-			c.regions[r.bucket] = actual
-			c.mu.Unlock()
-			continue
+		next, err := c.redirectTarget(r, to, answer)
+		if err != nil {
+			return nil, err
 		}
-		return nil, refused.asError(answer)
+		if refused.region != "" && refused.region != region && !moved {
+			region, moved = refused.region, true
+			c.mu.Lock()
+			c.regions[r.bucket] = region
+			c.mu.Unlock()
+			next = cmp.Or(next, c.address(r, region))
+		}
+		if to = next; to == nil || redirects == maxRedirects {
+			return nil, refused.asError(answer)
+		}
 	}
 }
 
@@ -64,8 +74,8 @@ func (c *client) regionOf(bucket string) string {
 	return c.region
 }
 
-func (c *client) send(ctx context.Context, r request, region string) (*http.Response, error) {
-	q, err := http.NewRequestWithContext(ctx, r.method, c.address(r, region).String(), bytes.NewReader(r.body))
+func (c *client) send(ctx context.Context, r request, to *url.URL, region string) (*http.Response, error) {
+	q, err := http.NewRequestWithContext(ctx, r.method, to.String(), bytes.NewReader(r.body))
 	if err != nil {
 		return nil, err
 	}
@@ -77,16 +87,21 @@ func (c *client) send(ctx context.Context, r request, region string) (*http.Resp
 	sum := sha256.Sum256(r.body)
 	hash := hex.EncodeToString(sum[:])
 	q.Header.Set("X-Amz-Content-Sha256", hash) // the store checks the body against it
-	keys, err := c.credentials.find(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if keys != (aws.Credentials{}) {
-		if err := v4.NewSigner().SignHTTP(ctx, keys, q, hash, "s3", region, time.Now(), func(o *v4.SignerOptions) { o.DisableURIPathEscaping = true }); err != nil {
+	if c.credentials != nil && c.maySign(to) {
+		keys, err := c.credentials.Retrieve(ctx)
+		if err != nil {
+			return nil, cmp.Or(context.Cause(ctx), credentialsError(err))
+		}
+		signer := v4.NewSigner(func(o *v4.SignerOptions) { o.DisableURIPathEscaping = true })
+		if err := signer.SignHTTP(ctx, keys, q, hash, "s3", region, time.Now()); err != nil {
 			return nil, err
 		}
 	}
-	answer, err := c.http.Do(q)
+	client := c.restricted
+	if c.isStore(to) {
+		client = c.http
+	}
+	answer, err := client.Do(q)
 	if err != nil {
 		return nil, external.TransportError(ctx, err)
 	}
@@ -96,6 +111,9 @@ func (c *client) send(ctx context.Context, r request, region string) (*http.Resp
 // address returns that of a request. Amazon wants the bucket in the host's name, which certificates allow if it has no dots; other stores have it in the path.
 func (c *client) address(r request, region string) *url.URL {
 	u := &url.URL{Scheme: "https", Host: "s3." + region + ".amazonaws.com", RawQuery: strings.ReplaceAll(r.query.Encode(), "+", "%20")}
+	if strings.HasPrefix(region, "cn-") {
+		u.Host += ".cn"
+	}
 	path := "/" + r.key
 	switch {
 	case r.bucket == "" && c.endpoint == nil: // a list of buckets

@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -8,6 +9,7 @@ import (
 	"io/fs"
 	"net/http"
 	"net/url"
+	"path"
 	"strconv"
 	"sync"
 	"time"
@@ -85,6 +87,19 @@ func (u *upload) request(method string, query url.Values, body []byte) request {
 	return request{method: method, bucket: u.bucket, key: u.key, query: query, body: body, header: http.Header{}}
 }
 
+// contentTypes lets browsers and other tools recognize the objects that queries write.
+var contentTypes = map[string]string{
+	".csv": "text/csv", ".tsv": "text/tab-separated-values", ".json": "application/json",
+	".jsonl": "application/x-ndjson", ".ndjson": "application/x-ndjson", ".txt": "text/plain",
+	".parquet": "application/vnd.apache.parquet", ".gz": "application/gzip", ".zst": "application/zstd",
+}
+
+// describe adds the metadata of the object to the request that creates it.
+func (u *upload) describe(h http.Header) {
+	h.Set(writerHeader, u.writer)
+	h.Set("Content-Type", cmp.Or(contentTypes[path.Ext(u.key)], "application/octet-stream"))
+}
+
 // Write implements io.Writer.
 func (u *upload) Write(b []byte) (int, error) {
 	n := len(b)
@@ -115,7 +130,7 @@ func (u *upload) sendPart() error {
 	}
 	if u.id == "" {
 		begin := u.request(http.MethodPost, url.Values{"uploads": {""}}, nil)
-		begin.header.Set(writerHeader, u.writer)
+		u.describe(begin.header)
 		var begun struct{ UploadId string } //nolint:revive // as the answer has it
 		if _, err := u.client.call(u.ctx, begin, &begun); err != nil {
 			return u.explain(err, false)

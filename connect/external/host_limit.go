@@ -1,0 +1,50 @@
+package external
+
+import (
+	"context"
+	"sync"
+)
+
+// maxRequestsPerHost bounds the concurrent requests to one host.
+const maxRequestsPerHost = 16
+
+// hostLimit counts the requests to each host. http.Transport.MaxConnsPerHost would also count files
+// that are streamed, so a query with many of them open would wait for itself forever.
+type hostLimit struct {
+	mu    sync.Mutex
+	hosts map[string]*hostSlots
+}
+
+type hostSlots struct {
+	taken chan struct{}
+	users int // holders and waiters
+}
+
+// acquire waits for a slot. release may be called more than once.
+func (l *hostLimit) acquire(ctx context.Context, host string) (release func(), err error) {
+	l.mu.Lock()
+	slots := l.hosts[host]
+	if slots == nil {
+		if l.hosts == nil {
+			l.hosts = map[string]*hostSlots{}
+		}
+		slots = &hostSlots{taken: make(chan struct{}, maxRequestsPerHost)}
+		l.hosts[host] = slots
+	}
+	slots.users++
+	l.mu.Unlock()
+	leave := func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if slots.users--; slots.users == 0 {
+			delete(l.hosts, host)
+		}
+	}
+	select {
+	case slots.taken <- struct{}{}:
+		return sync.OnceFunc(func() { <-slots.taken; leave() }), nil
+	case <-ctx.Done():
+		leave()
+		return nil, context.Cause(ctx)
+	}
+}

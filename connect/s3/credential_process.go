@@ -1,0 +1,46 @@
+package s3
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
+)
+
+// credentialProcess is the command of a profile's credential_process. The SDK's provider is not used
+// because it puts the secret output into its errors and gives the command the query's standard input.
+type credentialProcess string
+
+// maxProcessTime leaves time for a login in a browser.
+const maxProcessTime = 5 * time.Minute
+
+// Retrieve implements aws.CredentialsProvider.
+func (command credentialProcess) Retrieve(ctx context.Context) (aws.Credentials, error) {
+	ctx, cancel := context.WithTimeout(ctx, maxProcessTime)
+	defer cancel()
+	cmd, err := processcreds.DefaultNewCommandBuilder{Args: []string{string(command)}}.NewCommand(ctx)
+	if err != nil {
+		return aws.Credentials{}, err
+	}
+	var stderr bytes.Buffer
+	cmd.Stdin, cmd.Stderr = nil, &stderr
+	output, err := cmd.Output()
+	var keys processcreds.CredentialProcessResponse
+	if err == nil && (json.Unmarshal(output, &keys) != nil || keys.AccessKeyID == "") {
+		err = errors.New("it did not print keys as JSON")
+	}
+	if err != nil {
+		return aws.Credentials{}, fmt.Errorf("credential_process failed: %s", cmp.Or(strings.TrimSpace(stderr.String()), err.Error()))
+	}
+	return aws.Credentials{
+		AccessKeyID: keys.AccessKeyID, SecretAccessKey: keys.SecretAccessKey, SessionToken: keys.SessionToken,
+		CanExpire: keys.Expiration != nil, Expires: aws.ToTime(keys.Expiration),
+	}, nil
+}
