@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/http/cookiejar"
 	"net/url"
 	"strings"
 
@@ -21,23 +22,35 @@ import (
 var System = external.System{Schemes: []string{"https", "http"}, New: newClient}
 
 // client implements external.Client.
-type client struct{ http *http.Client }
-
-func newClient(access external.Access) external.Client {
-	c := &http.Client{Transport: &passwordsOfNetrc{RoundTripper: external.NewTransport(access), getenv: access.Getenv}}
-	if access.CheckAddress != nil {
-		c.CheckRedirect = func(r *http.Request, before []*http.Request) error {
-			if len(before) >= maxRedirects {
-				return fmt.Errorf("stopped after %d redirects", maxRedirects)
-			}
-			return access.CheckAddress(r.URL.String())
-		}
-	}
-	return &client{c}
+type client struct {
+	access    external.Access
+	transport http.RoundTripper
+	logins    []netrcLogin
+	headers   []scopedHeader
+	err       error // of reading the headers file
 }
 
-// maxRedirects is as many as net/http follows without a check.
+func newClient(access external.Access) external.Client {
+	c := &client{access: access, transport: external.NewTransport(access)}
+	if access.Getenv != nil {
+		c.logins = readNetrc(access.Getenv)
+		c.headers, c.err = readHeaders(access.Getenv(headersVariable))
+	}
+	return c
+}
+
+// maxRedirects is the default of net/http.
 const maxRedirects = 10
+
+func (c *client) checkRedirect(r *http.Request, before []*http.Request) error {
+	if len(before) >= maxRedirects {
+		return fmt.Errorf("stopped after %d redirects", maxRedirects)
+	}
+	if c.access.CheckAddress == nil {
+		return nil
+	}
+	return c.access.CheckAddress(r.URL.String())
+}
 
 // List implements external.Client: web servers list no files.
 func (*client) List(context.Context, string) ([]external.FileInfo, error) {
@@ -51,10 +64,20 @@ func (*client) Create(context.Context, string, connect.WriteMode) (external.Outp
 
 // Open implements external.Client.
 func (c *client) Open(ctx context.Context, address, version string) (*external.File, error) {
-	if _, err := url.Parse(address); err != nil {
+	if c.err != nil {
+		return nil, c.err
+	}
+	original, err := url.Parse(address)
+	if err != nil {
 		return nil, &connect.Error{File: secrets.Mask(address), Msg: "is not a valid address", Hint: "write signs such as spaces as in %20"}
 	}
-	f := &file{client: c, original: address, address: address}
+	// Each file has its own cookies, so that the users of a server do not share sessions.
+	jar, err := cookiejar.New(nil)
+	if err != nil {
+		return nil, err
+	}
+	session := &http.Client{Transport: authenticator{c, original}, CheckRedirect: c.checkRedirect, Jar: jar}
+	f := &file{http: session, original: address, address: address}
 	opened, err := external.HTTPFile{Get: f.get, VersionOf: versionOf}.Open(ctx, version)
 	return opened, explain(err, address)
 }

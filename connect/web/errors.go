@@ -18,9 +18,9 @@ func explain(err error, address string) error {
 	if err == nil || errors.As(err, new(*connect.Error)) || errors.Is(err, context.Canceled) || errors.Is(err, external.ErrChanged) {
 		return err
 	}
-	host := "its server"
+	host, name := "its server", "HOST"
 	if u, parsed := url.Parse(address); parsed == nil && u.Host != "" {
-		host = u.Host
+		host, name = u.Host, u.Hostname()
 	}
 	refusal, ok := errors.AsType[*statusError](err)
 	if !ok {
@@ -31,7 +31,9 @@ func explain(err error, address string) error {
 	case http.StatusNotFound, http.StatusGone:
 		e.Hint, e.Err = "check the address", fs.ErrNotExist
 	case http.StatusUnauthorized, http.StatusForbidden:
-		e.Hint, e.Err = "log in by a line of ~/.netrc (machine "+host+" login NAME password SECRET), or sign the address anew if it was signed", fs.ErrPermission
+		e.Err = fs.ErrPermission
+		e.Hint = "add a line to ~/.netrc (machine " + name + " login NAME password SECRET), put a token into the file that " +
+			headersVariable + " names, or renew a signed URL"
 	case http.StatusMethodNotAllowed:
 		e.Hint = "a signed address may be for another kind of request than to read"
 	}

@@ -24,8 +24,8 @@ func TestExplain(t *testing.T) {
 	}{
 		{&statusError{code: 404, status: "404 Not Found"}, "https://h/a.csv", "https://h/a.csv: h answered 404 Not Found; check the address", fs.ErrNotExist},
 		{&statusError{code: 410, status: "410 Gone", said: `: "moved"`}, "https://h:81/a", `https://h:81/a: h:81 answered 410 Gone: "moved"; check the address`, fs.ErrNotExist},
-		{&statusError{code: 401, status: "401 Unauthorized"}, "https://h/a", "https://h/a: h answered 401 Unauthorized; log in by a line of ~/.netrc (machine h login NAME password SECRET), or sign the address anew if it was signed", fs.ErrPermission},
-		{&statusError{code: 403, status: "403 Forbidden"}, "https://h/a", "https://h/a: h answered 403 Forbidden; log in by a line of ~/.netrc (machine h login NAME password SECRET), or sign the address anew if it was signed", fs.ErrPermission},
+		{&statusError{code: 401, status: "401 Unauthorized"}, "https://h/a", "https://h/a: h answered 401 Unauthorized; add a line to ~/.netrc (machine h login NAME password SECRET), put a token into the file that RAINSQL_HTTP_HEADERS names, or renew a signed URL", fs.ErrPermission},
+		{&statusError{code: 403, status: "403 Forbidden"}, "https://h/a", "https://h/a: h answered 403 Forbidden; add a line to ~/.netrc (machine h login NAME password SECRET), put a token into the file that RAINSQL_HTTP_HEADERS names, or renew a signed URL", fs.ErrPermission},
 		{&statusError{code: 405, status: "405 Method Not Allowed"}, "https://h/a", "https://h/a: h answered 405 Method Not Allowed; a signed address may be for another kind of request than to read", nil},
 		{&statusError{code: 418, status: "418 I'm a teapot"}, "https:a", "https:a: its server answered 418 I'm a teapot", nil},
 		{errors.New("odd"), "https://h/a", "https://h/a: h: odd", nil},

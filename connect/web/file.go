@@ -17,7 +17,7 @@ import (
 
 // file is a file of a web server.
 type file struct {
-	client   *client
+	http     *http.Client
 	original string // as the query names it
 
 	mu      sync.Mutex
@@ -41,7 +41,7 @@ func (f *file) get(ctx context.Context, off, end int64, version string) (*http.R
 	if tag, ok := strings.CutPrefix(version, tagPrefix); ok {
 		r.Header.Set("If-Match", tag)
 	}
-	answer, err := f.client.http.Do(r)
+	answer, err := f.http.Do(r)
 	if err != nil {
 		return nil, external.TransportError(ctx, err)
 	}

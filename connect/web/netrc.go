@@ -1,92 +1,93 @@
 package web
 
 import (
-	"net/http"
+	"cmp"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 )
 
-// passwordsOfNetrc adds the name and password that ~/.netrc has for a host, as curl, wget and git take them from there. An address with a name of its own
-// keeps that.
-type passwordsOfNetrc struct {
-	http.RoundTripper
-	getenv func(string) string
-
-	once  sync.Once
-	lines []netrcLogin
-}
-
-// netrcLogin is an entry of the file.
+// netrcLogin is an entry of ~/.netrc.
 type netrcLogin struct {
-	machine, login, password string // machine "": the default
+	machine, login, password string // machine "": the default entry
 }
 
-// RoundTrip implements http.RoundTripper.
-func (p *passwordsOfNetrc) RoundTrip(r *http.Request) (*http.Response, error) {
-	if r.Header.Get("Authorization") == "" {
-		p.once.Do(p.read)
-		for _, l := range p.lines {
-			if l.machine == "" || strings.EqualFold(l.machine, r.URL.Hostname()) {
-				r = r.Clone(r.Context())
-				r.SetBasicAuth(l.login, l.password)
-				break
-			}
-		}
-	}
-	return p.RoundTripper.RoundTrip(r)
+func (l netrcLogin) matches(u *url.URL) bool {
+	return l.machine == "" || strings.EqualFold(l.machine, u.Hostname()) || strings.EqualFold(l.machine, u.Host)
 }
 
-// read reads the file that NETRC names, or .netrc in the home directory. None is no error.
-func (p *passwordsOfNetrc) read() {
-	if p.getenv == nil {
-		return
-	}
-	name := p.getenv("NETRC")
-	if name == "" {
-		home := p.getenv("HOME")
-		if home == "" {
-			return
-		}
+// readNetrc reads the file that NETRC names, or ~/.netrc. A missing file has no entries.
+func readNetrc(getenv func(string) string) []netrcLogin {
+	name := getenv("NETRC")
+	if home := cmp.Or(getenv("HOME"), getenv("USERPROFILE")); name == "" && home != "" {
 		name = filepath.Join(home, ".netrc")
 	}
-	if text, err := os.ReadFile(name); err == nil {
-		p.lines = parseNetrc(string(text))
-	}
+	text, _ := os.ReadFile(name)
+	return parseNetrc(string(text))
 }
 
-// parseNetrc reads the words of such a file. Macros end it: they are for ftp.
-func parseNetrc(text string) (list []netrcLogin) {
-	words := strings.Fields(text)
-	for i := 0; i < len(words); i++ {
-		next := func() string {
-			if i++; i < len(words) {
-				return words[i]
-			}
-			return ""
-		}
-		switch words[i] {
+// parseNetrc returns the entries in the order in which they are tried: the default comes last.
+func parseNetrc(text string) []netrcLogin {
+	var named, fallback []netrcLogin
+	entry := &netrcLogin{} // discards values that precede the first entry
+	for s := netrcScanner(strings.ReplaceAll(text, "\r\n", "\n")); s != ""; {
+		switch word := s.next(); strings.ToLower(word) {
 		case "machine":
-			list = append(list, netrcLogin{machine: next()})
-		case "default":
-			return append(list, parseNetrc("machine - " + strings.Join(words[i+1:], " "))[0].asDefault())
-		case "macdef":
-			return list
-		case "login":
-			if login := next(); len(list) > 0 {
-				list[len(list)-1].login = login
+			entry = &netrcLogin{}
+			if machine := s.next(); machine != "" {
+				named = append(named, netrcLogin{machine: machine})
+				entry = &named[len(named)-1]
 			}
+		case "default":
+			fallback = []netrcLogin{{}}
+			entry = &fallback[0]
+		case "login":
+			entry.login = s.next()
 		case "password":
-			if password := next(); len(list) > 0 {
-				list[len(list)-1].password = password
+			entry.password = s.next()
+		case "account":
+			s.next()
+		case "macdef":
+			s.skipPast("\n\n")
+		default:
+			if strings.HasPrefix(word, "#") {
+				s.skipPast("\n")
 			}
 		}
 	}
-	return list
+	return append(named, fallback...)
 }
 
-func (l netrcLogin) asDefault() netrcLogin {
-	l.machine = ""
-	return l
+// netrcScanner is the unread part of the file.
+type netrcScanner string
+
+func (s *netrcScanner) skipPast(end string) {
+	_, rest, _ := strings.Cut(string(*s), end)
+	*s = netrcScanner(rest)
+}
+
+// next returns a word, which may be in double quotes with backslash escapes, as curl accepts it.
+func (s *netrcScanner) next() string {
+	const space = " \t\r\n"
+	text := strings.TrimLeft(string(*s), space)
+	if strings.HasPrefix(text, `"`) {
+		var word strings.Builder
+		for i := 1; i < len(text) && text[i] != '\n'; i++ {
+			if text[i] == '"' {
+				*s = netrcScanner(text[i+1:])
+				return word.String()
+			}
+			if text[i] == '\\' && i+1 < len(text) {
+				i++
+			}
+			word.WriteByte(text[i])
+		}
+	}
+	end := strings.IndexAny(text, space)
+	if end < 0 {
+		end = len(text)
+	}
+	*s = netrcScanner(text[end:])
+	return text[:end]
 }

@@ -16,10 +16,12 @@ func TestParseNetrc(t *testing.T) {
 	for text, want := range map[string][]netrcLogin{
 		"": nil,
 		"machine a.example login anna password x\nmachine b.example\n  login ben\n  password y z\n": {{"a.example", "anna", "x"}, {"b.example", "ben", "y"}},
-		"default login any password p\nmachine a login b password c":                                {{"", "any", "p"}},
+		"default login any password p\nmachine a login b password c":                                {{"a", "b", "c"}, {"", "any", "p"}},
 		"machine a login": {{"a", "", ""}},
-		"machine a login b macdef init\ncd /tmp\n\nmachine c": {{"a", "b", ""}},
-		"login lost machine": {{}},
+		"machine a login b macdef init\r\nlogin x\r\n\r\nmachine c":      {{"a", "b", ""}, {"c", "", ""}},
+		"# default login\nmachine a account login password #1 # login x": {{"a", "", "#1"}},
+		`machine a login "b c" password "d\"\\ e"`:                       {{"a", "b c", `d"\ e`}},
+		"login lost machine": nil,
 		"default":            {{}},
 	} {
 		if got := parseNetrc(text); !slices.Equal(got, want) {

@@ -1,0 +1,41 @@
+package web
+
+import (
+	"net/http"
+	"net/url"
+	"strings"
+)
+
+// authenticator adds credentials to the requests for one file. It decides for each request, so a
+// redirect never carries credentials to a host that they are not meant for.
+type authenticator struct {
+	client   *client
+	original *url.URL
+}
+
+// RoundTrip implements http.RoundTripper. A password in the URL takes precedence over the headers
+// file, and that over ~/.netrc.
+func (a authenticator) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	r.Header.Del("Referer") // it could hold the signature of the previous URL
+	if user := a.original.User; user != nil && r.URL.User == nil && a.isOriginalServer(r.URL) {
+		password, _ := user.Password()
+		r.SetBasicAuth(user.Username(), password)
+	}
+	fromURL := r.Header.Get("Authorization") != ""
+	for _, h := range a.client.headers {
+		if h.check(r.URL.String()) == nil && (h.name != "Authorization" || !fromURL) {
+			r.Header.Set(h.name, h.value)
+		}
+	}
+	for _, l := range a.client.logins {
+		if r.Header.Get("Authorization") == "" && l.matches(r.URL) {
+			r.SetBasicAuth(l.login, l.password)
+		}
+	}
+	return a.client.transport.RoundTrip(r)
+}
+
+func (a authenticator) isOriginalServer(u *url.URL) bool {
+	return strings.EqualFold(u.Host, a.original.Host) && (u.Scheme == a.original.Scheme || u.Scheme == "https")
+}
