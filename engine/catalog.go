@@ -130,7 +130,7 @@ func (cat *catalog) Table(ctx context.Context, path string, o connect.Options) (
 	if other := found.OtherDelimiter(); other != "" {
 		cat.notices = append(cat.notices, fmt.Sprintf("%s has one column, %q: if %s separates its fields, write (delimiter = '%[3]s') behind its name", path, found.Schema[0].Name, other))
 	}
-	cat.collectNotices(path, src)
+	cat.collectNotices(p, path, src)
 	if !whole {
 		found.HasUnsampledKey = cat.unsampledKeyFinder(ctx, path, o.Format, src)
 	}
@@ -155,7 +155,10 @@ func (cat *catalog) checkStdin(path string) error {
 }
 
 // collectNotices gathers a source's notices to the user.
-func (cat *catalog) collectNotices(path string, src connect.Source) {
+func (cat *catalog) collectNotices(p places.Place, path string, src connect.Source) {
+	if n := places.Notice(p, path, src); n != "" {
+		cat.notices = append(cat.notices, path+": "+n)
+	}
 	if tells, ok := src.(interface{ UserNotices() []string }); ok {
 		for _, n := range tells.UserNotices() {
 			cat.notices = append(cat.notices, path+": "+n)

@@ -1,7 +1,9 @@
 package engine_test
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"path/filepath"
 	"strings"
@@ -150,4 +152,47 @@ func TestS3LostResponse(t *testing.T) {
 			t.Errorf("followed: %t: %q, %v", followed, got, err)
 		}
 	}
+}
+
+func TestS3Globs(t *testing.T) {
+	onEachS3Server(t, func(t *testing.T, getenv func(string) string) {
+		clients := places.NewExternalClients(external.Access{Getenv: getenv})
+		for key, text := range map[string]string{
+			"odd/10:00+01.csv": "id\n1\n", "odd/50%25 é.csv": "id\n2\n", "c++/a.csv": "id\n3\n",
+			"report[1].csv": "id\n4\n", "report1.csv": "id\n5\n", "{guid}.csv": "id\n6\n", "open[.csv": "id\n7\n",
+			"out/a.csv": "id\n8\n", "out/.a.csv.crc": "\x00", "out/.staging/a.csv": "id\n9\n", "out/_SUCCESS": "",
+			"out/day=1_$folder$": "", "out/day=2": "", "empty.jsonl": "",
+		} {
+			out, err := clients.Create(t.Context(), "s3://bucket/"+key)
+			check(t, err)
+			_, err = io.WriteString(out, text)
+			check(t, errors.Join(err, out.Prepare(), out.Commit()))
+		}
+		e := engineWith(t, getenv)
+		for glob, want := range map[string]string{
+			"odd/*.csv": "3", "{c++,go}/*.csv": "3", "report[1].csv": "4", "report[12].csv": "5", "{guid}.csv": "6",
+			"open[.csv": "7", "out/*": "8", "out/**": "8", "out/.staging/*": "9", "out/.s*/*.csv": "9",
+		} {
+			wantResult(t, e, "FROM 's3://bucket/"+glob+"' AGGREGATE sum(id) AS n", "n\n"+want+"\n")
+		}
+		wantResult(t, e, "FROM 's3://bucket/empty.jsonl' AGGREGATE count(*) AS n", "n\n0\n")
+	})
+}
+
+func TestS3RedirectAndConflict(t *testing.T) {
+	s := objectstore.Start(t)
+	var puts atomic.Int64
+	s.Before = func(w http.ResponseWriter, r *http.Request) (answered, dropAnswer bool) {
+		if rest, ok := strings.CutPrefix(r.URL.RequestURI(), "/young/"); ok {
+			http.Redirect(w, r, "/b/"+rest, http.StatusTemporaryRedirect)
+			return true, false
+		}
+		if r.Method == http.MethodPut && puts.Add(1) == 1 {
+			http.Error(w, "<Error><Code>ConditionalRequestConflict</Code></Error>", http.StatusConflict)
+			return true, false
+		}
+		return false, false
+	}
+	wantResult(t, engineWith(t, s.Getenv),
+		"TRANSFORM 1 AS id INTO 's3://young/t.csv' (mode = 'error'); FROM 's3://young/*.csv'", "id\n1\n")
 }

@@ -156,6 +156,15 @@ func (s *Source) addReading(file string, src connect.Source) {
 // UserNotices returns notices to the user about the way in which the files are read.
 func (s *Source) UserNotices() []string { return s.notices }
 
+// Files returns the names of the files, in the order in which they are read.
+func (s *Source) Files() []string {
+	names := make([]string, len(s.members))
+	for i := range s.members {
+		names[i] = s.members[i].file
+	}
+	return names
+}
+
 // CompleteReading completes the findings about the text of files with those from opening these.
 func (s *Source) CompleteReading(connect.Reading) connect.Reading { return s.reading }
 

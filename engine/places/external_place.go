@@ -17,14 +17,14 @@ import (
 
 // ExternalPlace is a system outside of this machine and its cluster as a Place.
 type ExternalPlace struct {
-	ctx    context.Context // its end ends all reads and writes
-	system external.System
-	client external.Client
-	cache  *external.Cache
-	seen   *Versions            // what files are read as
-	ahead  *externalPrefetcher  // opens files that are asked for next; nil: none does
-	batch  *externalTransaction // gathers the files that are written; nil: none are
-	upsert bool                 // files are written with the rows that they had
+	ctx     context.Context // its end ends all reads and writes
+	system  external.System
+	client  external.Client
+	clients *ExternalClients
+	seen    *Versions            // what files are read as
+	ahead   *externalPrefetcher  // opens files that are asked for next; nil: none does
+	batch   *externalTransaction // gathers the files that are written; nil: none are
+	upsert  bool                 // files are written with the rows that they had
 }
 
 func newExternalPlace(ctx context.Context, clients *ExternalClients, path string, seen *Versions, batch *externalTransaction) (ExternalPlace, error) {
@@ -32,7 +32,7 @@ func newExternalPlace(ctx context.Context, clients *ExternalClients, path string
 	if err != nil {
 		return ExternalPlace{}, err
 	}
-	return ExternalPlace{ctx: ctx, system: system, client: client, cache: clients.cache, seen: seen, batch: batch}, nil
+	return ExternalPlace{ctx: ctx, system: system, client: client, clients: clients, seen: seen, batch: batch}, nil
 }
 
 // Resolve implements Place.
@@ -49,23 +49,27 @@ func (p ExternalPlace) Glob(pattern string) ([]string, error) {
 	if names, ok := p.seen.filesBehind(pattern); ok {
 		return names, nil
 	}
-	found, err := p.client.List(p.ctx, pattern)
+	found, err := listDataFiles(p.ctx, p.client, pattern)
+	if errors.Is(err, fs.ErrPermission) && connect.HasPattern(pattern) && !strings.Contains(pattern, "*") {
+		// A name such as report[1].csv can be read without the permission to list.
+		if in, openErr := p.Open(pattern, pattern); openErr == nil {
+			return p.seen.recordMatches(pattern, []string{pattern}), in.Close()
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
-	names := make([]string, 0, len(found))
-	for _, f := range found {
-		if !connect.IsSidecar(pattern, f.Address) {
-			if err := p.seen.pin(f.Address, f.Version, f.Size); err != nil {
-				return nil, explainExternalError(err, f.Address)
-			}
-			names = append(names, f.Address)
+	names := make([]string, len(found))
+	for i, f := range found {
+		if err := p.seen.pin(f.Address, f.Version, f.Size); err != nil {
+			return nil, explainExternalError(err, f.Address)
 		}
+		names[i] = f.Address
 	}
 	return p.seen.recordMatches(pattern, names), nil
 }
 
-// Exists implements Place. Names with the signs of a pattern are taken for patterns, without a request.
+// Exists implements Place. It makes no request: Glob finds a file whose name looks like a glob.
 func (ExternalPlace) Exists(string) bool { return false }
 
 // MissingFileError implements Place. It looks for a file of the same folder with a similar name.
@@ -105,8 +109,13 @@ func (ExternalPlace) CreateFolder(string) error { return nil }
 
 // Open implements formats.Place. A file that has been read once has the same content when it is read again.
 func (p ExternalPlace) Open(path, _ string) (scan.Input, error) {
+	in, _, err := p.openLabelled(path)
+	return in, err
+}
+
+func (p ExternalPlace) openLabelled(path string) (_ scan.Input, labels external.Labels, _ error) {
 	if err := p.seen.checkAllowed(path); err != nil {
-		return nil, err
+		return nil, labels, err
 	}
 	open := p.openFile
 	if p.ahead != nil {
@@ -114,16 +123,15 @@ func (p ExternalPlace) Open(path, _ string) (scan.Input, error) {
 	}
 	f, err := open(p.ctx, path)
 	if err != nil {
-		return nil, explainExternalError(p.seen.missingFileError(path, err), path)
+		return nil, labels, explainExternalError(p.seen.missingFileError(path, err), path)
 	}
+	explain := func(err error) error { return explainExternalError(err, path) }
+	in := external.NewInput(p.ctx, f, path, p.clients.cache, explain)
 	if err := p.seen.pin(path, f.Version, f.Size); err != nil {
-		if f.Rest != nil {
-			_ = f.Rest.Close() // it was only read
-		}
-		return nil, explainExternalError(err, path)
+		return nil, labels, errors.Join(explain(err), in.Close())
 	}
 	p.seen.setOpened(path, true)
-	return external.NewInput(p.ctx, f, path, p.cache, func(err error) error { return explainExternalError(err, path) }), nil
+	return in, f.Labels, nil
 }
 
 // openFile asks for a file, in the version that the query reads.

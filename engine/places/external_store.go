@@ -16,7 +16,7 @@ func (s *Store) ListExternal(ctx context.Context, pattern string) ([]external.Fi
 	if err != nil {
 		return nil, err
 	}
-	return client.List(ctx, pattern)
+	return listDataFiles(ctx, client, pattern)
 }
 
 // CheckFollow reports whether new files of an address can be found.
@@ -48,12 +48,5 @@ func (s *Store) OpenExternal(ctx context.Context, files []external.FileInfo) (op
 
 // BrowseExternal returns what the next part of an address may be. Systems that do not tell have no entries.
 func (s *Store) BrowseExternal(ctx context.Context, typed string) ([]external.Entry, error) {
-	_, client, err := s.clients.find(typed)
-	if err != nil {
-		return nil, err
-	}
-	if b, ok := client.(external.Browser); ok {
-		return b.Browse(ctx, typed)
-	}
-	return nil, nil
+	return s.clients.browse(ctx, typed)
 }

@@ -2,6 +2,7 @@ package places
 
 import (
 	"cmp"
+	"context"
 	"os"
 	"slices"
 	"strings"
@@ -62,4 +63,25 @@ func (c *ExternalClients) find(address string) (external.System, external.Client
 		c.made[i] = externalSystems[i].New(c.access)
 	}
 	return externalSystems[i], c.made[i], nil
+}
+
+// browse returns one page of the entries that start with a prefix, if the system has listings.
+func (c *ExternalClients) browse(ctx context.Context, prefix string) ([]external.Entry, error) {
+	_, client, err := c.find(prefix)
+	if b, ok := client.(external.Browser); ok {
+		return b.Browse(ctx, prefix)
+	}
+	return nil, err
+}
+
+// Create starts to write a file outside of any query. It replaces an existing file.
+func (c *ExternalClients) Create(ctx context.Context, address string) (external.Output, error) {
+	system, client, err := c.find(address)
+	if err != nil {
+		return nil, err
+	}
+	if !system.CanWrite {
+		return nil, &connect.Error{File: secrets.Mask(address), Msg: "is read-only", Hint: "write to a local file or to s3://"}
+	}
+	return client.Create(ctx, address, connect.Replace)
 }

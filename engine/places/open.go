@@ -11,6 +11,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/connect/multi"
+	"github.com/rainsql/rainsql/connect/scan"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/secrets"
 )
@@ -23,6 +24,9 @@ func Open(ctx context.Context, p Place, path string, o connect.Options) (connect
 		src, err := openFileRanges(ctx, p, path, o)
 		return o, src, err
 	}
+	if remote, ok := p.(ExternalPlace); ok {
+		return remote.openSource(ctx, path, o)
+	}
 	if connect.HasPattern(path) && !p.Exists(path) {
 		return openPattern(ctx, p, path, o)
 	}
@@ -30,12 +34,19 @@ func Open(ctx context.Context, p Place, path string, o connect.Options) (connect
 	if err != nil {
 		return o, nil, err
 	}
-	if _, named := formats.DetectByName(there); !named && o.Format == "" && (IsPipeOrTerminal(p, path) || connect.IsExternal(path) || formats.IsPacked(there)) {
-		return openUnknownFormat(ctx, p, there, path, o)
+	if _, named := formats.DetectByName(there); !named && o.Format == "" && (IsPipeOrTerminal(p, path) || formats.IsPacked(there)) {
+		in, err := p.Open(there, path)
+		if err != nil {
+			return o, nil, err
+		}
+		defer interruptOnCancel(ctx, in)()
+		return openUnknownFormat(ctx, in, there, path, o, labelledFile{})
 	}
 	resolved, err := formats.ResolveOptions(there, path, o)
 	if err != nil {
-		if _, local := p.(Local); local && IsFolder(there) {
+		if table := lakeTableError(p, path); table != nil {
+			err = table
+		} else if _, local := p.(Local); local && IsFolder(there) {
 			err = &connect.Error{File: path, Msg: "is a directory", Hint: "read its files by a pattern: " + strings.TrimSuffix(path, "/") + "/*.csv"}
 		} else if !p.Exists(path) {
 			err = p.MissingFileError(path)
@@ -49,15 +60,34 @@ func Open(ctx context.Context, p Place, path string, o connect.Options) (connect
 	return resolved, src, err
 }
 
-// openUnknownFormat opens a pipe, a file of another system, or one such as data.zip, whose name tells no format: its first lines do. They are read byte by byte, so that no more is waited for.
-func openUnknownFormat(ctx context.Context, p Place, there, path string, o connect.Options) (connect.Options, connect.Source, error) {
-	display := secrets.Mask(path)
-	in, err := p.Open(there, path)
-	if err != nil {
-		return o, nil, err
+// Notice returns a warning about the source that Open returned for a path, or "".
+func Notice(p Place, path string, src connect.Source) string {
+	if many, ok := src.(interface{ Files() []string }); ok {
+		return lakeNotice(p, many.Files())
 	}
+	if remote, ok := p.(ExternalPlace); ok {
+		return remote.seen.noticeOf(path)
+	}
+	return ""
+}
+
+// interruptOnCancel makes the end of ctx interrupt a blocked read, until stop is called.
+func interruptOnCancel(ctx context.Context, in scan.Input) (stop func() bool) {
 	if f, ok := in.(interface{ Interrupt() }); ok {
-		defer context.AfterFunc(ctx, f.Interrupt)()
+		return context.AfterFunc(ctx, f.Interrupt)
+	}
+	return func() bool { return false }
+}
+
+// openUnknownFormat opens a pipe, a URL or a file such as data.zip, whose name does not determine the
+// format. The first lines and the labels do. The lines are read byte by byte, so that a pipe is not
+// waited for longer than necessary. It takes ownership of in.
+func openUnknownFormat(
+	ctx context.Context, in scan.Input, there, path string, o connect.Options, labels labelledFile,
+) (_ connect.Options, _ connect.Source, err error) {
+	display := secrets.Mask(path)
+	if labels.isArchive() {
+		there = "download.zip"
 	}
 	if in, o.Format, err = formats.OpenPackedFile(in, there, display, o); err != nil {
 		return o, nil, err
@@ -76,7 +106,8 @@ func openUnknownFormat(ctx context.Context, p Place, there, path string, o conne
 		}
 	}
 	if o.Format == "" {
-		o.Format, _ = formats.DetectByContent(head)
+		detected, _ := formats.DetectByContent(head)
+		o.Format = labels.chooseFormat(detected, head)
 	}
 	if len(head) == 0 && o.Format == "" {
 		o.Format = "jsonl" // without rows it has the columns that the query names
@@ -85,6 +116,7 @@ func openUnknownFormat(ctx context.Context, p Place, there, path string, o conne
 	if err != nil {
 		return o, nil, errors.Join(err, in.Close())
 	}
+	resolved = labels.withEncoding(resolved)
 	content := resolved
 	content.Format = formats.WithoutCompression(resolved.Format)
 	src, err := formats.Open(ctx, in, "", display, content)

@@ -30,7 +30,8 @@ type Versions struct {
 	files map[string]dag.InputFile
 	looks map[string][]*multi.FileMetadata // by pattern, in the order of its files; empty: two scans saw them otherwise
 
-	opened map[string]bool // external files whose content was read, unlike those that were only listed
+	notices map[string]string // warnings about the responses for external files
+	opened  map[string]bool   // external files whose content was read, unlike those that were only listed
 
 	unvalidated []dag.InputFile // that a cache had
 }
@@ -275,6 +276,21 @@ func (v *Versions) setOpened(address string, opened bool) {
 		v.opened = map[string]bool{}
 	}
 	v.opened[address] = opened
+}
+
+func (v *Versions) setNotice(address, text string) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.notices == nil {
+		v.notices = map[string]string{}
+	}
+	v.notices[address] = text
+}
+
+func (v *Versions) noticeOf(address string) string {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.notices[address]
 }
 
 // openedVersion returns the version of an external file that the query has read.

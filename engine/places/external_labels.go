@@ -1,0 +1,176 @@
+package places
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/compress"
+	"github.com/rainsql/rainsql/connect/external"
+	"github.com/rainsql/rainsql/connect/formats"
+	"github.com/rainsql/rainsql/connect/scan"
+)
+
+// labelledFile is the start of an external file, with what its server states about it.
+type labelledFile struct {
+	external.Labels
+	head []byte
+}
+
+// labelHeadBytes is how much of a file is compared with its labels.
+const labelHeadBytes = 4096
+
+// checkIsData refuses what servers send with status 200 in place of the requested file.
+func (f labelledFile) checkIsData(display string) error {
+	switch {
+	case external.IsWebPage(f.head, f.MediaType):
+		return &connect.Error{
+			File: display, Msg: "is a web page",
+			Hint: "it may be a login or error page: open it in a browser, and use the URL of the data itself",
+		}
+	case bytes.HasPrefix(f.head, []byte("version https://git-lfs.github.com/spec/")):
+		return &connect.Error{
+			File: display, Msg: "is a Git LFS pointer, not the file itself",
+			Hint: "use the file's download URL, or clone the repository and run git lfs pull",
+		}
+	}
+	return nil
+}
+
+var formatsByMediaType = map[string]string{
+	"text/csv": "csv", "application/csv": "csv", "text/x-csv": "csv", "text/comma-separated-values": "csv",
+	"text/tab-separated-values": "tsv", "text/tsv": "tsv",
+	"application/json": "json", "text/json": "json",
+	"application/x-ndjson": "jsonl", "application/ndjson": "jsonl", "application/jsonl": "jsonl",
+	"application/vnd.apache.arrow.stream":                               "arrows",
+	"application/vnd.openxmlformats-officedocument.spreadsheetml.sheet": "xlsx",
+}
+
+// declaredFormat returns the format that the labels name, or "".
+func (f labelledFile) declaredFormat() string {
+	if format, ok := formats.DetectByName(f.Name); ok && formats.WithoutCompression(format) != "text" {
+		return formats.WithoutCompression(format)
+	}
+	if strings.HasSuffix(f.MediaType, "+json") {
+		return "json"
+	}
+	return formatsByMediaType[f.MediaType]
+}
+
+func (f labelledFile) hasZipHeader() bool { return bytes.HasPrefix(f.head, []byte("PK\x03\x04")) }
+
+// isArchive reports a zip file that is not declared to be a workbook.
+func (f labelledFile) isArchive() bool {
+	declared := strings.HasSuffix(strings.ToLower(f.Name), ".zip") || strings.Contains(f.MediaType, "zip")
+	return declared && f.hasZipHeader()
+}
+
+// chooseFormat weighs the declared format against the one detected from the first lines. The
+// declared format wins unless the content contradicts it.
+func (f labelledFile) chooseFormat(detected string, lines []byte) string {
+	lines = bytes.TrimSpace(bytes.TrimPrefix(lines, scan.BOM))
+	isJSON := bytes.HasPrefix(lines, []byte("{")) || bytes.HasPrefix(lines, []byte("["))
+	undecided, declared := detected == "text", f.declaredFormat()
+	fits := false
+	switch declared {
+	case "csv", "tsv":
+		fits = undecided || detected == "csv"
+	case "json", "jsonl":
+		fits = undecided && isJSON
+	case "xlsx":
+		fits = f.hasZipHeader()
+	case "arrow", "arrows":
+		fits = bytes.HasPrefix(f.head, []byte("\xFF\xFF\xFF\xFF"))
+	}
+	if fits {
+		return declared
+	}
+	return detected
+}
+
+var charsetAliases = map[string]string{
+	"iso-8859-1": "latin1", "cp1252": "windows-1252", "cp1251": "windows-1251", "cp1250": "windows-1250",
+	"gb2312": "gbk", "shift-jis": "shift_jis", "sjis": "shift_jis", "windows-31j": "shift_jis",
+	"iso-8859-9": "windows-1254", "ibm866": "cp866",
+}
+
+// encoding returns the declared charset as a value of the option encoding, or "" to detect it. Many
+// servers declare a default charset for everything, so signs of Unicode in the content win.
+func (f labelledFile) encoding() string {
+	name := cmp.Or(charsetAliases[f.Charset], f.Charset)
+	if name == "utf-8" || !slices.Contains(connect.Encodings(), name) || compress.Detect(f.head) != "" || f.hasZipHeader() ||
+		bytes.HasPrefix(f.head, []byte("\xFF\xFE")) || bytes.HasPrefix(f.head, []byte("\xFE\xFF")) {
+		return ""
+	}
+	if strings.HasPrefix(name, "utf-16") {
+		if bytes.IndexByte(f.head, 0) < 0 {
+			return ""
+		}
+		return name
+	}
+	text := f.head
+	for i := 1; i < utf8.UTFMax && len(f.head) == labelHeadBytes && !utf8.Valid(text); i++ {
+		text = text[:len(text)-1] // the head may end inside a character
+	}
+	isASCII := !slices.ContainsFunc(text, func(c byte) bool { return c >= utf8.RuneSelf })
+	if utf8.Valid(text) && (!isASCII || name == "latin1" || name == "windows-1252") { // detection covers these two
+		return ""
+	}
+	return name
+}
+
+// notice returns a warning that the response may not be the data that the query expects, or "".
+func (f labelledFile) notice(in scan.Input, format string) string {
+	switch {
+	case f.HasNextPage || f.declaredFormat() == "json" && f.namesNextPage(in):
+		return "only one page was read: the server reports more pages; combine their URLs with UNION ALL, or request a larger page"
+	case f.MediaType == "text/html" && format != "text":
+		return "the server labels this response text/html: check that it is data and not a login or error page"
+	}
+	return ""
+}
+
+// maxPageBytes bounds the JSON documents that are searched for a reference to a next page.
+const maxPageBytes = 1 << 20
+
+// namesNextPage reports whether a file is one JSON object with a field by which APIs paginate.
+func (f labelledFile) namesNextPage(in scan.Input) bool {
+	if !bytes.HasPrefix(bytes.TrimSpace(f.head), []byte("{")) || in.Size() > maxPageBytes {
+		return false
+	}
+	text, whole := f.head, len(f.head) < labelHeadBytes
+	if !whole {
+		// An endless stream of JSON lines must not be waited for: its first value ends early.
+		if err := json.NewDecoder(bytes.NewReader(text)).Decode(new(json.RawMessage)); !errors.Is(err, io.ErrUnexpectedEOF) {
+			return false
+		}
+		text, whole, _ = scan.ReadHead(in, 0, maxPageBytes+1) // the reader of the rows reports an error
+	}
+	return whole && hasNextField(text, true)
+}
+
+func hasNextField(object []byte, descend bool) bool {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(object, &fields) != nil {
+		return false
+	}
+	for name, value := range fields {
+		switch strings.NewReplacer("_", "", "@odata.", "").Replace(strings.ToLower(name)) {
+		case "next", "nextpage", "nextpagetoken", "nexttoken", "nextcursor", "nextlink", "nexturl", "hasmore", "hasnextpage":
+			if !slices.Contains([]string{"null", "false", `""`, "0"}, string(value)) {
+				return true
+			}
+		case "links", "paging", "pagination", "meta", "info", "responsemetadata":
+			if descend && hasNextField(value, false) {
+				return true
+			}
+		}
+	}
+	return false
+}

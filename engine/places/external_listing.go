@@ -1,0 +1,55 @@
+package places
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/bmatcuk/doublestar/v4"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/external"
+)
+
+// listDataFiles returns the objects that a glob matches, without those that a glob on a local disk
+// would skip: hidden files, sidecar files and directories.
+func listDataFiles(ctx context.Context, client external.Client, pattern string) ([]external.FileInfo, error) {
+	found, err := client.List(ctx, pattern)
+	if err != nil || len(found) == 1 && found[0].Address == pattern {
+		return found, err
+	}
+	directories := map[string]bool{}
+	for _, f := range found {
+		for dir := parentOf(f.Address); dir != "" && !directories[dir]; dir = parentOf(dir) {
+			directories[dir] = true
+		}
+	}
+	return slices.DeleteFunc(found, func(f external.FileInfo) bool {
+		isMarker := f.Size == 0 &&
+			(directories[f.Address] || path.Ext(f.Address) == "" || strings.HasSuffix(f.Address, "_$folder$"))
+		return isMarker || isHidden(pattern, f.Address) || connect.IsSidecar(pattern, f.Address)
+	}), nil
+}
+
+// isHidden reports whether a component of name starts with a dot that the glob does not spell out.
+func isHidden(pattern, name string) bool {
+	for component := range strings.SplitSeq(name, "/") {
+		if strings.HasPrefix(component, ".") && !slices.ContainsFunc(strings.Split(pattern, "/"), func(glob string) bool {
+			explicit := strings.HasPrefix(glob, ".") || strings.Contains(glob, "{.") || strings.Contains(glob, ",.")
+			return explicit && doublestar.MatchUnvalidated(glob, component)
+		}) {
+			return true
+		}
+	}
+	return false
+}
+
+// parentOf returns the directory of a path or URL without a trailing slash, or "" at the top.
+func parentOf(name string) string {
+	dir := name[:max(strings.LastIndexByte(name, '/'), 0)]
+	if strings.HasSuffix(dir, ":/") {
+		return ""
+	}
+	return dir
+}
