@@ -36,7 +36,7 @@ func runStatementOnFiles(c *commonFlags, cmd *cobra.Command, statement func(file
 		}
 		files := make([]string, len(args))
 		for i, path := range args {
-			if !clustered && !connect.IsLocal(path) {
+			if !clustered && connect.IsStored(path) {
 				path = "./" + path
 			}
 			files[i] = "'" + strings.ReplaceAll(path, "'", "''") + "'"

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"io"
 	"slices"
@@ -9,7 +10,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/connect/local"
+	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/internal/gen"
 	"github.com/rainsql/rainsql/internal/gen/nexmark"
 )
@@ -66,6 +69,9 @@ nexmark  events of the NEXMark benchmark as JSON lines`,
 }
 
 func writeFileAtomically(path string, write func(io.Writer) error) error {
+	if connect.IsExternal(path) {
+		return uploadAtomically(path, write)
+	}
 	f, err := local.Create(path, path, connect.Replace)
 	if err != nil {
 		return err
@@ -74,4 +80,20 @@ func writeFileAtomically(path string, write func(io.Writer) error) error {
 		return errors.Join(err, f.Abort())
 	}
 	return f.Commit()
+}
+
+// uploadAtomically does not use the command's context, because a stream that is stopped with Ctrl-C
+// still writes the rows that it has.
+func uploadAtomically(url string, write func(io.Writer) error) error {
+	out, err := places.NewExternalClients(external.Access{}).Create(context.Background(), url)
+	if err != nil {
+		return err
+	}
+	if err = write(out); err == nil {
+		err = out.Prepare()
+	}
+	if err == nil {
+		err = out.Commit()
+	}
+	return errors.Join(err, out.Abort())
 }
