@@ -94,12 +94,16 @@ func newSink(p Place, path string, schema types.Schema, o connect.Options) (conn
 	}
 	if by := o.PartitionBy; len(by) > 0 {
 		o.PartitionBy = nil
-		return partition.New(path, by, schema, existing, func(path string) (connect.Sink, error) {
+		sink, err := partition.New(path, by, schema, existing, func(path string) (connect.Sink, error) {
 			if err := p.CreateFolder(path); err != nil {
 				return nil, err
 			}
 			return newSink(p, path, schema, refuseIfChanged(o, keyed, existing, path))
 		})
+		if err != nil {
+			return nil, err // not sink: a nil *Sink would be a Sink
+		}
+		return sink, nil
 	}
 	o = refuseIfChanged(o, keyed, existing, path)
 	switch in := p.(type) {

@@ -273,7 +273,9 @@ func planText(plan *logical.Sink) string {
 	})
 	head := "result"
 	if plan.Target != nil {
-		head = fmt.Sprintf("into '%s' (%s)", plan.Target.Path, fields(reflect.ValueOf(plan.Target.Options)))
+		o := plan.Target.Options
+		o.ReplacedVersion = nil // it would print as an address
+		head = fmt.Sprintf("into '%s' (%s)", plan.Target.Path, fields(reflect.ValueOf(o)))
 	}
 	out := fmt.Sprintf("%s [%s]\n%s", head, strings.Join(columns, ", "), rest)
 	details := func(n logical.Node) {
