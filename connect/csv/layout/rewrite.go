@@ -2,7 +2,6 @@ package layout
 
 import (
 	"bytes"
-	"errors"
 	"io"
 
 	"github.com/rainsql/rainsql/connect"
@@ -74,13 +73,13 @@ func (w *Rewriter) fill() {
 	w.at = 0
 	have := len(w.raw)
 	w.raw = append(w.raw, make([]byte, max(pieceBytes, len(w.text)))...) // a long row is not parsed again for each piece
-	n, err := io.ReadAtLeast(w.src, w.raw[have:], len(w.raw)-have)
-	w.raw = w.raw[:have+n]
-	if err != nil {
-		w.ended = true
-		if !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
-			w.err = err
-		}
+	var err error
+	for n := 0; have < len(w.raw) && err == nil; have += n { // io.ReadFull would hide whether src is truncated
+		n, err = w.src.Read(w.raw[have:])
+	}
+	w.raw = w.raw[:have]
+	if w.ended = err != nil; err != io.EOF { //nolint:errorlint // a wrapped EOF is an error
+		w.err = err
 	}
 	var took int
 	begin := len(w.text)
