@@ -75,6 +75,7 @@ type ColumnSet struct {
 type ColumnDetails struct {
 	Guessed bool              // the type comes from the first rows: what it would change is no value of it
 	Kinds   bool              // text stands in quotes and other values do not, so a guess excludes the other kind
+	Padded  bool              // whitespace around a value is ignored if the type is not STRING
 	Odd     bool              // text that is not UTF-8 can be read otherwise
 	Zone    string            // the time zone of a TIMESTAMP that names none; "": UTC
 	Dates   text.DateSpelling // the one way in which dates are written; 0: ISO 8601
@@ -131,6 +132,10 @@ func (s *ColumnSet) Append(t *ChunkText, spans *Spans) error {
 				col[from] = Missing
 				continue
 			}
+			if trimmed, ok := s.withoutPadding(t, i, col[from]); ok {
+				col[from] = trimmed
+				continue
+			}
 			if s.policy == connect.Fail {
 				return misfitError(t, s.fields[i], s.how[i], col[from], int(spans.Starts[from]))
 			}
@@ -156,6 +161,21 @@ func (s *ColumnSet) Append(t *ChunkText, spans *Spans) error {
 	}
 	s.rows += spans.Rows
 	return nil
+}
+
+// withoutPadding returns a span to try in place of one that did not fit. Trimming only after a failure
+// costs clean values nothing. The result is Quoted, so that the text for NULL is recognized in it.
+func (s *ColumnSet) withoutPadding(t *ChunkText, column int, span Span) (_ Span, ok bool) {
+	if !s.how[column].Padded || s.fields[column].Type.Kind == types.String || span.Kind() >= Escaped {
+		return span, false
+	}
+	field := span.Bytes(t.Data)
+	trimmed := infer.TrimPadding(field)
+	if len(trimmed) == len(field) || len(trimmed) == 0 && s.how[column].Guessed { // inference counts whitespace as text
+		return span, false
+	}
+	start := int(span.start) + bytes.Index(field, trimmed)
+	return NewSpan(start, start+len(trimmed), Quoted), true
 }
 
 func countMarked(marks []bool) (n int64) {

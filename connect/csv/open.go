@@ -22,18 +22,44 @@ func Open(ctx context.Context, in scan.Input, display, format string, o connect.
 	if err != nil {
 		return nil, &connect.Error{File: display, Msg: err.Error()}
 	}
-	for _, c := range o.Columns {
-		if c.Type.IsNested() {
-			return nil, &connect.Error{File: display, Column: c.Name, Msg: format + " cannot hold " + c.Type.String(), Hint: "read it as STRING"}
-		}
+	if err := checkFlat(display, format, o); err != nil {
+		return nil, err
 	}
 	t, err := d.locateTable(in, display, format, o)
 	if err != nil {
 		return nil, err
 	}
-	schema, err := d.columnNames(t, o)
+	f, err := d.newFormat(t, display, o)
 	if err != nil {
 		return nil, connect.WithFile(err, display)
+	}
+	err = d.inferTypes(&f, o, func(unknown []int) error {
+		if o.SampleAllRows {
+			return f.InferWhole(ctx, t.in)
+		}
+		return f.Infer(ctx, t.in, unknown, o)
+	})
+	if err != nil {
+		return nil, connect.WithFile(err, display)
+	}
+	return scan.NewSource(t.in, f), nil
+}
+
+// checkFlat rejects columns that are declared with a nested type.
+func checkFlat(display, format string, o connect.Options) error {
+	for _, c := range o.Columns {
+		if c.Type.IsNested() {
+			return &connect.Error{File: display, Column: c.Name, Msg: format + " cannot hold " + c.Type.String(), Hint: "read it as STRING"}
+		}
+	}
+	return nil
+}
+
+// newFormat describes a table whose columns have no types yet.
+func (d *dialect) newFormat(t tablePlace, display string, o connect.Options) (scan.Format, error) {
+	schema, err := d.columnNames(t, o)
+	if err != nil {
+		return scan.Format{}, err
 	}
 	f := scan.Format{
 		Display:   display,
@@ -42,7 +68,7 @@ func Open(ctx context.Context, in scan.Input, display, format string, o connect.
 		Quote:     -1,
 		Policy:    d.policy,
 		Zone:      o.TimeZone,
-		Walker:    func(cols []int, _ bool) scan.Walker { return newWalker(d, max(t.width, len(schema)), cols) },
+		Walker:    func(cols []int, _ bool) scan.Walker { return newWalker(*d, max(t.width, len(schema)), cols) },
 		Unescape:  d.unescape,
 		Notices:   t.notices,
 		Null:      d.null,
@@ -51,10 +77,7 @@ func Open(ctx context.Context, in scan.Input, display, format string, o connect.
 	if d.quoting {
 		f.Quote = int(d.quote)
 	}
-	if err := d.inferTypes(ctx, &f, t.in, o); err != nil {
-		return nil, connect.WithFile(err, display)
-	}
-	return scan.NewSource(t.in, f), nil
+	return f, nil
 }
 
 // locateTable tells where the table is in the file and how it is written. A file that is followed, and what a program writes,
@@ -80,8 +103,8 @@ func (d *dialect) locateTable(in scan.Input, display, format string, o connect.O
 	return t, nil
 }
 
-// inferTypes gives the columns their types: from the options, from planning, or else from a sample.
-func (d *dialect) inferTypes(ctx context.Context, f *scan.Format, in scan.Input, o connect.Options) error {
+// inferTypes gives the columns their types: from the options, from planning, or else by calling guess.
+func (d *dialect) inferTypes(f *scan.Format, o connect.Options, guess func(unknown []int) error) error {
 	schema := f.Schema
 	known := make(map[string]int, len(o.KnownColumns)) // position plus one
 	for i, c := range slices.Backward(o.KnownColumns) {
@@ -91,6 +114,7 @@ func (d *dialect) inferTypes(ctx context.Context, f *scan.Format, in scan.Input,
 	f.How = make([]column.ColumnDetails, len(schema))
 	for i := range f.How {
 		f.How[i].Odd = o.Encoding == "" && d.odd != nil
+		f.How[i].Padded = true
 	}
 	var unknown []int
 	for i, c := range schema {
@@ -99,11 +123,7 @@ func (d *dialect) inferTypes(ctx context.Context, f *scan.Format, in scan.Input,
 		}
 	}
 	if len(unknown) > 0 {
-		look := func() error { return f.Infer(ctx, in, unknown, o) }
-		if o.SampleAllRows {
-			look = func() error { return f.InferWhole(ctx, in) }
-		}
-		if err := look(); err != nil {
+		if err := guess(unknown); err != nil {
 			return err
 		}
 	}

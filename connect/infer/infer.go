@@ -21,6 +21,7 @@ type ColumnGuess struct {
 	lost  bool              // the column is text as any other, so that further values do not matter
 	n     int               // values with a form
 	words exceptions
+	typed cellKinds // of a spreadsheet
 
 	// Of numbers and dates that are text, for advice on how to read them.
 	notation numberNotation
@@ -120,6 +121,14 @@ func (g *ColumnGuess) addText(b []byte) valueForms {
 	return l
 }
 
+// TrimPadding removes the spaces and tabs around a value.
+func TrimPadding(b []byte) []byte {
+	if len(b) > 0 && b[0] > ' ' && b[len(b)-1] > ' ' {
+		return b
+	}
+	return bytes.Trim(b, " \t")
+}
+
 // AddBlank notes an empty text in quotes, which is NULL for every type but STRING.
 func (g *ColumnGuess) AddBlank() { g.blank = true }
 
@@ -155,6 +164,7 @@ func (g *ColumnGuess) Merge(o ColumnGuess) {
 	g.lost = g.lost || o.lost
 	g.n += o.n
 	g.words.merge(o.words)
+	g.typed |= o.typed
 	g.notation |= o.notation
 	for _, f := range o.forms {
 		g.addForm(f)
@@ -226,6 +236,8 @@ func formsOfNumber(b []byte) valueForms {
 func (g *ColumnGuess) Type() types.Type {
 	only := func(some valueForms) bool { return g.seen != 0 && g.seen&^some == 0 }
 	switch {
+	case g.keepsText():
+		return types.STRING
 	case only(isBool):
 		return types.BOOL
 	case only(isInt | isWide):

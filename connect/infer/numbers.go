@@ -198,7 +198,7 @@ func decimalSigns(columns []ColumnGuess) (comma, point bool) {
 
 // Grouped reports a column that looks like FLOAT, though in a file with decimal commas its points part thousands.
 func (g *ColumnGuess) Grouped() bool {
-	return g.notation&pointEither != 0 && g.notation&points == 0 && g.seen&^(isInt|isWide|isPlus|isFloat) == 0
+	return g.typed&numberCell == 0 && g.notation&pointEither != 0 && g.notation&points == 0 && g.seen&^(isInt|isWide|isPlus|isFloat) == 0
 }
 
 // readNumber returns the expression that reads the numbers of a column as FLOAT, where comma is their decimal sign or not.

@@ -54,6 +54,8 @@ func ParsingAdviceFor(columns []ColumnGuess) []*ParsingAdvice {
 			list[i] = &ParsingAdvice{Holds: "numbers and other text", Reads: "TRY_CAST(" + itself + " AS " + t.String() + ")", Type: t}
 		case comma && g.Grouped():
 			list[i] = &ParsingAdvice{Holds: "numbers with points, which part thousands where others have decimal commas", Reads: "replace(" + itself + ", '.', '')::FLOAT", Type: types.FLOAT}
+		case g.keepsText():
+			list[i] = g.storedTextAdvice()
 		case g.isPartlyNumeric():
 			list[i] = g.numberAdvice(comma, point)
 		case g.isPartlyDates() && !g.Spelling().IsSingle():
@@ -85,6 +87,10 @@ func (g *ColumnGuess) numberAdvice(comma, point bool) *ParsingAdvice {
 		if own = comma; !comma && !point {
 			c.If = "points are decimal signs"
 		}
+	}
+	if own && g.typed&fractionCell != 0 { // removing the points would multiply these numbers
+		c.Holds, c.If = "number cells and text with a decimal comma", ""
+		return c
 	}
 	if g.notation != 0 && g.notation&(affixed|accounted|otherGroups|longMinus|wideDigits) == 0 {
 		switch c.Example = ""; {

@@ -51,7 +51,7 @@ func BytesLoaded(sample connect.Reader) int64 {
 // they would be later.
 func (f *Format) Infer(ctx context.Context, in Input, columns []int, o connect.Options) error {
 	if found, ok := o.Samples.Find(in, f.Display, o); ok {
-		f.applyGuesses(columns, slices.Clone(found.([]infer.ColumnGuess)))
+		f.ApplyGuesses(columns, slices.Clone(found.([]infer.ColumnGuess)))
 		return nil
 	}
 	guesses, bytes, err := f.guess(ctx, in, columns, false)
@@ -59,7 +59,7 @@ func (f *Format) Infer(ctx context.Context, in Input, columns []int, o connect.O
 		if len(guesses) <= MaxCachedColumns {
 			o.Samples.Add(in, f.Display, o, bytes, slices.Clone(guesses))
 		}
-		f.applyGuesses(columns, guesses)
+		f.ApplyGuesses(columns, guesses)
 	}
 	return err
 }
@@ -79,13 +79,13 @@ func (f *Format) InferWhole(ctx context.Context, in Input) error {
 	}
 	guesses, err := look(ctx, in)
 	if err == nil {
-		f.applyGuesses(all, guesses)
+		f.ApplyGuesses(all, guesses)
 	}
 	return err
 }
 
-// applyGuesses takes over what was guessed of each column.
-func (f *Format) applyGuesses(columns []int, guesses []infer.ColumnGuess) {
+// ApplyGuesses sets the types of the columns, and adds the notices and advice about them.
+func (f *Format) ApplyGuesses(columns []int, guesses []infer.ColumnGuess) {
 	names := make([]string, len(columns))
 	for at, i := range columns {
 		names[at] = column.QuoteName(f.Schema[i].Name)
@@ -189,11 +189,14 @@ func note(g *infer.ColumnGuess, col *array.BinaryView, n int, null []byte, check
 			continue
 		}
 		v := col.Value(row)
-		switch {
+		switch trimmed := infer.TrimPadding(v); {
 		case len(v) == 0:
 			g.AddBlank()
-		case null == nil || !bytes.Equal(v, null):
+		case null != nil && (bytes.Equal(v, null) || bytes.Equal(trimmed, null)):
+		case len(trimmed) == 0: // whitespace alone is text
 			g.Add(v)
+		default:
+			g.Add(trimmed)
 		}
 		if check && !utf8.Valid(v) {
 			return row

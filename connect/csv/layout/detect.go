@@ -46,6 +46,7 @@ func Detect(text []byte, atEOF bool, g GivenLayout) (l Layout, ok bool) {
 		rows, _ = l.rows(body, atEOF)
 	}
 	l.findTable(rows, g)
+	l.noticeDialect(rows, g)
 	l.Below = len(text) - len(body) + l.Below
 	return l, true
 }
@@ -253,7 +254,7 @@ func (l *Layout) rows(text []byte, atEOF bool) (list []numberedRow, ended bool) 
 		ended = end == len(text)
 	}
 	read()
-	if !l.Blanks && l.Delimiter != ' ' && haveLeadingBlanks(list) {
+	if !l.Blanks && l.Delimiter != ' ' && (haveLeadingBlanks(list) || haveTrailingBlanks(list)) {
 		l.Blanks = true
 		read()
 	}
@@ -261,28 +262,3 @@ func (l *Layout) rows(text []byte, atEOF bool) (list []numberedRow, ended bool) 
 }
 
 var newline = []byte{'\n'}
-
-// haveLeadingBlanks tells whether most values of some column behind the first begin with a blank.
-func haveLeadingBlanks(rows []numberedRow) bool {
-	var blank, filled []int
-	for _, r := range rows {
-		for i, f := range r.fields {
-			if i == len(blank) {
-				blank, filled = append(blank, 0), append(filled, 0)
-			}
-			if len(f) == 0 || r.quoted[i] {
-				continue
-			}
-			filled[i]++
-			if f[0] == ' ' && len(bytes.TrimLeft(f, " ")) > 0 {
-				blank[i]++
-			}
-		}
-	}
-	for i := 1; i < len(blank); i++ {
-		if blank[i] > 0 && 2*blank[i] > filled[i] {
-			return true
-		}
-	}
-	return false
-}

@@ -19,9 +19,20 @@ func (l *Layout) findTable(rows []numberedRow, g GivenLayout) {
 			rows = slices.DeleteFunc(slices.Clone(rows), func(r numberedRow) bool { return r.mayBeComment() })
 		}
 	}
-	first := 0
+	first, narrow := 0, 0 // narrow are the titles that have fewer fields than the table
 	if g.Skip < 0 {
-		first = l.countTitles(rows, g)
+		narrow = l.countTitles(rows, g)
+		first = narrow
+	}
+	if g.Skip < 0 && (g.Header == nil || *g.Header) {
+		if narrow > 0 && isHeaderOfPaddedRows(rows[narrow-1], rows[narrow:]) {
+			first, narrow = narrow-1, 0
+		} else if narrow == 0 && lead > 0 && !all[lead-1].isComment() && isHeaderOfPaddedRows(all[lead-1], rows) {
+			lead-- // its first name begins with the comment mark
+			rows = append([]numberedRow{all[lead]}, rows...)
+		} else if padded, certain := l.findPaddedTitles(rows[first:]); certain {
+			first, narrow = first+padded, 0
+		}
 	}
 	head := rows[first]
 	below := rows[first+1:]
@@ -32,7 +43,9 @@ func (l *Layout) findTable(rows []numberedRow, g GivenLayout) {
 	switch {
 	case first > 0:
 		l.noticeLinesAbove(said)
-		l.Fault = l.checkTitles(rows, first, g)
+		if narrow > 0 {
+			l.Fault = l.checkTitles(rows, first, g)
+		}
 	case slices.ContainsFunc(all[:lead], func(r numberedRow) bool { return !r.isComment() }):
 		l.noticeLinesAbove(said)
 	}
@@ -48,7 +61,7 @@ func (l *Layout) findTable(rows []numberedRow, g GivenLayout) {
 		l.Within = l.Within || odd && r.line >= head.line
 	}
 	l.Within = l.Within || l.Comment != 0 && !l.CommentGuessed
-	short := len(below) > 0 && first == 0 && isHeaderOfNamedRows(head, below)
+	short := len(below) > 0 && (first == 0 && isHeaderOfNamedRows(head, below) || isHeaderOfPaddedRows(head, below))
 	switch {
 	case g.Header != nil:
 		l.Header = *g.Header
@@ -67,11 +80,10 @@ func (l *Layout) findTable(rows []numberedRow, g GivenLayout) {
 	}
 	l.Below = head.next
 	l.Names = head.copyFields()
-	if short && len(below[0].fields) == l.Width+1 {
-		l.Width++
-		l.Short = true
+	if short {
+		l.Width, l.Short = len(below[0].fields), true
 		if emptyColumn(below, l.Width-1) {
-			l.Names = append(l.Names, "")
+			l.Names = append(l.Names, make([]string, l.Width-len(l.Names))...)
 		} else {
 			l.Names = append([]string{""}, l.Names...)
 			l.notice("the header has one name fewer than the rows have fields: the first column has none")

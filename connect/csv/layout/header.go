@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"strconv"
+	"unicode"
 
 	"github.com/rainsql/rainsql/connect/infer"
 )
@@ -24,6 +25,68 @@ func isHeaderOfNamedRows(head numberedRow, rows []numberedRow) bool {
 	}
 	var l Layout
 	return !hasTypedColumn(rows[1:]) || !l.isHeader(rows[0], rows[1:], false)
+}
+
+// isHeaderOfPaddedRows reports whether a line is the header of rows that end with more delimiters than
+// it does: it names every column that has values, and the first row is not a header itself.
+func isHeaderOfPaddedRows(head numberedRow, rows []numberedRow) bool {
+	named := slices.IndexFunc(head.fields, func(f []byte) bool { return len(f) == 0 })
+	if named < 0 {
+		named = len(head.fields)
+	}
+	if len(rows) == 0 || len(head.fields) >= len(rows[0].fields) || named < 2 || named != head.countFilledFields() ||
+		!distinct(head.fields[:named]) {
+		return false
+	}
+	columns := guessTypes(rows)
+	if slices.ContainsFunc(columns[named:], func(g infer.ColumnGuess) bool { return g.Seen() }) {
+		return false
+	}
+	var l Layout
+	if hasTypedColumn(rows[1:]) {
+		return l.isHeader(head, rows, true) && !l.isHeader(rows[0], rows[1:], false)
+	}
+	return rows[0].line == head.nextRow
+}
+
+// hasShapeOfRows reports whether a name looks like one more value of its column: all values have its
+// length and its punctuation, as codes and times do, or all are email addresses or URLs like it.
+func hasShapeOfRows(head numberedRow, rows []numberedRow) bool {
+	if len(rows) < 3 {
+		return false
+	}
+	for i, name := range head.fields {
+		all := func(alike func(f []byte) bool) bool {
+			return !slices.ContainsFunc(rows, func(r numberedRow) bool { return i >= len(r.fields) || !alike(r.fields[i]) })
+		}
+		for _, sign := range [][]byte{[]byte("@"), []byte("://")} {
+			if bytes.Contains(name, sign) && all(func(f []byte) bool { return bytes.Contains(f, sign) }) {
+				return true
+			}
+		}
+		if shape := shapeOf(name); bytes.ContainsAny(shape, "0-:/.") && all(func(f []byte) bool { return bytes.Equal(shapeOf(f), shape) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// shapeOf replaces each letter with a and each digit with 0. In a value with punctuation, digits become
+// a as well, because the parts of a code may mix both.
+func shapeOf(f []byte) []byte {
+	digit := '0'
+	if bytes.ContainsAny(f, "-:/.") {
+		digit = 'a'
+	}
+	return bytes.Map(func(r rune) rune {
+		switch {
+		case unicode.IsLetter(r):
+			return 'a'
+		case unicode.IsDigit(r):
+			return digit
+		}
+		return r
+	}, f)
 }
 
 // distinct reports fields that may be names: none is empty or there twice.
@@ -50,7 +113,7 @@ func guessTypes(rows []numberedRow) []infer.ColumnGuess {
 			if i == len(list) {
 				list = append(list, infer.ColumnGuess{})
 			}
-			if len(f) > 0 {
+			if f = infer.TrimPadding(f); len(f) > 0 {
 				list[i].Add(f)
 			}
 		}
@@ -80,7 +143,7 @@ func (l *Layout) isHeader(head numberedRow, rows []numberedRow, behindTitles boo
 			continue
 		}
 		text = false
-		if len(f) > 0 && !columns[i].FitsValue(f) {
+		if f = infer.TrimPadding(f); len(f) > 0 && !columns[i].FitsValue(f) {
 			return true
 		}
 		if isYear(f) && !yearsBelow(rows, i) {
@@ -157,7 +220,7 @@ func yearsBelow(rows []numberedRow, at int) bool {
 // noticeHeader tells the user which row is taken for the header, the first of the rows, if that might surprise.
 func (l *Layout) noticeHeader(rows []numberedRow) {
 	head, below := rows[0], rows[1:]
-	titles := l.countPaddedTitles(rows)
+	titles, _ := l.findPaddedTitles(rows)
 	switch first := head.fields[0]; {
 	case titles > 0:
 		skip := l.Skip + rows[titles].line - head.line
@@ -166,7 +229,7 @@ func (l *Layout) noticeHeader(rows []numberedRow) {
 		l.notice("its first line names one of %d columns; if that is a title, skip = %d passes over it", len(head.fields), l.Skip+1)
 	case l.Header && head.mayBeComment() && len(below) > 0 && (head.isComment() || len(head.fields) == 1):
 		l.notice("its first line was taken for the names of the columns; skip = %d passes over it, header = false reads it as a row", l.Skip+1)
-	case l.Header && (indexColumns(head, below) > 0 && !hasRowNumbers(below) || looksLikeRows(head, below) || repeatsName(head, below)):
+	case l.Header && (indexColumns(head, below) > 0 && !hasRowNumbers(below) || looksLikeRows(head, below) || repeatsName(head, below) || hasShapeOfRows(head, below)):
 		l.notice("its first line was taken for the names of the columns; header = false reads it as a row")
 	case !l.Header:
 		l.notice("its first line is a row like those below, so the columns are column0, column1, …; header = true takes it for their names")

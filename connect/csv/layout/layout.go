@@ -22,7 +22,7 @@ type Layout struct {
 	Skip   int      // lines above the header, or the first row where there is none
 	Header bool     // a line of names is above the rows
 	Names  []string // that line; the place of an absent name is empty
-	Short  bool     // it has a name fewer than the rows have fields
+	Short  bool     // it has fewer names than the rows have fields
 	Width  int      // fields of a row; 0: the head has no row
 	Above  int      // lines above the header or the first row, blank ones among them
 	Below  int      // where in the text the line behind the header begins

@@ -58,36 +58,37 @@ func TestDetect(t *testing.T) {
 	}
 }
 
-// Titles that are as wide as the table stay its header, as other readers have it; the option of the notice gives the other reading.
+// Titles that a spreadsheet has padded are skipped if the header below them is unambiguous. Otherwise
+// the first line stays the header, and a notice suggests the other reading.
 func TestPaddedTitles(t *testing.T) {
-	for text, skip := range map[string]int{
-		"Report,,\nid,name,kg\n1,Ann,5\n2,Bob,6\n":            1,
-		"Report,,\n,,\n\nid,name,kg\n1,Ann,5\n2,Bob,6\n":      3,
-		"Person,,Size,\nid,name,kg,cm\n1,Ann,5,7\n2,Bob,,8\n": 1,
-		"Report,,\n,,\nname,city,land\nAnna,Ulm,DE\n":         2,
-		"for 2025\nReport,,\nid,name,kg\n1,Ann,5\n2,Bob,6\n":  2,
-		"name,,\nAnna,Ulm,DE\nBert,Bonn,DE\n":                 0,
-		",,x\n1,2,3\n4,5,6\n":                                 0,
+	for text, want := range map[string]struct{ skipped, suggested int }{
+		"Report,,\nid,name,kg\n1,Ann,5\n2,Bob,6\n":            {1, 0},
+		"Report,,\n,,\n\nid,name,kg\n1,Ann,5\n2,Bob,6\n":      {3, 0},
+		"Person,,Size,\nid,name,kg,cm\n1,Ann,5,7\n2,Bob,,8\n": {1, 0},
+		"Report,,\n,,\nname,city,land\nAnna,Ulm,DE\n":         {2, 0},
+		"Our staff,,\nname,city,land\nAnna,Ulm,DE\n":          {1, 0},
+		"for 2025\nReport,,\nid,name,kg\n1,Ann,5\n2,Bob,6\n":  {2, 0},
+		"Report,,,\nid,name,,\n1,Ann,,\n2,Bob,,\n":            {1, 0},
+		",Report,,\n,id,name,kg\n,1,Ann,5\n":                  {1, 0},
+		"Report,\nid,kg\n1,5\n2,6\n":                          {1, 0},
+		",,\nid,name,kg\n1,Ann,5\n":                           {1, 0},
+		"Shop,North,\n,,\nid,name,kg\n1,Ann,5\n":              {2, 0},
+		"Report,,\nland,2024,2025\nDE,5,6\nFR,7,8\n":          {1, 0},
+		"control,,fire,\nX,Y,X,Y\n1,2,3,4\n":                  {0, 1},
+		"name,,\nAnn,Ulm,n/a\nBob,Bonn,5\nCy,Jena,6\n":        {0, 1},
+		"name,,\nAnna,Ulm,DE\nBert,Bonn,DE\n":                 {0, 0},
+		",,x\n1,2,3\n4,5,6\n":                                 {0, 0},
 	} {
 		l := detect(t, text, GivenLayout{Skip: -1})
-		told := strings.Join(l.Notices, "\n")
-		if advice := "skip = " + strconv.Itoa(skip) + " passes over what is above"; strings.Contains(told, "passes over what is above") != (skip > 0) || skip > 0 && !strings.Contains(told, advice) {
-			t.Errorf("%q: %s", text, told)
+		notices := strings.Join(l.Notices, "\n")
+		suggestion := "skip = " + strconv.Itoa(want.suggested) + " passes over what is above"
+		if l.Skip != want.skipped || strings.Contains(notices, "above the table") != (want.skipped > 0) ||
+			strings.Contains(notices, suggestion) != (want.suggested > 0) {
+			t.Errorf("%q: skipped %d lines, want %+v: %s", text, l.Skip, want, notices)
 		}
-		if skip == 0 {
-			continue
+		if l = detect(t, text, GivenLayout{Skip: -1, Header: new(false)}); l.Skip > 0 && !strings.HasPrefix(text, "for") {
+			t.Errorf("%q: header = false skipped %d lines", text, l.Skip)
 		}
-		if l = detect(t, text, GivenLayout{Skip: skip}); !l.Header || slices.Contains(l.Names, "") || len(l.Names) < 3 {
-			t.Errorf("%q, skip %d: %q", text, skip, l.Names)
-		}
-	}
-}
-
-// TestTitlesAboveNarrowTable: the delimiters of a title may reach further than the table, half of whose fields are empty then.
-func TestTitlesAboveNarrowTable(t *testing.T) {
-	l := detect(t, "Report,,,\nid,name,,\n1,Ann,,\n2,Bob,,\n", GivenLayout{Skip: -1})
-	if told := strings.Join(l.Notices, "\n"); !strings.Contains(told, "skip = 1 passes over what is above") {
-		t.Error(told)
 	}
 }
 

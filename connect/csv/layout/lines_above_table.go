@@ -61,38 +61,6 @@ func (l *Layout) countTitles(rows []numberedRow, g GivenLayout) int {
 	return first
 }
 
-// mostPadded is how many titles and blank rows a header may stand below.
-const mostPadded = 10
-
-// countPaddedTitles returns how many of the rows may be titles though they are as wide as the table: spreadsheets fill those, and names
-// of groups of columns, up with delimiters. They leave half of their fields empty or more, and what looks like a header stands below them.
-// A header may leave names out as well, so the user decides.
-func (l *Layout) countPaddedTitles(rows []numberedRow) int {
-	width := len(rows[0].fields)
-	if 2*rows[0].countFilledFields() > width || width == 1 {
-		return 0
-	}
-	most := 0
-	for _, r := range rows {
-		most = max(most, r.countFilledFields())
-	}
-	for i, r := range rows[:min(len(rows), mostPadded+1)] {
-		n := r.countFilledFields()
-		switch {
-		case len(r.fields) != width:
-			return 0
-		case 2*n <= width && n < most:
-			continue
-		case n < most || !l.isHeader(r, rows[i+1:], true):
-			return 0
-		case hasTypedColumn(rows[i+1:]), i > 1 && rows[i-1].countFilledFields() == 0: // else the first line may be the header, and this a row of text
-			return i
-		}
-		return 0
-	}
-	return 0
-}
-
 // checkTitles returns an error where a line above the table, the first of the rows, may as well be its header, which would then be lost.
 func (l *Layout) checkTitles(rows []numberedRow, first int, g GivenLayout) *connect.Error {
 	head, below, above := rows[first], rows[first+1:], rows[first-1]

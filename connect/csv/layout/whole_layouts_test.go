@@ -94,7 +94,7 @@ func TestWholeLayouts(t *testing.T) {
 		"a,b\n":                                            "delimiter ',', 2 wide; names [\"a\" \"b\"]",
 		"1a,b\n":                                           "delimiter ',', 2 wide; notice: its first line is a row like those below, so the columns are column0, column1, …; header = true takes it for their names",
 		"\n\na,b\n1,2\n":                                   "delimiter ',', 2 wide; names [\"a\" \"b\"]",
-		"Total:,,\n,,\nname,kg,cm\nAnn,5,6\n":              "delimiter ',', 3 wide; names [\"Total:\" \"\" \"\"]; notice: the names of its columns may be in line 3: skip = 2 passes over what is above",
+		"Total:,,\n,,\nname,kg,cm\nAnn,5,6\n":              "delimiter ',', 3 wide; skip 2; names [\"name\" \"kg\" \"cm\"]; notice: passed over 2 lines above the table; skip = 2 says so, skip = 0 keeps them",
 		"a b,c\nx,1\n":                                     "delimiter ',', 2 wide; names [\"a b\" \"c\"]",
 		"name,\nAnna,\n":                                   "delimiter ',', 2 wide; names [\"name\" \"\"]",
 		"Group,,Other,\na,b,c,d\nw,x,y,z\n":                "delimiter ',', 4 wide; names [\"Group\" \"\" \"Other\" \"\"]",

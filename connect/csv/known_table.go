@@ -1,0 +1,62 @@
+package csv
+
+import (
+	"errors"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/infer"
+	"github.com/rainsql/rainsql/connect/scan"
+)
+
+// KnownTable describes comma-separated rows that the reader of another format generates. The text has
+// no header, and blank lines are skipped. To distinguish a NULL from a blank line, the rows of a
+// table with one column end with an extra, empty field.
+type KnownTable struct {
+	Names     []string            // nil: the table has no header
+	Guesses   []infer.ColumnGuess // one for each column, from all rows
+	Notices   []string
+	EmptyHint string                       // replaces the hint of the error for a table without columns
+	Unescape  func(dst, src []byte) []byte // decodes a quoted field that contains a quote
+}
+
+// OpenTable is Open for text whose layout and types need no detection.
+func OpenTable(in scan.Input, display string, known KnownTable, o connect.Options) (*scan.Source, error) {
+	o = o.Normalized()
+	d, err := newDialect("csv", connect.Options{Null: o.Null, OnError: o.OnError, Header: o.Header})
+	if err != nil {
+		return nil, &connect.Error{File: display, Msg: err.Error()}
+	}
+	if err := checkFlat(display, "a sheet", o); err != nil {
+		return nil, err
+	}
+	t := tablePlace{names: known.Names, width: len(known.Guesses), in: in, notices: known.Notices}
+	if t.width > 0 {
+		d.header = known.Names != nil
+	}
+	if t.width == 1 {
+		t.width, d.spare = 2, 1
+	}
+	f, err := d.newFormat(t, display, o)
+	if err != nil {
+		if empty, ok := errors.AsType[*connect.Error](err); ok && known.EmptyHint != "" {
+			empty.Hint = known.EmptyHint
+		}
+		return nil, connect.WithFile(err, display)
+	}
+	f.Unescape = known.Unescape
+	if o.HasOtherColumns { // the types of earlier files must widen to hold this one, not the reverse
+		o.KnownColumns = nil
+	}
+	err = d.inferTypes(&f, o, func(unknown []int) error {
+		guesses := make([]infer.ColumnGuess, len(unknown))
+		for i, column := range unknown {
+			guesses[i] = known.Guesses[column]
+		}
+		f.ApplyGuesses(unknown, guesses)
+		return nil
+	})
+	if err != nil {
+		return nil, connect.WithFile(err, display)
+	}
+	return scan.NewSource(in, f), nil
+}
