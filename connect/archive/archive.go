@@ -4,7 +4,9 @@ package archive
 import (
 	"archive/zip"
 	"errors"
+	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/rainsql/rainsql/connect"
@@ -38,6 +40,9 @@ func Open(in scan.Input, member, display string, isData func(name string) bool) 
 	if len(data) == 0 && member == "" && len(files) == 1 {
 		data = files
 	}
+	if exact := slices.IndexFunc(data, func(f *zip.File) bool { return f.Name == member }); exact >= 0 {
+		data = data[exact : exact+1] // other names differ from it only in case
+	}
 	switch {
 	case len(files) == 0:
 		return nil, "", &connect.Error{File: display, Msg: "is an archive without files", Err: connect.ErrEmpty}
@@ -46,11 +51,20 @@ func Open(in scan.Input, member, display string, isData func(name string) bool) 
 	case len(data) != 1:
 		return nil, "", &connect.Error{File: display, Msg: "is an archive of several files: " + listed(names), Hint: "name one behind it: (member = '" + names[0] + "')"}
 	}
-	r, err := data[0].Open()
-	if err != nil {
-		return nil, "", &connect.Error{File: display, Msg: data[0].Name + " cannot be unpacked: " + err.Error(), Hint: "unpack the archive with another program", Err: err}
+	name := data[0].Name
+	r, err := OpenFile(z, data[0])
+	if _, described := errors.AsType[*connect.Error](err); described {
+		return nil, "", connect.WithFile(err, display)
+	} else if err != nil {
+		return nil, "", &connect.Error{File: display, Msg: name + " cannot be unpacked: " + err.Error(), Hint: "unpack the archive with another program", Err: err}
 	}
-	return &memberInput{BufferedStream: scan.NewBufferedStream(r), close: func() error { return errors.Join(r.Close(), in.Close()) }}, data[0].Name, nil
+	m := &Member{content: &memberReader{r, name, display}, archive: in, size: data[0].UncompressedSize64}
+	m.BufferedStream = scan.NewBufferedStream(m.content)
+	if others := slices.DeleteFunc(names, func(other string) bool { return other == name }); member == "" && len(others) > 0 {
+		m.Notice = fmt.Sprintf("read %s from the archive; (member = '%s') after the file name reads another: %s",
+			name, strings.ReplaceAll(others[0], "'", "''"), listed(others))
+	}
+	return m, name, nil
 }
 
 // maxListed is how many names a message has.
@@ -62,12 +76,3 @@ func listed(names []string) string {
 	}
 	return strings.Join(names, ", ")
 }
-
-// memberInput is the content of a member, with the archive under it.
-type memberInput struct {
-	*scan.BufferedStream
-	close func() error
-}
-
-// Close closes the archive.
-func (in *memberInput) Close() error { return in.close() }

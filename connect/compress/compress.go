@@ -32,26 +32,26 @@ const (
 	Xz    = "xz"
 )
 
-// maxWindow is how far back zstd data may refer, and so about what unpacking
+// MaxWindow is how far back zstd data may refer, and so about what unpacking
 // it needs in memory, whatever the file declares. `zstd --long` makes 128 MB.
-const maxWindow = 128 << 20
+const MaxWindow = 128 << 20
 
 // Open returns what in unpacks to, as an input of unknown size. It owns in
 // unless it fails. Memory is bounded whatever the file declares, and nothing
 // is unpacked that is not asked for.
 func Open(in scan.Input, kind, display string) (scan.Input, error) {
-	head := make([]byte, HeadBytes, windowHeadBytes)
+	head := make([]byte, HeadBytes, WindowHeadBytes)
 	if n, err := in.ReadAt(head, 0); err != nil && !errors.Is(err, io.EOF) {
 		return nil, scan.ReadError(err, display)
 	} else if n > 0 && Detect(head[:n]) != kind {
 		return nil, damageError(gzip.ErrHeader, kind, display)
 	}
 	if in.Size() >= 0 && (kind == Zstd || kind == Xz) { // on a pipe, waiting for more bytes could hold back the first rows
-		n, err := in.ReadAt(head[:windowHeadBytes], 0)
+		n, err := in.ReadAt(head[:WindowHeadBytes], 0)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return nil, scan.ReadError(err, display)
 		}
-		if err := scan.ClaimMemory("decompression window", declaredWindow(kind, head[:n])); err != nil {
+		if err := ClaimWindow(kind, head[:n]); err != nil {
 			return nil, connect.WithFile(err, display)
 		}
 	}
@@ -76,7 +76,7 @@ func Reader(in io.Reader, kind string, goroutines int) (r io.Reader, stop func()
 		}
 		return z, func() { _ = z.Close() }, nil // its error is that of the last Read, told there
 	case Zstd:
-		z, err := zstd.NewReader(in, zstd.WithDecoderConcurrency(goroutines), zstd.WithDecoderMaxWindow(maxWindow), zstd.WithDecoderLowmem(true))
+		z, err := zstd.NewReader(in, zstd.WithDecoderConcurrency(goroutines), zstd.WithDecoderMaxWindow(MaxWindow), zstd.WithDecoderLowmem(true))
 		if err != nil {
 			return nil, nil, err
 		}
@@ -84,7 +84,7 @@ func Reader(in io.Reader, kind string, goroutines int) (r io.Reader, stop func()
 	case Bzip2:
 		return bzip2.NewReader(bufio.NewReaderSize(in, 64<<10)), func() {}, nil
 	case Xz:
-		z, err := xz.ReaderConfig{DictCap: maxWindow}.NewReader(bufio.NewReaderSize(in, 64<<10))
+		z, err := xz.ReaderConfig{DictCap: MaxWindow}.NewReader(bufio.NewReaderSize(in, 64<<10))
 		return z, func() {}, err
 	}
 	return nil, nil, fmt.Errorf("internal: unknown compression %q", kind)
@@ -170,7 +170,7 @@ func damageError(err error, kind, display string) error {
 	case errors.Is(err, gzip.ErrHeader), errors.Is(err, zstd.ErrMagicMismatch):
 		e.Msg, e.Hint = "is not "+name+" data, as its name says", "give it the name of what it holds"
 	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded), errors.As(err, new(*lzma.ErrDictSize)):
-		e.Msg, e.Hint = fmt.Sprintf("unpacking it would take more than %d MB of memory", maxWindow>>20), "compress it without --ultra --long"
+		e.Msg, e.Hint = fmt.Sprintf("unpacking it would take more than %d MB of memory", MaxWindow>>20), "compress it without --ultra --long"
 	default:
 		e.Msg = "its " + name + " data is damaged: " + err.Error()
 	}

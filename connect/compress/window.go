@@ -5,10 +5,17 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz/lzma"
+
+	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// windowHeadBytes is enough of a file for declaredWindow.
-const windowHeadBytes = 64
+// WindowHeadBytes is enough of a file for ClaimWindow.
+const WindowHeadBytes = 64
+
+// ClaimWindow fails if the process cannot afford to decompress data that begins with head.
+func ClaimWindow(kind string, head []byte) error {
+	return scan.ClaimMemory("decompression window", declaredWindow(kind, head))
+}
 
 // declaredWindow returns the memory that the first frame or block of a file needs for decompression,
 // or 0 if that is small or the header is not understood.
@@ -22,9 +29,9 @@ func declaredWindow(kind string, head []byte) int64 {
 		if h.SingleSegment {
 			h.WindowSize = h.FrameContentSize
 		}
-		return int64(min(h.WindowSize, maxWindow))
+		return int64(min(h.WindowSize, MaxWindow))
 	case Xz:
-		return min(xzDictionarySize(head), maxWindow)
+		return min(xzDictionarySize(head), MaxWindow)
 	}
 	return 0
 }
