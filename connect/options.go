@@ -26,9 +26,13 @@ type Options struct {
 	Null      *string      `json:"null,omitempty"`      // csv, tsv: unquoted text that also means NULL
 	Columns   types.Schema `json:"columns,omitempty"`   // types by column name; may be partial
 	OnError   string       `json:"on_error,omitempty"`  // fail (default), null or skip
-	Sheet     string       `json:"sheet,omitempty"`     // xlsx: the name of one; else the first
+	Sheet     string       `json:"sheet,omitempty"`     // xlsx: the name of one; else the first visible one
 	Member    string       `json:"member,omitempty"`    // the name of a file in a zip archive; else the only one that is a table
 	Mode      string       `json:"mode,omitempty"`      // sinks: replace (default), append or error
+
+	// EscapeFormulas makes a csv or tsv sink put an apostrophe before text that a spreadsheet would
+	// evaluate as a formula.
+	EscapeFormulas bool `json:"escape_formulas,omitempty"`
 
 	// PartitionBy has a sink write a file for each value of these columns, whose
 	// places in the path are written {name}.

@@ -20,6 +20,8 @@ type Encoder struct {
 	schema  types.Schema
 	special [256]bool // bytes that make a field need quotes
 	signs   specialBytes
+
+	escapeFormulas bool
 }
 
 // NewEncoder returns an encoder; format is csv or tsv. The options header,
@@ -32,7 +34,13 @@ func NewEncoder(format string, schema types.Schema, o connect.Options) (*Encoder
 	if d.sep == layout.None && len(schema) > 1 {
 		return nil, &connect.Error{Msg: "delimiter = '' writes a single column, and there are " + strconv.Itoa(len(schema)), Hint: "give a character"}
 	}
-	e := &Encoder{dialect: d, schema: schema}
+	if o.EscapeFormulas && len(o.Key) > 0 {
+		return nil, &connect.Error{
+			Msg:  "escape_formulas cannot be combined with key, because escaped keys would not match the new rows",
+			Hint: "keep the table without escape_formulas, and write the export from that",
+		}
+	}
+	e := &Encoder{dialect: d, schema: schema, escapeFormulas: o.EscapeFormulas}
 	for _, c := range []byte{d.sep, '\n', '\r'} {
 		e.special[c] = true
 	}
@@ -52,10 +60,14 @@ func (e *Encoder) Header(dst []byte) []byte {
 		if i > 0 {
 			dst = append(dst, e.sep)
 		}
-		if e.needsQuotes([]byte(f.Name)) && e.quoting {
-			dst = e.appendQuoted(dst, []byte(f.Name))
+		name, quote := []byte(f.Name), false
+		if e.escapeFormulas {
+			name, quote = escapeFormula(name)
+		}
+		if (quote || e.needsQuotes(name)) && e.quoting {
+			dst = e.appendQuoted(dst, name)
 		} else {
-			dst = append(dst, f.Name...)
+			dst = append(dst, name...)
 		}
 	}
 	return append(dst, '\n')
@@ -68,6 +80,8 @@ type encodedColumn struct {
 	text *vec.StringReader // of a STRING, whose bytes are the field's
 	ints []int64           // of an INT whose values never need quotes
 	bare bool              // values never need quotes
+
+	escape bool // values are user text, in which formulas are escaped
 }
 
 // Row returns the function that appends a row.
@@ -75,7 +89,9 @@ func (e *Encoder) Row(cols []arrow.Array) (func(dst []byte, i int) ([]byte, erro
 	fields := make([]encodedColumn, len(cols))
 	for c, col := range cols {
 		fields[c] = encodedColumn{col: col, null: vec.ValidityOf(col), bare: e.needsNoQuotes(e.schema[c].Type)}
-		if e.schema[c].Type.Kind == types.String {
+		kind := e.schema[c].Type.Kind
+		fields[c].escape = e.escapeFormulas && (kind == types.String || kind == types.Bytes || kind == types.Json)
+		if kind == types.String && !e.escapeFormulas {
 			r := vec.Strings(col)
 			fields[c].text = &r
 		}
@@ -111,7 +127,11 @@ func (e *Encoder) Row(cols []arrow.Array) (func(dst []byte, i int) ([]byte, erro
 				scratch = text.AppendValue(scratch[:0], f.col, i)
 				v = scratch
 			}
-			if !e.needsQuotes(v) {
+			quote := false
+			if f.escape {
+				v, quote = escapeFormula(v)
+			}
+			if (!quote || !e.quoting) && !e.needsQuotes(v) {
 				dst = append(dst, v...)
 				continue
 			}
