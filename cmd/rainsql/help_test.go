@@ -90,9 +90,9 @@ func TestCompletion(t *testing.T) {
 		want  string
 	}{
 		{[]string{"f"}, "fmt fs " + only},
-		{[]string{"--format", "j"}, "table csv tsv json jsonl markdown arrow parquet null " + only}, // the shell chooses
+		{[]string{"--format", "j"}, "table csv tsv json jsonl markdown arrow parquet xlsx null " + only}, // the shell chooses
 		{[]string{"explain", "--format", ""}, "text json dot " + only},
-		{[]string{"fs", "ls", "--format", ""}, "table csv tsv json jsonl markdown arrow parquet null " + only},
+		{[]string{"fs", "ls", "--format", ""}, "table csv tsv json jsonl markdown arrow parquet xlsx null " + only},
 		{[]string{"--progress", ""}, "auto on off " + only},
 		{[]string{"--set", "m"}, "memory_limit= :6"},
 		{[]string{"--param", ""}, only},

@@ -219,6 +219,9 @@ func (q *queryFlags) chooseFormat() error {
 		if !ok {
 			return usagef("%s: its name does not tell its format; say it: --format csv, or %s", q.out, strings.Join(formats.Names()[1:], ", "))
 		}
+		if err := formats.CheckWritableName(q.out); err != nil {
+			return usageError{err}
+		}
 		q.format = format
 		return nil
 	}

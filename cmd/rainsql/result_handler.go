@@ -50,7 +50,7 @@ func (c *commonFlags) handler(format string) *resultHandler {
 
 // Rows implements engine.Handler.
 func (h *resultHandler) Rows(schema types.Schema) (connect.Sink, error) {
-	if h.given++; h.given > 1 && (h.format == "parquet" || h.format == "arrow") {
+	if h.given++; h.given > 1 && formats.HoldsOneResult(h.format) {
 		return nil, fmt.Errorf("the script gives several results, and format %s holds one: end each pipeline with INTO", h.format)
 	}
 	var to connect.Sink

@@ -11,13 +11,12 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/connect/arrowipc"
+	"github.com/rainsql/rainsql/connect/archive"
 	"github.com/rainsql/rainsql/connect/compress"
 	"github.com/rainsql/rainsql/connect/csv"
 	"github.com/rainsql/rainsql/connect/json"
 	"github.com/rainsql/rainsql/connect/lines"
 	"github.com/rainsql/rainsql/connect/logs"
-	"github.com/rainsql/rainsql/connect/parquet"
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
@@ -47,6 +46,13 @@ func (k fileKind) String() string {
 		return k.format + "." + k.compression
 	}
 	return k.format
+}
+
+func (k fileKind) withArticle() string {
+	if k.format == "xlsx" {
+		return "an xlsx"
+	}
+	return "a " + k.format
 }
 
 // isText reports whether the format is lines of text or such, to be extended and
@@ -114,8 +120,8 @@ func chooseKind(path, display string, o connect.Options) (fileKind, error) {
 	if !slices.Contains(Names(), k.format) {
 		return k, &connect.Error{File: display, Msg: fmt.Sprintf("unknown format '%s'", o.Format), Hint: connect.Suggest(k.format, Names())}
 	}
-	if k.compression != "" && !k.isText() {
-		return k, &connect.Error{File: display, Msg: "a " + k.format + " file is not compressed as a whole", Hint: "its columns are compressed inside: leave ." + k.compression + " out"}
+	if k.compression != "" && k.compression != zipped && !k.isText() {
+		return k, &connect.Error{File: display, Msg: k.withArticle() + " file is not compressed as a whole", Hint: "its columns are compressed inside: leave ." + k.compression + " out"}
 	}
 	return k, nil
 }
@@ -167,13 +173,8 @@ func open(ctx context.Context, in scan.Input, k fileKind, display string, o conn
 			return openDownloaded(ctx, stream, k, display, o)
 		}
 	}
-	switch k.format {
-	case "parquet":
-		return parquet.Open(ctx, in, display, o)
-	case "arrow", "arrows":
-		return arrowipc.Open(ctx, in, display, o)
-	case "xlsx":
-		return openSheet(ctx, in, display, o)
+	if !k.isText() {
+		return openBinary(ctx, in, k, display, o)
 	}
 	in, err := unpack(in, k, display, o)
 	if err != nil {
@@ -194,6 +195,9 @@ func open(ctx context.Context, in scan.Input, k fileKind, display string, o conn
 	}
 	if err != nil {
 		return nil, err // not src: a nil *Source would be a Source
+	}
+	if member, ok := in.(*archive.Member); ok && member.Notice != "" {
+		src.Notices = slices.Insert(src.Notices, 0, member.Notice) // of a glob, only the first is shown
 	}
 	return src, nil
 }

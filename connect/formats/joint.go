@@ -103,7 +103,7 @@ func newFolderFile(place ParallelWritePlace, folder, display string, schema type
 	if err != nil {
 		return nil, nil, err
 	}
-	sink, err := newSink(out, enc, k, schema, o, true)
+	sink, err := newSink(out, enc, k, display, schema, o, true)
 	if err != nil {
 		return nil, nil, errors.Join(connect.WithFile(err, display), out.Abort())
 	}

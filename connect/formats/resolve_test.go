@@ -44,7 +44,7 @@ func TestFormatsOfNames(t *testing.T) {
 		{"a.csv", "", "csv"}, {"a.TAB", "", "tsv"}, {"a.csv.gz", "", "csv.gz"}, {"a.csv.GZIP", "", "csv.gz"}, {"a.csv.zstd", "", "csv.zst"}, {"a.csv.bz2", "", "csv.bz2"}, {"a.jsonl.xz", "", "jsonl.xz"}, {"a.pq", "", "parquet"},
 		{"a.feather", "", "arrow"}, {"a.arrows", "", "arrows"}, {"a.xlsm", "", "xlsx"}, {"a.log.1.gz", "text", "text.gz"}, {"https://h/a.csv?b=c.json", "", "csv"}, {"a.csv", "ndjson", "jsonl"}, {"a.csv", "TSV.GZ", "tsv.gz"}, {"a.csv.gz", "json", "json.gz"},
 		{"a", "", "shown: its name does not tell its format; say it: (format = 'csv'), or tsv, json"}, {"a.gz", "", "shown: its name does not tell its format"}, {"a.csv", "jsno", `shown: unknown format 'jsno'; did you mean "json"?`},
-		{"a.parquet.gz", "", "shown: a parquet file is not compressed as a whole; its columns are compressed inside: leave .gz out"}, {"a.xlsx.zip", "", "shown: a xlsx file is not compressed as a whole"},
+		{"a.parquet.gz", "", "shown: a parquet file is not compressed as a whole; its columns are compressed inside: leave .gz out"}, {"a.xlsx.zip", "", "xlsx.zip"},
 	} {
 		o, err := formats.ResolveOptions(c.path, "shown", connect.Options{Format: c.format})
 		if got := o.Format; err == nil && got != c.want || err != nil && !strings.HasPrefix(err.Error(), c.want) {
@@ -61,7 +61,7 @@ func TestWritableFormats(t *testing.T) {
 	line := types.Schema{{Name: "line", Type: types.STRING}}
 	for format, want := range map[string]struct{ write, extend bool }{
 		"csv": {true, true}, "tsv.gz": {true, true}, "jsonl.zst": {true, true}, "text": {true, true}, "json": {true, false}, "json.gz": {true, false}, "parquet": {true, false}, "arrow": {true, false}, "arrows": {true, false},
-		"combined": {}, "logfmt": {}, "syslog": {}, "xlsx": {}, "csv.bz2": {}, "csv.xz": {}, "csv.zip": {},
+		"combined": {}, "logfmt": {}, "syslog": {}, "xlsx": {true, false}, "csv.bz2": {}, "csv.xz": {}, "csv.zip": {},
 	} {
 		if got := formats.CanWrite(format); got != want.write {
 			t.Errorf("%s can be written: %t", format, got)

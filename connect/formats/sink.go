@@ -14,6 +14,7 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet"
 	"github.com/rainsql/rainsql/connect/scan"
 	"github.com/rainsql/rainsql/connect/write"
+	"github.com/rainsql/rainsql/connect/xlsx"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -52,7 +53,7 @@ func NewSink(place Place, path, display string, schema types.Schema, o connect.O
 			enc, fresh = lineEnder{enc}, true
 		}
 	}
-	sink, err := newSink(out, enc, k, schema, o, fresh)
+	sink, err := newSink(out, enc, k, display, schema, o, fresh)
 	if err != nil {
 		return nil, errors.Join(connect.WithFile(err, display), out.Abort())
 	}
@@ -60,12 +61,14 @@ func NewSink(place Place, path, display string, schema types.Schema, o connect.O
 }
 
 // newSink puts the format and the place together.
-func newSink(out write.Output, enc write.Encoder, k fileKind, schema types.Schema, o connect.Options, isNewFile bool) (connect.Sink, error) {
+func newSink(out write.Output, enc write.Encoder, k fileKind, display string, schema types.Schema, o connect.Options, isNewFile bool) (connect.Sink, error) {
 	switch k.format {
 	case "parquet":
 		return parquet.NewSink(out, schema, o)
 	case "arrow", "arrows":
 		return arrowipc.NewSink(out, schema, o, k.format == "arrows")
+	case "xlsx":
+		return xlsx.NewSink(out, display, schema, o)
 	}
 	if k.compression != "" {
 		packed, err := compress.Create(out, k.compression)
@@ -153,7 +156,7 @@ func NewWriter(w io.Writer, format string, schema types.Schema, o connect.Option
 			return nil, err
 		}
 	}
-	return newSink(write.StreamOutput{Writer: w}, enc, k, schema, o, true)
+	return newSink(write.StreamOutput{Writer: w}, enc, k, "", schema, o, true)
 }
 
 func newEncoder(format string, schema types.Schema, o connect.Options) (write.Encoder, error) {

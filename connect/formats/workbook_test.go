@@ -21,7 +21,7 @@ func TestSheets(t *testing.T) {
 		"xl/_rels/workbook.xml.rels", `<Relationships><Relationship Id="r1" Target="worksheets/1.xml"/><Relationship Id="r2" Target="worksheets/2.xml"/><Relationship Id="r3" Target="worksheets/3.xml"/></Relationships>`,
 		"xl/worksheets/1.xml", sheet("first"), "xl/worksheets/2.xml", sheet("second"), "xl/worksheets/3.xml", sheet("third"))
 	for name, want := range map[string]string{
-		"":      "name [[first]] [this is its first sheet; (sheet = 'Two') behind the name reads another: Two, Three]",
+		"":      "name [[first]] [read its first visible sheet, 'One'; (sheet = 'Two') after the file name reads another: Two, Three]",
 		"one":   "name [[first]] []",
 		"Three": "name [[third]] []",
 	} {

@@ -15,6 +15,7 @@ const (
 	dateOnly
 	timeOnly
 	dateAndTime
+	duration // a time whose hours do not wrap at 24, such as [h]:mm
 )
 
 // builtinDates are the styles of dates that every workbook has, some of them in East Asian versions only.
@@ -30,6 +31,7 @@ var builtinDates = func() map[int]dateKind {
 			kinds[id] = timeOnly
 		}
 	}
+	kinds[46] = duration
 	return kinds
 }()
 
@@ -37,6 +39,7 @@ var builtinDates = func() map[int]dateKind {
 func kindOfCode(code string) dateKind {
 	code, _, _ = strings.Cut(strings.ToLower(code), ";")
 	var letters strings.Builder
+	elapsed := false
 	for i := 0; i < len(code); i++ {
 		switch c := code[i]; c {
 		case '\\', '_', '*': // the next sign stands for itself
@@ -47,7 +50,7 @@ func kindOfCode(code string) dateKind {
 				end = len(code) - i - 1
 			}
 			if inner := code[i+1 : i+1+end]; c == '[' && inner != "" && strings.Trim(inner, inner[:1]) == "" && strings.ContainsAny(inner, "hms") {
-				letters.WriteString(inner) // hours beyond a day
+				elapsed = true
 			}
 			i += end + 1
 		default:
@@ -57,6 +60,8 @@ func kindOfCode(code string) dateKind {
 	text := strings.NewReplacer("am/pm", "h", "a/p", "h", "general", "").Replace(letters.String())
 	date, clock := strings.ContainsAny(text, "yd") || strings.Contains(text, "mmm"), strings.ContainsAny(text, "hs")
 	switch {
+	case elapsed:
+		return duration
 	case date && clock:
 		return dateAndTime
 	case date, strings.Contains(text, "m") && !clock:
@@ -67,8 +72,13 @@ func kindOfCode(code string) dateKind {
 	return noDate
 }
 
-// format writes a number of days as a date, a time or both. Excel takes 1900 for a leap year, so its first two months are a day off.
-func (k dateKind) format(days float64, since1904 bool) string {
+// maxClockDays separates the two uses of a time format without a date, such as h:mm. A smaller value
+// is a sum of hours, and a larger one is a timestamp whose date is not displayed.
+const maxClockDays = 366
+
+// format converts a number of days to a date, a time or both, rounded to unit. ok is false if the
+// number is out of range. Excel treats 1900 as a leap year, so its first two months are a day off.
+func (k dateKind) format(days float64, since1904 bool, unit time.Duration) (text string, ok bool) {
 	first, end := time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC), 2_958_466.0 // the year 10000
 	switch {
 	case since1904:
@@ -76,21 +86,21 @@ func (k dateKind) format(days float64, since1904 bool) string {
 	case days < 60:
 		first = first.AddDate(0, 0, 1)
 	}
+	sign := ""
+	if days < 0 && k == duration {
+		sign, days = "-", -days
+	}
 	if math.IsNaN(days) || days < 0 || days >= end {
-		return fmt.Sprint(days)
+		return "", false
 	}
 	whole := math.Floor(days)
-	ms := int64(math.Round((days - whole) * 86_400_000))
-	at := first.AddDate(0, 0, int(whole)).Add(time.Duration(ms) * time.Millisecond)
-	if k == timeOnly {
-		clock := at.Format("15:04:05.999")
-		if whole > 0 { // hours that were added up
-			clock = fmt.Sprintf("%d%s", (int64(whole)*86_400_000+ms)/3_600_000, clock[2:])
-		}
-		return clock
+	clock := time.Duration(math.Round((days-whole)*float64(24*time.Hour/unit))) * unit
+	at := first.AddDate(0, 0, int(whole)).Add(clock)
+	switch {
+	case k == duration, k == timeOnly && days < maxClockDays:
+		return fmt.Sprintf("%s%02d:%s", sign, int64(whole)*24+int64(clock/time.Hour), at.Format("04:05.999999")), true
+	case k == dateOnly && clock%(24*time.Hour) == 0:
+		return at.Format(time.DateOnly), true
 	}
-	if k == dateOnly && ms == 0 {
-		return at.Format("2006-01-02")
-	}
-	return at.Format("2006-01-02 15:04:05.999")
+	return at.Format("2006-01-02 15:04:05.999999"), true
 }

@@ -1,6 +1,9 @@
 package xlsx
 
-import "testing"
+import (
+	"testing"
+	"time"
+)
 
 // TestKindOfCode has formats of cells as Excel and LibreOffice write them.
 func TestKindOfCode(t *testing.T) {
@@ -8,7 +11,7 @@ func TestKindOfCode(t *testing.T) {
 		"General": noDate, "0.00": noDate, "#,##0 \"days\"": noDate, `0 "h"`: noDate, `0\d`: noDate, "[Red]0.00": noDate, "0;[Red]yyyy": noDate, `"yyyy`: noDate, "": noDate,
 		"[$€-407] 0.00": noDate, "[hd]0": noDate, "@": noDate, "0_m": noDate, "[]0": noDate, "[yy]0": noDate,
 		"yyyy-mm-dd": dateOnly, "DD.MM.YY": dateOnly, "mmm": dateOnly, "mm": dateOnly, "[$-409]d-mmm": dateOnly, "d;@": dateOnly, `d "of" mmmm`: dateOnly,
-		"h:mm": timeOnly, "[h]:mm:ss": timeOnly, "[mm]:ss": timeOnly, "h AM/PM": timeOnly, "mm:ss.0": timeOnly, "[ss]": timeOnly, "h A/P": timeOnly,
+		"h:mm": timeOnly, "[h]:mm:ss": duration, "[mm]:ss": duration, "h AM/PM": timeOnly, "mm:ss.0": timeOnly, "[ss]": duration, "h A/P": timeOnly,
 		"yyyy-mm-dd hh:mm": dateAndTime, "d.m. h AM/PM": dateAndTime, "mmm h": dateAndTime, `""yyyy`: dateOnly, `"x"h"y"`: timeOnly,
 	} {
 		if got := kindOfCode(code); got != want {
@@ -25,12 +28,14 @@ func TestDays(t *testing.T) {
 		from1904, from1900 string
 	}{
 		{dateOnly, 0, "1904-01-01", "1899-12-31"}, {dateOnly, 1, "1904-01-02", "1900-01-01"}, {dateOnly, 59, "1904-02-29", "1900-02-28"}, {dateOnly, 61, "1904-03-02", "1900-03-01"}, {dateOnly, 60, "1904-03-01", "1900-02-28"}, // the day that there was not
-		{dateOnly, 45_658, "2029-01-02", "2025-01-01"}, {dateOnly, 2_958_465, "2.958465e+06", "9999-12-31"}, {dateOnly, 2_958_466, "2.958466e+06", "2.958466e+06"}, {dateOnly, 2_957_003, "9999-12-31", "9995-12-30"}, {dateOnly, 2_957_004, "2.957004e+06", "9995-12-31"}, {dateOnly, -1, "-1", "-1"},
+		{dateOnly, 45_658, "2029-01-02", "2025-01-01"}, {dateOnly, 2_958_465, "", "9999-12-31"}, {dateOnly, 2_958_466, "", ""}, {dateOnly, 2_957_003, "9999-12-31", "9995-12-30"}, {dateOnly, 2_957_004, "", "9995-12-31"}, {dateOnly, -1, "", ""},
 		{dateOnly, 45_658.25, "2029-01-02 06:00:00", "2025-01-01 06:00:00"}, {dateAndTime, 45_658, "2029-01-02 00:00:00", "2025-01-01 00:00:00"}, {dateAndTime, 45_658.000_011_574_1, "2029-01-02 00:00:01", "2025-01-01 00:00:01"},
 		{timeOnly, 0, "00:00:00", "00:00:00"}, {timeOnly, 0.75, "18:00:00", "18:00:00"}, {timeOnly, 1, "24:00:00", "24:00:00"}, {timeOnly, 10.5, "252:00:00", "252:00:00"}, {timeOnly, 0.000_017_361_1, "00:00:01.5", "00:00:01.5"},
+		{timeOnly, 45_658.25, "2029-01-02 06:00:00", "2025-01-01 06:00:00"}, {timeOnly, 0.999_999_999_9, "24:00:00", "24:00:00"},
+		{duration, 1000.5, "24012:00:00", "24012:00:00"}, {duration, -0.0625, "-01:30:00", "-01:30:00"},
 	} {
 		for since1904, want := range map[bool]string{true: c.from1904, false: c.from1900} {
-			if got := c.kind.format(c.days, since1904); got != want {
+			if got, _ := c.kind.format(c.days, since1904, time.Millisecond); got != want {
 				t.Errorf("%v as %d, from 1904: %t: %s, not %s", c.days, c.kind, since1904, got, want)
 			}
 		}
@@ -51,7 +56,7 @@ func TestStylesOfDates(t *testing.T) {
 
 func TestUnescapeText(t *testing.T) {
 	for text, want := range map[string]string{
-		"": "", "plain_x": "plain_x", "a_x000A_b": "a\nb", "_x0041__x0042_": "AB", "_x005F_x0041_": "_x0041_", "_x0041": "_x0041", "_x0041B": "_x0041B", "_x00zz_": "_x00zz_", "__x0041_": "_A", "_x0041_": "A", "plain_x0041_ and_x0042_ more": "plainA andB more",
+		"": "", "plain_x": "plain_x", "a_x000A_b": "a\nb", "_x0041__x0042_": "AB", "_x005F_x0041_": "_x0041_", "_x0041": "_x0041", "_x0041B": "_x0041B", "_x00zz_": "_x00zz_", "__x0041_": "_A", "_x0041_": "A", "_xD83D__xDE00_": "😀", "plain_x0041_ and_x0042_ more": "plainA andB more",
 	} {
 		if got := unescapeText(text); got != want {
 			t.Errorf("%q is %q, want %q", text, got, want)

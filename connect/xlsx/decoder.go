@@ -7,6 +7,8 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf16"
 )
 
 // decoder reads the tokens of a part. encoding/xml has no limits of its own, so the size of a token
@@ -120,29 +122,51 @@ func (d *decoder) attribute(name string) string {
 	return ""
 }
 
-// text returns the text within an element that has begun, to its end: that of all its parts but for the hints how to read Japanese.
-func (d *decoder) text(element string) (string, error) {
-	var text strings.Builder
-	within, hint := false, false
+// content is what a cell or a shared string contains.
+type content struct {
+	value   string // of <v>
+	text    string // of all <t> runs, without phonetic guides
+	inline  bool   // there is a <t> or <is>
+	formula bool
+}
+
+// content reads the rest of an element whose start tag was the last token.
+func (d *decoder) content(element string) (c content, err error) {
+	var value, text strings.Builder
+	var into *strings.Builder
+	phonetic := false
 	for {
 		t, err := d.Token()
 		if err != nil {
-			return "", truncated(err)
+			return c, truncated(err)
 		}
 		switch t := t.(type) {
 		case xml.StartElement:
-			within, hint = t.Name.Local == "t" || t.Name.Local == "v", hint || t.Name.Local == "rPh"
+			into = nil
+			switch t.Name.Local {
+			case "v":
+				into = &value
+			case "t":
+				into, c.inline = &text, true
+			case "is":
+				c.inline = true
+			case "f":
+				c.formula = true
+			case "rPh":
+				phonetic = true
+			}
 		case xml.EndElement:
 			if t.Name.Local == element {
-				return unescapeText(text.String()), nil
+				c.value, c.text = unescapeText(value.String()), unescapeText(text.String())
+				return c, nil
 			}
-			within, hint = false, hint && t.Name.Local != "rPh"
+			into, phonetic = nil, phonetic && t.Name.Local != "rPh"
 		case xml.CharData:
-			if within && !hint {
-				if text.Len()+len(t) > maxRowBytes {
-					return "", longTextError()
+			if into != nil && !phonetic {
+				if value.Len()+text.Len()+len(t) > maxRowBytes {
+					return c, longTextError()
 				}
-				text.Write(t)
+				into.Write(t)
 			}
 		}
 	}
@@ -161,20 +185,29 @@ func unescapeText(text string) string {
 		return text
 	}
 	var out strings.Builder
-	for {
-		before, rest, found := strings.Cut(text, "_x")
-		out.WriteString(before)
-		if !found {
-			return out.String()
+	for text != "" {
+		r, ok := escapedRune(text)
+		if !ok {
+			out.WriteByte(text[0])
+			text = text[1:]
+			continue
 		}
-		if len(rest) >= 5 && rest[4] == '_' {
-			if code, err := strconv.ParseUint(rest[:4], 16, 16); err == nil {
-				out.WriteRune(rune(code))
-				text = rest[5:]
-				continue
-			}
+		text = text[escapeLength:]
+		if low, ok := escapedRune(text); ok && utf16.DecodeRune(r, low) != unicode.ReplacementChar {
+			r, text = utf16.DecodeRune(r, low), text[escapeLength:]
 		}
-		out.WriteString("_x")
-		text = rest
+		out.WriteRune(r)
 	}
+	return out.String()
+}
+
+const escapeLength = len("_xHHHH_")
+
+// escapedRune returns the UTF-16 code unit of the escape at the start of text, if there is one.
+func escapedRune(text string) (rune, bool) {
+	if len(text) < escapeLength || text[0] != '_' || text[1] != 'x' || text[6] != '_' {
+		return 0, false
+	}
+	code, err := strconv.ParseUint(text[2:6], 16, 16)
+	return rune(code), err == nil
 }

@@ -46,7 +46,7 @@ func TestLimits(t *testing.T) {
 func TestTextMayBeLongerThanATag(t *testing.T) {
 	long := strings.Repeat("x", 2<<20)
 	got, err := read(book(t, "<row><c><v>"+long+"</v></c><c><v><![CDATA[<a"+long+"]]></v></c></row>", ""), "")
-	if err != nil || got != long+",<a"+long+"\n" {
+	if err != nil || got != fmt.Sprintf("%q,%q\n", long, "<a"+long) {
 		t.Errorf("%d bytes, %v", len(got), err)
 	}
 }
@@ -64,12 +64,12 @@ func TestSharedStringsOnDisk(t *testing.T) {
 	if got, err := read(data, ""); err != nil || got != want.String() {
 		t.Errorf("%d bytes, want %d: %v", len(got), want.Len(), err)
 	}
-	sheet, _, err := xlsx.OpenSheet(t.Context(), conntest.File{Data: data}, "", "a.xlsx")
+	sheet, err := xlsx.OpenSource(t.Context(), conntest.File{Data: data}, "a.xlsx", connect.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer sheet.Close()
-	if held := sheet.HeldBytes(); held < 7<<20 || held > 9<<20 || shared.Len() < 10<<20 {
+	if held := sheet.HeldBytes; held < 7<<20 || held > 9<<20 || shared.Len() < 10<<20 {
 		t.Errorf("%d of %d bytes are in memory, want 8 MB", held, shared.Len())
 	}
 }
@@ -113,7 +113,7 @@ func TestSharedStringsCountAgainstBudget(t *testing.T) {
 func TestOpeningIsCancelled(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, _, err := xlsx.OpenSheet(ctx, conntest.File{Data: book(t, "", "")}, "", "a.xlsx"); !errors.Is(err, context.Canceled) {
+	if _, err := xlsx.OpenSource(ctx, conntest.File{Data: book(t, "", "")}, "a.xlsx", connect.Options{}); !errors.Is(err, context.Canceled) {
 		t.Errorf("got %v", err)
 	}
 }

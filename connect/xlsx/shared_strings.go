@@ -2,9 +2,11 @@ package xlsx
 
 import (
 	"bufio"
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 
 	"github.com/rainsql/rainsql/connect"
@@ -114,5 +116,35 @@ func tempFileError(err error) error {
 		Msg:  fmt.Sprintf("cannot keep its shared strings in a temporary file: %v", err),
 		Hint: "set TMPDIR to a writable directory with free space",
 		Err:  err,
+	}
+}
+
+// readShared reads the shared string table, which is optional.
+func (w *workbook) readShared(ctx context.Context) error {
+	r, err := w.open(ctx, w.sharedPart)
+	if errors.Is(err, errNoPart) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer r.Close() //nolint:errcheck // only read
+	d := newDecoder(r)
+	for {
+		name, err := d.nextStart()
+		if errors.Is(err, io.EOF) {
+			return w.shared.finish()
+		} else if err != nil {
+			return err
+		}
+		if name != "si" {
+			continue
+		}
+		c, err := d.content("si")
+		if err != nil {
+			return err
+		}
+		if err := w.shared.add(c.text); err != nil {
+			return err
+		}
 	}
 }

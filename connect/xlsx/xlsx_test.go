@@ -69,7 +69,7 @@ func TestCells(t *testing.T) {
 		{`<row/><row><c s="1"/></row>`, "", ""},
 		{`<row><c t="inlineStr"><is><rPh><t>no</t><t>no</t></rPh><t>yes</t></is></c></row>`, "", "\"yes\"\n"},
 		{`<row><c><v>1</v></c></row><row><c><v>2</v></c><c><v>3</v></c></row>`, "", "1,\n2,3\n"},
-		{`<row><c t="s"><v>0</v></c></row><row><c><v>1</v></c><c><v>2</v></c><c><v>3</v></c></row><row><c><v>4</v></c></row>`, "", "\"plain\"\n1,2,3\n4,,\n"},
+		{`<row><c t="s"><v>0</v></c></row><row><c><v>1</v></c><c><v>2</v></c><c><v>3</v></c></row><row><c><v>4</v></c></row>`, "", "\"plain\",,\n1,2,3\n4,,\n"},
 	} {
 		if got, err := read(book(t, tt.cells, tt.settings), ""); got != tt.want || err != nil {
 			t.Errorf("%s: %q, %v, want %q", tt.cells, got, err, tt.want)

@@ -17,6 +17,7 @@ import (
 var mediaTypes = map[string]string{
 	"application/x-ndjson": "jsonl", "application/jsonl": "jsonl", "application/json": "json", "text/csv": "csv", "text/tab-separated-values": "tsv",
 	"application/vnd.apache.arrow.stream": "arrows", "application/vnd.apache.parquet": "parquet",
+	"application/vnd.openxmlformats-officedocument.spreadsheetml.sheet": "xlsx",
 }
 
 // typeOf returns the media type of a format.
@@ -100,7 +101,7 @@ func chooseFormat(r *http.Request) (format string, tables bool, err error) {
 			return "arrows", format == "arrow-tables", nil // rows are to be seen as they come
 		}
 		if !formats.CanWrite(format) {
-			return "", false, &requestError{http.StatusBadRequest, fmt.Sprintf("there is no format %q: use jsonl, json, csv, tsv, arrow or parquet", secrets.Mask(format))}
+			return "", false, &requestError{http.StatusBadRequest, fmt.Sprintf("there is no format %q: use jsonl, json, csv, tsv, arrow, parquet or xlsx", secrets.Mask(format))}
 		}
 		return format, false, nil
 	}

@@ -66,9 +66,10 @@ var optionDetails = map[string]string{
 	"quote": "around the fields of csv", "escape": "makes a character of a quote in csv", "comment": "begins lines of csv that are no rows",
 	"skip": "how many lines are above the header", "encoding": "how the file writes characters", "null": "text that means NULL", "columns": "(name TYPE, …)",
 	"on_error": "what to do with what does not fit", "mode": "what to do with a file that is there",
-	"sheet": "the one of an Excel workbook that is read", "member": "the file in a zip archive that is read",
-	"roll":         "for how long, or up to which size, a continuous query gathers rows for one file: 10s, 1h, 128MB",
-	"partition_by": "columns of which each value has a file of its own, as in 'out/{country}.csv'", "timeout": "how long a batch may take, such as 30s",
+	"sheet": "the sheet of an Excel workbook", "member": "the file in a zip archive that is read",
+	"escape_formulas": "puts an apostrophe before csv text that a spreadsheet would evaluate",
+	"roll":            "for how long, or up to which size, a continuous query gathers rows for one file: 10s, 1h, 128MB",
+	"partition_by":    "columns of which each value has a file of its own, as in 'out/{country}.csv'", "timeout": "how long a batch may take, such as 30s",
 }
 
 // addOptionValues offers the values of an option.
@@ -102,7 +103,7 @@ func (c *completer) addOptionValues() {
 		texts = []string{"#"}
 	case "delimiter":
 		texts = []string{",", ";", "|", `\t`}
-	case "header":
+	case "header", "escape_formulas":
 		for _, word := range []string{"TRUE", "FALSE"} {
 			if c.matchesTyped(word) && c.want.Quote == 0 {
 				c.add(Item{Text: word, Kind: "value"})

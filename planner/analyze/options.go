@@ -32,7 +32,7 @@ var otherOptions = map[string]string{
 
 var optionNames = map[optionTarget][]string{
 	forSource: {"format", "header", "delimiter", "quote", "null", "columns", "on_error", "skip", "comment", "escape", "encoding", "sheet", "member"},
-	forSink:   {"format", "header", "delimiter", "quote", "null", "mode", "partition_by", "key", "delete", "roll"},
+	forSink:   {"format", "header", "delimiter", "quote", "null", "mode", "partition_by", "key", "delete", "roll", "sheet", "escape_formulas"},
 
 	forProgram: {"columns", "format", "header", "delimiter", "quote", "null", "on_error", "timeout"},
 }
@@ -87,12 +87,16 @@ func (a *Analyzer) bindOption(out *connect.Options, opt *ast.Option, name string
 	switch name {
 	case "format":
 		out.Format = strings.ToLower(text)
-	case "header":
+	case "header", "escape_formulas":
 		b := strings.EqualFold(text, "true")
 		if !b && !strings.EqualFold(text, "false") {
-			a.errorf(opt, "write true or false", "header = %s", text)
+			a.errorf(opt, "write true or false", "%s = %s", name, text)
 		}
-		out.Header = &b
+		if name == "header" {
+			out.Header = &b
+		} else {
+			out.EscapeFormulas = b
+		}
 	case "delimiter":
 		out.Delimiter = &text
 	case "quote":

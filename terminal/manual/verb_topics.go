@@ -96,7 +96,7 @@ var alsoOf = map[string][]string{
 	"EXPLAIN":                   {"EXPLAIN ANALYZE", "ANALYZE", "plan"},
 	"SHOW":                      {"SHOW FUNCTIONS", "SHOW SETTINGS", "SHOW FILES", "SHOW NODES", "SHOW JOBS", "SHOW TASKS"},
 	"SET":                       {"settings"},
-	"Not yet":                   {"unsupported", "kafka", "s3", "excel", "xlsx", "spreadsheet", "UPDATE", "DELETE"},
+	"Not yet":                   {"unsupported", "kafka", "s3", "UPDATE", "DELETE"},
 	"What means something else": {"googlesql", "spark", "duckdb", "pipe syntax"},
 	"Tables":                    {"create table", "insert", "insert into", "drop table", "create view", "view", "views", "copy"},
 
@@ -105,6 +105,9 @@ var alsoOf = map[string][]string{
 		"columns", "compression", "gzip", "gz", "zst", "escape", "comment", "encoding", "skip"},
 	"How a csv is written":              {"sep", "detection", "umlaut", "umlauts", "charset"},
 	"Numbers with thousands separators": {"thousands", "separators", "decimal comma"},
+	"Excel workbooks":                   {"excel", "xlsx", "spreadsheet", "sheet", "workbook"},
+	"Zip archives":                      {"zip", "archive", "member"},
+	"CSV for spreadsheets":              {"escape_formulas", "csv injection"},
 	"Logs":                              {"combined", "logfmt", "syslog", "access log", "nginx", "apache"},
 	"What is slow":                      {"slow", "performance", "speed"},
 	"Many files":                        {"pattern", "patterns", "glob", "wildcard", "*", "folder", "folders"},

@@ -24,7 +24,7 @@ func (s *Shell) format(_ context.Context, argument string) error {
 	if err := render.Check(name); err != nil {
 		return err
 	}
-	if s.out.path == "" && (name == "parquet" || name == "arrow") {
+	if s.out.path == "" && formats.HoldsOneResult(name) {
 		return fmt.Errorf(`%s is no format for a screen; lead results to a file first: \o FILE`, name)
 	}
 	s.display.Format = name
@@ -77,6 +77,9 @@ func (s *Shell) output(_ context.Context, argument string) error {
 	format, ok := formats.DetectByName(path)
 	if !ok {
 		return fmt.Errorf("%s: its name does not tell its format; end it in .csv, .jsonl, .parquet or the like", path)
+	}
+	if err := formats.CheckWritableName(path); err != nil {
+		return err
 	}
 	s.out.path, s.screenFormat, s.display.Format = path, s.display.Format, format
 	return nil

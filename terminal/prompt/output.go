@@ -21,7 +21,7 @@ func (o *output) take(v Display, run func(Display) error) error {
 	if o.used {
 		mode = connect.Append
 		switch v.Format {
-		case "parquet", "arrow", "json":
+		case "parquet", "arrow", "xlsx", "json":
 			return fmt.Errorf(`%s holds a result already, and its format one; lead the next to another file: \o FILE`, o.path)
 		}
 	}

@@ -17,7 +17,7 @@ import (
 
 // Names lists the formats of --format.
 func Names() []string {
-	return []string{"table", "csv", "tsv", "json", "jsonl", "markdown", "arrow", "parquet", "null"}
+	return []string{"table", "csv", "tsv", "json", "jsonl", "markdown", "arrow", "parquet", "xlsx", "null"}
 }
 
 // IsFile reports whether a format of the command line is one of files too.

@@ -1,0 +1,106 @@
+package xlsx
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/rainsql/rainsql/expr/text"
+)
+
+// cell is the value of a cell, as text that the CSV reader can convert.
+type cell struct {
+	text string
+	kind cellKind
+}
+
+type cellKind uint8
+
+const (
+	blankCell   cellKind = iota
+	errorCell            // such as #N/A; read as NULL
+	pendingCell          // a formula whose result is not stored; read as NULL
+	textCell
+	stringCell // text that Sink wrote for a STRING, and that is never converted
+	headerCell // a column name that Sink wrote
+	numberCell
+	floatCell // a number stored with a point or an exponent, even if it is whole
+	otherCell // a boolean, date or time
+)
+
+func (c cell) isText() bool {
+	return c.kind == textCell || c.kind == stringCell || c.kind == headerCell
+}
+
+// cellOf interprets the content of a cell by its t and s attributes.
+func (w *workbook) cellOf(cellType string, style int, c content) (cell, error) {
+	textKind := textCell
+	if w.ours && style == textStyle {
+		textKind = stringCell
+	} else if w.ours && style == headerStyle {
+		textKind = headerCell
+	}
+	switch {
+	case c.inline && (cellType == "inlineStr" || c.value == ""): // some writers add a <v> that differs
+		c.value, cellType = c.text, "str"
+	case cellType != "str" && cellType != "inlineStr":
+		c.value = strings.TrimSpace(c.value)
+	}
+	switch {
+	case cellType == "e":
+		return cell{kind: errorCell}, nil
+	case c.value == "" && c.formula && cellType != "str": // with "str", the result is an empty string
+		return cell{kind: pendingCell}, nil
+	case c.value == "":
+		return cell{}, nil
+	}
+	switch cellType {
+	case "s":
+		i, err := strconv.Atoi(c.value)
+		if err != nil || i < 0 || i >= w.shared.count {
+			return cell{}, fmt.Errorf("there is no text number %q", c.value)
+		}
+		shared, err := w.shared.at(i)
+		return cell{shared, textKind}, err
+	case "str", "inlineStr":
+		return cell{c.value, textKind}, nil
+	case "b":
+		if v, ok := text.ParseBoolLoose([]byte(c.value)); ok {
+			return cell{strconv.FormatBool(v), otherCell}, nil
+		}
+		return cell{c.value, textCell}, nil
+	case "d": // ISO 8601
+		if strings.Trim(c.value, "0123456789+-:.TZ") != "" {
+			return cell{c.value, textCell}, nil
+		}
+		return cell{strings.TrimSuffix(strings.TrimPrefix(c.value, "T"), "T00:00:00"), otherCell}, nil
+	}
+	return w.numberOf(c.value, style), nil
+}
+
+// numberOf converts a stored number to a date if its style is one, and otherwise to its shortest
+// form: Excel stores 1.1 as 1.1000000000000001.
+func (w *workbook) numberOf(stored string, style int) cell {
+	v, ok := text.ParseFloat([]byte(stored))
+	if !ok {
+		return cell{stored, textCell}
+	}
+	if style >= 0 && style < len(w.dates) && w.dates[style] != noDate {
+		unit := time.Millisecond // Excel's precision; further digits are rounding noise
+		if w.ours && v < maxMicrosecondDays {
+			unit = time.Microsecond
+		}
+		if date, ok := w.dates[style].format(v, w.from1904, unit); ok {
+			return cell{date, otherCell}
+		}
+	}
+	switch {
+	case text.IsWhole([]byte(stored)): // it may have more digits than a float64
+		return cell{stored, numberCell}
+	case v == math.Trunc(v) && math.Abs(v) < 1<<53:
+		return cell{strconv.FormatInt(int64(v), 10), floatCell}
+	}
+	return cell{string(text.AppendFloat(nil, v)), floatCell}
+}

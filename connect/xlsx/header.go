@@ -1,0 +1,97 @@
+package xlsx
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/csv/layout"
+)
+
+// findHeader finds the titles and the header in the first rows, by the same rules as in a CSV file.
+func (t *table) findHeader(head []row, o connect.Options, ours bool) {
+	if t.columns.width() == 0 {
+		return
+	}
+	quote, none := byte('"'), byte(0)
+	given := layout.GivenLayout{
+		Delimiter: ',', Usual: ',', Quote: &quote, Escape: &none, Comment: &none,
+		Skip: -1, Header: o.Header, Names: len(o.Columns),
+	}
+	if o.Skip != nil || ours {
+		given.Skip = t.above
+	}
+	if ours && o.Header == nil {
+		given.Header = new(head[0].cell(0).kind == headerCell)
+	}
+	lines := t.headText(head, given.Skip < 0)
+	l, _ := layout.Detect(lines, true, given)
+	if l.Width != t.columns.width() { // the short lines are not titles
+		lines = t.headText(head, false)
+		l, _ = layout.Detect(lines, true, given)
+	}
+	first := slices.IndexFunc(head, func(r row) bool { return r.number > l.Above })
+	if first < 0 {
+		return
+	}
+	if !l.Header && given.Header == nil && t.isCertainHeader(head[first], head[first+1:]) {
+		given.Header = new(true)
+		if again, _ := layout.Detect(lines, true, given); again.Above == l.Above {
+			l = again
+		}
+	}
+	t.above, t.notices = l.Above, l.Notices
+	if l.Header {
+		t.above = head[first].number
+		t.names = make([]string, t.columns.width())
+		for i := range t.names {
+			t.names[i] = head[first].cell(t.columns.from + i).text
+		}
+	}
+}
+
+// isCertainHeader reports whether the kinds of the cells identify a row as the header, even if its
+// names look like numbers: it is all text, above a column that has values and no text.
+func (t *table) isCertainHeader(r row, below []row) bool {
+	certain := false
+	for column := t.columns.from; column < t.columns.to; column++ {
+		if !r.cell(column).isText() {
+			return false
+		}
+		hasText := slices.ContainsFunc(below, func(r row) bool { return r.cell(column).isText() })
+		certain = certain || !hasText && slices.ContainsFunc(below, func(r row) bool { return r.cell(column).text != "" })
+	}
+	return certain
+}
+
+// headText returns the first rows as CSV, each on the line that has its number. With shortTitles,
+// leading rows that have only their first cell are not padded, which marks them as titles.
+func (t *table) headText(head []row, shortTitles bool) (lines []byte) {
+	shortTitles = shortTitles && t.columns.width() > 2
+	line := 0
+	for i, r := range head {
+		if i >= 2 && len(lines) > line+maxHeadBytes {
+			break
+		}
+		lines = append(lines, bytes.Repeat([]byte{'\n'}, r.number-line-1)...)
+		line = r.number
+		end := t.columns.to
+		if shortTitles = shortTitles && len(r.cells) == t.columns.from+1; shortTitles {
+			end = len(r.cells)
+		}
+		for column := t.columns.from; column < end; column++ {
+			if column > t.columns.from {
+				lines = append(lines, ',')
+			}
+			c := r.cell(column)
+			c.text = strings.ToValidUTF8(c.text[:min(len(c.text), maxGuessedBytes)], "")
+			if end-t.columns.from == 1 && c.text == "" { // or the row would be a blank line
+				c.kind = textCell
+			}
+			lines = appendField(lines, c, " ")
+		}
+		lines = append(lines, '\n')
+	}
+	return lines
+}

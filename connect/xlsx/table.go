@@ -1,0 +1,189 @@
+package xlsx
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strconv"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/csv"
+	"github.com/rainsql/rainsql/connect/infer"
+	"github.com/rainsql/rainsql/connect/scan"
+	"github.com/rainsql/rainsql/expr/text"
+)
+
+const (
+	// The first rows are kept until the width of the table is known, to find the header in them.
+	maxHeadRows  = 1000
+	maxHeadBytes = 1 << 20
+	cellBytes    = 24
+
+	// maxGuessedBytes bounds the text that detection looks at, and of which a guess keeps copies.
+	// A longer cell is no number or date.
+	maxGuessedBytes = 256
+)
+
+// table is what the first pass finds out about a sheet.
+type table struct {
+	columns   columnRange // that have values
+	above     int         // number of the last row that is not data: a title or the header
+	names     []string    // nil: there is no header
+	guesses   []infer.ColumnGuess
+	notices   []string
+	emptyHint string
+
+	null            string      // the option
+	nullColumns     columnRange // that have cells which are read as NULL
+	errors, pending cellCount
+}
+
+// columnRange is a half-open range of columns. The zero value is empty.
+type columnRange struct{ from, to int }
+
+func (r *columnRange) add(column int) {
+	if r.to == 0 {
+		r.from = column
+	}
+	r.from, r.to = min(r.from, column), max(r.to, column+1)
+}
+
+func (r columnRange) width() int { return r.to - r.from }
+
+// cellCount counts cells and remembers the topmost one.
+type cellCount struct{ n, row, column int }
+
+func (c *cellCount) add(row, column int) {
+	if c.n++; c.n == 1 || row < c.row {
+		c.row, c.column = row, column
+	}
+}
+
+func (c cellCount) String() string {
+	first := columnName(c.column) + strconv.Itoa(c.row)
+	if c.n == 1 {
+		return "cell " + first
+	}
+	return fmt.Sprintf("%d cells, starting at %s", c.n, first)
+}
+
+// findTable reads a whole sheet. The dimension that a sheet declares is of no use: it includes empty
+// cells that have a style, and many writers get it wrong.
+func (w *workbook) findTable(ctx context.Context, part string, o connect.Options) (*table, error) {
+	rows, err := w.newRows(ctx, part)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.close() //nolint:errcheck // only read
+	t := &table{}
+	if o.Skip != nil {
+		t.above = *o.Skip
+	}
+	if o.Null != nil {
+		t.null = *o.Null
+	}
+	var head []row
+	for headBytes := 0; ; {
+		r, err := rows.next()
+		if errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			return nil, err
+		}
+		if r.number <= t.above {
+			continue
+		}
+		bytes := t.measure(r)
+		if len(head) < 2 || len(head) < maxHeadRows && headBytes < maxHeadBytes {
+			head, headBytes = append(head, row{r.number, slices.Clone(r.cells)}), headBytes+bytes
+		} else {
+			t.addRow(r)
+		}
+	}
+	if t.columns.width() == 0 {
+		t.columns = t.nullColumns
+	}
+	if w.ours && t.columns.width() > 0 {
+		t.columns.from = 0
+	}
+	if err := scan.ClaimColumns(t.columns.width()); err != nil {
+		return nil, err
+	}
+	t.findHeader(head, o, w.ours)
+	t.addHead(head)
+	return t, nil
+}
+
+// measure extends the table to the cells of a row, and returns the memory that the row takes.
+func (t *table) measure(r row) (bytes int) {
+	for column, c := range r.cells {
+		bytes += cellBytes + len(c.text)
+		if c.text != "" {
+			t.columns.add(column)
+		} else if c.kind != blankCell {
+			t.nullColumns.add(column)
+		}
+	}
+	return bytes
+}
+
+// addHead adds the data rows of the head. The later rows were added first, so the guesses are merged
+// in the order of the sheet.
+func (t *table) addHead(head []row) {
+	later := t.guesses
+	t.guesses = make([]infer.ColumnGuess, max(t.columns.to, len(later)))
+	for _, r := range head {
+		if r.number > t.above {
+			t.addRow(r)
+		}
+	}
+	for column, g := range later {
+		t.guesses[column].Merge(g)
+	}
+}
+
+// addRow adds the cells of a data row to the guesses.
+func (t *table) addRow(r row) {
+	if missing := len(r.cells) - len(t.guesses); missing > 0 {
+		t.guesses = append(t.guesses, make([]infer.ColumnGuess, missing)...)
+	}
+	for column, c := range r.cells {
+		switch g := &t.guesses[column]; {
+		case c.kind == blankCell:
+		case c.kind == errorCell:
+			t.errors.add(r.number, column)
+		case c.kind == pendingCell:
+			t.pending.add(r.number, column)
+		case c.kind == stringCell, c.kind == headerCell, len(c.text) > maxGuessedBytes:
+			g.AddString()
+		case c.text == "":
+			g.AddBlank()
+		case c.text == t.null:
+		case c.kind == textCell:
+			g.AddTextCell([]byte(c.text))
+		case c.kind == floatCell && text.IsWhole([]byte(c.text)):
+			g.AddNumberCell([]byte("0.0")) // any FLOAT
+		case c.kind == otherCell:
+			g.Add([]byte(c.text))
+		default:
+			g.AddNumberCell([]byte(c.text))
+		}
+	}
+}
+
+func (t *table) describe() csv.KnownTable {
+	notices := t.notices
+	if t.errors.n > 0 {
+		notices = append(notices, fmt.Sprintf("errors such as #N/A or #DIV/0! are read as NULL: %s", t.errors))
+	}
+	if t.pending.n > 0 {
+		notices = append(notices, fmt.Sprintf("formulas that have no stored value are read as NULL: %s; "+
+			"open and save the file in a spreadsheet program to compute them", t.pending))
+	}
+	return csv.KnownTable{
+		Names: t.names, Guesses: t.guesses[t.columns.from:t.columns.to], Notices: notices,
+		EmptyHint: t.emptyHint, Unescape: unescapeField,
+	}
+}
