@@ -92,25 +92,14 @@ func openUnknownFormat(
 	if in, o.Format, err = formats.OpenPackedFile(in, there, display, o); err != nil {
 		return o, nil, err
 	}
-	var head []byte
-	for lines := 0; lines < 2 && len(head) < maxSniffedBytes && o.Format == ""; {
-		var next [1]byte
-		if n, _ := in.ReadAt(next[:], int64(len(head))); n == 0 {
-			break // the code that reads the rows reports an error
-		}
-		if head = append(head, next[0]); next[0] == '\n' {
-			lines++
-		}
-		if o.Format = formats.DetectBinary(head); o.Format != "" {
-			break
-		}
-	}
 	if o.Format == "" {
-		detected, _ := formats.DetectByContent(head)
-		o.Format = labels.chooseFormat(detected, head)
-	}
-	if len(head) == 0 && o.Format == "" {
-		o.Format = "jsonl" // without rows it has the columns that the query names
+		detected, head := sniffFormat(in)
+		if o.Format = detected; formats.DetectBinary(head) == "" {
+			o.Format = labels.chooseFormat(detected, head)
+		}
+		if len(head) == 0 && o.Format == "" {
+			o.Format = "jsonl" // without rows it has the columns that the query names
+		}
 	}
 	resolved, err := formats.ResolveOptions(there, path, o)
 	if err != nil {
@@ -124,6 +113,24 @@ func openUnknownFormat(
 		return o, nil, errors.Join(err, in.Close())
 	}
 	return resolved, src, nil
+}
+
+// sniffFormat returns the format that the first lines of an input suggest, and those lines.
+func sniffFormat(in scan.Input) (format string, head []byte) {
+	for lines := 0; lines < 2 && len(head) < maxSniffedBytes; {
+		var next [1]byte
+		if n, _ := in.ReadAt(next[:], int64(len(head))); n == 0 {
+			break // the code that reads the rows reports an error
+		}
+		if head = append(head, next[0]); next[0] == '\n' {
+			lines++
+		}
+		if format = formats.DetectBinary(head); format != "" {
+			return format, head
+		}
+	}
+	format, _ = formats.DetectByContent(head)
+	return format, head
 }
 
 // maxSniffedBytes is how many bytes of a pipe are looked at for its format.
@@ -151,6 +158,7 @@ func openFileRanges(ctx context.Context, p Place, path string, o connect.Options
 
 // openPattern opens the files of a pattern as one table.
 func openPattern(ctx context.Context, p Place, pattern string, o connect.Options) (connect.Options, connect.Source, error) {
+	unprepared := p // opening a file twice would disturb the snapshot or the prefetching
 	p, names, end, err := matchFiles(p, pattern)
 	if err != nil {
 		return o, nil, err
@@ -160,7 +168,7 @@ func openPattern(ctx context.Context, p Place, pattern string, o connect.Options
 	}
 	schema := o.KnownColumns
 	o.KnownColumns = nil // the table's columns need not be those of its first file
-	if o, err = resolveCommonFormat(pattern, names, o); err != nil {
+	if o, err = resolveCommonFormat(ctx, unprepared, pattern, names, o); err != nil {
 		return o, nil, errors.Join(err, end())
 	}
 	open := func(ctx context.Context, name string, o connect.Options) (connect.Source, error) {
@@ -234,23 +242,63 @@ func matchFiles(p Place, pattern string) (ready Place, names []string, end func(
 
 // resolveCommonFormat decides the one format of many files: said, or told by the
 // pattern, or by the files, which must then agree.
-func resolveCommonFormat(pattern string, names []string, o connect.Options) (connect.Options, error) {
+func resolveCommonFormat(ctx context.Context, p Place, pattern string, names []string, o connect.Options) (connect.Options, error) {
 	if _, ok := formats.DetectByName(pattern); ok || o.Format != "" {
 		return formats.ResolveOptions(pattern, pattern, o)
 	}
-	resolved, err := formats.ResolveOptions(names[0], names[0], o)
-	if err != nil {
-		return o, err
-	}
-	for _, name := range names[1:] {
-		other, err := formats.ResolveOptions(name, name, o)
-		if err != nil {
+	policy, _ := o.ErrorPolicy() // opening the files reports an invalid one
+	var resolved connect.Options
+	var first string
+	var skipped error
+	for _, name := range names {
+		if ctx.Err() != nil {
+			return o, context.Cause(ctx)
+		}
+		other := o
+		var err error
+		if _, named := formats.DetectByName(name); !named && formats.IsPacked(name) {
+			other.Format, err = compressedFormat(p, name, o)
+			if errors.Is(err, connect.ErrEmpty) || err != nil && policy == connect.SkipRows {
+				skipped = err // reported when the file is opened
+				continue
+			} else if err != nil {
+				return o, err
+			}
+		}
+		switch other, err = formats.ResolveOptions(name, name, other); {
+		case err != nil:
 			return o, err
+		case first == "":
+			resolved, first = other, name
+		case formats.WithoutCompression(other.Format) != formats.WithoutCompression(resolved.Format):
+			return o, &connect.Error{File: name, Msg: fmt.Sprintf("is %s and %s is %s", other.Format, first, resolved.Format), Hint: "a pattern reads files of one format: make it narrower, or say (format = '…')"}
 		}
-		if formats.WithoutCompression(other.Format) != formats.WithoutCompression(resolved.Format) {
-			return o, &connect.Error{File: name, Msg: fmt.Sprintf("is %s and %s is %s", other.Format, names[0], resolved.Format), Hint: "a pattern reads files of one format: make it narrower, or say (format = '…')"}
-		}
+	}
+	if first == "" {
+		return o, skipped
 	}
 	resolved.Format = formats.WithoutCompression(resolved.Format) // each name tells its own compression
 	return resolved, nil
+}
+
+// compressedFormat returns the format of the content of a file such as data.zip or data.gz.
+func compressedFormat(p Place, name string, o connect.Options) (format string, err error) {
+	there, err := p.Resolve(name)
+	if err != nil {
+		return "", err
+	}
+	in, err := p.Open(there, name)
+	if err != nil {
+		return "", err
+	}
+	if in, format, err = formats.OpenPackedFile(in, there, secrets.Mask(name), o); err != nil {
+		return "", err
+	}
+	if format == "" {
+		var empty bool
+		if format, empty = sniffFormat(in); empty {
+			err = &connect.Error{File: name, Msg: "is empty", Hint: "set its format: (format = '…')", Err: connect.ErrEmpty}
+		}
+	}
+	return format, errors.Join(err, in.Close())
 }
