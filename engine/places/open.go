@@ -295,8 +295,8 @@ func compressedFormat(p Place, name string, o connect.Options) (format string, e
 		return "", err
 	}
 	if format == "" {
-		var empty bool
-		if format, empty = sniffFormat(in); empty {
+		var head []byte
+		if format, head = sniffFormat(in); len(head) == 0 {
 			err = &connect.Error{File: name, Msg: "is empty", Hint: "set its format: (format = '…')", Err: connect.ErrEmpty}
 		}
 	}
