@@ -69,10 +69,10 @@ func (g *ColumnGuess) storedTextAdvice() *ParsingAdvice {
 	untyped := *g
 	untyped.typed = 0
 	t, holds, column := untyped.Type(), "numbers stored as text", itself
-	switch {
-	case t.Kind == types.String:
+	if t.Kind == types.String {
 		return nil
-	case t.Kind == types.Bool:
+	}
+	if t.Kind == types.Bool {
 		holds = "booleans stored as text"
 	}
 	if g.blank {

@@ -31,6 +31,13 @@ func (t *table) findHeader(head []row, o connect.Options, ours bool) {
 		lines = t.headText(head, false)
 		l, _ = layout.Detect(lines, true, given)
 	}
+	hasError := func(r row) bool {
+		return r.number <= l.Above && slices.ContainsFunc(r.cells, func(c cell) bool { return c.kind == errorCell })
+	}
+	if len(head) > 1 && slices.ContainsFunc(head[1:], hasError) { // rows of errors look empty, but they are data
+		given.Skip, lines = t.above, t.headText(head, false)
+		l, _ = layout.Detect(lines, true, given)
+	}
 	first := slices.IndexFunc(head, func(r row) bool { return r.number > l.Above })
 	if first < 0 {
 		return

@@ -8,6 +8,7 @@ import (
 	"io"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
 
@@ -84,8 +85,8 @@ type packageWriter struct {
 }
 
 func (p *packageWriter) create(name string) (err error) {
-	const firstDay = 1<<5 | 1 // 1980-01-01 in MS-DOS format: equal rows give equal files
-	p.part, err = p.zip.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate, ModifiedDate: firstDay})
+	modified := time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC) // fixed, so that equal rows give equal files
+	p.part, err = p.zip.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate, Modified: modified})
 	return err
 }
 

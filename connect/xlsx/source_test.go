@@ -101,6 +101,10 @@ func TestTables(t *testing.T) {
 		"skip counts blank rows": {
 			cells: grid("'Report|'a|'b|'c", "", "", "|'id|'paid", "|1|10"), options: connect.Options{Skip: new(3)}, want: "id INT, paid INT; 5: 1|10",
 		},
+		"rows of errors are not titles": {
+			cells: grid("'a|'b", "#N/A|#N/A", "", "'x|'y|'z", "1|2|3"), want: "a STRING, b STRING, column2 STRING; 2: ∅|∅|∅; 4: x|y|z; 5: 1|2|3",
+			options: connect.Options{Header: new(true)},
+		},
 		"newlines in cells": {
 			cells: grid("'a\nb|'n", "'x\n\"y\"\n|1", "", "'z|2"), want: "a\nb STRING, n INT; 2: x\n\"y\"\n|1; 4: z|2",
 		},

@@ -74,6 +74,7 @@ func TestPaddedTitles(t *testing.T) {
 		",,\nid,name,kg\n1,Ann,5\n":                           {1, 0},
 		"Shop,North,\n,,\nid,name,kg\n1,Ann,5\n":              {2, 0},
 		"Report,,\nland,2024,2025\nDE,5,6\nFR,7,8\n":          {1, 0},
+		"a,b,\n1,2,\n3,4,\n,,\nid,name,kg\n1,Ann,5\n":         {0, 4},
 		"control,,fire,\nX,Y,X,Y\n1,2,3,4\n":                  {0, 1},
 		"name,,\nAnn,Ulm,n/a\nBob,Bonn,5\nCy,Jena,6\n":        {0, 1},
 		"name,,\nAnna,Ulm,DE\nBert,Bonn,DE\n":                 {0, 0},

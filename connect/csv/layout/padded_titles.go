@@ -40,6 +40,8 @@ func (l *Layout) findPaddedTitles(rows []numberedRow) (titles int, certain bool)
 		sparse := 2*widest <= width
 		switch {
 		case !sparse && !separated:
+		case i > 2 && rows[0].countFilledFields() > 1 && namesTypedColumns(rows[0], rows[1:i]):
+			return i, false // the rows above are a table of their own
 		case hasTypedColumn(below):
 			groups := widest > 1 && !separated && !hasDistinctNames(r) // the names are ambiguous without the row above
 			return i, namesTypedColumns(r, below) && !groups && (sparse || widest < n)
