@@ -51,7 +51,7 @@ func TestAnswers(t *testing.T) {
 		{"SELECT 1 AS x WHERE false", "?format=csv", "", 200, "text/csv", "x\n"},
 		{"FROM './a.csv' INTO 'b.csv'", "", "", 200, "application/json", `{"notices":["wrote 2 rows to b.csv in the file store: 'rainsql fs get b.csv .' copies it here"]}` + "\n"},
 		{"FROM './a.csv'\nFILTER m > 1", "", "", 400, "application/json", `{"error":"no column \"m\" in a.csv","line":2,"column":8,"hint":"there are: n, s","text":`},
-		{"FROM './a.csv'", "?format=ods", "", 400, "application/json", `{"error":"there is no format \"ods\"`},
+		{"FROM './a.csv'", "?format=syslog", "", 400, "application/json", `{"error":"there is no format \"syslog\"`},
 		{"FROM './a.csv'; FROM './a.csv'", "", "", 0, "", ""}, // it breaks off
 		{" ", "", "", 400, "application/json", `{"error":"there is no query in the request`},
 		{"FROM stdin", "", "", 400, "application/json", `{"error":"standard input`},
