@@ -25,10 +25,13 @@ func (cat *catalog) TablesOfName(ctx context.Context, name string) ([]string, er
 	return cat.findTables(ctx, name, []string{name}, func(s string) bool { return s == name })
 }
 
-// TablesOfNameInAnyCase implements analyze.CaseInsensitiveCatalog.
+// TablesOfNameInAnyCase implements analyze.Catalog.
 func (cat *catalog) TablesOfNameInAnyCase(ctx context.Context, name string) ([]string, error) {
 	return cat.findTables(ctx, name, globsInAnyCase(name), func(s string) bool { return strings.EqualFold(s, name) })
 }
+
+// ReadsLocalFiles implements analyze.Catalog.
+func (cat *catalog) ReadsLocalFiles() bool { return !cat.opener.Store.Remote }
 
 // globsInAnyCase returns globs that together match a name in any case. Each starts with a literal
 // character, so that the store need not list all of its files.

@@ -30,6 +30,10 @@ type Catalog interface {
 	Follow(ctx context.Context, path string, o connect.Options) (*Table, error)
 	// TablesOfName returns the paths that a name without quotes may mean: files, or folders of files, that have it but for their ending.
 	TablesOfName(ctx context.Context, name string) ([]string, error)
+	// TablesOfNameInAnyCase is TablesOfName that ignores case.
+	TablesOfNameInAnyCase(ctx context.Context, name string) ([]string, error)
+	// ReadsLocalFiles reports whether queries run on this machine, so that they can read its files.
+	ReadsLocalFiles() bool
 	// ReadView returns the text of a view in the file store.
 	ReadView(ctx context.Context, path string) (string, error)
 	// CheckTarget checks that path can be written as asked, and completes the

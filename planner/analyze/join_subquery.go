@@ -29,11 +29,13 @@ func (s *joinSides) attach(a *Analyzer, at ast.Node, in boundSubquery, j *logica
 	for _, c := range in.used {
 		reads = append(reads, c.ID)
 	}
-	for _, k := range j.Keys {
-		reads = append(reads, slices.DeleteFunc(expr.Columns(k.Left), a.isOuterColumn)...)
+	for _, e := range logical.Exprs(j) { // the left operand of IN
+		reads = append(reads, slices.DeleteFunc(expr.Columns(e), func(id int) bool {
+			return a.isOuterColumn(id) || hasColumn(in.table.node, id)
+		})...)
 	}
 	for _, side := range []*logical.Node{&s.join.Left, &s.join.Right} {
-		if !slices.ContainsFunc(reads, func(id int) bool { return !logical.ReadsOnly(&expr.Column{ID: id}, *side) }) {
+		if !slices.ContainsFunc(reads, func(id int) bool { return !hasColumn(*side, id) }) {
 			t := &boundTable{node: *side}
 			ok := a.attachSubquery(at, t, in, j)
 			*side = t.node
@@ -56,6 +58,8 @@ func (s *joinSides) attach(a *Analyzer, at ast.Node, in boundSubquery, j *logica
 	s.after = append(s.after, func(t *boundTable) bool { return a.attachSubquery(at, t, in, j) })
 	return true
 }
+
+func hasColumn(n logical.Node, id int) bool { return logical.ReadsOnly(&expr.Column{ID: id}, n) }
 
 // deferCondition takes a condition that can only be checked after the join. s may be nil.
 func (s *joinSides) deferCondition(cond expr.Expr) bool {

@@ -1,7 +1,6 @@
 package analyze
 
 import (
-	"context"
 	"errors"
 	"io/fs"
 	"path"
@@ -14,11 +13,6 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// CaseInsensitiveCatalog is a Catalog that can find a table whose name differs in case.
-type CaseInsensitiveCatalog interface {
-	TablesOfNameInAnyCase(ctx context.Context, name string) ([]string, error)
-}
-
 // tableOfName finds the file or folder that a name without quotes means. ok is false after an error.
 func (a *Analyzer) tableOfName(n *ast.Name) (file string, found, ok bool) {
 	for p := range a.written {
@@ -27,8 +21,8 @@ func (a *Analyzer) tableOfName(n *ast.Name) (file string, found, ok bool) {
 		}
 	}
 	paths, err := a.catalog.TablesOfName(a.ctx, n.Text)
-	if finder, ok := a.catalog.(CaseInsensitiveCatalog); ok && err == nil && len(paths) == 0 && !n.Quoted {
-		paths, err = finder.TablesOfNameInAnyCase(a.ctx, n.Text)
+	if err == nil && len(paths) == 0 && !n.Quoted {
+		paths, err = a.catalog.TablesOfNameInAnyCase(a.ctx, n.Text)
 	}
 	switch {
 	case err != nil:

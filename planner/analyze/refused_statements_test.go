@@ -33,6 +33,12 @@ func (c clusterCatalog) Follow(ctx context.Context, path string, o connect.Optio
 	return c.Table(ctx, path, o)
 }
 
+func (clusterCatalog) TablesOfNameInAnyCase(context.Context, string) ([]string, error) {
+	return nil, nil
+}
+
+func (clusterCatalog) ReadsLocalFiles() bool { return false }
+
 func (clusterCatalog) TablesOfName(_ context.Context, name string) ([]string, error) {
 	file, ok := map[string]string{"stored": "stored.csv", "folder": "folder/*.csv", "here": "./here.csv"}[name]
 	if !ok && views[name] != "" {

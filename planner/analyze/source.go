@@ -128,23 +128,29 @@ func (a *Analyzer) bindFile(s *ast.Source) *boundTable {
 	if len(a.diags.List) > before {
 		return unknownTable()
 	}
-	if !s.Follow && a.isOnlyInCurrentDirectory(p, o) {
-		p = "./" + p
+	if connect.IsStored(p) && !s.Follow && !a.readsWrittenFiles(p) {
+		switch _, err := a.catalog.Table(a.ctx, p, o); {
+		case errors.Is(err, fs.ErrNotExist) && a.existsInCurrentDirectory(p, o):
+			p = "./" + p
+		case err != nil:
+			a.reportFileError(s.Path, err)
+			return unknownTable()
+		}
 	}
 	return a.bindFiles(s, s.Path, p, o)
 }
 
-// isOnlyInCurrentDirectory reports whether a path of the store matches nothing there, but does as a local
-// path. Like a bare name, it then means the local file, unless the session has a cluster.
-func (a *Analyzer) isOnlyInCurrentDirectory(p string, o connect.Options) bool {
-	if !connect.IsStored(p) || a.readsWrittenFiles(p) {
+// existsInCurrentDirectory reports whether a path that the store lacks matches local files. Like a bare
+// name, it then means those, unless the session has a cluster.
+func (a *Analyzer) existsInCurrentDirectory(p string, o connect.Options) bool {
+	if !a.catalog.ReadsLocalFiles() {
 		return false
 	}
-	isMissing := func(p string) bool {
-		_, err := a.catalog.Table(a.ctx, p, o)
-		return errors.Is(err, fs.ErrNotExist)
+	if a.readsWrittenFiles("./" + p) {
+		return true
 	}
-	return isMissing(p) && !a.catalog.HasCluster() && (a.readsWrittenFiles("./"+p) || !isMissing("./"+p))
+	_, err := a.catalog.Table(a.ctx, "./"+p, o)
+	return !errors.Is(err, fs.ErrNotExist)
 }
 
 // readsWrittenFiles reports whether a path can match a file that an earlier statement writes.

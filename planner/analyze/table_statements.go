@@ -53,15 +53,17 @@ func (a *Analyzer) bindCreateTable(p *ast.Pipeline, into *ast.Into) Statement {
 // case, that file is meant: a second one would hide the first from some queries only.
 func (a *Analyzer) existingSpelling(n *ast.Name, extension string) string {
 	wanted := n.Text + extension
-	finder, ok := a.catalog.(CaseInsensitiveCatalog)
-	if n.Quoted || !ok || a.written[wanted] {
+	if n.Quoted || a.written[wanted] {
 		return wanted
 	}
 	if a.hasDropped {
 		a.defers = true
 		return wanted
 	}
-	paths, _ := finder.TablesOfNameInAnyCase(a.ctx, n.Text) // writing the file reports a failure of the store
+	paths, err := a.catalog.TablesOfNameInAnyCase(a.ctx, n.Text)
+	if err != nil {
+		a.reportFileError(n, err)
+	}
 	for p := range a.written {
 		paths = append(paths, p)
 	}

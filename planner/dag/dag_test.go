@@ -48,6 +48,10 @@ func (catalog) HasCluster() bool { return false }
 
 func (catalog) ReadView(context.Context, string) (string, error) { return "", nil }
 
+func (catalog) TablesOfNameInAnyCase(context.Context, string) ([]string, error) { return nil, nil }
+
+func (catalog) ReadsLocalFiles() bool { return false }
+
 func (catalog) TablesOfName(context.Context, string) ([]string, error) { return nil, nil }
 
 func (catalog) SystemTableFiles(string) (string, connect.Options, bool) {
