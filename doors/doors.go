@@ -90,7 +90,7 @@ func IsDenied(err error) bool {
 // IsOverloaded reports whether a request failed because the server is out of memory or connections,
 // so that a later retry may succeed.
 func IsOverloaded(err error) bool {
-	return errors.Is(err, connlimit.ErrTooMany) || err != nil && strings.Contains(err.Error(), op.ServerExhaustedPrefix)
+	return errors.Is(err, connlimit.ErrTooMany) || err != nil && strings.Contains(err.Error(), op.ServerExhaustedPrefix+" (--memory")
 }
 
 // TLS is the encryption of a port.

@@ -168,8 +168,8 @@ func (c *cursor) selectWithoutFrom(isOperand bool) ast.Verb {
 
 var selectClauseWords = []string{"WHERE", "GROUP", "HAVING", "WINDOW", "QUALIFY"}
 
-// mentionsAlias reports whether the rest of the pipeline has the alias of an item among its names. A
-// WHERE before it is then the verb, which filters the selected rows.
+// mentionsAlias reports whether the clauses up to ORDER BY name the alias of an item. A WHERE among
+// them is then the verb, which filters the selected rows.
 func (c *cursor) mentionsAlias(items []*ast.Item) bool {
 	aliases := map[string]bool{}
 	for _, it := range items {
@@ -181,7 +181,7 @@ func (c *cursor) mentionsAlias(items []*ast.Item) bool {
 	defer c.lex.LoadCheckpoint(at)
 	for depth := 0; len(aliases) > 0 && depth >= 0; {
 		switch t := *c.lex.Next(); {
-		case t.EOF(), depth == 0 && (isSetOp(t) || isPipe(t)):
+		case t.EOF(), depth == 0 && (isSetOp(t) || isPipe(t) || lex.WordOf(t) == "ORDER" || lex.WordOf(t) == "LIMIT"):
 			return false
 		case t.Type == lex.Op && t.Value == "(":
 			depth++

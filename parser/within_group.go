@@ -50,7 +50,7 @@ func descendingFraction(function string, p ast.Expr, key *ast.SortKey) ast.Expr 
 		_, ok = fraction.SetString(n.Text)
 	}
 	if !ok {
-		panic(syntaxPanic{At(key, "leave out DESC, and count the share from the other end", "the share of a descending order is a number here")})
+		panic(syntaxPanic{At(key, "leave out DESC, and count the share from the other end", "with DESC, the fraction must be a numeric literal")})
 	}
 	if isDiscrete := function == "quantile" || strings.HasSuffix(function, "_disc"); isDiscrete && fraction.Sign() > 0 {
 		return &ast.Unary{Span: n.Span, Op: "-", X: n}

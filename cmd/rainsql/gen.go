@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -94,6 +95,9 @@ func uploadAtomically(url string, write func(io.Writer) error) error {
 	}
 	if err == nil {
 		err = out.Commit()
+	}
+	if errors.Is(err, external.ErrChanged) {
+		err = fmt.Errorf("%s was changed by another writer meanwhile, and is not replaced; INTO in the query would retry", url)
 	}
 	return errors.Join(err, out.Abort())
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io"
 	"maps"
 	"os"
 	"testing"
@@ -30,5 +31,16 @@ func TestURLsAsFileArguments(t *testing.T) {
 	}
 	if got := store.Objects("b/"); !maps.Equal(got, map[string]string{"b/a.csv": "id\n1\n", "b/b.csv": "id\n1\n"}) {
 		t.Errorf("%q", got)
+	}
+
+	err := uploadAtomically("s3://b/a.csv", func(w io.Writer) error {
+		if code, _, errs := invoke(t, "", "-c", "SELECT 2 AS id INTO 's3://b/a.csv'"); code != 0 {
+			t.Error(errs)
+		}
+		_, err := io.WriteString(w, "id\n3\n")
+		return err
+	})
+	if got := store.Objects("b/")["b/a.csv"]; err == nil || got != "id\n2\n" {
+		t.Errorf("a concurrent write was replaced by %q (%v)", got, err)
 	}
 }

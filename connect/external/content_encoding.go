@@ -14,6 +14,7 @@ import (
 	"github.com/andybalholm/brotli"
 
 	"github.com/rainsql/rainsql/connect/compress"
+	"github.com/rainsql/rainsql/connect/scan"
 )
 
 // maxEncodings bounds the decoders, and so the memory, that one response can demand.
@@ -66,13 +67,14 @@ func (d *decodingReader) start() (err error) {
 }
 
 func newDecoder(r *bufio.Reader, encoding string) (io.Reader, error) {
-	head, err := r.Peek(compress.HeadBytes)
+	head, err := r.Peek(max(compress.HeadBytes, compress.WindowHeadBytes))
 	if len(head) == 0 || err != nil && !errors.Is(err, io.EOF) {
 		return nil, err
 	}
 	switch encoding {
 	case "br":
-		return brotli.NewReader(r), nil
+		const maxBrotliWindow = 16 << 20
+		return brotli.NewReader(r), scan.ClaimMemory("decompression window", maxBrotliWindow)
 	case "deflate": // the standard requires a zlib header, which some servers omit
 		if len(head) > 1 && head[0]&0x0f == 8 && (int(head[0])<<8|int(head[1]))%31 == 0 {
 			return zlib.NewReader(r)
@@ -82,6 +84,9 @@ func newDecoder(r *bufio.Reader, encoding string) (io.Reader, error) {
 	kind := compress.Detect(head)
 	if kind == "" { // mislabelled, or already decoded by a proxy
 		return r, nil
+	}
+	if err := compress.ClaimWindow(kind, head); err != nil {
+		return nil, err
 	}
 	decoded, _, err := compress.Reader(r, kind, 1) // a synchronous decoder needs no cleanup
 	return decoded, err

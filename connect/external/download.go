@@ -9,6 +9,9 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
+// maxDownloadBytes bounds the temporary file, because a small encoded body can expand without limit.
+const maxDownloadBytes = 64 << 30
+
 // Download implements formats.streamedInput: the file comes whole, into a temporary file, which is removed when the input is closed.
 func (in *streamInput) Download() (scan.Input, error) {
 	f, err := os.CreateTemp("", "rainsql-*")
@@ -16,7 +19,10 @@ func (in *streamInput) Download() (scan.Input, error) {
 		return nil, err
 	}
 	d := &downloadedInput{File: f, removed: os.Remove(f.Name()) == nil} // where the system can remove an open file, none is left by a killed process
-	d.size, err = io.Copy(f, io.NewSectionReader(forgetfulReader{in.BufferedStream}, 0, 1<<62))
+	d.size, err = io.Copy(f, io.NewSectionReader(forgetfulReader{in.BufferedStream}, 0, maxDownloadBytes+1))
+	if d.size > maxDownloadBytes {
+		err = fmt.Errorf("it is larger than %d GB; download it first", maxDownloadBytes>>30)
+	}
 	if err = errors.Join(err, in.Close()); err != nil {
 		return nil, errors.Join(fmt.Errorf("loading it whole, as its server sends no parts: %w", err), d.Close())
 	}

@@ -110,6 +110,7 @@ func allows(entry, address string) bool {
 		return false
 	}
 	folder := strings.TrimSuffix(e.Path, "/")
-	below := path.Clean("/" + a.Path) // or .. would lead out of the folder
-	return folder == "" || below == folder || strings.HasPrefix(below, folder+"/")
+	isBelow := func(p string) bool { return p == folder || strings.HasPrefix(p, folder+"/") }
+	// Web servers and some object stores resolve "..", and S3 itself does not, so both readings must be inside.
+	return folder == "" || isBelow(path.Clean("/"+a.Path)) && (a.Scheme != "s3" || isBelow(a.Path))
 }

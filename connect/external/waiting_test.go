@@ -103,6 +103,7 @@ func TestAllowedAddresses(t *testing.T) {
 		"https://a.example.org/public/x.csv": true, "https://a.example.org/public": true, "https://a.example.org/publicity": false, "https://a.example.org/public/../x": false,
 		"https://example.org/public/x": false, "https://evil-example.org/public/x": false, "http://a.example.org/public/x": false, "https://a.example.org:8443/public/x": false,
 		"s3://logs/50%.csv": true, "s3://mixed/public/a?.csv": true, "s3://mixed/public?/x": false, "s3://mixed/publi%63/x": false,
+		"s3://mixed/private/{*,/../../public/x}": false, "s3://mixed/private/../public/x": false, "s3://mixed/public/a..b": true,
 		"s3://logs/a/b": true, "s3://logs2/a": false, "http://10.0.0.1:8080/x": true, "http://10.0.0.1/x": false, "https://a.example.org@evil.example/public/": false,
 	} {
 		if err := check(address); (err == nil) != allowed {

@@ -1,13 +1,11 @@
 package s3
 
 import (
-	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
+	"os"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -29,15 +27,14 @@ func (command credentialProcess) Retrieve(ctx context.Context) (aws.Credentials,
 	if err != nil {
 		return aws.Credentials{}, err
 	}
-	var stderr bytes.Buffer
-	cmd.Stdin, cmd.Stderr = nil, &stderr
+	cmd.Stdin, cmd.Stderr = nil, os.Stderr // it may show secrets, so a server must not send it to clients
 	output, err := cmd.Output()
 	var keys processcreds.CredentialProcessResponse
 	if err == nil && (json.Unmarshal(output, &keys) != nil || keys.AccessKeyID == "") {
 		err = errors.New("it did not print keys as JSON")
 	}
 	if err != nil {
-		return aws.Credentials{}, fmt.Errorf("credential_process failed: %s", cmp.Or(strings.TrimSpace(stderr.String()), err.Error()))
+		return aws.Credentials{}, fmt.Errorf("credential_process failed: %w", err)
 	}
 	return aws.Credentials{
 		AccessKeyID: keys.AccessKeyID, SecretAccessKey: keys.SecretAccessKey, SessionToken: keys.SessionToken,

@@ -168,7 +168,7 @@ func TestCredentials(t *testing.T) {
 		{"AWS_PROFILE=half", "partial credentials"},
 		{"AWS_PROFILE=empty", "unsigned"},
 		{"AWS_PROFILE=process", "process us-east-1"},
-		{"AWS_PROFILE=broken", "credential_process failed: no such login"},
+		{"AWS_PROFILE=broken", "credential_process failed: exit status"},
 		{"AWS_PROFILE=garbled", "did not print keys as JSON"},
 		{"AWS_PROFILE=role", "role-file-id us-east-1"},
 		{"AWS_PROFILE=chained", "role-role-file-id us-east-1"},

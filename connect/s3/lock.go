@@ -59,7 +59,13 @@ func (u *upload) enforcesConditions() (bool, error) {
 	case refused.status == http.StatusNotImplemented, refused.code == "InvalidArgument":
 		enforced = false
 	case refused.status != http.StatusNotFound:
-		return true, nil // no lock is possible, as when the credentials are limited to the target
+		// No test and no lock is possible, as when the credentials are limited to the target. In case the
+		// store ignores the condition, check it here, which leaves only a short race.
+		now, err := u.stat(u.ctx)
+		if err == nil && !u.holds(now) {
+			err = external.ErrChanged
+		}
+		return true, err
 	}
 	u.client.enforcesConditions.Store(&enforced)
 	return enforced, nil

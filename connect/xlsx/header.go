@@ -78,7 +78,7 @@ func (t *table) headText(head []row, shortTitles bool) (lines []byte) {
 	shortTitles = shortTitles && t.columns.width() > 2
 	line := 0
 	for i, r := range head {
-		if i >= 2 && len(lines) > line+maxHeadBytes {
+		if i >= 2 && len(lines) > line+maxHeadBytes || i > 0 && r.number-line > maxHeadBytes {
 			break
 		}
 		lines = append(lines, bytes.Repeat([]byte{'\n'}, r.number-line-1)...)

@@ -61,6 +61,9 @@ func (p ExternalPlace) Glob(pattern string) ([]string, error) {
 	}
 	names := make([]string, len(found))
 	for i, f := range found {
+		if _, _, err := p.clients.find(f.Address); err != nil { // braces can lead outside of the allowed prefix
+			return nil, err
+		}
 		if err := p.seen.pin(f.Address, f.Version, f.Size); err != nil {
 			return nil, explainExternalError(err, f.Address)
 		}

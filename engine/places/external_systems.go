@@ -3,6 +3,8 @@ package places
 import (
 	"cmp"
 	"context"
+	"errors"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -83,5 +85,17 @@ func (c *ExternalClients) Create(ctx context.Context, address string) (external.
 	if !system.CanWrite {
 		return nil, &connect.Error{File: secrets.Mask(address), Msg: "is read-only", Hint: "write to a local file or to s3://"}
 	}
-	return client.Create(ctx, address, connect.Replace)
+	// The content may be computed from the object itself. If the object cannot be read, it was not.
+	old, openErr := client.Open(ctx, address, "")
+	if openErr == nil && old.Rest != nil {
+		openErr = old.Rest.Close()
+	}
+	if openErr != nil && !errors.Is(openErr, fs.ErrNotExist) && !errors.Is(openErr, fs.ErrPermission) {
+		return nil, openErr
+	}
+	out, err := client.Create(ctx, address, connect.Replace)
+	if err == nil && openErr == nil && old.Version != "" {
+		out.Require(external.Precondition{Version: old.Version})
+	}
+	return out, err
 }

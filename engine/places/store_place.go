@@ -79,7 +79,7 @@ func (p StorePlace) MissingFileError(path string) error {
 		e.Hint = "standard input is FROM stdin"
 		return e
 	}
-	if _, err := os.Stat(path); err == nil {
+	if _, err := os.Stat(path); err == nil && !p.store.confined { // a server does not reveal its own files
 		e.Hint = fmt.Sprintf("did you mean './%s'?", path)
 		if p.store.Remote {
 			e.Hint = "there is one on this machine's disk; put it into SDFS first: " + putCommand("./"+path)

@@ -87,7 +87,7 @@ func (b *builder) body(body ast.Body) *doc {
 		return cat(head, hardBreak(s.Value.Pos.Offset), b.pipeline(s.Value))
 	case *ast.Control:
 		head := strings.ToUpper(s.Action+" "+s.Object) + optional(s.IfExists, " IF EXISTS")
-		return text(head + " " + name(s.Name) + optional(s.Drain, " DRAIN") + optional(s.Cascade, " CASCADE"))
+		return text(head + " " + tableName(s.Name) + optional(s.Drain, " DRAIN") + optional(s.Cascade, " CASCADE"))
 	case *ast.Explain:
 		head := text("EXPLAIN")
 		if s.Analyze {
@@ -111,7 +111,7 @@ func (b *builder) body(body ast.Body) *doc {
 }
 
 func createHead(object string, replace, ifNotExists bool, n *ast.Name) string {
-	return "CREATE " + optional(replace, "OR REPLACE ") + object + optional(ifNotExists, " IF NOT EXISTS") + " " + name(n) + " AS"
+	return "CREATE " + optional(replace, "OR REPLACE ") + object + optional(ifNotExists, " IF NOT EXISTS") + " " + tableName(n) + " AS"
 }
 
 func optional(isPresent bool, words string) string {
@@ -264,7 +264,15 @@ func sourceName(s *ast.Source) string {
 	if s.Call != nil {
 		return prefix + callName(n)
 	}
-	return prefix + name(&n)
+	return prefix + tableName(&n)
+}
+
+// tableName keeps the quotes of a name, because only a name without them matches in any case.
+func tableName(n *ast.Name) string {
+	if n.Quoted {
+		return quoteName(n.Text)
+	}
+	return name(n)
 }
 
 func (b *builder) sink(s *ast.Sink) *doc {

@@ -117,7 +117,7 @@ func (b *builder) verb(v ast.Verb) *doc {
 		if v.Path != nil {
 			return cat(text("INSERT INTO "), b.expr(v.Path.Value), text(columnNames(v.Columns)))
 		}
-		return text("INSERT INTO " + name(v.Table) + columnNames(v.Columns))
+		return text("INSERT INTO " + tableName(v.Table) + columnNames(v.Columns))
 	case *ast.Into:
 		return cat(text("INTO "), b.sink(v.Sink))
 	}

@@ -54,6 +54,7 @@ func (a *Analyzer) bindKeyedLoad(t *boundTable, s *ast.Sink, p string, o *connec
 		return
 	}
 	if first {
+		a.warnIfHidingLocalFile(pattern, old)
 		o.ReplacedVersion = new(uint64) // the plan keeps no rows, so the file must still be absent at the commit
 		*t = *rows
 		return

@@ -79,6 +79,9 @@ func (a *Analyzer) bindInsert(t *boundTable, v *ast.Insert) {
 	case err == nil && !t.scope.poison && !a.fitTable(t, v, there):
 		return
 	}
+	if isNew {
+		a.warnIfHidingLocalFile(file, connect.Options{})
+	}
 	text := func(s string) *ast.StringLit { return &ast.StringLit{Span: v.Span, Value: s} }
 	how := "append"
 	if format := formatOf(file); matchesColumnsByName(format) && format != "jsonl" { // such a file is written anew, with its rows before the others

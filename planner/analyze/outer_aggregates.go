@@ -75,15 +75,21 @@ func mayRead(e ast.Expr, rows *scope, items []*ast.Item) bool {
 
 // readsColumnOf reports whether an expression names a column of a scope outside of its subqueries.
 func readsColumnOf(e ast.Expr, s *scope) (found bool) {
+	parameters := map[string]bool{} // of lambdas
 	ast.Walk(e, func(e ast.Expr) bool {
 		switch e := e.(type) {
+		case *ast.Lambda:
+			for _, p := range e.Params {
+				parameters[foldName(p.Text)] = true
+			}
 		case *ast.Field:
-			if table, ok := e.X.(*ast.Ref); ok && s.hasTable(table.Name.Text) {
+			if table, ok := e.X.(*ast.Ref); ok && s.hasTable(table.Name.Text) && !parameters[foldName(table.Name.Text)] {
 				found = true
 			}
 		case *ast.Ref:
 			_, isSynonym := s.findSynonym("", e.Name.Text)
-			found = found || s.poison || isSynonym || len(s.matches("", e.Name.Text)) > 0
+			isColumn := s.poison || isSynonym || len(s.matches("", e.Name.Text)) > 0
+			found = found || isColumn && !parameters[foldName(e.Name.Text)]
 		}
 		return !found
 	})

@@ -153,6 +153,14 @@ func (a *Analyzer) existsInCurrentDirectory(p string, o connect.Options) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
+// warnIfHidingLocalFile warns that adding rows to a path that the store lacks does not change the local
+// file that queries have read under that path so far.
+func (a *Analyzer) warnIfHidingLocalFile(p string, o connect.Options) {
+	if connect.IsStored(p) && a.existsInCurrentDirectory(p, o) {
+		a.warn(fmt.Sprintf("'%s' is created in the file store and will hide the local file; to change that one, write './%[1]s'", p))
+	}
+}
+
 // readsWrittenFiles reports whether a path can match a file that an earlier statement writes.
 func (a *Analyzer) readsWrittenFiles(p string) bool {
 	return a.isWritten(p) || connect.HasPattern(p) && len(a.written) > 0

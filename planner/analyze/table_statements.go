@@ -60,7 +60,10 @@ func (a *Analyzer) existingSpelling(n *ast.Name, extension string) string {
 		a.defers = true
 		return wanted
 	}
-	paths, err := a.catalog.TablesOfNameInAnyCase(a.ctx, n.Text)
+	paths, err := a.catalog.TablesOfName(a.ctx, n.Text)
+	if err == nil && len(paths) == 0 { // as in tableOfName, so that a query finds what CREATE has written
+		paths, err = a.catalog.TablesOfNameInAnyCase(a.ctx, n.Text)
+	}
 	if err != nil {
 		a.reportFileError(n, err)
 	}

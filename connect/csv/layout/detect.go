@@ -255,6 +255,9 @@ func (l *Layout) rows(text []byte, atEOF bool) (list []numberedRow, ended bool) 
 	}
 	read()
 	if !l.Blanks && l.Delimiter != ' ' && (haveLeadingBlanks(list) || haveTrailingBlanks(list)) {
+		if !haveLeadingBlanks(list) {
+			l.notice("its values are padded with spaces, which are removed from all fields that have no quotes")
+		}
 		l.Blanks = true
 		read()
 	}
