@@ -97,7 +97,10 @@ func divideInterval(v arrow.MonthDayNanoInterval, x float64) (arrow.MonthDayNano
 }
 
 func mapInterval(v arrow.MonthDayNanoInterval, f func(float64) float64) (arrow.MonthDayNanoInterval, error) {
-	out, ok := vec.IntervalOf(f(float64(v.Months)), f(float64(v.Days)), f(float64(v.Nanoseconds/1000)))
+	// Like PostgreSQL and DuckDB, round the days of a fractional month to six decimal places.
+	months, fraction := math.Modf(f(float64(v.Months)))
+	days := f(float64(v.Days)) + math.Round(fraction*30*1e6)/1e6
+	out, ok := vec.IntervalOf(months, days, f(float64(v.Nanoseconds/1000)))
 	if !ok {
 		return v, errIntervalRange
 	}

@@ -32,7 +32,7 @@ func (c *cursor) call(name ast.Name) ast.Expr {
 		if c.acceptWord("ORDER") {
 			c.expectWord("BY", "after ORDER")
 			f.OrderBy = c.sortKeys()
-			if key, fn := f.OrderBy[0], strings.ToLower(name.Text); isQuantile(fn) && key.Dir == "DESC" && len(f.Args) == 2 {
+			if key, fn := f.OrderBy[0], strings.ToLower(name.Text); isQuantile(fn) && !strings.HasPrefix(fn, "approx") && key.Dir == "DESC" && len(f.Args) == 2 {
 				f.Args[1], f.OrderBy = descendingFraction(fn, f.Args[1], key), nil
 			}
 		}

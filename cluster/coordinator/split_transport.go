@@ -3,7 +3,9 @@ package coordinator
 import (
 	"errors"
 	"net"
+	"slices"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -56,22 +58,26 @@ func (l *dialOnlyLayer) Close() error {
 	return nil
 }
 
-// closeConnectionsToRemovedPeers empties the pool of idle connections whenever this node, as the leader,
-// stops replicating to a peer.
+// closeConnectionsToRemovedPeers empties the pool of idle connections after a peer has left the
+// configuration. Followers need that too, because they connect to all voters in an election.
 func (c *Coordinator) closeConnectionsToRemovedPeers() {
-	removed := make(chan raft.Observation, 1)
-	o := raft.NewObserver(removed, false, func(o *raft.Observation) bool {
-		peer, ok := o.Data.(raft.PeerObservation)
-		return ok && peer.Removed
-	})
-	c.raft.RegisterObserver(o)
-	defer c.raft.DeregisterObserver(o)
-	for {
+	const interval = 5 * time.Second
+	tick := time.NewTicker(interval)
+	defer tick.Stop()
+	for previous := c.servers(); ; {
 		select {
-		case <-removed:
-			c.transport.CloseStreams()
+		case <-tick.C:
 		case <-c.ctx.Done():
 			return
 		}
+		current := c.servers()
+		remaining := make(map[raft.ServerID]bool, len(current))
+		for _, s := range current {
+			remaining[s.ID] = true
+		}
+		if slices.ContainsFunc(previous, func(s raft.Server) bool { return !remaining[s.ID] }) {
+			c.transport.CloseStreams()
+		}
+		previous = current
 	}
 }

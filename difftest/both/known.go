@@ -23,6 +23,15 @@ func Knowns() []*Known { return knowns }
 
 var knowns = []*Known{
 	{
+		Name:   "the sign of NaN",
+		Reason: "DuckDB prints a negated NaN as -nan; here there is only one NaN",
+		is: func(_ *gen.Query, d *Difference, _, _ Answer) bool {
+			_, values, _ := strings.Cut(strings.ReplaceAll(d.Detail, "-nan", "nan"), "rainsql:")
+			here, there, ok := strings.Cut(values, "\nDuckDB:")
+			return ok && d.Kind == "value" && strings.Contains(d.Detail, "-nan") && strings.TrimSpace(here) == strings.TrimSpace(there)
+		},
+	},
+	{
 		Name:   "DuckDB forgets the type of a NULL",
 		Reason: "it folds CAST(NULL AS T) || … to an untyped NULL, and then finds no function for it",
 		is: func(q *gen.Query, d *Difference, _, _ Answer) bool {

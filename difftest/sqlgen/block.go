@@ -177,7 +177,11 @@ func (g *generator) grouped(f *frame, cols []column, from, order string) string 
 			}
 		}
 		by = " GROUP BY "
-		switch list := strings.Join(parts, ", "); g.n(9) {
+		form := g.n(9)
+		if f.outer != nil { // in a correlated subquery, DuckDB omits the row of an empty grouping set over no rows
+			form = 0
+		}
+		switch list := strings.Join(parts, ", "); form {
 		case 8:
 			by += "ROLLUP ((" + list + "), coalesce(" + g.plain(rows, 'i') + ", 7))" // another key: DuckDB aggregates only one of two equal sets
 		case 7:

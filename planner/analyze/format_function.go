@@ -106,7 +106,7 @@ func formatField(x expr.Expr, spec string) expr.Expr {
 		reversed := expr.MustCall("reverse", mustCast(x, types.STRING))
 		grouped := expr.MustCall("regexp_replace", reversed, expr.Constant(`(\d{3})\B`), expr.Constant(`\1`+spec), expr.Constant("g"))
 		return expr.MustCall("reverse", grouped)
-	case isFixed && spec[0] == '.' && t.IsNumeric():
+	case isFixed && spec[0] == '.' && t.IsNumeric(): // rounds the decimal digits half away from zero, like round
 		if scale, err := strconv.Atoi(digits); err == nil && scale >= 0 && scale <= types.MaxPrecision/2 {
 			return mustCast(mustCast(x, types.DecimalOf(types.MaxPrecision, scale)), types.STRING)
 		}

@@ -40,6 +40,8 @@ func (a *Analyzer) findOuterAggregates(rows *scope, v *ast.Select) {
 			}
 			if names != nil && slices.Contains(clausesOverGroups, f.clause) {
 				a.outerAggregates.add(c, names.block)
+			} else if names != nil && f.clause == "WHERE" { // most likely the subquery's table lacks a column
+				a.errorf(c, "", "%s reads only columns of the outer query, whose WHERE cannot have an aggregate", a.nodeText(c))
 			}
 			break
 		}

@@ -45,7 +45,11 @@ func (a *Analyzer) bindPivot(t *boundTable, v *ast.Pivot) {
 		if text {
 			cond = &ast.Cast{Span: v.Key.Span, X: cond, Type: &ast.TypeName{Text: "STRING"}, Short: true}
 		}
-		cond = &ast.Binary{Span: v.Span, Op: "=", X: cond, Y: value.expr}
+		if _, isNull := value.expr.(*ast.NullLit); isNull {
+			cond = &ast.Is{Span: v.Span, X: cond, What: "NULL"}
+		} else {
+			cond = &ast.Binary{Span: v.Span, Op: "=", X: cond, Y: value.expr}
+		}
 		for _, it := range v.Items {
 			call := *it.Expr.(*ast.Call)
 			if call.Filter = cond; it.Expr.(*ast.Call).Filter != nil {

@@ -17,6 +17,9 @@ var dateParts = []datePart{
 	{"HH24", "%H"}, {"HH12", "%I"}, {"HH", "%I"}, {"SS", "%S"}, {"US", "%f"}, {"AM", "%p"}, {"PM", "%p"}, {"IYYY", "%G"}, {"IW", "%V"}, {"ID", "%u"},
 }
 
+// unsupportedDateParts would otherwise be read as a sequence of shorter parts.
+var unsupportedDateParts = []string{"SSSS", "IDDD"}
+
 // paddedNames are the parts that to_char pads to nameWidth, unless FM precedes them.
 var paddedNames = map[string]bool{"%B": true, "%A": true}
 
@@ -49,6 +52,11 @@ func splitDatePattern(pattern string) (segments []dateSegment, wrong string) {
 		bare := len(rest) > 2 && strings.EqualFold(rest[:2], "FM")
 		if bare {
 			rest = rest[2:]
+		}
+		for _, part := range unsupportedDateParts {
+			if len(rest) >= len(part) && strings.EqualFold(rest[:len(part)], part) {
+				return nil, rest[:len(part)]
+			}
 		}
 		at := slices.IndexFunc(dateParts, func(p datePart) bool {
 			return len(rest) >= len(p.postgres) && strings.EqualFold(rest[:len(p.postgres)], p.postgres)

@@ -161,9 +161,9 @@ func (a *Analyzer) warnIfHidingLocalFile(p string, o connect.Options) {
 	}
 }
 
-// readsWrittenFiles reports whether a path can match a file that an earlier statement writes.
+// readsWrittenFiles reports whether a path can match a file that an earlier statement writes or drops.
 func (a *Analyzer) readsWrittenFiles(p string) bool {
-	return a.isWritten(p) || connect.HasPattern(p) && len(a.written) > 0
+	return a.isWritten(p) || connect.HasPattern(p) && len(a.written) > 0 || a.hasDropped && connect.IsStored(p)
 }
 
 // bindStdin binds standard input, or the LET of that name.

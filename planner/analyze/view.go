@@ -48,7 +48,7 @@ func (a *Analyzer) bindCreateView(v *ast.CreateView) Statement {
 
 // bindView binds a use of a view. It is bound once for a statement, however often it is read.
 func (a *Analyzer) bindView(n *ast.Name, file string) *boundTable {
-	if a.isWritten(file) {
+	if a.readsWrittenFiles(file) {
 		a.defers = true
 		return unknownTable()
 	}

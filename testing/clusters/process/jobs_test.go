@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"os"
+	"os/exec"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -223,7 +224,8 @@ func TestJobsSoak(t *testing.T) {
 	const pooledConnections = 12
 	files := c.Servers[0].metric(t, "process_open_fds")
 	if t.Logf("%.0f open files, then %.0f", filesBefore, files); files > filesBefore+pooledConnections {
-		t.Error("the first server leaks file descriptors")
+		open, _ := exec.Command("ls", "-l", fmt.Sprintf("/proc/%d/fd", c.Servers[0].cmd.Process.Pid)).Output()
+		t.Errorf("the first server leaks file descriptors:\n%s", open)
 	}
 }
 
