@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/internal/prefix"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -18,7 +19,7 @@ type extendChain struct {
 	length   int
 	last     *logical.Project
 	computed map[int]bool // by last
-	items    logical.PrefixBuffer[logical.Item]
+	items    prefix.Buffer[logical.Item]
 }
 
 func (a *Analyzer) bindExtend(t *boundTable, v *ast.Extend) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/prefix"
 	"github.com/rainsql/rainsql/internal/suggest"
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
@@ -57,7 +58,7 @@ func (s *scope) indexed() *nameIndex {
 	if len(s.entries) <= fewNames {
 		return nil
 	}
-	if s.index == nil || !logical.SharesPrefix(s.entries, s.index.of) {
+	if s.index == nil || !prefix.IsShared(s.entries, s.index.of) {
 		s.index = &nameIndex{}
 	}
 	x := s.index

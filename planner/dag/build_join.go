@@ -6,6 +6,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/prefix"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -58,11 +59,11 @@ func (b *builder) buildJoin(n *logical.Join) *stageOutput {
 type chainTypes struct {
 	cols   []logical.Column // of the previous call
 	types  []types.Type
-	buffer logical.PrefixBuffer[types.Type]
+	buffer prefix.Buffer[types.Type]
 }
 
 func (c *chainTypes) of(cols []logical.Column) []types.Type {
-	if logical.SharesPrefix(cols, c.cols) {
+	if prefix.IsShared(cols, c.cols) {
 		c.types = c.buffer.Extend(c.types, typesOf(cols[len(c.cols):])...)
 	} else {
 		c.types = typesOf(cols)

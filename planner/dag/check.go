@@ -6,7 +6,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
-	"github.com/rainsql/rainsql/planner/logical"
+	"github.com/rainsql/rainsql/internal/prefix"
 )
 
 // Bounds of a graph, far above those that a planner makes.
@@ -58,7 +58,7 @@ type edgeEnd struct {
 }
 
 type graphChecker struct {
-	joined   logical.PrefixBuffer[types.Type]
+	joined   prefix.Buffer[types.Type]
 	g        *Graph
 	edges    map[int]edgeEnd
 	arriving map[int][]types.Type

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/internal/prefix"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -26,7 +27,7 @@ func pruneColumns(ctx context.Context, plan *logical.Sink) *logical.Sink {
 
 type columnPruner struct {
 	shared map[int]columnSet // what the readers of each shared table need
-	joined logical.PrefixBuffer[logical.Column]
+	joined prefix.Buffer[logical.Column]
 }
 
 // columnSet is a set of columns.
