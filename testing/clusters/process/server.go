@@ -188,7 +188,7 @@ func (s *Server) Leave() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
-	o, err := s.c.Client(0).Propose(ctx, state.Entry{Kind: state.Leave, Node: state.ID(st.GetId())})
+	o, err := s.c.Servers[0].client().Propose(ctx, state.Entry{Kind: state.Leave, Node: state.ID(st.GetId())})
 	if err = errors.Join(err, o.Err); err != nil {
 		s.c.t.Fatal(s.Name, err)
 	}
