@@ -71,9 +71,6 @@ func (a *Analyzer) rowFunction(name string, args []ast.Expr) ast.Expr {
 	case "generate_series", "range":
 		return call(name, args...)
 	case "generate_subscripts":
-		if n, isNumber := args[len(args)-1].(*ast.NumberLit); len(args) > 1 && isNumber && n.Text != "1" {
-			a.errorf(args[len(args)-1], "", "generate_subscripts supports only the dimension 1")
-		}
 		return call("generate_series", &ast.NumberLit{Span: at, Text: "1"}, call("len", args[0]))
 	case "_pg_expandarray":
 		row := &ast.StructLit{Span: at, Names: []ast.Name{x, n}, Values: []ast.Expr{&ast.Ref{Span: at, Name: x}, &ast.Ref{Span: at, Name: n}}}
