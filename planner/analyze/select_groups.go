@@ -18,6 +18,7 @@ type selectGroups struct {
 	indexed   int
 	computed  bool                         // one of keys[:indexed] is not a plain column
 	calls     map[*ast.Call]logical.Column // the aggregates
+	constants map[ast.Expr]int             // the positions in keys of constant items that GROUP BY names by number
 	sets      [][]int                      // of keys, as positions in keys; one of all keys without GROUPING SETS and the like
 	setsOfKey [][]expr.Expr                // built by setsWith
 	window    *groupWindow                 // of event time; nil: there is none
@@ -89,7 +90,7 @@ func (a *Analyzer) aggregatesOf(v *ast.Select) (calls []*ast.Call) {
 
 // bindGroups groups the rows, and gives the table the names that can be used of groups.
 func (a *Analyzer) bindGroups(t *boundTable, v *ast.Select) bool {
-	g := &selectGroups{input: t.scope, calls: map[*ast.Call]logical.Column{}}
+	g := &selectGroups{input: t.scope, calls: map[*ast.Call]logical.Column{}, constants: map[ast.Expr]int{}}
 	var ok bool
 	if g.sets, ok = a.bindSelectKeys(t, v, g); !ok {
 		return false
@@ -269,6 +270,9 @@ func (a *Analyzer) keySets(t *boundTable, v *ast.Select, k *ast.GroupingKey, g *
 			return [][]int{keys}, ok
 		}
 		i, ok := a.addSelectKey(t, e, g)
+		if ok && isConstantItem(e) {
+			g.constants[e] = i
+		}
 		return [][]int{{i}}, ok
 	}
 	parts, count := make([][][]int, len(k.Parts)), 0
@@ -372,6 +376,9 @@ func (b *exprBinder) findGrouped(e ast.Expr) (x expr.Expr, ok bool) {
 		if name := strings.ToLower(c.Name.Text); name == "grouping" || name == "grouping_id" {
 			return b.bindGrouping(c), true
 		}
+	}
+	if i, isKey := g.constants[e]; isKey && g.set != nil { // it is NULL in the sets that omit it
+		return g.keys[i].col.Ref(), true
 	}
 	if g.indexKeys(); !g.computed {
 		return nil, false
