@@ -31,11 +31,11 @@ func (s *joinSides) attach(a *Analyzer, at ast.Node, in boundSubquery, j *logica
 	}
 	for _, e := range logical.Exprs(j) { // the left operand of IN
 		reads = append(reads, slices.DeleteFunc(expr.Columns(e), func(id int) bool {
-			return a.isOuterColumn(id) || hasColumn(in.table.node, id)
+			return a.isOuterColumn(id) || logical.HasColumn(in.table.node, id)
 		})...)
 	}
 	for _, side := range []*logical.Node{&s.join.Left, &s.join.Right} {
-		if !slices.ContainsFunc(reads, func(id int) bool { return !hasColumn(*side, id) }) {
+		if !slices.ContainsFunc(reads, func(id int) bool { return !logical.HasColumn(*side, id) }) {
 			t := &boundTable{node: *side}
 			ok := a.attachSubquery(at, t, in, j)
 			*side = t.node
@@ -58,8 +58,6 @@ func (s *joinSides) attach(a *Analyzer, at ast.Node, in boundSubquery, j *logica
 	s.after = append(s.after, func(t *boundTable) bool { return a.attachSubquery(at, t, in, j) })
 	return true
 }
-
-func hasColumn(n logical.Node, id int) bool { return logical.ReadsOnly(&expr.Column{ID: id}, n) }
 
 // deferCondition takes a condition that can only be checked after the join. s may be nil.
 func (s *joinSides) deferCondition(cond expr.Expr) bool {

@@ -88,13 +88,14 @@ func ReadsOnly(e expr.Expr, n Node) bool {
 		}
 		return !slices.ContainsFunc(ids, func(id int) bool { return !have[id] })
 	}
-	return len(ids) > 0 && !slices.ContainsFunc(ids, func(id int) bool { return !hasColumn(n, id) })
+	return len(ids) > 0 && !slices.ContainsFunc(ids, func(id int) bool { return !HasColumn(n, id) })
 }
 
-// hasColumn searches a chain of joins from its end, without listing the columns of the whole chain.
-func hasColumn(n Node, id int) bool {
+// HasColumn reports whether n yields a column. It searches a chain of joins from its end, without
+// listing the columns of the whole chain.
+func HasColumn(n Node, id int) bool {
 	for j, ok := n.(*Join); ok && j.Out == nil; j, ok = n.(*Join) {
-		if j.Kind.Pairs() && hasColumn(j.Right, id) || j.Mark != nil && j.Mark.ID == id {
+		if j.Kind.Pairs() && HasColumn(j.Right, id) || j.Mark != nil && j.Mark.ID == id {
 			return true
 		}
 		n = j.Left

@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/connect/infer"
 )
 
-// haveLeadingBlanks tells whether most values of some column behind the first begin with a blank.
+// haveLeadingBlanks reports whether most values of some column after the first begin with a space.
 func haveLeadingBlanks(rows []numberedRow) bool {
 	var blank, filled []int
 	for _, r := range rows {
