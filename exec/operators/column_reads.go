@@ -1,8 +1,6 @@
 package operators
 
 import (
-	"slices"
-
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/exec/op"
@@ -12,15 +10,19 @@ import (
 // columnReads are the columns that several expressions read. Where rows are selected, each expression would gather its columns by itself.
 type columnReads struct {
 	columns []int // each once
-	again   bool  // several expressions read one of them
+	seen    map[int]bool
+	again   bool // several expressions read one of them
 }
 
 func (r *columnReads) add(e expr.Expr) {
+	if r.seen == nil {
+		r.seen = map[int]bool{}
+	}
 	for _, c := range expr.Columns(e) {
-		if slices.Contains(r.columns, c) {
+		if r.seen[c] {
 			r.again = true
 		} else {
-			r.columns = append(r.columns, c)
+			r.columns, r.seen[c] = append(r.columns, c), true
 		}
 	}
 }

@@ -74,7 +74,7 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 			return
 		}
 	}
-	t.node = extendNode(j, merged)
+	t.node = withComputed(j, merged)
 	if sides != nil && !sides.filterPairs(t) {
 		both = &scope{poison: true}
 	}
@@ -160,14 +160,22 @@ func (a *Analyzer) bindJoinCondition(j *logical.Join, both *scope, sides *joinSi
 	return true
 }
 
-// bindUsing binds USING (k, …): each key once, first; the two it stands for can
-// still be reached through their tables. merged are keys that both sides together make.
+// withComputed adds the computed ones among items to the columns of a node.
+func withComputed(n logical.Node, items []logical.Item) logical.Node {
+	if items = slices.DeleteFunc(items, logical.Item.IsPassThrough); len(items) == 0 {
+		return n
+	}
+	return &logical.Extend{Input: n, Items: items}
+}
+
+// bindUsing binds USING (k, …). Each key appears once, before the other columns; the two columns that
+// it replaces can still be reached through their tables. merged are the keys of a FULL JOIN, which are
+// computed from both sides.
 func (a *Analyzer) bindUsing(t, right *boundTable, j *logical.Join, names []*ast.Name) (out *scope, merged []logical.Item) {
-	out = &scope{entries: slices.Concat(make([]scopeEntry, len(names)), t.scope.entries, right.scope.entries)}
-	rightStart := len(names) + len(t.scope.entries)
-	lefts, rights := out.entries[len(names):rightStart], out.entries[rightStart:]
+	var keys, leftKeys, rightKeys []scopeEntry
+	var leftItems, rightItems []logical.Item
 	ok := true
-	for i, n := range names {
+	for _, n := range names {
 		l, lok := a.findUsingKey(t.scope, n, "left")
 		r, rok := a.findUsingKey(right.scope, n, "right")
 		if !lok || !rok {
@@ -182,7 +190,7 @@ func (a *Analyzer) bindUsing(t, right *boundTable, j *logical.Join, names []*ast
 		}
 		_, li, _ := a.columnFor(l.name, mustCast(l.col.Ref(), common))
 		_, ri, _ := a.columnFor(l.name, mustCast(r.col.Ref(), common))
-		j.Left, j.Right = extendNode(j.Left, []logical.Item{li}), extendNode(j.Right, []logical.Item{ri})
+		leftItems, rightItems = append(leftItems, li), append(rightItems, ri)
 		j.Keys = append(j.Keys, logical.JoinKey{Left: li.Ref(), Right: ri.Ref()})
 		key := li.Column
 		switch j.Kind {
@@ -192,22 +200,48 @@ func (a *Analyzer) bindUsing(t, right *boundTable, j *logical.Join, names []*ast
 			_, item, _ := a.columnFor(l.name, expr.MustCall("coalesce", li.Ref(), ri.Ref()))
 			merged, key = append(merged, item), item.Column
 		}
-		hideEntry(lefts, l)
-		hideEntry(rights, r)
-		out.entries[i] = scopeEntry{name: l.name, col: key}
+		leftKeys, rightKeys = append(leftKeys, l), append(rightKeys, r)
+		keys = append(keys, scopeEntry{name: l.name, col: key})
 	}
 	if !ok {
 		return &scope{poison: true}, nil
 	}
-	return out, merged
+	j.Left, j.Right = withComputed(j.Left, leftItems), withComputed(j.Right, rightItems)
+	entries := t.scope.entries
+	if j.Kind.Pairs() && t.scope.fromUsing && startsWithUnqualified(entries, leftKeys) {
+		// The keys replace those of the previous join in place, which keeps a chain of joins linear.
+		copy(entries, keys)
+	} else {
+		entries = append(keys, entries...)
+		hideEntries(entries[len(names):], leftKeys)
+	}
+	entries = append(entries, right.scope.entries...)
+	hideEntries(entries[len(entries)-len(right.scope.entries):], rightKeys)
+	return &scope{entries: entries, fromUsing: true}, merged
 }
 
-// hideEntry leaves a name out of *, but not other names of the same column.
-func hideEntry(entries []scopeEntry, e scopeEntry) {
-	for i, have := range entries {
-		if have.table == e.table && have.name == e.name && have.col.ID == e.col.ID && !have.hidden {
-			entries[i].hidden, entries[i].usingKey = true, true
-			return
+// startsWithUnqualified reports whether keys are the first entries, and no table name leads to them.
+func startsWithUnqualified(entries, keys []scopeEntry) bool {
+	return len(keys) <= len(entries) && slices.EqualFunc(entries[:len(keys)], keys, func(e, key scopeEntry) bool {
+		return e.table == "" && key.table == "" && !e.hidden && e.name == key.name && e.col.ID == key.col.ID
+	})
+}
+
+// hideEntries omits keys from *, but not other names of the same columns.
+func hideEntries(entries, keys []scopeEntry) {
+	type identity struct {
+		table, name string
+		id          int
+	}
+	pending := make(map[identity]int, len(keys))
+	for _, k := range keys {
+		pending[identity{k.table, k.name, k.col.ID}]++
+	}
+	for i, left := 0, len(keys); i < len(entries) && left > 0; i++ {
+		if e := &entries[i]; !e.hidden && pending[identity{e.table, e.name, e.col.ID}] > 0 {
+			pending[identity{e.table, e.name, e.col.ID}]--
+			e.hidden, e.usingKey = true, true
+			left--
 		}
 	}
 }

@@ -27,15 +27,16 @@ type scopeEntry struct {
 
 // scope is the names visible at a point of a pipeline, in column order.
 type scope struct {
-	entries []scopeEntry
-	source  string          // the source of the columns, for messages
-	other   string          // what seems to separate the fields of a file that has been read as one column, or ""
-	all     []*logical.Scan // whose columns are all here, whatever they are
-	rowless []*emptySource  // those of sources that can have more columns
-	poison  bool            // the source itself was an error: any name may be meant
-	names   *selectNames    // of the SELECT whose clauses are bound; nil: it is none
-	index   *nameIndex      // of entries; nil: there is none yet, or a name has changed
-	hints   int             // how many find has computed
+	entries   []scopeEntry
+	source    string          // the source of the columns, for messages
+	other     string          // what seems to separate the fields of a file that has been read as one column, or ""
+	all       []*logical.Scan // whose columns are all here, whatever they are
+	rowless   []*emptySource  // those of sources that can have more columns
+	poison    bool            // the source itself was an error: any name may be meant
+	names     *selectNames    // of the SELECT whose clauses are bound; nil: it is none
+	index     *nameIndex      // of entries; nil: there is none yet, or a name has changed
+	fromUsing bool            // made by a join with USING; the next such join may overwrite its keys
+	hints     int             // how many find has computed
 }
 
 // nameIndex finds entries by their folded names where there are many.

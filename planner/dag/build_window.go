@@ -26,6 +26,8 @@ func (b *builder) buildInFileOrder(n logical.Node) *stageOutput {
 	case *logical.Filter:
 		s := b.buildWithPosition(n.Input)
 		return s.addOperator(&Filter{Cond: b.bindColumns(s, n.Cond)})
+	case *logical.Extend:
+		return b.buildWithPosition(n.Project())
 	case *logical.Project:
 		s := b.buildWithPosition(n.Input)
 		p := &Project{Exprs: []Expr{}, Names: []string{}}

@@ -48,6 +48,8 @@ func (b *builder) buildOperator(n logical.Node) *stageOutput {
 		return s.addOperator(&Assert{Cond: b.bindColumns(s, n.Cond), Message: n.Message, Columns: b.positions(s, n.Cols), Names: n.Names})
 	case *logical.Project:
 		return b.buildProject(n)
+	case *logical.Extend:
+		return b.buildProject(n.Project())
 	case *logical.Aggregate:
 		return b.buildAggregate(n)
 	case *logical.Distinct:

@@ -26,6 +26,8 @@ func MapExprs(n Node, f func(expr.Expr) expr.Expr) Node {
 		return &Filter{Input: n.Input, Cond: f(n.Cond)}
 	case *Project:
 		return &Project{Input: n.Input, Items: mapItems(n.Items, f)}
+	case *Extend:
+		return &Extend{Input: n.Input, Items: mapItems(n.Items, f)}
 	case *Aggregate:
 		c := *n
 		c.Keys = mapItems(n.Keys, f)

@@ -94,11 +94,13 @@ func ReadsOnly(e expr.Expr, n Node) bool {
 // HasColumn reports whether n yields a column. It searches a chain of joins from its end, without
 // listing the columns of the whole chain.
 func HasColumn(n Node, id int) bool {
-	for j, ok := n.(*Join); ok && j.Out == nil; j, ok = n.(*Join) {
-		if j.Kind.Pairs() && HasColumn(j.Right, id) || j.Mark != nil && j.Mark.ID == id {
-			return true
+	switch n := n.(type) {
+	case *Extend:
+		return slices.ContainsFunc(n.Items, func(it Item) bool { return it.ID == id }) || HasColumn(n.Input, id)
+	case *Join:
+		if n.Out == nil {
+			return n.Kind.Pairs() && HasColumn(n.Right, id) || n.Mark != nil && n.Mark.ID == id || HasColumn(n.Left, id)
 		}
-		n = j.Left
 	}
 	cols := n.Columns()
 	for i := range cols {
@@ -138,26 +140,7 @@ func (n *Join) Columns() []Column {
 	if n.Out != nil {
 		return n.Out
 	}
-	return n.appendColumns(nil)
-}
-
-// appendColumns fills one slice for a whole tree of joins instead of copying at each level.
-func (n *Join) appendColumns(out []Column) []Column {
-	appendSide := func(side Node) {
-		if j, ok := side.(*Join); ok && j.Out == nil {
-			out = j.appendColumns(out)
-		} else {
-			out = append(out, side.Columns()...)
-		}
-	}
-	appendSide(n.Left)
-	switch {
-	case n.Kind.Pairs():
-		appendSide(n.Right)
-	case n.Mark != nil:
-		out = append(out, *n.Mark)
-	}
-	return out
+	return appendColumnsOf(nil, n)
 }
 
 // Inputs implements Node.

@@ -28,6 +28,8 @@ func NodeBytes(n Node) int64 {
 		columns = len(n.Out)
 	case *Project:
 		columns = len(n.Items)
+	case *Extend:
+		columns = len(n.Items)
 	case *Aggregate:
 		columns = len(n.Keys) + len(n.Aggs)
 	case *SharedScan:
@@ -61,6 +63,8 @@ func Width(n Node, ofInput func(Node) int) int {
 		}
 		return ofInput(n.Left) + 1
 	case *Window:
+		return ofInput(n.Input) + len(n.Items)
+	case *Extend:
 		return ofInput(n.Input) + len(n.Items)
 	case *Unnest:
 		return ofInput(n.Input) + 1

@@ -60,6 +60,8 @@ func Describe(n Node) string {
 		return "filter " + expr.String(n.Cond)
 	case *Project:
 		return "project " + itemList(n.Items)
+	case *Extend:
+		return "extend " + itemList(n.Items)
 	case *Aggregate:
 		s := "aggregate"
 		if n.Partial {

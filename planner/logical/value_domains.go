@@ -2,6 +2,7 @@ package logical
 
 import (
 	"math"
+	"slices"
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
@@ -61,6 +62,8 @@ func (s *Sizes) addDomainsOf(n Node) {
 			d.add(c.ID, of)
 		}
 	case *Project:
+		d.addItems(n.Items)
+	case *Extend:
 		d.addItems(n.Items)
 	case *Aggregate:
 		d.addItems(n.Keys)
@@ -186,6 +189,10 @@ func (s *Sizes) originRows(n Node, ids map[int]bool) []float64 {
 			below[c.ID] = true
 		}
 		return s.originRows(n.Input, below)
+	case *Extend:
+		if !slices.ContainsFunc(n.Items, func(it Item) bool { return ids[it.ID] }) {
+			return s.originRows(n.Input, ids)
+		}
 	case *Filter, *Sort, *Join:
 		var out []float64
 		for _, in := range n.Inputs() {

@@ -39,12 +39,7 @@ func markJoins(ctx context.Context, plan *logical.Sink) *logical.Sink {
 		out.Kind, out.Mark, out.In = kind, nil, false
 		// What reads the mark further up finds the value that all rows now have.
 		mark := logical.Item{Column: *j.Mark, Expr: expr.Constant(kind == logical.SemiJoin)}
-		p := &logical.Project{Input: &out}
-		for _, c := range j.Left.Columns() {
-			p.Items = append(p.Items, logical.Item{Column: c, Expr: c.Ref()})
-		}
-		p.Items = append(p.Items, mark)
-		return filterUnlessEmpty(p, rest)
+		return filterUnlessEmpty(&logical.Extend{Input: &out, Items: []logical.Item{mark}}, rest)
 	})
 }
 

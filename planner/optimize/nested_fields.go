@@ -202,6 +202,11 @@ func (u columnUses) addNode(n logical.Node) {
 			}
 		}
 		return
+	case *logical.Extend:
+		for _, it := range n.Items {
+			u.addPassedOn(it.Expr, u.of(it.ID))
+		}
+		return
 	case *logical.Unnest:
 		u.addPassedOn(n.List, u.of(n.Element.ID))
 		return
@@ -308,7 +313,11 @@ func (r *typeNarrower) node(n logical.Node) logical.Node {
 	n = logical.MapExprs(n, r.expr)
 	switch n := n.(type) {
 	case *logical.Project:
-		for i, it := range n.Items { // MapExprs has made the list anew
+		for i, it := range n.Items { // MapExprs has copied the list
+			n.Items[i].Column = r.narrowColumn(it.Column, it.Expr.Type())
+		}
+	case *logical.Extend:
+		for i, it := range n.Items {
 			n.Items[i].Column = r.narrowColumn(it.Column, it.Expr.Type())
 		}
 	case *logical.Unnest:

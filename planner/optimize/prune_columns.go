@@ -123,6 +123,8 @@ func (p *columnPruner) prune(n logical.Node, needed columnSet) logical.Node {
 		return withInput(n, p.prune(n.Input, needed.with(func(s columnSet) { s.addColumnsOf(n.Cond) })))
 	case *logical.Project:
 		return p.pruneProject(n, needed)
+	case *logical.Extend:
+		return p.pruneExtend(n, needed)
 	case *logical.Aggregate:
 		return p.pruneAggregate(n, needed)
 	case *logical.Distinct:
@@ -200,6 +202,25 @@ func (p *columnPruner) pruneProject(n *logical.Project, needed columnSet) logica
 		}
 	}
 	return &logical.Project{Input: p.prune(n.Input, below), Items: items}
+}
+
+func (p *columnPruner) pruneExtend(n *logical.Extend, needed columnSet) logical.Node {
+	var computed []logical.Item
+	below := needed.with(func(s columnSet) {
+		for _, it := range n.Items {
+			if needed[it.ID] {
+				computed = append(computed, it)
+				delete(s, it.ID)
+				s.addColumnsOf(it.Expr)
+			}
+		}
+	})
+	out := &logical.Project{Input: p.prune(n.Input, below), Items: []logical.Item{}}
+	for _, c := range needed.filter(out.Input.Columns()) {
+		out.Items = append(out.Items, logical.Item{Column: c, Expr: c.Ref()})
+	}
+	out.Items = append(out.Items, computed...)
+	return out
 }
 
 func (p *columnPruner) pruneAggregate(n *logical.Aggregate, needed columnSet) logical.Node {

@@ -99,6 +99,13 @@ func pushConditions(n logical.Node, conds []expr.Expr) logical.Node {
 		return pushConditions(n.Input, append(append([]expr.Expr(nil), logical.Conjuncts(n.Cond)...), conds...))
 	case *logical.Project:
 		return pushProject(n, conds)
+	case *logical.Extend:
+		computed := make(map[int]bool, len(n.Items))
+		for _, it := range n.Items {
+			computed[it.ID] = true
+		}
+		below, above := splitConditions(conds, func(c expr.Expr) bool { return !readsAny(c, computed) })
+		return filterUnlessEmpty(withInput(n, pushConditions(n.Input, below)), above)
 	case *logical.Sort:
 		return n.With([]logical.Node{pushConditions(n.Input, conds)})
 	case *logical.Distinct:
