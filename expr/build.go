@@ -12,6 +12,7 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/headroom"
 )
 
 // NewCast converts e to t: as it is where e has that type, computed at once
@@ -39,6 +40,13 @@ func castLiteral(l *Literal, t types.Type, try bool) (*Literal, error) {
 	if l.Value == nil {
 		return &Literal{T: t}, nil
 	}
+	if s, ok := l.Value.(string); ok && t.IsNested() {
+		release, err := HoldForList(strings.Count(s, ",")+1, t)
+		if err != nil {
+			return nil, err
+		}
+		defer release()
+	}
 	a, err := vec.FromLiteral(memory.DefaultAllocator, l.Value, l.T, 1)
 	if err != nil {
 		return nil, err
@@ -54,6 +62,25 @@ func castLiteral(l *Literal, t types.Type, try bool) (*Literal, error) {
 	}
 	defer out.Release()
 	return &Literal{Value: vec.ValueAt(out, 0), T: t, Wall: t.Kind == types.Timestamp && !isZoned(l)}, nil
+}
+
+// HoldForList sets process memory aside for parsing a constant of a nested type that has at most the
+// given number of elements. Unless it fails, release must follow.
+func HoldForList(elements int, t types.Type) (release func(), err error) {
+	const bytesPerValue = 96 // as a string, in an Arrow array and as a Go value
+	return headroom.Hold("list constant", int64(elements)*int64(widestElement(t))*bytesPerValue)
+}
+
+// widestElement returns the most values that an element of any list within a type has.
+func widestElement(t types.Type) int {
+	widest := 1
+	if t.Elem != nil {
+		widest = max(t.Elem.ValuesPerRow(), widestElement(*t.Elem))
+	}
+	for _, f := range t.Fields {
+		widest = max(widest, widestElement(f.Type))
+	}
+	return widest
 }
 
 // isZoned reports a moment, or a text that names its zone.

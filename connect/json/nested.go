@@ -6,7 +6,6 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/connect/column"
-	"github.com/rainsql/rainsql/connect/scan"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -34,7 +33,7 @@ func (n *valueNode) parts(t *column.Tree, path string, stored types.Type, refuse
 	n.kind, n.tree = t.Type.Kind, t
 	switch n.kind { //nolint:exhaustive // the others have no parts
 	case types.List:
-		n.elements, n.elementBytes = &valueNode{}, int64(scan.ValuesPerRow(*t.Type.Elem))*bytesPerValue
+		n.elements, n.elementBytes = &valueNode{}, int64(t.Type.Elem.ValuesPerRow())*bytesPerValue
 		n.elements.parts(t.Parts[0], path, *stored.Elem, refuseUnknownKeys)
 	case types.Struct:
 		n.object = newObject(path+".", refuseUnknownKeys && len(t.Type.Fields) == len(stored.Fields))

@@ -13,6 +13,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/column"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/expr/vec"
 )
 
 // reader reads one split. It implements connect.Reader.
@@ -62,9 +63,10 @@ func newReader(ctx context.Context, s *Source, split connect.Split, end int64, s
 	values := 0
 	for i, c := range wanted {
 		fields[i], how[i] = c.Field, c.How
-		values += ValuesPerRow(c.Field.Type)
+		values += c.Field.Type.ValuesPerRow()
 	}
-	r.scan.BatchRows = min(scan.BatchRows, max(1, maxBatchValues/max(1, values)))
+	// The size of a chunk does not bound a batch, because a missing value takes no room in a file.
+	r.scan.BatchRows = min(scan.BatchRows, vec.RowsPerBatch(values))
 	r.spans = column.NewShortSpans(len(wanted), min(column.BlockRows, r.scan.BatchRows))
 	var nested func(int) column.Converter
 	if n, ok := r.walker.(NestedWalker); ok {
@@ -77,20 +79,6 @@ func newReader(ctx context.Context, s *Source, split connect.Split, end int64, s
 		w.SetBudget(r.budget)
 	}
 	return r, nil
-}
-
-// maxBatchValues bounds a batch of wide rows. The size of a chunk does not, because a missing value
-// takes memory but no bytes in the file.
-const maxBatchValues = 1 << 20
-
-// ValuesPerRow returns how many values a column of this type stores for each row, even a NULL one.
-// List elements are not included.
-func ValuesPerRow(t types.Type) int {
-	n := 1
-	for _, f := range t.Fields {
-		n += ValuesPerRow(f.Type)
-	}
-	return n
 }
 
 // wantedColumns lists the columns that a scan asks for, each once, in the order of the file, and notes in slots which one each of columns is; -1: a

@@ -75,8 +75,8 @@ func (q *copyIn) insert(ctx context.Context, name string) error {
 	return r.failure()
 }
 
-// maxCopyBatch is how many rows of a client are written at once.
-const maxCopyBatch = 8192
+// maxCopyBatchBytes ends a batch of long rows. Parsed lists take up to twelve times their text.
+const maxCopyBatchBytes = 512 << 10
 
 // receive asks the client for its rows, and writes them.
 func (q *copyIn) receive(ctx context.Context, columns types.Schema, open func() (connect.Sink, error)) (n int64, err error) {
@@ -114,7 +114,8 @@ func (q *copyIn) receive(ctx context.Context, columns types.Schema, open func() 
 		}
 		return 0, err
 	}
-	for held := 0; ; {
+	batchRows := vec.RowsPerBatch(types.StructOf(columns...).ValuesPerRow() - 1)
+	for held, heldBytes := 0, 0; ; {
 		fields, err := read()
 		isEnd := errors.Is(err, io.EOF)
 		if err == nil {
@@ -126,7 +127,10 @@ func (q *copyIn) receive(ctx context.Context, columns types.Schema, open func() 
 		if !isEnd {
 			n, held = n+1, held+1
 		}
-		if held == maxCopyBatch || isEnd && held > 0 {
+		for _, field := range fields {
+			heldBytes += len(field)
+		}
+		if held == batchRows || heldBytes >= maxCopyBatchBytes || isEnd && held > 0 {
 			if to == nil {
 				if to, err = open(); err != nil {
 					return 0, err
@@ -139,7 +143,7 @@ func (q *copyIn) receive(ctx context.Context, columns types.Schema, open func() 
 				}
 				return fail(err)
 			}
-			held = 0
+			held, heldBytes = 0, 0
 		}
 		if isEnd && to == nil {
 			return 0, nil

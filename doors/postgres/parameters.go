@@ -100,7 +100,9 @@ func constantText(l *expr.Literal) string {
 
 // readText reads a value as PostgreSQL prints it.
 func readText(s string, t types.Type) (*expr.Literal, error) {
-	wrong := refuse(invalidTextRepresents, "", "invalid input syntax for type %s: %q", strings.ToLower(t.String()), s)
+	wrong := func() error {
+		return refuse(invalidTextRepresents, "", "invalid input syntax for type %s: %q", strings.ToLower(t.String()), s)
+	}
 	switch t.Kind {
 	case types.List:
 		v, err := readArray(s, *t.Elem)
@@ -117,7 +119,7 @@ func readText(s string, t types.Type) (*expr.Literal, error) {
 		case "f", "fa", "fal", "fals", "false", "n", "no", "of", "off", "0":
 			return expr.Constant(false), nil
 		}
-		return nil, wrong
+		return nil, wrong()
 	case types.Bytes:
 		digits, ok := strings.CutPrefix(s, `\x`)
 		if !ok {
@@ -125,22 +127,22 @@ func readText(s string, t types.Type) (*expr.Literal, error) {
 		}
 		v, err := hex.DecodeString(digits)
 		if err != nil {
-			return nil, wrong
+			return nil, wrong()
 		}
 		return &expr.Literal{Value: v, T: types.BYTES}, nil
 	}
-	s = strings.TrimSpace(s)
-	if hasZonedDay(s) {
-		day, zone, _ := strings.Cut(s, " ")
-		if s = day; t.Kind == types.Timestamp {
-			s += " 00:00:00" + zone
+	value := strings.TrimSpace(s)
+	if hasZonedDay(value) {
+		day, zone, _ := strings.Cut(value, " ")
+		if value = day; t.Kind == types.Timestamp {
+			value += " 00:00:00" + zone
 		}
 	}
-	x, err := expr.NewCast(expr.Constant(s), t, false)
+	x, err := expr.NewCast(expr.Constant(value), t, false)
 	if v, ok := x.(*expr.Literal); ok && err == nil {
 		return v, nil
 	}
-	return nil, wrong
+	return nil, wrong()
 }
 
 // hasZonedDay tells whether a text is a day with a time zone, such as 2026-01-31 +01.
@@ -163,10 +165,14 @@ func readNumber(s string) (*expr.Literal, error) {
 
 // readArray reads {1,NULL,"a b"}: an array of one dimension.
 func readArray(s string, elem types.Type) ([]any, error) {
-	wrong := refuse(invalidTextRepresents, "arrays are written {1,2}, and have one dimension", "malformed array literal: %q", s)
+	release, err := expr.HoldForList(strings.Count(s, ",")+1, types.ListOf(elem))
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	elements, ok := text.ParseArray(s)
 	if !ok {
-		return nil, wrong
+		return nil, refuse(invalidTextRepresents, "arrays are written {1,2}, and have one dimension", "malformed array literal: %q", s)
 	}
 	list := make([]any, len(elements))
 	for i, element := range elements {
@@ -271,6 +277,11 @@ func readBinaryArray(data []byte, elem types.Type) (*expr.Literal, error) {
 	if n > len(data)/4 {
 		return nil, errWrongBinary
 	}
+	release, err := expr.HoldForList(n, out.T)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	list := make([]any, n)
 	for i := range list {
 		if len(data) < 4 {

@@ -37,6 +37,24 @@ func (g *Governor) Claim(purpose string, bytes int64) error {
 	}
 }
 
+// Hold implements headroom.Monitor.
+func (g *Governor) Hold(purpose string, bytes int64) (release func(), err error) {
+	r := g.memory.Reserve(purpose)
+	if err := r.Grow(bytes); err != nil {
+		r.Release()
+		return nil, err
+	}
+	// What was allocated meanwhile may stay in use, and no measurement has seen it yet.
+	return func() {
+		g.mu.Lock()
+		defer g.mu.Unlock()
+		usage := g.memory.ProcessUsage()
+		r.Release()
+		g.claims = append(g.claims, claim{bytes, time.Now()})
+		g.memory.SetProcessUsage(usage)
+	}, nil
+}
+
 func (g *Governor) tryClaim(bytes int64) (ok bool, sampled <-chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -1,12 +1,14 @@
 package op
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/exec/turns"
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/vec"
 )
 
 // Flow is an operator's answer to a batch: whether it wants more.
@@ -48,6 +50,21 @@ type Env struct {
 	Sorts   *SortProgress // what sorts tell of themselves; nil: nothing
 	Eval    *expr.Env     // what expressions see of the query: its time
 	SpillAt int64         // in tests: how many bytes an operator holds before it turns to disk, although there is memory; 0: it does where memory is short
+
+	batchRows int // 0 means vec.MaxBatchRows
+}
+
+// BatchRows returns the most rows that the operator should put into a batch.
+func (e *Env) BatchRows() int { return cmp.Or(e.batchRows, vec.MaxBatchRows) }
+
+// WithBatchRows returns the environment for an operator with the given BatchRows.
+func (e *Env) WithBatchRows(rows int) *Env {
+	if rows == e.BatchRows() {
+		return e
+	}
+	own := *e
+	own.batchRows = rows
+	return &own
 }
 
 // Committer is an operator whose effect becomes visible only when the whole

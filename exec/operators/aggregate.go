@@ -301,7 +301,7 @@ func (a *Aggregate) flush(ctx context.Context, out op.Output) error {
 			return err
 		}
 	}
-	return emitInBatches(ctx, n, out, func(from, to int) []arrow.Array {
+	return a.emitInBatches(ctx, n, out, func(from, to int) []arrow.Array {
 		return append(a.table.keyRange(from, to), slicesOf(values, from, to)...)
 	})
 }
@@ -328,9 +328,9 @@ func (a *Aggregate) aggregateColumns() (cols []arrow.Array, err error) {
 }
 
 // emitInBatches pushes n rows in batches, whose columns part makes.
-func emitInBatches(ctx context.Context, n int, out op.Output, part func(from, to int) []arrow.Array) error {
-	for from := 0; from < n; from += batchRows {
-		to := min(from+batchRows, n)
+func (a *Aggregate) emitInBatches(ctx context.Context, n int, out op.Output, part func(from, to int) []arrow.Array) error {
+	for from := 0; from < n; from += a.env.BatchRows() {
+		to := min(from+a.env.BatchRows(), n)
 		b := &op.Batch{Rows: to - from, Split: -1, Cols: part(from, to)}
 		flow, err := out.Push(ctx, b)
 		b.Release()

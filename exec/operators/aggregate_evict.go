@@ -133,7 +133,7 @@ func (p *groupPlacement) write(to *spilledPartitions, run aggregates.Rows) error
 
 // evictionStep returns how many of the rows make up evictionStepBytes on average.
 func evictionStep(rows int, bytes int64) int {
-	return int(max(1, min(batchRows, int64(rows)*evictionStepBytes/max(1, bytes))))
+	return int(max(1, min(vec.MaxBatchRows, int64(rows)*evictionStepBytes/max(1, bytes))))
 }
 
 // restoreGroups loads one partition into an empty table. It does not spill: the partition is a

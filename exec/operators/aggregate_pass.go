@@ -38,5 +38,5 @@ func (a *Aggregate) emitRowsAsGroups(ctx context.Context, b *op.Batch, keys []ar
 			return op.Enough, err
 		}
 	}
-	return op.More, emitInBatches(ctx, b.Len(), out, func(from, to int) []arrow.Array { return slicesOf(cols, from, to) })
+	return op.More, a.emitInBatches(ctx, b.Len(), out, func(from, to int) []arrow.Array { return slicesOf(cols, from, to) })
 }

@@ -199,6 +199,7 @@ func (j *Join) findPairs(ctx context.Context, b *op.Batch, keys []arrow.Array, i
 	clear(j.matched)
 	j.through = 0
 	j.pairs.reset()
+	batchRows := j.env.BatchRows()
 	single := index == nil && j.build.single && n <= batchRows
 	if single {
 		j.pairs.addSingle(j.groups[:n], j.build.order)
@@ -414,8 +415,8 @@ func (j *Join) emitUnmatchedBuildRows(ctx context.Context, out op.Output) error 
 			rows = append(rows, int32(r))
 		}
 	}
-	for from := 0; from < len(rows); from += batchRows {
-		part := rows[from:min(from+batchRows, len(rows))]
+	for from := 0; from < len(rows); from += j.env.BatchRows() {
+		part := rows[from:min(from+j.env.BatchRows(), len(rows))]
 		next := &op.Batch{Rows: len(part), Split: -1}
 		for _, at := range j.spec.Out {
 			var col arrow.Array

@@ -94,7 +94,7 @@ func (p *Project) shrinkBatches(rows int) bool {
 		return true
 	}
 	if p.rows > 0 && made < targetBatchBytes/2 {
-		p.rows = min(2*p.rows, batchRows)
+		p.rows = min(2*p.rows, vec.MaxBatchRows)
 	}
 	return false
 }

@@ -64,7 +64,7 @@ func (b *rangeBound) sort(ctx context.Context, rows, from []int32) error {
 	s.stop = ctx.Done()
 	prefix := integerPrefixes(b.values)
 	for g := range len(from) - 1 {
-		if g%batchRows == 0 && ctx.Err() != nil {
+		if g%vec.MaxBatchRows == 0 && ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 		s.sort(b.rows[from[g]:from[g+1]])

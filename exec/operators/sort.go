@@ -84,7 +84,7 @@ func (s *Sort) Finish(ctx context.Context, _ int, out op.Output) error {
 	if err != nil || cols == nil {
 		return err
 	}
-	return emitRowsWithProgress(ctx, s.env.Alloc, cols, rows, out, gone)
+	return emitRowsWithProgress(ctx, s.env, cols, rows, out, gone)
 }
 
 // Close implements op.Operator.

@@ -122,20 +122,17 @@ func keyColumns(cols []arrow.Array, keys []dag.SortKey) ([]arrow.Array, []vec.So
 	return out, orders
 }
 
-// batchRows is how many rows operators put in a batch that they make.
-const batchRows = 8192
-
 // emitRows pushes rows of cols, in the given order, batch by batch.
-func emitRows(ctx context.Context, mem memory.Allocator, cols []arrow.Array, rows []int32, out op.Output) error {
-	return emitRowsWithProgress(ctx, mem, cols, rows, out, ignoreProgress)
+func emitRows(ctx context.Context, env *op.Env, cols []arrow.Array, rows []int32, out op.Output) error {
+	return emitRowsWithProgress(ctx, env, cols, rows, out, ignoreProgress)
 }
 
 // emitRowsWithProgress is emit, and reports how many rows have gone.
-func emitRowsWithProgress(ctx context.Context, mem memory.Allocator, cols []arrow.Array, rows []int32, out op.Output, told func(rows int)) error {
-	for from := 0; from < len(rows); from += batchRows {
-		part := rows[from:min(from+batchRows, len(rows))]
+func emitRowsWithProgress(ctx context.Context, env *op.Env, cols []arrow.Array, rows []int32, out op.Output, told func(rows int)) error {
+	for from := 0; from < len(rows); from += env.BatchRows() {
+		part := rows[from:min(from+env.BatchRows(), len(rows))]
 		src := &op.Batch{Cols: cols, Split: -1}
-		b, err := src.Take(mem, part)
+		b, err := src.Take(env.Alloc, part)
 		if err != nil {
 			return err
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/exec/spill"
 	"github.com/rainsql/rainsql/exec/turns"
+	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
@@ -35,7 +36,7 @@ const (
 func (r *sortedRuns) add(cols []arrow.Array, rows []int32, bytes int64) error {
 	return r.writeRun(func(put func(*op.Batch) error) error {
 		src := &op.Batch{Cols: cols, Split: -1}
-		step := int(max(16, min(batchRows, runBatchRows*int64(len(rows))/max(bytes, 1))))
+		step := int(max(16, min(vec.MaxBatchRows, runBatchRows*int64(len(rows))/max(bytes, 1))))
 		for from := 0; from < len(rows); from += step {
 			b, err := src.Take(r.env.Alloc, rows[from:min(from+step, len(rows))])
 			if err != nil {

@@ -183,7 +183,7 @@ func (t *TopK) Finish(ctx context.Context, _ int, out op.Output) error {
 	if err := t.keepBestRows(ctx); err != nil || t.buffer.rows == 0 {
 		return err
 	}
-	return emitRows(ctx, t.env.Alloc, t.buffer.chunks[0], firstIntegers(t.buffer.rows), out)
+	return emitRows(ctx, t.env, t.buffer.chunks[0], firstIntegers(t.buffer.rows), out)
 }
 
 // Close implements op.Operator.

@@ -100,9 +100,9 @@ func (w *Window) emitResults(ctx context.Context, rows *windowRows, results []ar
 			return err
 		}
 	}
-	at := make([]int32, 0, batchRows)
-	for from := 0; from < rows.n; from += batchRows {
-		to := min(from+batchRows, rows.n)
+	at := make([]int32, 0, w.env.BatchRows())
+	for from := 0; from < rows.n; from += w.env.BatchRows() {
+		to := min(from+w.env.BatchRows(), rows.n)
 		b := &op.Batch{Rows: to - from, Split: -1}
 		at = at[:0]
 		if order == nil {

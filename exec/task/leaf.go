@@ -28,9 +28,6 @@ type leaf interface {
 	close() error
 }
 
-// generated are rows that come from no file.
-const generatedRows = 8192
-
 // rangeLeaf yields the numbers of range().
 type rangeLeaf struct {
 	at, to, step int64
@@ -81,16 +78,17 @@ func (l *rangeLeaf) nextBatchSize() int {
 	if l.done || behind {
 		return 0
 	}
-	return int(min(distance/step, generatedRows-1)) + 1
+	return int(min(distance/step, vec.MaxBatchRows-1)) + 1
 }
 
 func (*rangeLeaf) close() error { return nil }
 
 // valuesLeaf yields rows without columns, or nothing.
 type valuesLeaf struct {
-	rows  int64
-	types []types.Type
-	mem   memory.Allocator
+	rows      int64
+	batchRows int
+	types     []types.Type
+	mem       memory.Allocator
 }
 
 func (l *valuesLeaf) next(ctx context.Context) (exchange.Message, error) {
@@ -100,7 +98,7 @@ func (l *valuesLeaf) next(ctx context.Context) (exchange.Message, error) {
 	if l.rows == 0 {
 		return exchange.Message{}, io.EOF
 	}
-	n := min(l.rows, generatedRows)
+	n := min(l.rows, int64(l.batchRows))
 	l.rows -= n
 	b := &op.Batch{Rows: int(n), Split: -1}
 	for _, t := range l.types {
@@ -113,16 +111,17 @@ func (*valuesLeaf) close() error { return nil }
 
 // listingLeaf yields rows that travelled with the graph.
 type listingLeaf struct {
-	spec *dag.Listing
-	mem  memory.Allocator
-	at   int
+	spec      *dag.Listing
+	batchRows int
+	mem       memory.Allocator
+	at        int
 }
 
 func (l *listingLeaf) next(ctx context.Context) (exchange.Message, error) {
 	if ctx.Err() != nil {
 		return exchange.Message{}, context.Cause(ctx)
 	}
-	n := min(len(l.spec.Cells)-l.at, generatedRows)
+	n := min(len(l.spec.Cells)-l.at, l.batchRows)
 	if n == 0 {
 		return exchange.Message{}, io.EOF
 	}

@@ -28,7 +28,7 @@ func TestRangeLeaf(t *testing.T) {
 		{1, 5, 1, false, 4, 4}, {1, 5, 1, true, 5, 5}, {1, 5, 2, false, 2, 3}, {1, 5, 2, true, 3, 5}, {1, 6, 2, false, 3, 5}, {1, 6, 2, true, 3, 5},
 		{5, 1, -1, false, 4, 2}, {5, 1, -1, true, 5, 1}, {5, 1, -2, false, 2, 3}, {5, 1, -2, true, 3, 1}, {5, 0, -2, false, 3, 1},
 		{3, 3, 1, false, 0, 0}, {3, 3, 1, true, 1, 3}, {3, 3, -1, false, 0, 0}, {3, 3, -1, true, 1, 3}, {4, 3, 1, true, 0, 0}, {3, 4, -1, true, 0, 0},
-		{0, generatedRows, 1, false, generatedRows, generatedRows - 1}, {0, generatedRows, 1, true, generatedRows + 1, generatedRows}, {0, -3 * generatedRows, -1, false, 3 * generatedRows, 1 - 3*generatedRows},
+		{0, vec.MaxBatchRows, 1, false, vec.MaxBatchRows, vec.MaxBatchRows - 1}, {0, vec.MaxBatchRows, 1, true, vec.MaxBatchRows + 1, vec.MaxBatchRows}, {0, -3 * vec.MaxBatchRows, -1, false, 3 * vec.MaxBatchRows, 1 - 3*vec.MaxBatchRows},
 		{most - 2, most, 1, true, 3, most}, {most - 2, most, 1, false, 2, most - 1}, {most - 3, most, 2, true, 2, most - 1}, {least + 2, least, -1, true, 3, least}, {least + 3, least, -2, true, 2, least + 1},
 		{least, most, most, true, 3, most - 1}, {most, least, least, true, 2, -1}, {most, least, least + 1, true, 3, least + 1},
 	} {
@@ -40,7 +40,7 @@ func TestRangeLeaf(t *testing.T) {
 				if errors.Is(err, io.EOF) {
 					break
 				}
-				if err != nil || n > c.n || m.Batch.Rows > generatedRows || len(m.Batch.Cols) != columns {
+				if err != nil || n > c.n || m.Batch.Rows > vec.MaxBatchRows || len(m.Batch.Cols) != columns {
 					t.Fatalf("%+v gives %+v after %d rows: %v", c, m.Batch, n, err)
 				}
 				n += m.Batch.Rows
@@ -62,15 +62,15 @@ func TestRangeLeaf(t *testing.T) {
 
 // TestValuesLeaf has rows of NULL, in batches.
 func TestValuesLeaf(t *testing.T) {
-	for _, rows := range []int{0, 1, generatedRows, generatedRows + 1, 3 * generatedRows} {
-		l := &valuesLeaf{rows: int64(rows), types: []types.Type{types.INT, types.STRING}, mem: memory.DefaultAllocator}
+	for _, rows := range []int{0, 1, vec.MaxBatchRows, vec.MaxBatchRows + 1, 3 * vec.MaxBatchRows} {
+		l := &valuesLeaf{batchRows: vec.MaxBatchRows, rows: int64(rows), types: []types.Type{types.INT, types.STRING}, mem: memory.DefaultAllocator}
 		n := 0
 		for n <= rows {
 			m, err := l.next(t.Context())
 			if errors.Is(err, io.EOF) {
 				break
 			}
-			if err != nil || m.Batch.Rows == 0 || m.Batch.Rows > generatedRows || m.Batch.Cols[0].NullN() != m.Batch.Rows || m.Batch.Cols[1].NullN() != m.Batch.Rows {
+			if err != nil || m.Batch.Rows == 0 || m.Batch.Rows > vec.MaxBatchRows || m.Batch.Cols[0].NullN() != m.Batch.Rows || m.Batch.Cols[1].NullN() != m.Batch.Rows {
 				t.Fatalf("%d rows give %+v: %v", rows, m.Batch, err)
 			}
 			n += m.Batch.Rows
@@ -86,11 +86,11 @@ func TestValuesLeaf(t *testing.T) {
 func TestListingLeaf(t *testing.T) {
 	spec := &dag.Listing{Schema: one, Chosen: []int{0}}
 	var want, got []int64
-	for i := range int64(2*generatedRows + 1) {
+	for i := range int64(2*vec.MaxBatchRows + 1) {
 		text := strconv.FormatInt(i, 10)
 		spec.Cells, want = append(spec.Cells, []*string{&text}), append(want, i)
 	}
-	l := &listingLeaf{spec: spec, mem: memory.DefaultAllocator}
+	l := &listingLeaf{batchRows: vec.MaxBatchRows, spec: spec, mem: memory.DefaultAllocator}
 	for len(got) <= len(want) {
 		m, err := l.next(t.Context())
 		if err != nil {
@@ -108,7 +108,7 @@ func TestListingLeaf(t *testing.T) {
 func TestLeavesEndWithContext(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errShut)
-	for _, l := range []leaf{&listingLeaf{spec: &dag.Listing{}}, &nexmarkLeaf{spec: &dag.Nexmark{}}} {
+	for _, l := range []leaf{&listingLeaf{batchRows: vec.MaxBatchRows, spec: &dag.Listing{}}, &nexmarkLeaf{spec: &dag.Nexmark{}}} {
 		if _, err := l.next(ctx); !errors.Is(err, errShut) {
 			t.Errorf("%T: %v", l, err)
 		}

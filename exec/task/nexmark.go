@@ -8,6 +8,7 @@ import (
 
 	"github.com/rainsql/rainsql/exec/exchange"
 	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
@@ -40,7 +41,7 @@ func (l *nexmarkLeaf) next(ctx context.Context) (exchange.Message, error) {
 		l.block, l.begun, l.done = l.block+l.step, false, 0
 		return exchange.Message{Split: ended}, nil
 	}
-	n := min(rows-l.done, generatedRows)
+	n := min(rows-l.done, vec.MaxBatchRows)
 	b := &op.Batch{Rows: int(n), Split: l.block, Cols: l.spec.Table.Columns(l.mem, l.spec.Chosen, from+l.done, int(n))}
 	l.done += n
 	l.stats.Made.Add(n)

@@ -58,6 +58,7 @@ type execution struct {
 	rt     *Runtime
 	part   Part
 	graph  *dag.Graph
+	widths [][]int // values in a row of each operator, by stage
 	env    *op.Env
 	edges  map[int]*exchange.Edge
 	queues []map[int]*splitQueue // by stage, then operator

@@ -66,14 +66,19 @@ type Running struct {
 // Start opens the sources of a part and makes its tasks and links: from then on other parts may send to it. Close must follow, also
 // after an error, unless nothing is returned with it. ctx lasts until Close: the files that Start opens are read and written with it.
 func Start(ctx context.Context, g *dag.Graph, part Part, rt *Runtime, stats *Stats) (*Running, error) {
-	if err := g.Check(); err != nil {
+	widths, err := g.CheckWidths()
+	if err != nil {
 		return nil, err
 	}
-	r := &execution{rt: rt, part: part, graph: g, env: rt.Env, edges: map[int]*exchange.Edge{}, stats: stats, joints: map[int]*jointTarget{}, builds: map[operatorID]*operators.SharedBuild{}, bounds: map[operatorID]*connect.Bound{}, keys: map[operatorID][]*operators.KeyBounds{}}
+	r := &execution{
+		rt: rt, part: part, graph: g, widths: widths, env: rt.Env, stats: stats,
+		edges: map[int]*exchange.Edge{}, joints: map[int]*jointTarget{}, builds: map[operatorID]*operators.SharedBuild{},
+		bounds: map[operatorID]*connect.Bound{}, keys: map[operatorID][]*operators.KeyBounds{},
+	}
 	if rt.Measure {
 		r.meters = NewReport(g)
 	}
-	err := r.prepare(ctx)
+	err = r.prepare(ctx)
 	if err == nil {
 		err = r.buildTasks(ctx)
 	}

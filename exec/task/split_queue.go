@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
@@ -60,6 +61,7 @@ func newSplitQueue(ctx context.Context, s *dag.Scan, conditions []connect.Condit
 		return nil, errors.Join(err, src.Close())
 	}
 	q := &splitQueue{turn: make(chan struct{}, 1), source: src, kept: s.Kept, splits: splits, scan: connect.Scan{Columns: s.Columns, All: s.All, Where: append(readerConditions(s), conditions...), OneOf: readerAlternatives(s), Alloc: mem}}
+	q.scan.BatchRows = scanBatchRows(s)
 	c, counting := src.(connect.CountingSource)
 	counting = counting && c.NeedsCounts(q.scan)
 	q.hand = assign(splits, counting)
@@ -170,4 +172,14 @@ func (q *splitQueue) close() error {
 	q.cancel()
 	q.counting.Wait()
 	return q.source.Close()
+}
+
+// scanBatchRows returns the number of rows in a full batch of a scan.
+func scanBatchRows(s *dag.Scan) int {
+	values := 0
+	for _, c := range s.Columns {
+		t, _ := c.TypeIn(s.Stored) // a pseudo-column counts as one value
+		values += t.ValuesPerRow()
+	}
+	return vec.RowsPerBatch(values)
 }

@@ -12,25 +12,27 @@ import (
 	"github.com/rainsql/rainsql/exec/operators"
 	"github.com/rainsql/rainsql/exec/turns"
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
 // opNode is an operator in its place: its rows go to the next one.
 type opNode struct {
-	op     op.Operator // nil for a leaf
-	leaf   leaf
-	queue  *splitQueue  // of a leaf that scans
-	to     *opNode      // nil for the root
-	input  int          // of to, that this node feeds
-	inputs int          // how many it has
-	open   int          // those that have not ended
-	closed bool         // it has finished
-	sated  bool         // it wants nothing more, of its only input
-	send   *taskOutputs // the root's outputs
-	meter  *Meter       // nil: nothing is measured
-	clock  *stepClock   // of the task
-	turn   *turns.Turn  // of the task
-	last   bool         // of all: its rows go to a file or the caller
+	op        op.Operator // nil for a leaf
+	leaf      leaf
+	queue     *splitQueue  // of a leaf that scans
+	to        *opNode      // nil for the root
+	input     int          // of to, that this node feeds
+	inputs    int          // how many it has
+	open      int          // those that have not ended
+	closed    bool         // it has finished
+	sated     bool         // it wants nothing more, of its only input
+	send      *taskOutputs // the root's outputs
+	meter     *Meter       // nil: nothing is measured
+	clock     *stepClock   // of the task
+	turn      *turns.Turn  // of the task
+	batchRows int          // in a full batch of the operator's output
+	last      bool         // of all: its rows go to a file or the caller
 }
 
 // Push implements op.Output: it hands a batch to the next operator, or to the outputs.
@@ -47,6 +49,9 @@ func (n *opNode) pushInto(ctx context.Context, input int, b *op.Batch) (flow op.
 	if n.closed || n.sated {
 		return op.Enough, nil
 	}
+	if n.batchRows < vec.MaxBatchRows && b.Len() > n.batchRows {
+		return n.pushSlices(ctx, input, b)
+	}
 	n.turn.Yield(ctx)
 	if n.last {
 		n.send.count.out.Add(int64(b.Len()))
@@ -62,6 +67,14 @@ func (n *opNode) pushInto(ctx context.Context, input int, b *op.Batch) (flow op.
 		return err
 	})
 	n.sated = n.sated || flow == op.Enough && n.inputs < 2
+	return flow, err
+}
+
+// pushSlices splits a batch for an operator that makes its rows much wider.
+func (n *opNode) pushSlices(ctx context.Context, input int, b *op.Batch) (flow op.Flow, err error) {
+	for from := 0; from < b.Len() && flow == op.More && err == nil; from += n.batchRows {
+		flow, err = n.pushInto(ctx, input, b.Slice(from, min(from+n.batchRows, b.Len())))
+	}
 	return flow, err
 }
 
@@ -117,6 +130,7 @@ func (r *execution) buildTask(ctx context.Context, st *dag.Stage, index int, rep
 	}
 	for i, spec := range st.Ops {
 		n := &opNode{inputs: len(spec.Inputs), open: max(1, len(spec.Inputs)), send: t.out, meter: r.meters.opMeter(st.ID, i), clock: t.clock}
+		n.batchRows = vec.RowsPerBatch(r.widths[st.ID][i])
 		t.nodes = append(t.nodes, n)
 		for k, in := range spec.Inputs {
 			t.nodes[in].to, t.nodes[in].input = n, k
@@ -147,9 +161,9 @@ func (r *execution) buildOperator(ctx context.Context, n *opNode, st *dag.Stage,
 	case *dag.Nexmark:
 		n.leaf = withMeter(&nexmarkLeaf{spec: s, block: index, step: st.Tasks, mem: r.env.Alloc, stats: r.stats}, n.meter)
 	case *dag.Listing:
-		n.leaf = &listingLeaf{spec: s, mem: r.env.Alloc}
+		n.leaf = &listingLeaf{spec: s, batchRows: n.batchRows, mem: r.env.Alloc}
 	case *dag.Values:
-		n.leaf = &valuesLeaf{rows: s.Rows, types: s.Types, mem: r.env.Alloc}
+		n.leaf = &valuesLeaf{rows: s.Rows, batchRows: n.batchRows, types: s.Types, mem: r.env.Alloc}
 	case *dag.Receive:
 		if replay != nil { // the rows of the edge are gone
 			n.leaf = &valuesLeaf{}
@@ -228,7 +242,7 @@ func (t *task) run(ctx context.Context, env *op.Env) (err error) {
 	for _, n := range t.nodes {
 		n.turn = turn
 		if n.op != nil {
-			if err := n.op.Open(ctx, env); err != nil {
+			if err := n.op.Open(ctx, env.WithBatchRows(n.batchRows)); err != nil {
 				return err
 			}
 		}

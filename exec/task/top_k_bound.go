@@ -150,7 +150,7 @@ func (q *splitQueue) promisingSplits() []int {
 // the same rows.
 func (r *execution) runTopK(ctx context.Context, st *dag.Stage, q *splitQueue, splits []int) {
 	// Other tasks may still be made meanwhile: only what is complete before is shared.
-	own := &execution{rt: r.rt, part: r.part, graph: r.graph, env: r.env, queues: r.queues, bounds: r.bounds, stats: &Stats{}}
+	own := &execution{rt: r.rt, part: r.part, graph: r.graph, widths: r.widths, env: r.env, queues: r.queues, bounds: r.bounds, stats: &Stats{}}
 	upToTopK := *st
 	upToTopK.Ops, upToTopK.Outputs = st.Ops[:q.topK.operator+1], nil
 	t, err := own.buildTask(ctx, &upToTopK, 0, &rereadLeaf{queue: q, splits: splits, stats: own.stats})

@@ -121,6 +121,16 @@ func (t Type) IsNumeric() bool { return t.IsInt() || t.IsFloat() || t.Kind == De
 // IsNested reports LIST or STRUCT.
 func (t Type) IsNested() bool { return t.Kind == List || t.Kind == Struct }
 
+// ValuesPerRow returns how many values a column of this type stores for each row, even a NULL one.
+// List elements are not included.
+func (t Type) ValuesPerRow() int {
+	n := 1
+	for i := range t.Fields {
+		n += t.Fields[i].Type.ValuesPerRow()
+	}
+	return n
+}
+
 // IsTemporal reports DATE, TIMESTAMP or DATETIME.
 func (t Type) IsTemporal() bool { return t.Kind == Date || t.HasClock() }
 

@@ -9,6 +9,8 @@ import "sync/atomic"
 type Monitor interface {
 	// Claim returns an error if there is no room for bytes more. It may block briefly.
 	Claim(purpose string, bytes int64) error
+	// Hold sets bytes aside until release is called, or returns an error if there is no room.
+	Hold(purpose string, bytes int64) (release func(), err error)
 	// IsUnderPressure reports whether buffers should be flushed early.
 	IsUnderPressure() bool
 }
@@ -34,6 +36,15 @@ func Claim(purpose string, bytes int64) error {
 		return (*m).Claim(purpose, bytes)
 	}
 	return nil
+}
+
+// Hold is Claim for work that allocates gradually, such as parsing: the room stays reserved until
+// release is called. Unless Hold fails, release must follow.
+func Hold(purpose string, bytes int64) (release func(), err error) {
+	if m := monitor.Load(); m != nil && bytes >= minClaim {
+		return (*m).Hold(purpose, bytes)
+	}
+	return func() {}, nil
 }
 
 // IsLow reports whether the process is short of memory.

@@ -3,8 +3,10 @@ package analyze
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
@@ -103,6 +105,14 @@ func (a *Analyzer) reserveExprNodes(n int) {
 			"substituting aliases, functions and CASE operands adds more than %d expression nodes", maxExpansionNodes)
 	}
 	a.reserve(int64(n) * logical.ExprNodeBytes)
+}
+
+// parseArray is text.ParseArray. It accounts for the elements, each of which becomes an expression.
+func (a *Analyzer) parseArray(s string) ([]*string, bool) {
+	if strings.HasPrefix(strings.TrimSpace(s), "{") {
+		a.reserve(int64(strings.Count(s, ",")) * 2 * logical.ExprNodeBytes)
+	}
+	return text.ParseArray(s)
 }
 
 // reserveCopies accounts for further uses of an expression.

@@ -2,7 +2,6 @@ package analyze
 
 import (
 	"github.com/rainsql/rainsql/expr"
-	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
@@ -225,7 +224,7 @@ func (b *exprBinder) listOfText(e, element ast.Expr) *ast.ListLit {
 			value, _ = given.Value.(string)
 		}
 	}
-	elements, ok := text.ParseArray(value)
+	elements, ok := b.a.parseArray(value)
 	if !ok {
 		return nil
 	}

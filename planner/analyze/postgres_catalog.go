@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/expr"
-	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
@@ -178,7 +177,7 @@ func (b *exprBinder) castWrittenValue(e *ast.Cast, x expr.Expr, to types.Type) (
 	if !isText || to.Kind != types.List || literal.T.Kind != types.String || literal.Value == nil {
 		return nil, false
 	}
-	elements, ok := text.ParseArray(literal.Value.(string))
+	elements, ok := b.a.parseArray(literal.Value.(string))
 	if !ok {
 		return nil, false
 	}

@@ -20,11 +20,28 @@ const (
 // Check reports whether the graph is well formed: every reference exists, every
 // column has the type that its reader expects, every edge has two ends, and
 // stages come in order. A graph that passes can be run.
-func (g *Graph) Check() error {
+func (g *Graph) Check() error { return g.check(func(int, []types.Type) {}) }
+
+// CheckWidths is Check, and also returns how many values each operator puts into a row, by stage.
+func (g *Graph) CheckWidths() ([][]int, error) {
+	widths := make([][]int, len(g.Stages))
+	return widths, g.check(func(stage int, columns []types.Type) {
+		width := len(columns)
+		for i := range columns {
+			if len(columns[i].Fields) > 0 {
+				width += columns[i].ValuesPerRow() - 1
+			}
+		}
+		widths[stage] = append(widths[stage], width)
+	})
+}
+
+// check calls visit with the output columns of each operator, in order.
+func (g *Graph) check(visit func(stage int, columns []types.Type)) error {
 	if len(g.Stages) == 0 || len(g.Stages) > maxStages {
 		return fmt.Errorf("%d stages", len(g.Stages))
 	}
-	c := &graphChecker{g: g, arriving: map[int][]types.Type{}, edges: map[int]edgeEnd{}}
+	c := &graphChecker{g: g, visit: visit, arriving: map[int][]types.Type{}, edges: map[int]edgeEnd{}}
 	for i, st := range g.Stages {
 		if st == nil {
 			return fmt.Errorf("stage %d is missing", i)
@@ -60,6 +77,7 @@ type edgeEnd struct {
 type graphChecker struct {
 	joined   prefix.Buffer[types.Type]
 	g        *Graph
+	visit    func(stage int, columns []types.Type)
 	edges    map[int]edgeEnd
 	arriving map[int][]types.Type
 	columns  int
@@ -95,6 +113,7 @@ func (c *graphChecker) checkStage(i int, st *Stage) error {
 		if c.columns += len(ts); c.columns > maxColumns {
 			return fmt.Errorf("the operators up to here have more than %d columns", maxColumns)
 		}
+		c.visit(i, ts)
 	}
 	for j := range st.Ops[:len(st.Ops)-1] {
 		if !read[j] {

@@ -1,0 +1,19 @@
+package vec
+
+// No memory account covers a batch on its way between operators, so its size must not grow with the
+// number of columns. Below minEfficientRows, however, the fixed cost per column outweighs the work on
+// the values, so very wide batches may exceed the target.
+const (
+	// MaxBatchRows is the number of rows in a full batch of narrow rows.
+	MaxBatchRows      = 8192
+	minEfficientRows  = 512
+	targetBatchValues = 1 << 18
+	maxBatchValues    = 1 << 20
+)
+
+// RowsPerBatch returns the number of rows in a full batch whose rows have the given number of values.
+func RowsPerBatch(valuesPerRow int) int {
+	valuesPerRow = max(1, valuesPerRow)
+	rows := min(MaxBatchRows, max(minEfficientRows, targetBatchValues/valuesPerRow))
+	return max(1, min(rows, maxBatchValues/valuesPerRow))
+}
