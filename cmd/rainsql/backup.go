@@ -143,6 +143,11 @@ func (f *fsFlags) restore(cmd *cobra.Command, args []string) error {
 			return err
 		}
 		fmt.Fprintf(f.std.err, "%s restored, %s were there already\n", human.Count(int64(report.Files), "file"), human.Thousands(int64(report.Unchanged)))
+		if f.force && report.Files > 0 && s.client != nil {
+			if err := warnAboutExistingJobs(ctx, s.client, f.std.err); err != nil {
+				return err
+			}
+		}
 		if report.Files+report.Unchanged+len(report.Damaged) == 0 && o.Pattern != "" {
 			return fmt.Errorf("no file of the backup matches %q", o.Pattern)
 		}

@@ -130,6 +130,21 @@ func (b *clusterBackup) describe() string {
 	return fmt.Sprintf("%s, %s and %s", human.Count(int64(len(b.Settings)), "setting"), human.Count(int64(len(b.Tokens)), "token"), human.Count(int64(len(b.Jobs)), "continuous job"))
 }
 
+// warnAboutExistingJobs reports that replacing a job's output does not rewind the job.
+func warnAboutExistingJobs(ctx context.Context, c *client.Client, w io.Writer) error {
+	list, err := queryclient.ContinuousJobs{Client: c}.List(ctx)
+	if err != nil || len(list.GetJobs()) == 0 {
+		return err
+	}
+	var names []string
+	for _, j := range list.GetJobs() {
+		names = append(names, j.GetName())
+	}
+	fmt.Fprintf(w, "warning: existing jobs keep their progress (%s). If a job's output was replaced, it now lacks the rows "+
+		"written since the backup; drop the job and run restore --cluster -f to rewind it\n", strings.Join(names, ", "))
+	return nil
+}
+
 // clusterRestorer gives a cluster the settings, tokens and jobs of a backup, after its files.
 type clusterRestorer struct {
 	to     *fileStore

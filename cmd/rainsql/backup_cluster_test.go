@@ -93,4 +93,7 @@ func TestRestoreCluster(t *testing.T) {
 			t.Errorf("restored job %s: without admin rights: %t", job.Name, job.WithoutAdmin)
 		}
 	}
+	if out := second(0, "restore", "saved", "--cluster", "-f"); !strings.Contains(out, "existing jobs keep their progress") {
+		t.Errorf("no warning about replacing the output of jobs: %s", out)
+	}
 }

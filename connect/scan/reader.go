@@ -23,17 +23,21 @@ type reader struct {
 	scan  connect.Scan
 	slots []int // for each column asked for, its place in the set; -1 a pseudo-column
 	chunkReader
-	walker Walker
-	set    *column.ColumnSet
-	text   column.ChunkText
-	spans  *column.Spans
-	starts []uint32 // of the rows of the batch
-	lines  []int64  // of the rows of the batch, where they are wanted
-	rows   int64
-	fault  error // to tell once the rows before it have been given out
-	closed bool
-	stats  connect.Stats // in the end, once closed
+	walker    Walker
+	set       *column.ColumnSet
+	text      column.ChunkText
+	spans     *column.Spans
+	starts    []uint32 // of the rows of the batch
+	lines     []int64  // of the rows of the batch, where they are wanted
+	rows      int64
+	fault     error // to tell once the rows before it have been given out
+	blockRows int   // rows that spans has room for
+	closed    bool
+	stats     connect.Stats // in the end, once closed
 }
+
+// maxBlockSpans bounds the fields that a reader of a wide file locates at once.
+const maxBlockSpans = 128 << 10
 
 func newReader(ctx context.Context, s *Source, split connect.Split, end int64, scan connect.Scan) (*reader, error) {
 	if scan.BatchRows <= 0 {
@@ -67,7 +71,8 @@ func newReader(ctx context.Context, s *Source, split connect.Split, end int64, s
 	}
 	// The size of a chunk does not bound a batch, because a missing value takes no room in a file.
 	r.scan.BatchRows = min(scan.BatchRows, vec.RowsPerBatch(values))
-	r.spans = column.NewShortSpans(len(wanted), min(column.BlockRows, r.scan.BatchRows))
+	r.blockRows = min(column.BlockRows, r.scan.BatchRows, max(1, maxBlockSpans/max(1, len(wanted))))
+	r.spans = column.NewShortSpans(len(wanted), r.blockRows)
 	var nested func(int) column.Converter
 	if n, ok := r.walker.(NestedWalker); ok {
 		nested = func(at int) column.Converter { return n.Column(at, pool) }
@@ -186,7 +191,7 @@ func (r *reader) fill() (*connect.Batch, error) {
 	more := true
 	for more && r.fault == nil && r.set.Rows() < r.scan.BatchRows {
 		var err error
-		more, err = r.walker.Rows(r.spans, min(column.BlockRows, r.scan.BatchRows-r.set.Rows()), r.splitEnd())
+		more, err = r.walker.Rows(r.spans, min(r.blockRows, r.scan.BatchRows-r.set.Rows()), r.splitEnd())
 		r.fault = r.locateFault(err)
 		if r.spans.Rows == 0 {
 			continue

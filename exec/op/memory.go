@@ -186,6 +186,9 @@ func (e *ExhaustedError) Error() string {
 		reduce = "split the statement"
 	}
 	switch {
+	case e.All && e.Holds > e.Limit:
+		return fmt.Sprintf("%s (--memory = %s), and this query's %s alone needs %s; %s, or start the server with more --memory",
+			ServerExhaustedPrefix, limit, e.Operator, holds, reduce)
 	case e.All:
 		return fmt.Sprintf("%s (--memory = %s), and this query's %s needs %s; retry when other queries have finished",
 			ServerExhaustedPrefix, limit, e.Operator, holds)

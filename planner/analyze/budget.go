@@ -107,10 +107,10 @@ func (a *Analyzer) reserveExprNodes(n int) {
 	a.reserve(int64(n) * logical.ExprNodeBytes)
 }
 
-// parseArray is text.ParseArray. It accounts for the elements, each of which becomes an expression.
+// parseArray is text.ParseArray. It accounts for the elements first.
 func (a *Analyzer) parseArray(s string) ([]*string, bool) {
 	if strings.HasPrefix(strings.TrimSpace(s), "{") {
-		a.reserve(int64(strings.Count(s, ",")) * 2 * logical.ExprNodeBytes)
+		a.reserve(int64(strings.Count(s, ",")) * logical.ExprNodeBytes)
 	}
 	return text.ParseArray(s)
 }

@@ -193,11 +193,28 @@ func (b *exprBinder) castWrittenValue(e *ast.Cast, x expr.Expr, to types.Type) (
 			return nil, true
 		}
 	}
+	if values, ok := constantValues(list); ok {
+		return &expr.Literal{Value: values, T: to}, true
+	}
 	out := b.newCall(e, nil, "list_value", list...)
 	if out == nil {
 		return nil, true
 	}
 	return mustCast(out, to), true
+}
+
+// constantValues returns the values of expressions that are all final constants. A timestamp without a
+// zone is not final: it gets the session's zone later.
+func constantValues(list []expr.Expr) ([]any, bool) {
+	values := make([]any, len(list))
+	for i, x := range list {
+		l, ok := x.(*expr.Literal)
+		if !ok || l.Wall {
+			return nil, false
+		}
+		values[i] = l.Value
+	}
+	return values, true
 }
 
 // bindArrayQuery binds ARRAY(query): the values of its rows, in their order, and an empty list of no rows.

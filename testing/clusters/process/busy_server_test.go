@@ -95,6 +95,8 @@ func (s busyServer) viaFlight(ctx context.Context, query string) (string, error)
 	return rows.RecordBatch().Column(0).ValueStr(0), nil
 }
 
+var memoryError = regexp.MustCompile(`out of memory \(--memory|needs more than memory_limit`)
+
 // TestMemoryOfBusyServer has 32 clients run joins, sorts, large statements and idle cursors on a server
 // with --memory 256MB. Its resident size stays under 384 MB, and each query returns the right value or
 // a memory error.
@@ -129,7 +131,6 @@ func TestMemoryOfBusyServer(t *testing.T) {
 		{"idle cursors", "SELECT id, s FROM big WHERE id <> {n}", "1"},
 	}
 	protocols := []func(context.Context, string) (string, error){s.viaHTTP, s.viaPostgres, s.viaFlight}
-	memoryError := regexp.MustCompile(`out of memory \(--memory|needs more than memory_limit`)
 	var mu sync.Mutex
 	succeeded, refused := map[string]int{}, map[string]int{}
 	deadline := time.Now().Add(span)
@@ -166,6 +167,75 @@ func TestMemoryOfBusyServer(t *testing.T) {
 	for _, w := range workloads[:len(workloads)-1] {
 		if got, err := s.viaPostgres(t.Context(), strings.Replace(w.query, "{n}", "-1", 1)); err != nil || got != w.want {
 			t.Errorf("%s afterwards: %q, %.500v", w.name, got, err)
+		}
+	}
+}
+
+// TestMemoryOfWideRows sends statements with many columns, long rows or one large constant.
+// The resident size stays under 384 MB, and each returns the right value or a memory error.
+func TestMemoryOfWideRows(t *testing.T) {
+	if race.Enabled {
+		t.Skip("servers are processes of their own, which the race detector does not see")
+	}
+	const clients, maxResident = 4, 384_000_000
+	c := New(t, program(t), Options{Servers: 1, Args: []string{"--memory", "256MB"}})
+	s := busyServer{c.Servers[0].httpAddr()}
+	load := func(columns int, columnType, value string, rows int) func(string) (string, error) {
+		return func(table string) (string, error) {
+			definitions := make([]string, columns)
+			for i := range definitions {
+				definitions[i] = fmt.Sprintf("c%d %s", i, columnType)
+			}
+			row := strings.Repeat(value+"\t", columns-1) + value + "\n"
+			return s.withPostgres(t.Context(), func(c *pgconn.PgConn) (string, error) {
+				if err := c.Exec(t.Context(), "CREATE TABLE "+table+" ("+strings.Join(definitions, ",")+")").Close(); err != nil {
+					return "", err
+				}
+				if _, err := c.CopyFrom(t.Context(), strings.NewReader(strings.Repeat(row, rows)), "COPY "+table+" FROM STDIN"); err != nil {
+					return "", err
+				}
+				return lastResult(t.Context(), c, "SELECT count(*) FROM "+table)
+			})
+		}
+	}
+	query := func(text string) func(string) (string, error) {
+		return func(name string) (string, error) { return s.viaPostgres(t.Context(), text+" AS "+name) }
+	}
+	list := func(n int, brackets string) func(string) (string, error) {
+		return query("SELECT length('" + brackets[:1] + strings.Repeat("1,", n-1) + "1" + brackets[1:] + "'::INT[])")
+	}
+	for i, w := range []struct {
+		name  string
+		run   func(name string) (string, error)
+		want  string
+		alone bool // also run it on the idle server, where it must succeed
+	}{
+		{"wide rows", load(1000, "BIGINT", `\N`, 8200), "8200", false},
+		{"long rows", load(1, "TEXT", strings.Repeat("x", 10_000), 5000), "5000", false},
+		{"JSON list", list(200_000, "[]"), "200000", true},
+		{"array", list(200_000, "{}"), "200000", true},
+		{"huge JSON list", list(3_000_000, "[]"), "3000000", false},
+		{"huge array", list(3_000_000, "{}"), "3000000", false},
+	} {
+		var work sync.WaitGroup
+		for client := range clients {
+			work.Go(func() {
+				got, err := w.run(fmt.Sprintf("t%d_%d", i, client))
+				if err == nil && got != w.want || err != nil && !memoryError.MatchString(err.Error()) {
+					t.Errorf("%s: %q, %.500v; want %s", w.name, got, err, w.want)
+				}
+			})
+		}
+		work.Wait()
+		if w.alone {
+			if got, err := w.run(fmt.Sprint("alone", i)); err != nil || got != w.want {
+				t.Errorf("%s on its own: %q, %.500v; want %s", w.name, got, err, w.want)
+			}
+		}
+		peak := c.Servers[0].peak(t)
+		t.Logf("peak resident size after %s: %d MB", w.name, peak/1e6)
+		if peak > maxResident {
+			t.Fatalf("%s: the server has used %d MB. %s", w.name, peak/1e6, c.Servers[0].heap(t))
 		}
 	}
 }
