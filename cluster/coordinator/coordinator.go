@@ -87,6 +87,7 @@ func Open(cfg Config) (*Coordinator, error) {
 	c.work.Go(c.verifyReads)
 	c.work.Go(c.runNotifier)
 	c.work.Go(c.computeChecksums)
+	c.work.Go(c.takeSnapshots)
 	c.work.Go(c.closeConnectionsToRemovedPeers)
 	if cfg.Stores.RestoreReserve != nil {
 		c.work.Go(c.regainReserve)

@@ -34,6 +34,7 @@
 // # Snapshots
 //
 // Snapshots do not stop the log, as the state is immutable. The last two are kept, and the log from the older on.
+// A server takes one after 4,096 entries, or more if it has many files, which bounds the time of a restart.
 //
 // # Safeguards around raft
 //

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 	"go.uber.org/zap"
@@ -124,8 +125,40 @@ func newRaftOrError(rc *raft.Config, machine raft.FSM, log watchedLog, stable ra
 	return raft.NewRaft(rc, machine, log, stable, snaps, transport)
 }
 
-// loadedIndex is the index of the snapshot from which raft has started.
+// loadedIndex returns the index of raft's latest snapshot: at first the one that it started from.
 func loadedIndex(r *raft.Raft) (index uint64) {
 	index, _ = strconv.ParseUint(r.Stats()["last_snapshot_index"], 10, 64) // always a number
 	return index
+}
+
+const (
+	snapshotCheckInterval = 2 * time.Second
+	snapshotRetryInterval = time.Minute
+	minSnapshotEntries    = 4096
+	// filesPerEntry is about how many files a snapshot writes in the time that replaying one entry takes.
+	filesPerEntry = 16
+)
+
+// takeSnapshots bounds the entries that a restart must replay. Raft's own check runs only every two to
+// four minutes, so a busy server would collect a long log, and one that restarts more often would never
+// take a snapshot.
+func (c *Coordinator) takeSnapshots() {
+	covered := loadedIndex(c.raft)
+	for wait := snapshotCheckInterval; ; {
+		select {
+		case <-time.After(wait):
+		case <-c.ctx.Done():
+			return
+		}
+		wait = snapshotCheckInterval
+		s := c.State()
+		threshold := uint64(max(minSnapshotEntries, s.Files().Len()/filesPerEntry))
+		if s.Index() < covered+threshold {
+			continue
+		}
+		// Raft may have taken a snapshot itself, or received one from the leader.
+		if covered = loadedIndex(c.raft); s.Index() >= covered+threshold && c.Snapshot() != nil {
+			wait = snapshotRetryInterval // raft has logged the error
+		}
+	}
 }

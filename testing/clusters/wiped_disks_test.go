@@ -1,6 +1,7 @@
 package clusters
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -61,6 +62,22 @@ func TestWipedVoterHasNoVote(t *testing.T) {
 		}
 		leader.Start()
 		expect(t, c.Client(), 1)
+	})
+}
+
+// A restart replays the log since the last snapshot, so a burst of changes must lead to one within seconds.
+func TestSnapshotFollowsManyChanges(t *testing.T) {
+	three(t, func(t *testing.T, c *Cluster) {
+		client := c.Client()
+		for i := range 4200 {
+			commit(t, client, fmt.Sprint("f", i))
+		}
+		time.Sleep(3 * time.Second)
+		for _, s := range c.Servers {
+			if list, err := s.snaps.List(); err != nil || len(list) == 0 || list[0].Index < 4096 {
+				t.Errorf("%s has the snapshots %v (%v)", s.Name, list, err)
+			}
+		}
 	})
 }
 

@@ -177,6 +177,7 @@ func TestMemoryOfWideRows(t *testing.T) {
 	if race.Enabled {
 		t.Skip("servers are processes of their own, which the race detector does not see")
 	}
+	long(t)
 	const clients, maxResident = 4, 384_000_000
 	c := New(t, program(t), Options{Servers: 1, Args: []string{"--memory", "256MB"}})
 	s := busyServer{c.Servers[0].httpAddr()}
