@@ -2,6 +2,7 @@ package op
 
 import (
 	"fmt"
+	"sync"
 	"sync/atomic"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
@@ -19,6 +20,9 @@ type Memory struct {
 	all   *Memory   // of all queries together; nil: they have no limit
 	here  memoryUse // by the accounts
 	away  memoryUse // on other nodes, as Report has it
+
+	reloadsOnce sync.Once
+	reloads     *semaphore.Weighted // see BeginReload
 
 	// Only the budget of a whole process has these.
 	processLimit int64               // 0: the process is not measured

@@ -3,10 +3,12 @@ package operators
 import (
 	"context"
 	"errors"
+	"sync"
 
 	"github.com/apache/arrow-go/v18/arrow"
 
 	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/exec/turns"
 	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/planner/dag"
 )
@@ -102,12 +104,24 @@ func (w *Window) finishSpilled(ctx context.Context, out op.Output) error {
 func (w *Window) finishPartition(ctx context.Context, i int, put func(*op.Batch) error) (err error) {
 	part := NewWindow(&w.aside.spec)
 	part.level = w.level + 1
+	turn := turns.Of(ctx)
+	turn.Release()
+	endReload, err := w.env.Memory.BeginReload(ctx, part.level > maxPartitionLevel)
+	turn.Resume()
+	if err != nil {
+		return err
+	}
+	endReload = sync.OnceFunc(endReload)
+	defer endReload()
 	defer func() { err = errors.Join(err, part.Close()) }()
 	if err := part.Open(ctx, w.env); err != nil {
 		return err
 	}
 	if err := w.aside.rows.eachBatch(i, func(b *op.Batch) (op.Flow, error) { return part.Push(ctx, 0, b, nil) }); err != nil {
 		return err
+	}
+	if part.aside != nil {
+		endReload() // its rows are on disk again, and each of its parts is a reload of its own
 	}
 	return part.Finish(ctx, 0, outputFunc(put))
 }
