@@ -3,7 +3,9 @@ package engine
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"slices"
+	"time"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/local"
@@ -30,7 +32,7 @@ func (s *Session) runWithReplanning(ctx context.Context, cat *catalog, meaning a
 			}
 			meaning = again
 		}
-		seen := cat.opener.Seen
+		seen, began := cat.opener.Seen, time.Now()
 		err := s.runStatement(ctx, cat, meaning, h)
 		most := maxReplans
 		if errors.Is(err, sdfs.ErrConflict) || errors.Is(err, local.ErrOvertaken) || errors.Is(err, dag.ErrChanged) && addsToFile(meaning) {
@@ -47,6 +49,9 @@ func (s *Session) runWithReplanning(ctx context.Context, cat *catalog, meaning a
 		}
 		if canReplanAfter(meaning, err) && plans < most && !s.out.started && ctx.Err() == nil && cat.recordWrongGuess(err) {
 			s.out.dropHeldRows()
+			if most == maxConflicts {
+				backOff(ctx, plans, time.Since(began))
+			}
 			again, fault := replan()
 			if fault == nil && cat.invalidateGuesses(err, seen) {
 				again, fault = replan()
@@ -64,6 +69,16 @@ func (s *Session) runWithReplanning(ctx context.Context, cat *catalog, meaning a
 			err = errors.Join(err, s.out.Abort())
 		}
 		return err
+	}
+}
+
+// backOff waits for a random time after repeated conflicts. Without it, the writer that has just
+// committed starts its next statement first, and the others can lose every attempt.
+func backOff(ctx context.Context, conflicts int, attempt time.Duration) {
+	const maxWait = 5 * time.Second
+	select {
+	case <-ctx.Done():
+	case <-time.After(rand.N(1 + min(attempt*time.Duration(min(conflicts-1, 8)), maxWait))):
 	}
 }
 

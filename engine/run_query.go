@@ -75,6 +75,7 @@ func (s *Session) optimizeAndBuild(
 func (s *Session) runQuery(ctx context.Context, cat *catalog, plan *logical.Sink, h Handler) error {
 	own := analyze.OverwrittenSources(plan) // before the optimiser may find that a file need not be read
 	kept := keptRows(plan)
+	cat.opener.UpsertScan = upsertScanOptions(plan)
 	plan, g, err := s.planQuery(ctx, cat, plan, nil)
 	if err != nil {
 		return err

@@ -67,6 +67,19 @@ type Output interface {
 	Abort() error
 }
 
+// VersionedOutput is an Output whose file can be replaced conditionally after Commit.
+type VersionedOutput interface {
+	// CommittedVersion returns the version that Commit wrote, or ErrChanged if it has been replaced.
+	CommittedVersion() (string, error)
+}
+
+// DirectoryLocker is a Client that can exclude other rainsql writers from a directory.
+type DirectoryLocker interface {
+	// LockDirectory waits for the lock of a directory, whose URL ends with a slash. held ends if the
+	// lock is lost. The error is errors.ErrUnsupported if the store or the credentials allow no lock.
+	LockDirectory(ctx context.Context, address string) (held context.Context, unlock func(), err error)
+}
+
 // Precondition is the state in which a read-modify-write found the file that it replaces.
 type Precondition struct {
 	Absent  bool   // the file did not exist

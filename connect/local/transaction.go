@@ -53,6 +53,14 @@ func (t *Transaction) recordRead(path string, now fileVersion) {
 	t.read[path] = now
 }
 
+// HasRead reports whether the query has opened a file by this path.
+func (t *Transaction) HasRead(path string) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	_, ok := t.read[path]
+	return ok
+}
+
 // Create is the function Create for a file that appears with the others.
 func (t *Transaction) Create(path, display string, mode connect.WriteMode) (*Writer, error) {
 	w, err := Create(path, display, mode)

@@ -2,136 +2,148 @@ package s3
 
 import (
 	"context"
+	crand "crypto/rand"
 	"errors"
+	"io/fs"
 	"math/rand/v2"
 	"net/http"
-	"path"
 	"slices"
 	"time"
 
 	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/connect/external"
 )
 
-// Some stores accept If-Match on a write and ignore it. There, writers exclude each other with lock
-// objects: each creates its own hidden object next to the target, and holds the lock if a listing
-// then shows no other. This needs only listings that include completed writes.
+// A lock is a lease. Its holder stops writing after lockValidity without a renewal, and other
+// writers ignore it after lockExpiry, measured by the clock of the store.
 const (
-	maxLockWait = time.Minute
-	maxLockHold = 4 * time.Minute
-	lockExpiry  = maxLockHold + time.Minute // the lock of a killed writer is ignored after this time
+	lockRenewal  = 4 * time.Second
+	lockValidity = 20 * time.Second
+	lockExpiry   = 30 * time.Second
+	maxLockWait  = 5 * time.Minute
 )
 
-func (u *upload) lockPrefix() string {
-	directory, name := path.Split(u.key)
-	return directory + "." + name + ".rainsql-lock-"
+var errListingsLag = errors.New("it ignores conditional writes and its listings lag, so the object cannot be updated safely")
+
+// lock excludes other writers without conditional writes: each writer creates its own hidden
+// object, and holds the lock if a listing then shows no other with the same prefix. This needs only
+// listings that include completed writes.
+type lock struct {
+	client                *client
+	address               string // of what the lock protects, for messages
+	bucket, prefix, owner string
 }
 
-// lockRequest addresses the lock object of this writer. An empty lock object claims nothing.
-func (u *upload) lockRequest(method, body string) request {
-	r := u.request(method, nil, []byte(body))
-	r.key = u.lockPrefix() + u.writer
-	return r
+// LockDirectory implements external.DirectoryLocker.
+func (c *client) LockDirectory(ctx context.Context, address string) (context.Context, func(), error) {
+	const name = ".rainsql-upsert-lock-"
+	bucket, prefix, err := split(address + name)
+	if err != nil {
+		return nil, nil, err
+	}
+	if err := c.prepare(); err != nil {
+		return nil, nil, err
+	}
+	held, release, err := lock{c, address, bucket, prefix, crand.Text()}.acquire(ctx)
+	if errors.Is(err, errListingsLag) {
+		return nil, nil, errors.ErrUnsupported
+	}
+	if err = c.explain(err, address); errors.Is(err, fs.ErrPermission) {
+		return nil, nil, errors.ErrUnsupported
+	}
+	return held, release, err
 }
 
-// enforcesConditions reports whether the store rejects a write whose If-Match is false. It tries
-// such a write on the lock object, once per client.
-func (u *upload) enforcesConditions() (bool, error) {
-	if u.client.endpoint == nil { // Amazon S3 does
-		return true, nil
-	}
-	if known := u.client.enforcesConditions.Load(); known != nil {
-		return *known, nil
-	}
-	probe := u.lockRequest(http.MethodPut, "")
-	probe.header.Set("If-Match", `"00000000000000000000000000000000"`)
-	_, err := u.client.call(u.ctx, probe, nil)
-	if err == nil { // some stores evaluate the condition only if the object exists
-		defer u.unlock()
-		_, err = u.client.call(u.ctx, probe, nil)
-	}
-	enforced := err != nil
-	refused, isRefusal := errors.AsType[*refusal](err)
-	switch {
-	case err == nil, errors.Is(err, external.ErrChanged):
-	case !isRefusal || external.IsTemporary(refused.status):
-		return false, err
-	case refused.status == http.StatusNotImplemented, refused.code == "InvalidArgument":
-		enforced = false
-	case refused.status != http.StatusNotFound:
-		// No test and no lock is possible, as when the credentials are limited to the target. In case the
-		// store ignores the condition, check it here, which leaves only a short race.
-		now, err := u.stat(u.ctx)
-		if err == nil && !u.holds(now) {
-			err = external.ErrChanged
-		}
-		return true, err
-	}
-	u.client.enforcesConditions.Store(&enforced)
-	return enforced, nil
+// request addresses the lock object of this writer. An empty lock object claims nothing.
+func (l lock) request(method, body string) request {
+	return request{method: method, bucket: l.bucket, key: l.prefix + l.owner, body: []byte(body), header: http.Header{}}
 }
 
-// publishUnderLock checks the precondition and sends the final request while it holds the lock.
-func (u *upload) publishUnderLock(end request) error {
-	defer u.unlock()
+// acquire waits for the lock and renews it until release is called. held ends if the lock is lost.
+func (l lock) acquire(ctx context.Context) (held context.Context, release func(), err error) {
 	for pause, began := 20*time.Millisecond, time.Now(); ; pause = min(2*pause, 2*time.Second) {
-		holder, err := u.tryPublish(end)
-		if holder == "" {
-			return err
+		claimed := time.Now()
+		holder, err := l.claim(ctx)
+		if err == nil && holder == "" && time.Since(claimed) < lockValidity {
+			held, release = l.keep(ctx, claimed)
+			return held, release, nil
+		}
+		l.remove(ctx)
+		if err != nil {
+			return nil, nil, err
 		}
 		if time.Since(began) > maxLockWait {
-			return &connect.Error{
-				File: u.address, Msg: "is locked by another writer",
-				Hint: "run the query again; if that writer was killed, delete s3://" + u.bucket + "/" + holder,
+			return nil, nil, &connect.Error{
+				File: l.address, Msg: "is locked by another writer", Hint: "run the query again when that writer has finished",
 			}
 		}
-		u.unlock()
 		select {
-		case <-u.ctx.Done():
-			return context.Cause(u.ctx)
+		case <-ctx.Done():
+			return nil, nil, context.Cause(ctx)
 		case <-time.After(pause + rand.N(2*pause)):
 		}
 	}
 }
 
-// tryPublish returns the key of a competing lock object if there is one.
-func (u *upload) tryPublish(end request) (holder string, err error) {
-	ctx, cancel := context.WithTimeout(u.ctx, maxLockHold)
-	defer cancel()
-	claim := u.lockRequest(http.MethodPut, "locked")
-	if _, err := u.client.call(ctx, claim, nil); err != nil {
-		return "", u.explain(err, false)
+// claim writes the lock object, and returns the key of a competing one if there is any.
+func (l lock) claim(ctx context.Context) (holder string, err error) {
+	claim := l.request(http.MethodPut, "locked")
+	if _, err := l.client.call(ctx, claim, nil); err != nil {
+		return "", err
 	}
 	var locks []listedObject
-	err = u.client.listAll(ctx, u.bucket, u.lockPrefix(), "/", func(o listedObject) { locks = append(locks, o) })
-	own := slices.IndexFunc(locks, func(o listedObject) bool { return o.Key == claim.key })
-	if err == nil && own < 0 {
-		err = errors.New("it ignores conditional writes and its listings lag, so the object cannot be updated safely")
+	if err := l.client.listAll(ctx, l.bucket, l.prefix, "/", func(o listedObject) { locks = append(locks, o) }); err != nil {
+		return "", err
 	}
-	if err != nil {
-		return "", u.explain(err, false)
+	own := slices.IndexFunc(locks, func(o listedObject) bool { return o.Key == claim.key })
+	if own < 0 {
+		return "", errListingsLag
 	}
 	for i, o := range locks {
 		if i != own && o.Size > 0 && locks[own].LastModified.Sub(o.LastModified) < lockExpiry {
 			return o.Key, nil
 		}
 	}
-	now, err := u.stat(ctx)
-	if err != nil {
-		return "", u.explain(err, false)
-	}
-	if !u.holds(now) {
-		return "", external.ErrChanged
-	}
-	return "", u.publish(ctx, end)
+	return "", nil
 }
 
-// unlock removes the lock object, or empties it if deleting is not permitted. Failure is not an
+// keep renews a lock whose object was written after the time claimed.
+func (l lock) keep(ctx context.Context, claimed time.Time) (held context.Context, release func()) {
+	held, cancel := context.WithCancelCause(ctx)
+	expiry := time.AfterFunc(lockValidity-time.Since(claimed), func() {
+		cancel(&connect.Error{File: l.address, Msg: "its lock could not be renewed", Hint: "check the connection to the store"})
+	})
+	stop, stopped := make(chan struct{}), make(chan struct{})
+	go func() {
+		defer close(stopped)
+		for {
+			select {
+			case <-stop:
+				return
+			case <-held.Done():
+				return
+			case <-time.After(lockRenewal):
+			}
+			began := time.Now()
+			if _, err := l.client.callOnce(held, l.request(http.MethodPut, "locked"), nil); err == nil {
+				expiry.Reset(lockValidity - time.Since(began))
+			}
+		}
+	}()
+	return held, func() {
+		close(stop)
+		<-stopped // a renewal in flight would create the object again
+		expiry.Stop()
+		cancel(nil)
+		l.remove(ctx)
+	}
+}
+
+// remove deletes the lock object, or empties it if deleting is not permitted. Failure is not an
 // error of the write, because the lock expires.
-func (u *upload) unlock() {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(u.ctx), abortTimeout)
+func (l lock) remove(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
 	defer cancel()
-	if _, err := u.client.call(ctx, u.lockRequest(http.MethodDelete, ""), nil); err != nil {
-		_, _ = u.client.call(ctx, u.lockRequest(http.MethodPut, ""), nil)
+	if _, err := l.client.call(ctx, l.request(http.MethodDelete, ""), nil); err != nil {
+		_, _ = l.client.call(ctx, l.request(http.MethodPut, ""), nil)
 	}
 }

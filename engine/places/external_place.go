@@ -25,6 +25,8 @@ type ExternalPlace struct {
 	ahead   *externalPrefetcher  // opens files that are asked for next; nil: none does
 	batch   *externalTransaction // gathers the files that are written; nil: none are
 	upsert  bool                 // files are written with the rows that they had
+
+	upserted *connect.Options // as SessionOpener.UpsertScan
 }
 
 func newExternalPlace(ctx context.Context, clients *ExternalClients, path string, seen *Versions, batch *externalTransaction) (ExternalPlace, error) {

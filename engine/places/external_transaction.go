@@ -1,6 +1,7 @@
 package places
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -19,22 +20,51 @@ import (
 type externalTransaction struct {
 	mu    sync.Mutex
 	files []externalTarget
+
+	upsert       *externalUpsert // the partitioned upsert of the query, if it has one
+	upsertWrites int             // how many of files, from the first, belong to it
+}
+
+func (b *externalTransaction) addUpsert(u *externalUpsert, writes []externalTarget) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.upsert, b.upsertWrites, b.files = u, len(writes), append(writes, b.files...)
 }
 
 // commit makes the files visible, one after the other.
 func (b *externalTransaction) commit() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	var written []string
-	for i, f := range b.files {
-		if err := f.publish(); err != nil {
-			b.files = b.files[i:]
-			if len(written) > 0 {
-				err = fmt.Errorf("%s: written before this failed: %s", err, strings.Join(written, ", ")) // not %w: the query must not be run again
-			}
+	upsert, upsertWrites, held := b.upsert, b.upsertWrites, context.Background()
+	b.upsert, b.upsertWrites = nil, 0
+	if upsert != nil {
+		locked, unlock, err := upsert.lock()
+		if err != nil {
 			return err
 		}
-		written = append(written, secrets.Mask(f.address))
+		defer unlock()
+		held = locked
+	}
+	var written []string
+	for i, f := range b.files {
+		err := context.Cause(held)
+		if err == nil {
+			err = f.publish()
+		}
+		if err != nil {
+			b.files = b.files[i:]
+			switch {
+			case i == 0:
+				return err
+			case i < upsertWrites:
+				return upsert.incompleteError(err, written)
+			}
+			// Not %w: the query must not be run again.
+			return fmt.Errorf("%s: written before this failed: %s", err, strings.Join(written, ", "))
+		}
+		if f.replaces == nil {
+			written = append(written, secrets.Mask(f.address))
+		}
 	}
 	b.files = nil
 	return nil
@@ -48,7 +78,7 @@ func (b *externalTransaction) abort() error {
 	for _, f := range b.files {
 		errs = append(errs, f.Output.Abort())
 	}
-	b.files = nil
+	b.files, b.upsert, b.upsertWrites = nil, nil, 0
 	return errors.Join(errs...)
 }
 
@@ -59,12 +89,20 @@ type externalTarget struct {
 	batch   *externalTransaction
 	seen    *Versions
 	upsert  bool
+
+	replaces external.Output // an interim version of the file that the query publishes first, or nil
 }
 
 // publish makes the file visible. If the query has read the file, or is an upsert that found none,
 // the write succeeds only while that still holds; otherwise the query runs again.
 func (t externalTarget) publish() error {
-	if version, ok := t.seen.openedVersion(t.address); ok {
+	if interim, ok := t.replaces.(external.VersionedOutput); ok {
+		version, err := interim.CommittedVersion()
+		if err != nil {
+			return fmt.Errorf("%s: %w", secrets.Mask(t.address), err)
+		}
+		t.Require(external.Precondition{Version: version})
+	} else if version, ok := t.seen.openedVersion(t.address); ok {
 		t.Require(external.Precondition{Version: version})
 	} else if t.upsert {
 		t.Require(external.Precondition{Absent: true})

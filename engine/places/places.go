@@ -41,7 +41,10 @@ type Place interface {
 }
 
 // Local is the disk of this machine.
-type Local struct{ formats.Local }
+type Local struct {
+	formats.Local
+	session *SessionOpener // commits the files that are written; nil: each file commits by itself
+}
 
 func (p Local) WithContext(context.Context) Place { return p }
 

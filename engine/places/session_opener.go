@@ -26,6 +26,12 @@ type SessionOpener struct {
 
 	NoLocalFiles bool // refuse files on this machine's disk, even if the store is not confined
 
+	// UpsertScan has the options with which the current statement, if it is an upsert, reads its target.
+	UpsertScan *connect.Options
+
+	// lockTable locks and validates the local partitions that the statement upserts into, or is nil.
+	lockTable func(context.Context) (unlock func(), err error)
+
 	opened   map[string]connect.Source // by SourceKey: sources for the first run that reads them
 	once     map[string]connect.Source // by path: pipes and terminals, for the one run that reads them; nil: that has begun
 	external *Versions                 // those of other systems that the statement reads, where Seen has none
@@ -54,7 +60,7 @@ func (h *SessionOpener) Place(ctx context.Context, path string) (Place, error) {
 		return nil, &connect.Error{File: path, Msg: "is on the disk of a server, which this query may not touch", Hint: "name a file of SDFS"}
 	}
 	if connect.IsLocal(path) {
-		return Local{formats.Local{Transaction: h.files}}, nil
+		return Local{Local: formats.Local{Transaction: h.files}, session: h}, nil
 	}
 	if connect.IsExternal(path) {
 		outputs := &h.outputs
@@ -124,6 +130,10 @@ func (h *SessionOpener) NewSink(ctx context.Context, path string, schema types.S
 	if err != nil {
 		return nil, err
 	}
+	if in, ok := p.(ExternalPlace); ok {
+		in.upserted = h.UpsertScan
+		p = in
+	}
 	return newSink(p, path, schema, o)
 }
 
@@ -147,6 +157,14 @@ func (h *SessionOpener) CheckProgram(path string) error { return findProgram(pat
 // Commit implements task.Opener: the files of other systems appear one by one, then those of the store in one step, then those of the disk. Other systems come first since
 // they refuse more often, and then nothing else has changed.
 func (h *SessionOpener) Commit(ctx context.Context) error {
+	if lock := h.lockTable; lock != nil {
+		h.lockTable = nil
+		unlock, err := lock(ctx)
+		if err != nil {
+			return err
+		}
+		defer unlock()
+	}
 	err := h.files.Prepare()
 	if err == nil {
 		err = h.outputs.commit()
@@ -165,6 +183,7 @@ func (h *SessionOpener) IsConsistent() bool { return h.files.IsConsistent() }
 
 // Abort gives up the files that were not committed.
 func (h *SessionOpener) Abort() error {
+	h.lockTable = nil
 	return errors.Join(h.files.Abort(), h.batch.abort(), h.outputs.abort())
 }
 

@@ -3,7 +3,6 @@ package places
 import (
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/rainsql/rainsql/connect"
@@ -79,33 +78,22 @@ func checkFolderTarget(p Place, path string, o connect.Options, columns types.Sc
 
 // newSink begins a file of a place, or one for each value of the columns that partition it.
 func newSink(p Place, path string, schema types.Schema, o connect.Options) (connect.Sink, error) {
-	var existing []string
-	keyed := len(o.Key) > 0
-	if keyed {
-		var err error
-		if existing, err = p.Glob(partition.Pattern(path)); err != nil {
-			return nil, err
-		}
-		o.Key = nil
-		if in, ok := p.(ExternalPlace); ok {
-			in.upsert = true
-			p = in
-		}
+	if len(o.Key) > 0 {
+		return newUpsertSink(p, path, schema, o)
 	}
 	if by := o.PartitionBy; len(by) > 0 {
 		o.PartitionBy = nil
-		sink, err := partition.New(path, by, schema, existing, func(path string) (connect.Sink, error) {
+		sink, err := partition.New(path, by, schema, nil, func(path string) (connect.Sink, error) {
 			if err := p.CreateFolder(path); err != nil {
 				return nil, err
 			}
-			return newSink(p, path, schema, refuseIfChanged(o, keyed, existing, path))
+			return newSink(p, path, schema, o)
 		})
 		if err != nil {
 			return nil, err // not sink: a nil *Sink would be a Sink
 		}
 		return sink, nil
 	}
-	o = refuseIfChanged(o, keyed, existing, path)
 	switch in := p.(type) {
 	case StorePlace:
 		in.over = o.Normalized().ReplacedVersion
@@ -119,14 +107,6 @@ func newSink(p Place, path string, schema types.Schema, o connect.Options) (conn
 		return nil, err
 	}
 	return formats.NewSink(p, there, path, schema, o)
-}
-
-// refuseIfChanged has a keyed load refused where another load has begun the file meanwhile.
-func refuseIfChanged(o connect.Options, keyed bool, existing []string, path string) connect.Options {
-	if keyed && !slices.Contains(existing, path) {
-		o.ReplacedVersion = new(uint64)
-	}
-	return o
 }
 
 // newJoint begins what several tasks write, in a place where that is possible.

@@ -32,6 +32,13 @@ func (b *storeTransaction) recordRead(f sdfs.FileInfo) {
 	b.read[f.Name] = f.Version
 }
 
+func (b *storeTransaction) hasRead(name string) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	_, ok := b.read[name]
+	return ok
+}
+
 // forgetReads is called when the query, or the next one, is planned anew: what was read before does not count.
 func (b *storeTransaction) forgetReads() {
 	b.mu.Lock()

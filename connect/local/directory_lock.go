@@ -1,0 +1,57 @@
+package local
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/rainsql/rainsql/internal/vfs"
+)
+
+// directoryLockName is the file whose lock serializes the commits of upserts in a directory. It
+// exists only during a commit, or after a writer was killed.
+const directoryLockName = ".rainsql-upsert-lock"
+
+// LockDirectory waits until no other upsert is committing in dir, and completes a commit that a
+// killed process left there. It takes no lock if dir is read-only or its file system has no locks.
+func LockDirectory(ctx context.Context, dir string) (unlock func(), err error) {
+	if unlock, err = lockFile(ctx, filepath.Join(dir, directoryLockName)); err != nil {
+		return nil, err
+	}
+	if err := finishInterrupted(dir); err != nil {
+		unlock()
+		return nil, err
+	}
+	return unlock, nil
+}
+
+func lockFile(ctx context.Context, name string) (unlock func(), err error) {
+	for pause := time.Millisecond; ; pause = min(2*pause, 20*time.Millisecond) {
+		f, err := vfs.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o666)
+		if err != nil {
+			f, err = openFile(name) // the file of another user can still be locked
+		}
+		if err != nil {
+			return func() {}, nil //nolint:nilerr // the partitions can be in writable subdirectories
+		}
+		free, lockErr := vfs.TryLock(f, false)
+		mine, err := f.Stat()
+		if err != nil {
+			return nil, errors.Join(err, f.Close())
+		}
+		// The previous holder removes the file, so a lock counts only if the file still has its name.
+		if now, err := os.Stat(name); lockErr != nil || free && err == nil && os.SameFile(mine, now) {
+			return func() { _, _ = os.Remove(name), f.Close() }, nil
+		}
+		if err := f.Close(); err != nil {
+			return nil, err
+		}
+		select {
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		case <-time.After(pause):
+		}
+	}
+}

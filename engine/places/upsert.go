@@ -1,0 +1,188 @@
+package places
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/formats"
+	"github.com/rainsql/rainsql/connect/local"
+	"github.com/rainsql/rainsql/connect/partition"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/sdfs"
+)
+
+// An upsert rewrites every file of its table, on condition that the file is still as the query read
+// it. With partitions that is not enough, because another writer can add a file that the query never
+// read. The commit therefore also checks the list of files, and excludes other upserts meanwhile.
+
+// newUpsertSink starts to write a table whose rows the plan has merged with the new rows.
+func newUpsertSink(p Place, path string, schema types.Schema, o connect.Options) (connect.Sink, error) {
+	existing, err := p.Glob(partition.Pattern(path))
+	if err != nil {
+		return nil, err
+	}
+	u := upsert{path: path, schema: schema, options: o, existing: existing}
+	if in, ok := p.(ExternalPlace); ok {
+		in.upsert = true
+		p = in
+	}
+	if len(o.PartitionBy) == 0 {
+		return u.newFile(p, path)
+	}
+	switch in := p.(type) {
+	case ExternalPlace:
+		return newExternalUpsert(in, u)
+	case StorePlace:
+		return newStoreUpsert(in, u)
+	case Local:
+		return newLocalUpsert(in, u)
+	}
+	return nil, fmt.Errorf("internal: %s does not support upserts", path)
+}
+
+// upsert describes the target of a query with the option key.
+type upsert struct {
+	path     string // with {column} for each partition column
+	schema   types.Schema
+	options  connect.Options
+	existing []string // the files of the table
+}
+
+func (u upsert) pattern() string { return partition.Pattern(u.path) }
+
+// newFile starts to write one file of the table. A file that did not exist must still be absent at
+// the commit.
+func (u upsert) newFile(p Place, name string) (connect.Sink, error) {
+	o := u.options
+	if len(o.PartitionBy) > 0 {
+		if err := p.CreateFolder(name); err != nil {
+			return nil, err
+		}
+	}
+	o.Key, o.PartitionBy = nil, nil
+	if !slices.Contains(u.existing, name) {
+		o.ReplacedVersion = new(uint64)
+	}
+	return newSink(p, name, u.schema, o)
+}
+
+// newPartitions returns the sink for all files. beforeCommit runs if any file is written.
+func (u upsert) newPartitions(p Place, beforeCommit func() error) (connect.Sink, error) {
+	s := &checkedSink{check: func() error { return nil }}
+	var err error
+	s.Sink, err = partition.New(u.path, u.options.PartitionBy, u.schema, u.existing, func(name string) (connect.Sink, error) {
+		s.check = beforeCommit
+		return u.newFile(p, name)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+type checkedSink struct {
+	connect.Sink
+	check func() error
+}
+
+func (s *checkedSink) Commit() error {
+	if err := s.check(); err != nil {
+		return errors.Join(err, s.Abort())
+	}
+	return s.Sink.Commit()
+}
+
+func newLocalUpsert(p Local, u upsert) (connect.Sink, error) {
+	dir, err := p.Resolve(partition.Folder(u.path))
+	if err != nil {
+		return nil, err
+	}
+	checkFiles := func() error {
+		names, err := p.Glob(u.pattern())
+		if err != nil {
+			return err
+		}
+		for _, name := range names {
+			path, err := p.Resolve(name)
+			if err != nil {
+				return err
+			}
+			if !slices.Contains(u.existing, name) || !p.Transaction.HasRead(path) {
+				return local.OvertakenError(name)
+			}
+		}
+		return nil
+	}
+	return u.newPartitions(p, func() error {
+		p.session.lockTable = func(ctx context.Context) (unlock func(), err error) {
+			if unlock, err = local.LockDirectory(ctx, dir); err != nil {
+				return nil, err
+			}
+			if err := checkFiles(); err != nil {
+				unlock()
+				return nil, err
+			}
+			return unlock, nil
+		}
+		return nil
+	})
+}
+
+// newStoreUpsert needs no lock, because commits in the store are atomic and two upserts conflict on
+// any file that both have read. Only the first upserts of a table have no such file.
+func newStoreUpsert(p StorePlace, u upsert) (connect.Sink, error) {
+	onServer := p.seen != nil && p.seen.closed
+	if onServer && len(u.existing) == 0 && u.options.Normalized().ReplacedVersion == nil {
+		// The plan does not list the files of a JSON table without rows.
+		if formats.IsPacked(u.path) {
+			return u.newPartitions(p, func() error { return nil }) // their size does not show that they are empty
+		}
+		files, err := p.store.List(p.ctx, u.pattern())
+		if err != nil {
+			return nil, err
+		}
+		for _, f := range files {
+			if f.Size == 0 && !connect.IsSidecar(u.pattern(), f.Name) {
+				p.batch.recordRead(f)
+				u.existing = append(u.existing, f.Name)
+			}
+		}
+	}
+	checkFiles := func() error {
+		names, err := p.Unversioned().Glob(u.pattern())
+		for _, name := range names {
+			if !slices.Contains(u.existing, name) || !onServer && !p.batch.hasRead(name) {
+				return &connect.Error{
+					File: name, Msg: "was created by another writer meanwhile", Hint: "run the query again", Err: sdfs.ErrConflict,
+				}
+			}
+		}
+		return err
+	}
+	return u.newPartitions(p, func() error {
+		if err := checkFiles(); err != nil || len(u.existing) > 0 {
+			return err
+		}
+		store, err := p.store.Open(p.ctx)
+		if err != nil {
+			return err
+		}
+		name := fmt.Sprintf(".rainsql-upsert-%.8x", sha256.Sum256([]byte(u.pattern())))
+		guard, err := store.CreateGuard(p.ctx, name)
+		if err != nil {
+			return ExplainError(err, u.path)
+		}
+		for _, w := range guard {
+			p.batch.add(w, u.path, false)
+		}
+		if err := checkFiles(); err != nil {
+			_ = store.Remove(p.ctx, name) // another writer may have removed it already
+			return err
+		}
+		return nil
+	})
+}

@@ -1,0 +1,33 @@
+package sdfs
+
+import (
+	"context"
+	"errors"
+
+	"github.com/rainsql/rainsql/sdfs/namespace"
+)
+
+// CreateGuard makes commits exclude each other that have no file in common. It creates an empty
+// file of the name unless there is one, and returns writers that remove that file again. Commit them
+// with the other writers: the commit is refused with ErrConflict if another commit with a guard of
+// this name has succeeded since the call. A caller that does not commit should remove the file.
+func (s *Store) CreateGuard(ctx context.Context, name string) ([]*Writer, error) {
+	for {
+		check, err := s.Create(ctx, name, Replace)
+		if err != nil {
+			return nil, err
+		}
+		check.RequireUnchanged()
+		if check.existing.Version == 0 {
+			if err := check.Commit(ctx); err != nil && !errors.Is(err, ErrConflict) {
+				return nil, err
+			}
+			continue
+		}
+		// A removal alone would be refused with ErrNotFound, which callers do not retry.
+		removal := &Writer{
+			store: s, ctx: ctx, entry: namespace.Entry{Name: name, Kind: namespace.Remove}, content: contentWriter{store: s},
+		}
+		return []*Writer{check, removal}, nil
+	}
+}
