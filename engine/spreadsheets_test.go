@@ -103,6 +103,33 @@ func TestSpreadsheetFiles(t *testing.T) {
 			files:  files{"t.csv": "n,s\n1,a \n2 ,b \n3,c\nNA ,d\n5,e\n"},
 			script: "FROM './t.csv' (null = 'NA') SET n = n + 1", want: "n,s\n2,a \n3,b \n4,c\n,d\n6,e\n",
 		},
+		"a padded column of numbers leaves text alone": {
+			files:  files{"t.csv": "n,s\n1 ,a \n2 , b\n3 ,c\n"},
+			script: "FROM './t.csv' SET n = n + 1", want: "n,s\n2,a \n3, b\n4,c\n",
+		},
+		"right-aligned numbers leave text alone": {
+			files:  files{"t.csv": "s,n\nabc ,  1\nb, 22\n"},
+			script: "FROM './t.csv' SET n = n + 1", want: "s,n\nabc ,2\nb,23\n",
+		},
+		"aligned text below a header without padding": {
+			files: files{"t.csv": "s,n\nAnn  ,  1\nBert , 22\n"}, script: "FROM './t.csv'", want: "s,n\nAnn,1\nBert,22\n",
+		},
+		"a header with one name above text": {
+			files:  files{"t.csv": "Full name,,\nAnn Lee,Bonn,Sales\nBo Li,Paris,Legal\nCy Fox,Rome,Audit\n"},
+			script: "FROM './t.csv' AGGREGATE count(*) AS n", want: "n\n3\n", notice: "skip = 1",
+		},
+		"a title above text": {
+			files:  files{"t.csv": "Staff list,,\nName,City,Team\nBo Li,Paris,Legal\nCy Fox,Rome,Audit\n"},
+			script: "FROM './t.csv' LIMIT 0", want: "Name,City,Team\n",
+		},
+		"a header with two names above a row without numbers": {
+			files:  files{"t.csv": "code,name,,\nA,Ann,open,unknown\nB,Bo,1,2\nC,Cy,3,4\n"},
+			script: "FROM './t.csv' TRANSFORM code", want: "code\nA\nB\nC\n", notice: "skip = 1",
+		},
+		"a UTC offset after a space": {
+			files:  files{"t.csv": "t\n2015-03-15 15:02:37 +0800\n"},
+			script: "FROM './t.csv'", want: "t\n2015-03-15T07:02:37Z\n", notice: "UTC offsets",
+		},
 		"a padded number after the sample": {
 			files:  files{"t.csv": "n\n" + strings.Repeat("1\n", 30_000) + " 5\t\n"},
 			script: "FROM './t.csv' AGGREGATE sum(n) AS n", want: "n\n30005\n",

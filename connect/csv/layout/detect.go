@@ -254,8 +254,11 @@ func (l *Layout) rows(text []byte, atEOF bool) (list []numberedRow, ended bool) 
 		ended = end == len(text)
 	}
 	read()
-	if !l.Blanks && l.Delimiter != ' ' && (haveLeadingBlanks(list) || haveTrailingBlanks(list)) {
-		if !haveLeadingBlanks(list) {
+	if l.Blanks || l.Delimiter == ' ' {
+		return list, ended
+	}
+	if trim, leading := l.findPadding(list); trim {
+		if !leading {
 			l.notice("its values are padded with spaces, which are removed from all fields that have no quotes")
 		}
 		l.Blanks = true

@@ -20,6 +20,9 @@ func (l *Layout) noticeDialect(rows []numberedRow, g GivenLayout) {
 			}
 		}
 	}
+	if g.Names == 0 {
+		l.noticeDetachedOffset(rows)
+	}
 	keepsBackslash := func(r numberedRow) bool {
 		return slices.ContainsFunc(r.fields, func(f []byte) bool {
 			i := bytes.IndexByte(f, l.Escape)
@@ -28,5 +31,22 @@ func (l *Layout) noticeDialect(rows []numberedRow, g GivenLayout) {
 	}
 	if g.Escape == nil && l.Escape != 0 && slices.ContainsFunc(rows, keepsBackslash) {
 		l.notice("a backslash is read as an escape only before a quote or another backslash; elsewhere it is kept")
+	}
+}
+
+// noticeDetachedOffset reports timestamps such as 2015-03-15 15:02:37 +0800. They are not ISO 8601,
+// so the user may expect text, and not a TIMESTAMP that shows another time of day.
+func (l *Layout) noticeDetachedOffset(rows []numberedRow) {
+	const dateAndTime = len("2015-03-15 15:02")
+	for i, f := range rows[len(rows)-1].fields {
+		at := bytes.LastIndexByte(f, ' ')
+		if at < dateAndTime || at+1 == len(f) || f[at+1] != '+' && f[at+1] != '-' || len(bytes.Trim(f[at+2:], "0:")) == 0 {
+			continue
+		}
+		if columns := guessTypes(rows[len(rows)/2:]); columns[i].HasType() {
+			l.notice("timestamps such as '%s' are converted to the session's time zone; "+
+				"columns = (name STRING) keeps their UTC offsets", f)
+			return
+		}
 	}
 }

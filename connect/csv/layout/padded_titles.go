@@ -3,6 +3,9 @@ package layout
 import (
 	"bytes"
 	"slices"
+	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/rainsql/rainsql/expr/text"
 )
@@ -44,9 +47,10 @@ func (l *Layout) findPaddedTitles(rows []numberedRow) (titles int, certain bool)
 			return i, false // the rows above are a table of their own
 		case hasTypedColumn(below):
 			groups := widest > 1 && !separated && !hasDistinctNames(r) // the names are ambiguous without the row above
-			return i, namesTypedColumns(r, below) && !groups && (sparse || widest < n)
+			partialHeader := i == 1 && !separated && widest > 1 && hasOnlyNames(rows[0])
+			return i, namesTypedColumns(r, below) && !groups && !partialHeader && (sparse || widest < n)
 		case widest <= 1 && len(below) > 0 && hasDistinctNames(r) && !repeatsName(r, below):
-			title := separated || n > 2 && (i > 1 || slices.ContainsFunc(rows[0].fields, hasSeveralWords))
+			title := separated || n > 2 && (i > 1 || isTitleOfText(rows[0], r, below))
 			return i, title && !hasShapeOfRows(r, below) && !looksLikeRows(r, below)
 		case sparse && separated:
 			return i, false
@@ -76,7 +80,42 @@ func namesTypedColumns(head numberedRow, rows []numberedRow) bool {
 	return found
 }
 
-func hasSeveralWords(f []byte) bool { return len(bytes.Fields(f)) > 1 }
+// couldBeName reports whether a value is short and plain enough to be taken for a column name.
+func couldBeName(f []byte) bool {
+	return isName(f) && len(bytes.Fields(f)) <= 2 && !bytes.ContainsAny(f, ":0123456789")
+}
+
+func hasOnlyNames(r numberedRow) bool {
+	return !slices.ContainsFunc(r.fields, func(f []byte) bool { return len(f) > 0 && !couldBeName(f) })
+}
+
+// commonNames are words that are frequent in headers and rare as values.
+const commonNames = " address author category city code comment company country date department description email id key " +
+	"label name note phone product region role state status title type url user value "
+
+// isTitleOfText decides between a title and a header with one name, above a table without typed
+// columns. "Staff list" and "Full name" look alike, so the next row must then look like a header.
+func isTitleOfText(first, next numberedRow, below []numberedRow) bool {
+	if !slices.ContainsFunc(first.fields, func(f []byte) bool { return len(bytes.Fields(f)) > 1 }) {
+		return false
+	}
+	if !hasOnlyNames(first) {
+		return true
+	}
+	startsLower := func(f []byte) bool { r, _ := utf8.DecodeRune(f); return unicode.IsLower(r) }
+	common, otherCase := 0, 0
+	for i, name := range next.fields {
+		if len(name) > 0 && strings.Contains(commonNames, " "+strings.ToLower(string(name))+" ") {
+			common++
+		}
+		if !slices.ContainsFunc(below, func(r numberedRow) bool {
+			return i >= len(r.fields) || len(r.fields[i]) == 0 || startsLower(r.fields[i]) == startsLower(name)
+		}) {
+			otherCase++
+		}
+	}
+	return common > 0 || 2*otherCase > len(next.fields)
+}
 
 // hasDistinctNames reports whether no value occurs twice in a row.
 func hasDistinctNames(r numberedRow) bool {

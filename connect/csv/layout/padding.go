@@ -3,70 +3,99 @@ package layout
 import (
 	"bytes"
 	"slices"
+	"unicode/utf8"
 
 	"github.com/rainsql/rainsql/connect/infer"
 )
 
-// haveLeadingBlanks reports whether most values of some column after the first begin with a space.
-func haveLeadingBlanks(rows []numberedRow) bool {
-	var blank, filled []int
+// columnPadding counts the unquoted values of a column that have spaces around them.
+type columnPadding struct {
+	filled, leading, trailing int
+	width, trimmedWidth       sameWidth
+	hasSpaces                 bool // also in a value that has nothing else
+}
+
+func countPadding(rows []numberedRow) (columns []columnPadding) {
 	for _, r := range rows {
 		for i, f := range r.fields {
-			if i == len(blank) {
-				blank, filled = append(blank, 0), append(filled, 0)
+			if i == len(columns) {
+				columns = append(columns, columnPadding{})
 			}
 			if len(f) == 0 || r.quoted[i] {
 				continue
 			}
-			filled[i]++
-			if f[0] == ' ' && len(bytes.TrimLeft(f, " ")) > 0 {
-				blank[i]++
+			c := &columns[i]
+			trimmed := bytes.Trim(f, " ")
+			c.hasSpaces = c.hasSpaces || len(trimmed) < len(f)
+			c.width.add(utf8.RuneCount(f))
+			c.trimmedWidth.add(utf8.RuneCount(trimmed))
+			if len(trimmed) == 0 {
+				continue
+			}
+			c.filled++
+			if f[0] == ' ' {
+				c.leading++
+			}
+			if f[len(f)-1] == ' ' {
+				c.trailing++
 			}
 		}
 	}
-	for i := 1; i < len(blank); i++ {
-		if blank[i] > 0 && 2*blank[i] > filled[i] {
-			return true
-		}
-	}
-	return false
+	return columns
 }
 
-// haveTrailingBlanks reports whether the fields are padded on the right, as in a fixed-width export:
-// at least half of the values in some column are. Text may end with a space on purpose, so a column
-// of text counts only if its name is padded too.
-func haveTrailingBlanks(rows []numberedRow) bool {
-	var padded, filled []int
-	for _, r := range rows {
-		for i, f := range r.fields {
-			if i == len(padded) {
-				padded, filled = append(padded, 0), append(filled, 0)
-			}
-			if len(infer.TrimPadding(f)) > 0 && !r.quoted[i] {
-				filled[i]++
-			}
-			if r.hasTrailingBlank(i) {
-				padded[i]++
-			}
-		}
+// sameWidth tracks whether all values have one width.
+type sameWidth struct {
+	first         int
+	seen, differs bool
+}
+
+func (w *sameWidth) add(width int) {
+	if !w.seen {
+		w.first, w.seen = width, true
 	}
-	if !slices.ContainsFunc(padded, func(n int) bool { return n > 1 }) {
-		return false
+	w.differs = w.differs || width != w.first
+}
+
+// isAligned reports whether spaces make values of different lengths equally wide.
+func (c columnPadding) isAligned() bool { return !c.width.differs && c.trimmedWidth.differs }
+
+// findPadding reports whether the spaces around all fields are to be removed, and whether they are
+// the usual spaces after a delimiter. Numbers and dates are parsed with their padding anyway, so
+// padding in those columns alone is no reason to change text.
+func (l *Layout) findPadding(rows []numberedRow) (trim, leading bool) {
+	all := countPadding(rows)
+	hasLeading := func(i int) bool { return i > 0 && 2*all[i].leading > all[i].filled }
+	hasTrailing := func(i int) bool { return all[i].trailing > 1 && 2*all[i].trailing >= all[i].filled }
+	trailing := false
+	for i := range all {
+		leading, trailing = leading || hasLeading(i), trailing || hasTrailing(i)
 	}
-	start := slices.IndexFunc(rows, func(r numberedRow) bool { return r.countFilledFields() > len(padded)/2 })
+	if !leading && !trailing {
+		return false, false
+	}
+	start := slices.IndexFunc(rows, func(r numberedRow) bool { return r.countFilledFields() > len(all)/2 })
 	if start < 0 || start == len(rows)-1 {
-		return false
+		return leading, leading
 	}
-	head, columns := rows[start], guessTypes(rows[start+1:])
-	for i, g := range columns {
-		if padded[i] > 1 && 2*padded[i] >= filled[i] && (g.HasType() || head.hasTrailingBlank(i)) {
-			return true
+	head, values := rows[start], rows[start+1:]
+	if !l.isHeader(head, values, false) {
+		head, values = numberedRow{}, rows[start:]
+	}
+	guesses := guessTypes(values)
+	fixedWidth, needsTrimming, hasOwnSpaces := false, false, false
+	for i, c := range countPadding(values) {
+		paddedName, typed := head.isPadded(i), guesses[i].HasType()
+		if hasLeading(i) && (paddedName || !typed) {
+			return true, true
 		}
+		fixedWidth = fixedWidth || hasLeading(i) || hasTrailing(i) && (typed || paddedName)
+		needsTrimming = needsTrimming || paddedName || !typed && c.isAligned()
+		hasOwnSpaces = hasOwnSpaces || !typed && c.hasSpaces && !paddedName && !c.isAligned()
 	}
-	return false
+	return fixedWidth && needsTrimming && !hasOwnSpaces, leading
 }
 
-func (r *row) hasTrailingBlank(i int) bool {
-	return i < len(r.fields) && !r.quoted[i] && bytes.HasSuffix(r.fields[i], []byte{' '}) &&
-		len(infer.TrimPadding(r.fields[i])) > 0
+func (r *row) isPadded(i int) bool {
+	return i < len(r.fields) && !r.quoted[i] && len(infer.TrimPadding(r.fields[i])) < len(r.fields[i])
 }
