@@ -163,3 +163,20 @@ func TestContentEncodings(t *testing.T) {
 		}
 	}
 }
+
+func TestZstdContentEncodingWithHugeWindow(t *testing.T) {
+	// A frame with one raw block. The upper five bits of the sixth byte give the window: 2^(10+n) bytes.
+	frame := func(windowLog byte) string {
+		return "\x28\xb5\x2f\xfd\x00" + string([]byte{(windowLog - 10) << 3}) + "\x21\x00\x00n\n1\n"
+	}
+	for _, windowLog := range []byte{20, 28, 31, 40} {
+		e, url := serveBoth(t, func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Content-Encoding", "zstd")
+			http.ServeContent(w, r, "t.csv", time.Time{}, strings.NewReader(frame(windowLog)))
+		})
+		got, err := ask(t, e, "FROM '"+url+"/t.csv'")
+		if windowLog == 20 && got != "n\n1\n" || windowLog > 20 && (err == nil || !strings.Contains(err.Error(), "window")) {
+			t.Errorf("a window of 2^%d bytes: %q, %v", windowLog, got, err)
+		}
+	}
+}
