@@ -99,6 +99,12 @@ type PlanningNotes struct {
 	// the file that it replaces, and no other; 0: there must be none.
 	ReplacedVersion *uint64 `json:"over,omitempty"`
 
+	// Preamble is what a CSV sink writes before the header: a byte order mark, titles and comments.
+	Preamble string `json:"preamble,omitempty"`
+
+	// CRLF makes a CSV sink end its lines with CR LF.
+	CRLF bool `json:"crlf,omitempty"`
+
 	// Optional tells a sink of JSON for which columns a row with NULL lacks the key.
 	Optional []string `json:"optional,omitempty"`
 

@@ -21,18 +21,20 @@ import (
 // catalog answers planning about the sources and targets of a script, and gathers what the user should know of them. What it opens it leaves to
 // here, for the run that follows. It implements analyze.Catalog.
 type catalog struct {
-	opener     *places.SessionOpener
-	tables     map[string]*analyze.Table      // what planning has looked at, so that it looks once
-	userTables map[bool][]pgcatalog.UserTable // what the catalogs of PostgreSQL tell of, without and with columns
-	streams    map[string]*plannedPipe        // by path: sources that can be read only once
-	follows    map[string]*followedPath       // by path: sources that the current statement follows
-	pipes      map[string]*tails.PipeTail     // by path: pipes that a statement follows
-	resumed    *frontier                      // of the job that the statement at hand is; nil: it begins
-	changed    bool                           // that job had another text
-	canWait    bool                           // the script may wait for sources that it follows
-	awaited    []awaitedSource                // those of them without rows, which planning has met
-	begun      []string                       // those that got their first rows while the script waited
-	faults     []error                        // of the store, that planning has met
+	opener      *places.SessionOpener
+	tables      map[string]*analyze.Table      // what planning has looked at, so that it looks once
+	csvStyles   map[string][]connect.CSVStyle  // of the files of tables, by the same keys
+	storedNames map[string][]string            // the results of listings for table names, by glob
+	userTables  map[bool][]pgcatalog.UserTable // what the catalogs of PostgreSQL tell of, without and with columns
+	streams     map[string]*plannedPipe        // by path: sources that can be read only once
+	follows     map[string]*followedPath       // by path: sources that the current statement follows
+	pipes       map[string]*tails.PipeTail     // by path: pipes that a statement follows
+	resumed     *frontier                      // of the job that the statement at hand is; nil: it begins
+	changed     bool                           // that job had another text
+	canWait     bool                           // the script may wait for sources that it follows
+	awaited     []awaitedSource                // those of them without rows, which planning has met
+	begun       []string                       // those that got their first rows while the script waited
+	faults      []error                        // of the store, that planning has met
 
 	session           *Session // whose settings and cluster tables of the system list; nil: there are none
 	budget            *planningBudget
@@ -59,6 +61,7 @@ func newCatalog(s *Session) *catalog {
 	return &catalog{
 		opener: opener, session: s, budget: newPlanningBudget(s), jobs: e.cfg.Jobs,
 		tables: map[string]*analyze.Table{}, userTables: map[bool][]pgcatalog.UserTable{},
+		csvStyles: map[string][]connect.CSVStyle{}, storedNames: map[string][]string{},
 		streams: map[string]*plannedPipe{}, pipes: map[string]*tails.PipeTail{},
 	}
 }
@@ -131,6 +134,10 @@ func (cat *catalog) Table(ctx context.Context, path string, o connect.Options) (
 		cat.notices = append(cat.notices, fmt.Sprintf("%s has one column, %q: if %s separates its fields, write (delimiter = '%[3]s') behind its name", path, found.Schema[0].Name, other))
 	}
 	cat.collectNotices(p, path, src)
+	cat.warnOfIgnoredOptions(path, o)
+	if styled, ok := src.(connect.StyledSource); ok {
+		cat.csvStyles[asked] = styled.CSVStyles()
+	}
 	if !whole {
 		found.HasUnsampledKey = cat.unsampledKeyFinder(ctx, path, o.Format, src)
 	}
@@ -193,6 +200,10 @@ func (cat *catalog) CheckTarget(path string, o connect.Options, columns types.Sc
 	if err != nil {
 		return o, err
 	}
+	if len(o.Key) > 0 {
+		o = cat.withStyleOfTarget(path, o)
+	}
+	cat.warnIfAppendHidesLocalFile(p, path, o)
 	return places.CheckTarget(p, path, o, columns)
 }
 
@@ -216,6 +227,8 @@ func (cat *catalog) CheckProgram(path string) error {
 // forgetFiles drops what was learned of files, as the statements that have run since may have written them.
 func (cat *catalog) forgetFiles() error {
 	cat.tables, cat.userTables = map[string]*analyze.Table{}, map[bool][]pgcatalog.UserTable{}
+	clear(cat.csvStyles)
+	clear(cat.storedNames)
 	return cat.opener.CloseKeptSources()
 }
 

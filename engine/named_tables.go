@@ -13,6 +13,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/internal/human"
@@ -22,53 +23,75 @@ import (
 
 // TablesOfName implements analyze.Catalog. Without a cluster, it searches the current directory after the store.
 func (cat *catalog) TablesOfName(ctx context.Context, name string) ([]string, error) {
-	return cat.findTables(ctx, name, []string{name}, func(s string) bool { return s == name })
+	found, err := cat.findTables(ctx, name, false)
+	if err != nil || len(found) == 0 || !connect.IsLocal(found[0]) {
+		return found, err
+	}
+	stored, err := cat.storedTables(ctx, name, true)
+	if len(stored) > 0 {
+		cat.notices = append(cat.notices, fmt.Sprintf(
+			"%s means the local '%s', whose name matches exactly; the file store also has '%s'", name, found[0], stored[0]))
+	}
+	return found, err
 }
 
 // TablesOfNameInAnyCase implements analyze.Catalog.
 func (cat *catalog) TablesOfNameInAnyCase(ctx context.Context, name string) ([]string, error) {
-	return cat.findTables(ctx, name, globsInAnyCase(name), func(s string) bool { return strings.EqualFold(s, name) })
+	return cat.findTables(ctx, name, true)
 }
 
 // ReadsLocalFiles implements analyze.Catalog.
 func (cat *catalog) ReadsLocalFiles() bool { return !cat.opener.Store.Remote }
 
-// globsInAnyCase returns globs that together match a name in any case. Each starts with a literal
-// character, so that the store need not list all of its files.
-func globsInAnyCase(name string) []string {
+func nameMatcher(name string, anyCase bool) func(string) bool {
+	return func(s string) bool { return s == name || anyCase && strings.EqualFold(s, name) }
+}
+
+// storedTables returns the tables and views of a name in the store. The store lists by prefix, so
+// each case of the first letter takes one listing, which all lookups of the statement share.
+func (cat *catalog) storedTables(ctx context.Context, name string, anyCase bool) ([]string, error) {
 	_, size := utf8.DecodeRuneInString(name)
 	var rest strings.Builder
 	for _, r := range name[size:] {
 		if lower, upper := unicode.ToLower(r), unicode.ToUpper(r); lower != upper {
-			fmt.Fprintf(&rest, "[%c%c]", lower, upper)
+			fmt.Fprintf(&rest, "[%c%c%c]", lower, upper, r)
 		} else {
 			rest.WriteRune(r)
 		}
 	}
-	return slices.Compact([]string{strings.ToLower(name[:size]) + rest.String(), strings.ToUpper(name[:size]) + rest.String()})
-}
-
-func (cat *catalog) findTables(ctx context.Context, name string, globs []string, isName func(string) bool) ([]string, error) {
-	if name == "" || strings.ContainsAny(name, `*?[]{}\/`) {
-		return nil, nil
+	initials := []string{name[:size]}
+	if anyCase {
+		initials = slices.Compact([]string{strings.ToLower(name[:size]), strings.ToUpper(name[:size])})
 	}
 	var names []string
-	for _, glob := range globs {
-		for _, suffix := range []string{"/**", ".*"} {
-			files, err := cat.opener.Store.List(ctx, glob+suffix)
+	for _, initial := range initials {
+		glob := initial + rest.String() + "{.*,/**}"
+		listed, ok := cat.storedNames[glob]
+		if !ok {
+			files, err := cat.opener.Store.List(ctx, glob)
 			if err != nil {
 				return nil, cat.recordFault(err)
 			}
 			for _, f := range files {
-				names = append(names, f.Name)
+				listed = append(listed, f.Name)
 			}
+			cat.storedNames[glob] = listed
 		}
+		names = append(names, listed...)
 	}
-	found := tablesAmong(names, isName)
-	if len(found) > 0 || cat.opener.Store.Remote {
-		return found, nil
+	return tablesAmong(names, nameMatcher(name, anyCase)), nil
+}
+
+func (cat *catalog) findTables(ctx context.Context, name string, anyCase bool) ([]string, error) {
+	if name == "" || strings.ContainsAny(name, `*?[]{}\/`) {
+		return nil, nil
 	}
-	names = nil
+	found, err := cat.storedTables(ctx, name, anyCase)
+	if err != nil || len(found) > 0 || cat.opener.Store.Remote {
+		return found, err
+	}
+	var names []string
+	isName := nameMatcher(name, anyCase)
 	here, _ := os.ReadDir(".") // a directory that is gone has no tables
 	for _, f := range here {
 		switch {
@@ -175,6 +198,12 @@ func (s *Session) createView(ctx context.Context, cat *catalog, m *analyze.Creat
 	if err != nil {
 		return err
 	}
+	clear(cat.storedNames) // earlier statements may have created the table
+	others, err := cat.storedTables(ctx, strings.TrimSuffix(m.Path, analyze.ViewEnding), false)
+	if err != nil {
+		return err
+	}
+	others = slices.DeleteFunc(others, func(p string) bool { return p == m.Path })
 	mode := sdfs.MustNotExist
 	if m.Replace {
 		mode = sdfs.Replace
@@ -190,5 +219,9 @@ func (s *Session) createView(ctx context.Context, cat *catalog, m *analyze.Creat
 		return err
 	}
 	h.Notice("view " + m.Name + " is kept in the file store, as " + m.Path)
+	if len(others) > 0 { // not an error, because earlier releases accepted the statement
+		h.Notice(fmt.Sprintf("the table '%s' has the same name, so %s is now ambiguous; 'rainsql fs rm %s' removes the view",
+			others[0], m.Name, m.Path))
+	}
 	return nil
 }

@@ -22,6 +22,8 @@ type Encoder struct {
 	signs   specialBytes
 
 	escapeFormulas bool
+	preamble       string
+	crlf           bool
 }
 
 // NewEncoder returns an encoder; format is csv or tsv. The options header,
@@ -40,7 +42,7 @@ func NewEncoder(format string, schema types.Schema, o connect.Options) (*Encoder
 			Hint: "keep the table without escape_formulas, and write the export from that",
 		}
 	}
-	e := &Encoder{dialect: d, schema: schema, escapeFormulas: o.EscapeFormulas}
+	e := &Encoder{dialect: d, schema: schema, escapeFormulas: o.EscapeFormulas, preamble: o.Preamble, crlf: o.CRLF}
 	for _, c := range []byte{d.sep, '\n', '\r'} {
 		e.special[c] = true
 	}
@@ -53,6 +55,7 @@ func NewEncoder(format string, schema types.Schema, o connect.Options) (*Encoder
 
 // Header appends the line of names, if there is to be one.
 func (e *Encoder) Header(dst []byte) []byte {
+	dst = append(dst, e.preamble...)
 	if !e.header || len(e.schema) == 0 {
 		return dst
 	}
@@ -69,6 +72,13 @@ func (e *Encoder) Header(dst []byte) []byte {
 		} else {
 			dst = append(dst, name...)
 		}
+	}
+	return e.endLine(dst)
+}
+
+func (e *Encoder) endLine(dst []byte) []byte {
+	if e.crlf {
+		dst = append(dst, '\r')
 	}
 	return append(dst, '\n')
 }
@@ -143,7 +153,7 @@ func (e *Encoder) Row(cols []arrow.Array) (func(dst []byte, i int) ([]byte, erro
 			}
 			dst = e.appendQuoted(dst, v)
 		}
-		return append(dst, '\n'), nil
+		return e.endLine(dst), nil
 	}, nil
 }
 

@@ -20,6 +20,7 @@ type tablePlace struct {
 	in      scan.Input
 	notices []string
 	careful bool // the text is rewritten
+	style   *connect.CSVStyle
 	written func() (*connect.TextLayout, error)
 }
 
@@ -75,6 +76,9 @@ func (d *dialect) findTable(in scan.Input, display, format string, o connect.Opt
 		}
 		if t, err = d.applyLayout(in, l, int64(mark), text, o); err != nil {
 			return t, scan.ReadError(err, display)
+		}
+		if l.Width > 0 {
+			t.style = styleOf(l, mark > 0, text)
 		}
 		return t, nil
 	}

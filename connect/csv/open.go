@@ -73,6 +73,7 @@ func (d *dialect) newFormat(t tablePlace, display string, o connect.Options) (sc
 		Notices:   t.notices,
 		Null:      d.null,
 		Written:   t.written,
+		Style:     t.style,
 	}
 	if d.quoting {
 		f.Quote = int(d.quote)

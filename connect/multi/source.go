@@ -27,6 +27,7 @@ type Source struct {
 	reading connect.Reading // findings about the files' text
 	written commonLayout
 	notices []string
+	styles  []connect.CSVStyle
 
 	finally func() error
 }
@@ -148,6 +149,9 @@ func (s *Source) addReading(file string, src connect.Source) {
 	}
 	s.reading = text.CompleteReading(s.reading)
 	s.written.add(file, src)
+	if styled, ok := src.(connect.StyledSource); ok {
+		s.styles = append(s.styles, styled.CSVStyles()...)
+	}
 	if told := text.UserNotices(); len(told) > 0 && len(s.notices) < maxNotices {
 		s.notices = append(s.notices, file+": "+told[0])
 	}
@@ -155,6 +159,9 @@ func (s *Source) addReading(file string, src connect.Source) {
 
 // UserNotices returns notices to the user about the way in which the files are read.
 func (s *Source) UserNotices() []string { return s.notices }
+
+// CSVStyles implements connect.StyledSource.
+func (s *Source) CSVStyles() []connect.CSVStyle { return s.styles }
 
 // Files returns the names of the files, in the order in which they are read.
 func (s *Source) Files() []string {

@@ -55,6 +55,7 @@ type Format struct {
 	Cures     map[string]*infer.ParsingAdvice     // by column of text that holds numbers or dates: how to read them
 	Null      []byte                              // text that means NULL for every type but STRING; nil: there is none
 	Written   func() (*connect.TextLayout, error) // how its text is written, or why none can be added to it; nil: the format has one way
+	Style     *connect.CSVStyle                   // nil: not a CSV file, or its layout was not detected
 	DataStart int64                               // where the first row begins, after a header
 	Quote     int                                 // the byte that opens and closes quotes, in which newlines do not end rows; or -1
 	Whole     bool                                // where a row begins follows from all before it, so the file is a single split
@@ -130,6 +131,14 @@ func (s *Source) Common(a, b types.Type) types.Type {
 
 // UserNotices returns notices to the user about the way in which the file is read.
 func (s *Source) UserNotices() []string { return s.Notices }
+
+// CSVStyles implements connect.StyledSource.
+func (s *Source) CSVStyles() []connect.CSVStyle {
+	if s.Style == nil {
+		return nil
+	}
+	return []connect.CSVStyle{*s.Style}
+}
 
 // ParsingAdvice returns advice on an expression, and its type, that reads the numbers or dates in a column of text, which a query writes as text; "": there is none.
 func (s *Source) ParsingAdvice(column, text string) (string, types.Type) {

@@ -1,0 +1,41 @@
+package csv
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/csv/layout"
+	"github.com/rainsql/rainsql/connect/infer"
+)
+
+// styleOf describes a file for a writer that replaces it. text is its decoded head.
+func styleOf(l layout.Layout, hasBOM bool, text []byte) *connect.CSVStyle {
+	above, _ := endOfLines(text, l.Above)
+	firstLine, _, ended := bytes.Cut(text[above:], []byte{'\n'})
+	s := &connect.CSVStyle{LinesAbove: string(text[:above])}
+	s.Header, s.CRLF, s.BOM = l.Header, ended && bytes.HasSuffix(firstLine, []byte{'\r'}), hasBOM
+	if l.Width > 1 && l.Delimiter != ' ' {
+		s.Delimiter = string([]byte{l.Delimiter})
+	}
+	if l.Quote != 0 && l.Quote != '"' {
+		s.Quote = string([]byte{l.Quote})
+	}
+	for _, c := range []struct {
+		applies bool
+		change  string
+	}{
+		{l.Comment != 0, "removes the comment lines between the rows"},
+		{l.Blanks || l.Padded, "removes the padding around the fields"},
+		{l.Encoding != layout.UTF8, "converts the text to UTF-8"},
+		{l.Escape != 0, "doubles quotes instead of escaping them"},
+		{l.Returns, "changes the line ends from CR to LF"},
+		{l.Delimiter == ' ', "changes the delimiter, which is detected only if all fields are quoted"},
+		{l.Header && !slices.Equal(l.Names, infer.UsableNames(slices.Clone(l.Names))), "renames empty and repeated column names"},
+	} {
+		if c.applies {
+			s.Changes = append(s.Changes, c.change)
+		}
+	}
+	return s
+}

@@ -1,0 +1,54 @@
+package engine_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+func TestUpsertKeepsStyleOfCSV(t *testing.T) {
+	for name, c := range map[string]struct{ before, after, warning string }{
+		"semicolons":   {"id;s\n1;a,b\n2;c\n", "id;s\n1;a,b\n2;new\n", ""},
+		"tabs":         {"id\ts\n1\ta\n", "id\ts\n1\ta\n2\tnew\n", ""},
+		"quotes":       {"id,s\n1,'a,b'\n", "id,s\n1,'a,b'\n2,new\n", ""},
+		"BOM and CRLF": {"\ufeffsep=;\r\nid;s\r\n1;a\r\n", "\ufeffsep=;\r\nid;s\r\n1;a\r\n2;new\r\n", ""},
+		"title":        {"Report for May,\n\nid,s\n1,a\n", "Report for May,\n\nid,s\n1,a\n2,new\n", ""},
+		"comment":      {"# by hand\nid,s\n1,a\n", "# by hand\nid,s\n1,a\n2,new\n", ""},
+		"spaces":       {"id,s\n1 ,a \n3 , bcd\n", "id,s\n1 ,a \n3 , bcd\n2,new\n", ""},
+		"padded key":   {"id,s\n1 ,a\n2 ,b\n", "id,s\n1 ,a\n2,new\n", ""},
+
+		"comment between rows": {"id,s\n1,a\n# checked\n3,b\n", "id,s\n1,a\n3,b\n2,new\n", "removes the comment lines"},
+		"padding":              {"id, s\n1, a\n", "id,s\n1,a\n2,new\n", "removes the padding"},
+		"encoding":             {"id;s\n1;caf\xe9\n", "id;s\n1;café\n2;new\n", "converts the text to UTF-8"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			const upsert = "TRANSFORM 2 AS id, 'new' AS s INTO './t.csv' (key = id);"
+			_, notices, err := runOnFiles(t, map[string]string{"t.csv": c.before}, upsert+upsert)
+			check(t, err)
+			after, err := os.ReadFile("t.csv")
+			check(t, err)
+			if string(after) != c.after {
+				t.Errorf("%q, want %q", after, c.after)
+			}
+			if strings.Contains(notices, "the upsert "+c.warning) != (c.warning != "") {
+				t.Errorf("notices: %s", notices)
+			}
+		})
+	}
+}
+
+func TestUpsertKeepsDialectOfPartitions(t *testing.T) {
+	for _, table := range []string{"{part}.csv", "part={part}/rows.csv"} {
+		file := func(part string) string { return "'./" + strings.Replace(table, "{part}", part, 1) + "'" }
+		rows, _, err := runOnFiles(t, nil, "TRANSFORM 1 AS id, 'a' AS part INTO './"+table+"' (delimiter = ';');"+
+			"TRANSFORM 2 AS id, 'b' AS part INTO './"+table+"' (key = id); FROM "+file("b")+" (format = 'text')")
+		if err != nil || rows != "line\nid;part\n2;b\n" {
+			t.Errorf("%s: %q, %v", table, rows, err)
+		}
+	}
+	_, notices, err := runOnFiles(t, map[string]string{"a.csv": "# by hand\nid,part\n1,a\n"},
+		"TRANSFORM 2 AS id, 'b' AS part INTO './{part}.csv' (key = id)")
+	if err != nil || !strings.Contains(notices, "removes the titles and comments") {
+		t.Errorf("%s, %v", notices, err)
+	}
+}
