@@ -47,7 +47,7 @@ func (l *Layout) findPaddedTitles(rows []numberedRow) (titles int, certain bool)
 			return i, false // the rows above are a table of their own
 		case hasTypedColumn(below):
 			groups := widest > 1 && !separated && !hasDistinctNames(r) // the names are ambiguous without the row above
-			partialHeader := i == 1 && !separated && widest > 1 && hasOnlyNames(rows[0])
+			partialHeader := i == 1 && !separated && widest > 1 && hasOnlyNames(rows[0]) && !hasGaps(rows[0])
 			return i, namesTypedColumns(r, below) && !groups && !partialHeader && (sparse || widest < n)
 		case widest <= 1 && len(below) > 0 && hasDistinctNames(r) && !repeatsName(r, below):
 			title := separated || n > 2 && (i > 1 || isTitleOfText(rows[0], r, below))
@@ -87,6 +87,12 @@ func couldBeName(f []byte) bool {
 
 func hasOnlyNames(r numberedRow) bool {
 	return !slices.ContainsFunc(r.fields, func(f []byte) bool { return len(f) > 0 && !couldBeName(f) })
+}
+
+// hasGaps reports empty fields between filled ones, as below the merged cells of column groups.
+func hasGaps(r numberedRow) bool {
+	first := slices.IndexFunc(r.fields, func(f []byte) bool { return len(f) > 0 })
+	return slices.ContainsFunc(r.fields[first:first+r.countFilledFields()], func(f []byte) bool { return len(f) == 0 })
 }
 
 // commonNames are words that are frequent in headers and rare as values.
