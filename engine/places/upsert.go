@@ -8,11 +8,9 @@ import (
 	"slices"
 
 	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/connect/local"
 	"github.com/rainsql/rainsql/connect/partition"
 	"github.com/rainsql/rainsql/expr/types"
-	"github.com/rainsql/rainsql/sdfs"
 )
 
 // An upsert rewrites every file of its table, on condition that the file is still as the query read
@@ -136,29 +134,11 @@ func newLocalUpsert(p Local, u upsert) (connect.Sink, error) {
 // any file that both have read. Only the first upserts of a table have no such file.
 func newStoreUpsert(p StorePlace, u upsert) (connect.Sink, error) {
 	onServer := p.seen != nil && p.seen.closed
-	if onServer && len(u.existing) == 0 && u.options.Normalized().ReplacedVersion == nil {
-		// The plan does not list the files of a JSON table without rows.
-		if formats.IsPacked(u.path) {
-			return u.newPartitions(p, func() error { return nil }) // their size does not show that they are empty
-		}
-		files, err := p.store.List(p.ctx, u.pattern())
-		if err != nil {
-			return nil, err
-		}
-		for _, f := range files {
-			if f.Size == 0 && !connect.IsSidecar(u.pattern(), f.Name) {
-				p.batch.recordRead(f)
-				u.existing = append(u.existing, f.Name)
-			}
-		}
-	}
 	checkFiles := func() error {
 		names, err := p.Unversioned().Glob(u.pattern())
 		for _, name := range names {
 			if !slices.Contains(u.existing, name) || !onServer && !p.batch.hasRead(name) {
-				return &connect.Error{
-					File: name, Msg: "was created by another writer meanwhile", Hint: "run the query again", Err: sdfs.ErrConflict,
-				}
+				return changedFileError(name, "created") // a server can pass this error on to its client
 			}
 		}
 		return err
