@@ -43,7 +43,7 @@ func lockFile(ctx context.Context, name string) (unlock func(), err error) {
 		}
 		// The previous holder removes the file, so a lock counts only if the file still has its name.
 		if now, err := os.Stat(name); lockErr != nil || free && err == nil && os.SameFile(mine, now) {
-			return func() { _, _ = os.Remove(name), f.Close() }, nil
+			return func() { _, _ = os.Remove(name), f.Close() }, nil //nolint:nilerr // no locks here
 		}
 		if err := f.Close(); err != nil {
 			return nil, err
