@@ -52,3 +52,11 @@ func TestUpsertKeepsDialectOfPartitions(t *testing.T) {
 		t.Errorf("%s, %v", notices, err)
 	}
 }
+
+func TestUpsertIntoEmptyJSONFile(t *testing.T) {
+	rows, _, err := runOnFiles(t, map[string]string{"t.jsonl": ""},
+		"TRANSFORM 1 AS id, 'a' AS s INTO './t.jsonl' (key = id); FROM './t.jsonl'")
+	if want := "id,s\n1,a\n"; err != nil || rows != want {
+		t.Errorf("%q, %v; want %q", rows, err, want)
+	}
+}

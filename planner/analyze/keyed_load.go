@@ -150,7 +150,10 @@ func (a *Analyzer) excludeKeys(t, others *boundTable, at ast.Node, keys []ast.Ex
 	for _, k := range keys {
 		name := k.(*ast.Ref).Name.Text
 		if !t.scope.hasColumn(name) {
-			a.errorf(at, "there are: "+strings.Join(t.scope.schema().Names(), ", "), "the file has no column %q, by which its rows are to be replaced", name)
+			if !a.assumeColumn(t.scope, "", name) {
+				a.errorf(at, "there are: "+strings.Join(t.scope.schema().Names(), ", "),
+					"the file has no column %q, by which its rows are to be replaced", name)
+			}
 			t.scope = &scope{poison: true}
 			return
 		}
