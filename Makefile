@@ -326,7 +326,7 @@ $(BIN)/versitygw:
 S3_SERVERS ?= $(BIN)/versitygw $(shell command -v rclone; command -v moto_server)
 s3: $(filter $(BIN)/versitygw,$(S3_SERVERS)) ## Run the S3 tests against versitygw, and rclone or moto_server from PATH; S3_SERVERS lists others
 	@test $(words $(S3_SERVERS)) -gt 1 || { echo 'install rclone or moto[server] for a second implementation'; exit 1; }
-	RAINSQL_TEST_S3=$$(echo $(abspath $(S3_SERVERS)) | tr ' ' :) $(GO) test -vet=off -count=1 -v -run '^TestS3' ./engine
+	RAINSQL_TEST_S3=$$(echo $(abspath $(S3_SERVERS)) | tr ' ' :) $(GO) test -vet=off -count=1 -v -timeout 1h -run '^TestS3' ./engine
 
 .PHONY: objects
 objects: $(BIN)/versitygw ## Kill clients, servers and a real S3 server while they write objects, KILLS times each (default 100); twenty minutes

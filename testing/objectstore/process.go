@@ -3,9 +3,13 @@ package objectstore
 import (
 	"net"
 	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -44,6 +48,7 @@ func StartProcess(t testing.TB, program string, attr *syscall.SysProcAttr) *Proc
 	t.Cleanup(p.Kill)
 	if filepath.Base(program) == "moto_server" {
 		p.createBucket()
+		p.serializeConditionalWrites()
 	}
 	return p
 }
@@ -88,6 +93,22 @@ func (p *Process) createBucket() {
 	if err := response.Body.Close(); err != nil || response.StatusCode != http.StatusOK {
 		p.t.Fatalf("creating the bucket: %s, %v", response.Status, err)
 	}
+}
+
+// serializeConditionalWrites puts a proxy in front of the server. moto checks If-Match and stores the
+// object in two steps without a lock, so two writers can both succeed, which S3 does not allow.
+func (p *Process) serializeConditionalWrites() {
+	server := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: "127.0.0.1:" + p.port})
+	var writing sync.Mutex
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != http.MethodGet && r.Header.Get("If-Match")+r.Header.Get("If-None-Match") != "" {
+			writing.Lock()
+			defer writing.Unlock()
+		}
+		server.ServeHTTP(w, r)
+	}))
+	p.t.Cleanup(proxy.Close)
+	p.URL = proxy.URL
 }
 
 // Kill stops the server without warning.
