@@ -209,6 +209,7 @@ func (g *Gen) insideAggregate(s Shape, sp *spec, e *Expr) (rql, sql string, ok b
 		return "", "", true
 	}
 	if s.Order == TotalOrder && g.chance(0.6) {
+		e.InputOrder = true
 		return "", " ORDER BY o", true
 	}
 	dir := pick(g, []string{"", " DESC"})

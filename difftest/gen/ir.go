@@ -149,6 +149,10 @@ type Expr struct {
 	Fails   bool   // may fail for some rows
 	Agg     bool   // an aggregate, or OVER
 	Before  string // columns that SQL computes before it aggregates; {by} are the keys
+
+	// InputOrder marks an aggregate that RQL applies in the order of its input. A SQL subquery has
+	// no order, so every SQL rendering needs an explicit ORDER BY in the call.
+	InputOrder bool
 }
 
 const (
@@ -388,7 +392,12 @@ func (q *Query) InOwnWords() *Query {
 				u.joined = true
 			}
 			for _, e := range s.Uses() {
-				(*e).walk(func(x *Expr) { x.SQL, x.Before = x.RQL, "" })
+				(*e).walk(func(x *Expr) {
+					x.SQL, x.Before = x.RQL, ""
+					if x.InputOrder {
+						x.SQL = strings.Replace(x.SQL, ")", " ORDER BY o)", 1)
+					}
+				})
 			}
 		}
 	}
