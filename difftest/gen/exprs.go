@@ -55,8 +55,10 @@ func defaultMax(t types.Type) float64 {
 	switch t.Kind {
 	case types.Int64:
 		return 9.3e18
-	case types.String, types.Bytes, types.List:
+	case types.String, types.Bytes:
 		return 1e5
+	case types.List: // bounds the elements, which UNNEST turns into a column
+		return defaultMax(*t.Elem)
 	case types.Date:
 		return 3e6
 	case types.Timestamp, types.Interval:
