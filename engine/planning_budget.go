@@ -41,7 +41,7 @@ type planningBudget struct {
 	bound     int64 // the plans of all statements, bound before the script runs
 	rebound   int64 // the plan of the current statement, if it was bound again
 	graph     int64 // the current optimized plan and its stage graph
-	collected int64 // the latest result of QueryValues
+	collected int64 // the latest result of QueryValues or QueryRows
 
 	// ctx ends when a phase is interrupted, but not when a phase finishes: the analyzer and the files
 	// that it opens keep it for the whole script. It is nil if phases are not limited.

@@ -201,7 +201,10 @@ func (*cachedCatalog) BeginJobReplacement(context.Context, string) (func(), erro
 	return func() {}, nil
 }
 
-// Values implements analyze.Catalog. Completion runs no query.
+// QueryRows implements analyze.Catalog. Completion runs no query.
+func (*cachedCatalog) QueryRows(context.Context, *logical.Sink) ([][]*string, error) { return nil, nil }
+
+// QueryValues implements analyze.Catalog. Completion runs no query.
 func (p *cachedCatalog) QueryValues(context.Context, *logical.Sink) ([]string, error) {
 	return nil, nil
 }

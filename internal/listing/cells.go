@@ -35,8 +35,13 @@ func Columns(mem memory.Allocator, schema types.Schema, cells [][]*string, chose
 	out := make([]arrow.Array, len(chosen))
 	for i, c := range chosen {
 		b := array.NewBuilder(mem, schema[c].Type.Arrow())
+		b.Reserve(len(cells))
+		texts, isText := b.(*array.StringViewBuilder)
 		for _, r := range cells {
-			if r[c] == nil || !add(b, *r[c]) {
+			switch {
+			case r[c] != nil && isText: // avoids the conversions of add: a recursion has up to a million rows
+				texts.AppendString(*r[c])
+			case r[c] == nil || !add(b, *r[c]):
 				b.AppendNull()
 			}
 		}

@@ -41,6 +41,8 @@ type Catalog interface {
 	CheckTarget(path string, o connect.Options, columns types.Schema) (connect.Options, error)
 	// QueryValues runs a plan whose result is one column of texts, and returns them.
 	QueryValues(ctx context.Context, plan *logical.Sink) ([]string, error)
+	// QueryRows runs a plan whose columns are all STRING, and returns its rows. A nil cell is NULL.
+	QueryRows(ctx context.Context, plan *logical.Sink) ([][]*string, error)
 	// CheckProgram checks that an external program may be run here, and that it is there.
 	CheckProgram(path string) error
 	// HasCluster tells whether there are nodes and tasks to be listed, and jobs to be made.

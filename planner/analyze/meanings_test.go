@@ -40,7 +40,7 @@ func (c typedCatalog) SystemTableFiles(name string) (string, connect.Options, bo
 }
 
 // recursion is what the steps of WITH RECURSIVE find.
-var recursion = [][]string{{`["1"]`}, {`["2"]`, `["1"]`}}
+var recursion = [][]string{{"1"}, {"2", "1"}}
 
 func (c typedCatalog) Table(ctx context.Context, path string, o connect.Options) (*Table, error) {
 	t, err := c.clusterCatalog.Table(ctx, path, o)
@@ -117,14 +117,18 @@ func (typedCatalog) CheckTarget(path string, o connect.Options, _ types.Schema) 
 	return o, nil
 }
 
+// QueryRows returns the rows of the next step of recursion.
+func (c typedCatalog) QueryRows(context.Context, *logical.Sink) (rows [][]*string, _ error) {
+	if *c.steps++; *c.steps <= len(recursion) {
+		for _, value := range recursion[*c.steps-1] {
+			rows = append(rows, []*string{&value})
+		}
+	}
+	return rows, nil
+}
+
 // QueryValues gives the first values of the columns of a table that may be times.
 func (c typedCatalog) QueryValues(_ context.Context, plan *logical.Sink) ([]string, error) {
-	if plan.Names[0] == "row" {
-		if *c.steps++; *c.steps <= len(recursion) {
-			return recursion[*c.steps-1], nil
-		}
-		return nil, nil
-	}
 	var found []string
 	logical.Walk(plan, func(n logical.Node) {
 		if s, ok := n.(*logical.Scan); ok {

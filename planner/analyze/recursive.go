@@ -1,8 +1,7 @@
 package analyze
 
 import (
-	"encoding/json"
-	"fmt"
+	"encoding/binary"
 	"maps"
 	"slices"
 	"strings"
@@ -74,11 +73,12 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 		found.names, found.types = append(found.names, e.name), append(found.types, e.col.Type)
 	}
 	seen := map[string]bool{}
-	add := func(rows [][]*string) (fresh [][]*string) {
+	var key []byte
+	add := func(rows [][]*string) [][]*string {
+		fresh := rows[:0]
 		for _, row := range rows {
 			if !all {
-				key, err := json.Marshal(row)
-				if err != nil || seen[string(key)] {
+				if key = appendRowKey(key[:0], row); seen[string(key)] {
 					continue
 				}
 				a.reserve(seenRowBytes + int64(len(key)))
@@ -98,9 +98,9 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 	if len(a.outer) > 0 {
 		readRows(&textRows{names: found.names, types: found.types})
 		// Tables of WITH within the step must not stay bound to these empty rows.
-		shared, uses := slices.Clone(a.shared), maps.Clone(a.letUses)
+		restore := a.saveSharedTables()
 		a.bindPipeline(step)
-		if a.shared, a.letUses = shared, uses; len(a.diags.List) > errors || !a.findOuterOfRecursion(step, found) {
+		if restore(); len(a.diags.List) > errors || !a.findOuterOfRecursion(step, found) {
 			return unknownTable()
 		}
 	}
@@ -123,7 +123,7 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 		}
 		last := &textRows{names: found.names, types: found.types, cells: rows, outer: found.outer}
 		readRows(last)
-		shared, uses := slices.Clone(a.shared), maps.Clone(a.letUses)
+		restore := a.saveSharedTables()
 		mark, sources, widths := a.used, a.nodes, a.widths
 		a.widths = nil
 		next := a.bindPipeline(step)
@@ -135,7 +135,8 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 			return unknownTable()
 		}
 		rows, ok = a.queryRows(next, step, found)
-		a.shared, a.letUses, a.nodes, a.widths = shared, uses, sources, widths
+		restore()
+		a.nodes, a.widths = sources, widths
 		a.releaseTo(mark) // the plan of the step has run
 		if !ok {
 			return unknownTable()
@@ -146,6 +147,25 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 		}
 	}
 	return a.bindTextRows(found, l.name)
+}
+
+// saveSharedTables returns a function that discards the shared tables created since this call. It
+// also resets the outer tables, because decorrelation replaces their plans with scans of shared
+// tables, and the ID of a discarded table is reused.
+func (a *Analyzer) saveSharedTables() (restore func()) {
+	shared, uses := slices.Clone(a.shared), maps.Clone(a.letUses)
+	plans := map[*boundTable]logical.Node{}
+	for _, f := range a.outer {
+		if f.table != nil {
+			plans[f.table] = f.table.node
+		}
+	}
+	return func() {
+		a.shared, a.letUses = shared, uses
+		for t, node := range plans {
+			t.node = node
+		}
+	}
 }
 
 // findOuterOfRecursion notes the columns that the recursion uses of the table around its query, once both parts are bound.
@@ -166,6 +186,11 @@ func (a *Analyzer) queryRows(t *boundTable, at ast.Node, found *textRows) (rows 
 	want, node := found.types, t.node
 	texts := make([]expr.Expr, len(want), len(want)+len(found.outer))
 	if len(found.outer) > 0 {
+		// Decorrelation rewrites correlated shared tables in place. Later steps and the rest of the
+		// subquery must see them unchanged.
+		for _, sh := range a.shared {
+			defer func(input logical.Node) { sh.Input = input }(sh.Input)
+		}
 		around := a.outer[len(a.outer)-1].table
 		below, by, refused := a.newDecorrelator(around, found.outer).pushOuterValues(node)
 		if refused != "" {
@@ -192,23 +217,31 @@ func (a *Analyzer) queryRows(t *boundTable, at ast.Node, found *textRows) (rows 
 		}
 		texts[i] = x
 	}
-	list := expr.MustCall("to_json", expr.MustCall("list_value", texts...))
-	row := a.newColumn("row", list.Type())
-	node = newProject(node, []logical.Item{{Column: row, Expr: list}})
-	lines, err := a.catalog.QueryValues(a.ctx, &logical.Sink{Input: node, Cols: []logical.Column{row}, Names: []string{"row"}, Shared: a.sharedInReadOrder()})
+	sink := &logical.Sink{Shared: a.sharedInReadOrder()}
+	items := make([]logical.Item, len(texts))
+	for i, x := range texts {
+		items[i] = logical.Item{Column: a.newColumn("cell", types.STRING), Expr: x}
+		sink.Cols, sink.Names = append(sink.Cols, items[i].Column), append(sink.Names, "cell")
+	}
+	sink.Input = newProject(node, items)
+	rows, err := a.catalog.QueryRows(a.ctx, sink)
 	if err != nil {
 		a.errorf(at, "", "%s", err)
 		return nil, false
 	}
-	for _, text := range lines {
-		var cells []*string
-		if err := json.Unmarshal([]byte(text), &cells); err != nil {
-			a.errorf(at, "", "%s", fmt.Errorf("a row of the recursion: %w", err))
-			return nil, false
-		}
-		rows = append(rows, cells)
-	}
 	return rows, true
+}
+
+// appendRowKey appends an encoding of row that is equal only for equal rows.
+func appendRowKey(key []byte, row []*string) []byte {
+	for _, cell := range row {
+		if cell == nil {
+			key = append(key, 0)
+			continue
+		}
+		key = append(binary.AppendUvarint(key, uint64(len(*cell))+1), *cell...)
+	}
+	return key
 }
 
 // bindTextRows reads rows that planning has found.

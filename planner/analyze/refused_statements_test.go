@@ -63,6 +63,7 @@ func (clusterCatalog) CheckTarget(_ string, o connect.Options, _ types.Schema) (
 	return o, nil
 }
 
+func (clusterCatalog) QueryRows(context.Context, *logical.Sink) ([][]*string, error) { return nil, nil }
 func (clusterCatalog) QueryValues(context.Context, *logical.Sink) ([]string, error) { return nil, nil }
 func (clusterCatalog) CheckProgram(string) error                                    { return nil }
 func (clusterCatalog) HasCluster() bool                                             { return true }
