@@ -247,7 +247,7 @@ func (c *cursor) comparison(start lexer.Position, x ast.Expr) ast.Expr {
 		open := c.peek().Pos
 		if t := *c.peek(); lex.WordOf(t) == "UNNEST" {
 			c.next()
-			q := &ast.Quantified{Op: "=", X: x, List: unwrapParen(c.operand(precConcat, "after UNNEST"))}
+			q := &ast.Quantified{Op: "=", X: x, List: ast.Unparen(c.operand(precConcat, "after UNNEST"))}
 			if not {
 				q.Op, q.All = "<>", true
 			}
@@ -285,13 +285,6 @@ func (c *cursor) comparison(start lexer.Position, x ast.Expr) ast.Expr {
 		escape = c.operand(precConcat, "after ESCAPE")
 	}
 	return &ast.Binary{Span: c.span(start), Op: op, OpAt: opAt, X: x, Y: y, Escape: escape}
-}
-
-func unwrapParen(e ast.Expr) ast.Expr {
-	if p, ok := e.(*ast.Paren); ok {
-		return p.X
-	}
-	return e
 }
 
 func (c *cursor) list(where string) []ast.Expr {

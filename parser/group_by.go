@@ -45,10 +45,7 @@ func (c *cursor) groupingKey() *ast.GroupingKey {
 	case start.Value == "(" && c.isKeySet():
 		k.Kind = "SET"
 	default:
-		k.Expr = c.operand(precOr, "in GROUP BY")
-		for k.Expr != unwrapParen(k.Expr) {
-			k.Expr = unwrapParen(k.Expr)
-		}
+		k.Expr = ast.Unparen(c.operand(precOr, "in GROUP BY"))
 		k.Span = c.span(start.Pos)
 		return k
 	}

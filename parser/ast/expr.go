@@ -78,6 +78,17 @@ type Paren struct {
 	X Expr
 }
 
+// Unparen returns e without any enclosing parentheses.
+func Unparen(e Expr) Expr {
+	for {
+		p, ok := e.(*Paren)
+		if !ok {
+			return e
+		}
+		e = p.X
+	}
+}
+
 // Unary is -x, +x or NOT x. Op is upper case.
 type Unary struct {
 	Span

@@ -80,7 +80,7 @@ func (b *builder) query(p *ast.Pipeline, at int) (kids []*doc) {
 				kids = append(kids, hardBreak(b.toks.before(pos.Offset)), text(from))
 				from = ""
 			}
-			kids = append(kids, text("UNNEST("), b.expr(unparenthesised(v.Expr)), text(")"+unnestAlias(v)))
+			kids = append(kids, text("UNNEST("), b.expr(ast.Unparen(v.Expr)), text(")"+unnestAlias(v)))
 		default:
 			kids = append(kids, hardBreak(pos.Offset), b.verb(v))
 		}
@@ -114,14 +114,6 @@ func (b *builder) query(p *ast.Pipeline, at int) (kids []*doc) {
 		kids = append(kids, hardBreak(order), b.clause("ORDER BY", order, b.sortKeys(v.OrderBy), starts(v.OrderBy)))
 	}
 	return kids
-}
-
-// unparenthesised takes the parentheses away that the caller writes.
-func unparenthesised(e ast.Expr) ast.Expr {
-	if p, ok := e.(*ast.Paren); ok {
-		return p.X
-	}
-	return e
 }
 
 func unnestAlias(v *ast.Unnest) string {

@@ -178,20 +178,13 @@ func (b *exprBinder) isDateUnit(e *ast.Ref) bool {
 // converts a value without a zone from UTC to z. A TIMESTAMP has a zone, so it shifts the other way.
 func (b *exprBinder) bindAtTimeZone(e *ast.AtTimeZone) expr.Expr {
 	x := b.bindCall(e, "timezone", e.Zone, e.X)
-	inner, ok := withoutParentheses(e.X).(*ast.AtTimeZone)
+	inner, ok := ast.Unparen(e.X).(*ast.AtTimeZone)
 	if ok && x != nil && x.Type().Kind == types.Timestamp && isUTC(inner.Zone) && !isUTC(e.Zone) {
 		t, zone := b.a.nodeText(inner.X), b.a.nodeText(e.Zone)
 		b.a.warn(fmt.Sprintf("%s is a TIMESTAMP, so AT TIME ZONE 'UTC' AT TIME ZONE %s converts from that zone to UTC; "+
 			"for the local time write %[1]s AT TIME ZONE %[2]s", t, zone))
 	}
 	return x
-}
-
-func withoutParentheses(e ast.Expr) ast.Expr {
-	for p, ok := e.(*ast.Paren); ok; p, ok = e.(*ast.Paren) {
-		e = p.X
-	}
-	return e
 }
 
 func isUTC(zone ast.Expr) bool {

@@ -290,7 +290,7 @@ func (a *Analyzer) bindSort(t *boundTable, v *ast.Sort) {
 	}
 	visible := &scope{entries: t.scope.visible()}
 	for _, k := range v.Keys {
-		if _, ok := withoutParentheses(k.Expr).(*ast.NumberLit); ok {
+		if _, ok := ast.Unparen(k.Expr).(*ast.NumberLit); ok {
 			if e, found, _ := a.findOrdered(k.Expr, visible); found && !e.poison {
 				add(k, e.col)
 			}

@@ -203,7 +203,7 @@ func isWordAll(e ast.Expr) bool {
 // findOrdered finds the item that a key of ORDER BY names by its number or its name. valid is false after an error.
 func (a *Analyzer) findOrdered(e ast.Expr, s *scope) (found scopeEntry, ok, valid bool) {
 	entries := s.entries
-	switch e := withoutParentheses(e).(type) {
+	switch e := ast.Unparen(e).(type) {
 	case *ast.NumberLit:
 		if len(entries) == 0 { // after an error
 			return found, false, false

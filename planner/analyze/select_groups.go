@@ -228,7 +228,7 @@ func (a *Analyzer) bindSelectKeys(t *boundTable, v *ast.Select, g *selectGroups)
 
 // isConstantItem reports a literal. As a key of GROUP BY ALL, it would remove the total of no rows.
 func isConstantItem(e ast.Expr) bool {
-	switch e := withoutParentheses(e).(type) {
+	switch e := ast.Unparen(e).(type) {
 	case *ast.NumberLit, *ast.StringLit, *ast.BoolLit, *ast.NullLit, *ast.TypedLit, *ast.IntervalLit, *ast.Param:
 		return true
 	case *ast.Cast:
