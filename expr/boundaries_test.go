@@ -18,6 +18,7 @@ func TestBoundariesOfNumbers(t *testing.T) {
 		{"round(1.5e0, 22)", "1.5"}, {"round(1.5e0, 23)", "1.5"},
 		{"round(1.25, 2)", "1.25"}, {"round(1.25, 2 + 2)", "1.25"}, {"round(1.25, 4)", "1.25"},
 		{"format_bytes(-1)", "-1 byte"}, {"format_bytes(1023)", "1023 bytes"}, {"format_bytes(1024)", "1.0 KiB"},
+		{"format_fixed(2.5e0, 0)", "2"}, {"format_fixed(0.5e0, 30)", "0.500000000000000000000000000000"},
 		{"ceil(0.0e0, 30)", "0.0"},
 	})
 }

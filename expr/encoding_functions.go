@@ -6,6 +6,8 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"math"
+	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -25,6 +27,8 @@ func codeFunctions() []*functionEntry {
 		newEntry("url_encode", "the text with all but letters, digits and -_.~ written as %XX", "url_encode('a b/c')", "a%20b%2Fc").addOverload("STRING -> STRING", appendText(3, encodeURL)),
 		newEntry("url_decode", "the text with each %XX as the byte that it stands for", "url_decode('a%20b%2Fc')", "a b/c").addOverload("STRING -> STRING", appendText(1, decodeURL)),
 		newEntry("format_bytes", "a size to read, by 1024", "format_bytes(16000)", "15.6 KiB").addOverload("INT -> STRING", unaryKernel(intIn, textOut, formatBytes)),
+		newEntry("format_fixed", "the number with 0 to 30 digits after the decimal point, like %.2f in C", "format_fixed(2 / 3, 2)", "0.67").
+			addFailingOverload("FLOAT, INT -> STRING", tryBinaryKernel(floatIn, intIn, textOut, formatFixed)),
 		newEntry("md5", "MD5 of the bytes, in hexadecimal", "md5('')", "d41d8cd98f00b204e9800998ecf8427e").
 			addOverload("STRING -> STRING", appendText(1, hexMD5)).addOverload("BYTES -> STRING", appendText(1, hexMD5)),
 		newEntry("sha256", "SHA-256 of the bytes, in hexadecimal", "left(sha256('abc'), 8)", "ba7816bf").
@@ -76,4 +80,21 @@ func hexText(dst, s []byte) []byte {
 		dst = append(dst, "0123456789ABCDEF"[b>>4], "0123456789ABCDEF"[b&15])
 	}
 	return dst
+}
+
+const maxFixedDigits = 30
+
+// formatFixed rounds the exact binary value, so 2.675 becomes 2.67.
+func formatFixed(x float64, digits int64) (string, error) {
+	switch {
+	case digits < 0 || digits > maxFixedDigits:
+		return "", fmt.Errorf("the number of digits must be between 0 and %d, not %d", maxFixedDigits, digits)
+	case math.IsNaN(x):
+		return "nan", nil
+	case math.IsInf(x, 1):
+		return "inf", nil
+	case math.IsInf(x, -1):
+		return "-inf", nil
+	}
+	return strconv.FormatFloat(x, 'f', int(digits), 64), nil
 }

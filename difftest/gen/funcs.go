@@ -117,6 +117,7 @@ var scalars = []spec{
 	{"ends_with", "S 'a|b|sql|'", "B", "", "", ""},
 	{"starts_with", "S S", "B", "", "", ""},
 	{"starts_with", "S 'a|b|rain|'", "B", "", "", ""},
+	{"format_fixed", "F<1e9 #0|1|2|7", "S<30", "", "printf('%.{1}f', {0})", ""},
 	{"hex", "S<500", "S<1000", "", "", ""},
 	{"hex", "Y<500", "S<1000", "", "", ""},
 	{"hex", "I", "S<20", "", "", ""},
@@ -433,7 +434,8 @@ var scalars = []spec{
 	{"json_keys", jsons + " '$.c|$|/c'", "LS", "", "", "n"},
 	{"json_type", jsons, "S<20", "", "", "n"},
 	{"json_type", jsons + " '$.a|$.b[0]|$[1]|$.c'", "S<20", "", "", "n"},
-	{"json_valid", "S", "B", "", "(json_valid({0}) AND lower({0}) <> 'nan')", ""},
+	// DuckDB also accepts unquoted nan and inf, which RFC 8259 does not allow.
+	{"json_valid", "S", "B", "", `(json_valid({0}) AND NOT regexp_matches({0}, '^[^"]*(nan|inf)', 'i'))`, ""},
 	{"json_valid", jsons, "B", "", "", ""},
 	{"json_value", jsons + " '$.a|$.b[0]|$[1]|$.c'", "S", "", "CAST(json_value({0}, {1}) AS VARCHAR)", "n"},
 	{"to_json", "S", "S", "CAST({f}({*}) AS STRING)", "CAST(to_json({0}) AS VARCHAR)", ""},

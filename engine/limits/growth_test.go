@@ -25,7 +25,7 @@ var modest = map[string]string{
 	"array_pop_back": "array_pop_back(" + givenList + ")", "array_pop_front": "array_pop_front(" + givenList + ")",
 	"chr": "chr(128512)", "coalesce": "coalesce(NULL, " + givenText + ")", "dayname": "dayname(DATE '2026-01-28')", "monthname": "monthname(DATE '2026-09-28')",
 	"decode": "decode(encode(" + givenText + "))", "encode": "decode(encode(" + givenText + "))", "flatten": "flatten([" + givenList + "])",
-	"format_bytes": "format_bytes(-9223372036854775807)", "pg_sleep": "pg_sleep(0)",
+	"format_bytes": "format_bytes(-9223372036854775807)", "format_fixed": "format_fixed(-1e308, 30)", "pg_sleep": "pg_sleep(0)",
 	"greatest": "greatest(" + givenText + ", 'a')", "least": "least(" + givenText + ", 'z')", "if": "if(true, " + givenText + ", 'a')", "nullif": "nullif(" + givenText + ", 'a')",
 	"json": "json(to_json(" + givenList + "))", "json_type": "json_type(to_json(" + givenList + "))", "json_value": "json_value(to_json([" + givenText + "]), '$[0]')",
 	"parse_json": "parse_json(to_json(" + givenList + "))", "try_parse_json": "try_parse_json(to_json(" + givenList + "))",

@@ -1,8 +1,11 @@
 package analyze
 
 import (
+	"slices"
 	"strconv"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
@@ -16,24 +19,90 @@ func (b *exprBinder) bindFormat(c *ast.Call) expr.Expr {
 		b.a.errorf(c.Args[0], "join texts with ||", "format takes a pattern in quotes")
 		return nil
 	}
-	hasPercent := strings.Contains(pattern.Value, "%s") || strings.Contains(pattern.Value, "%I") || strings.Contains(pattern.Value, "%L")
-	if len(c.Args) > 1 && !hasPercent && strings.Contains(pattern.Value, "{") {
+	if isBracePattern(pattern.Value, len(c.Args)-1) {
 		return b.bindBraceFormat(c, pattern)
 	}
 	return b.bindPercentFormat(c, pattern)
 }
 
-// bindPercentFormat binds format('%s is %I', x, y).
+// isBracePattern reports whether a pattern is in DuckDB's syntax. One that has both braces and %s, %I
+// or %L is PostgreSQL's, unless the braces fit the arguments and the percent signs do not, or only
+// precede words, as in '{}%savings'.
+func isBracePattern(pattern string, args int) bool {
+	if args == 0 || !strings.Contains(pattern, "{") {
+		return false
+	}
+	specifiers, beginWords, valid := 0, true, true
+	for _, rest := range strings.Split(strings.ReplaceAll(pattern, "%%", " "), "%")[1:] {
+		if rest == "" || !strings.Contains("sIL", rest[:1]) {
+			valid = false
+			continue
+		}
+		next, _ := utf8.DecodeRuneInString(rest[1:])
+		specifiers, beginWords = specifiers+1, beginWords && unicode.IsLetter(next)
+	}
+	if specifiers == 0 {
+		return true
+	}
+	fields, ok := parseBracePattern(pattern)
+	used := 0
+	for _, f := range fields {
+		used = max(used, f.arg+1)
+	}
+	return ok && used == args && (!valid || specifiers != args || beginWords)
+}
+
+// braceField is a part of a pattern in DuckDB's syntax: literal text, then {arg:spec} unless arg is -1.
+type braceField struct {
+	text string
+	arg  int
+	spec string
+}
+
+// parseBracePattern splits a pattern into fields. ok is false if a brace is not part of a valid field.
+func parseBracePattern(pattern string) (fields []braceField, ok bool) {
+	for rest, next := pattern, 0; ; {
+		at := strings.IndexAny(rest, "{}")
+		if at < 0 {
+			return append(fields, braceField{text: rest, arg: -1}), true
+		}
+		if strings.HasPrefix(rest[at+1:], rest[at:at+1]) { // {{ or }}
+			fields, rest = append(fields, braceField{text: rest[:at+1], arg: -1}), rest[at+2:]
+			continue
+		}
+		field, after, closed := strings.Cut(rest[at+1:], "}")
+		position, spec, _ := strings.Cut(field, ":")
+		i, err := strconv.Atoi(position)
+		if position == "" {
+			i, err, next = next, nil, next+1
+		}
+		if rest[at] == '}' || !closed || err != nil || i < 0 {
+			return nil, false
+		}
+		fields, rest = append(fields, braceField{text: rest[:at], arg: i, spec: spec}), after
+	}
+}
+
+// bindPercentFormat binds format('%s is %I', x, y). A NULL for %I makes the result NULL: PostgreSQL
+// fails, but released versions of rainsql accept it.
 func (b *exprBinder) bindPercentFormat(c *ast.Call, pattern *ast.StringLit) expr.Expr {
 	call := func(name string, args ...ast.Expr) ast.Expr {
 		return &ast.Call{Span: c.Span, Name: ast.Name{Span: c.Span, Text: name}, Args: args}
 	}
 	text := func(s string) ast.Expr { return &ast.StringLit{Span: pattern.Span, Value: s} }
-	var parts []ast.Expr
+	var parts []ast.Expr // for concat, which skips NULLs
+	var result ast.Expr
+	add := func(x ast.Expr) {
+		if result != nil {
+			x = &ast.Binary{Span: c.Span, Op: "||", OpAt: c.Span, X: result, Y: x}
+		}
+		result = x
+	}
 	for rest, args := pattern.Value, c.Args[1:]; ; {
 		before, after, found := strings.Cut(rest, "%")
 		if parts = append(parts, text(before)); !found {
-			return b.bind(call("concat", parts...))
+			add(call("concat", parts...))
+			return b.bind(result)
 		}
 		kind := after[:min(1, len(after))]
 		rest = after[len(kind):]
@@ -44,7 +113,9 @@ func (b *exprBinder) bindPercentFormat(c *ast.Call, pattern *ast.StringLit) expr
 		case len(args) > 0 && kind == "s":
 			parts = append(parts, args[0])
 		case len(args) > 0 && kind == "I":
-			parts = append(parts, call("quote_ident", args[0]))
+			add(call("concat", parts...))
+			add(call("quote_ident", args[0]))
+			parts = nil
 		case len(args) > 0 && kind == "L":
 			parts = append(parts, call("coalesce", call("quote_literal", args[0]), text("NULL")))
 		default:
@@ -61,39 +132,26 @@ func (b *exprBinder) bindBraceFormat(c *ast.Call, pattern *ast.StringLit) expr.E
 	if !ok {
 		return nil
 	}
+	fields, ok := parseBracePattern(pattern.Value)
+	if !ok || slices.ContainsFunc(fields, func(f braceField) bool { return f.arg >= len(args) }) {
+		b.a.errorf(pattern, "", "the pattern of format has a brace that matches no argument; {{ and }} stand for braces")
+		return nil
+	}
 	var out expr.Expr = expr.Constant("")
-	add := func(x expr.Expr) { out = expr.MustCall("||", out, x) }
-	for rest, next := pattern.Value, 0; ; {
-		at := strings.IndexAny(rest, "{}")
-		if at < 0 {
-			add(expr.Constant(rest))
-			return out
-		}
-		if strings.HasPrefix(rest[at+1:], rest[at:at+1]) { // {{ or }}
-			add(expr.Constant(rest[:at+1]))
-			rest = rest[at+2:]
+	for _, f := range fields {
+		if out = expr.MustCall("||", out, expr.Constant(f.text)); f.arg < 0 {
 			continue
 		}
-		add(expr.Constant(rest[:at]))
-		field, after, closed := strings.Cut(rest[at+1:], "}")
-		position, spec, _ := strings.Cut(field, ":")
-		i, err := strconv.Atoi(position)
-		if position == "" {
-			i, err, next = next, nil, next+1
-		}
-		if rest[at] == '}' || !closed || err != nil || i < 0 || i >= len(args) {
-			b.a.errorf(pattern, "", "the pattern of format has a brace that matches no argument; {{ and }} stand for braces")
-			return nil
-		}
-		b.a.reserveCopies(args[i], 1)
-		value := formatField(args[i], spec)
+		x := args[f.arg]
+		b.a.reserveCopies(x, 1)
+		value := formatField(x, f.spec)
 		if value == nil {
-			b.a.errorf(pattern, "", "format does not support {:%s} for %s; it has {}, {:d}, {:,} and {:.2f}", spec, args[i].Type())
+			b.a.errorf(pattern, "", "format does not support {:%s} for %s; it has {}, {:d}, {:,} and {:.2f}", f.spec, x.Type())
 			return nil
 		}
-		add(value)
-		rest = after
+		out = expr.MustCall("||", out, value)
 	}
+	return out
 }
 
 // formatField returns a value as text according to the specification after the colon, or nil.
@@ -106,10 +164,15 @@ func formatField(x expr.Expr, spec string) expr.Expr {
 		reversed := expr.MustCall("reverse", mustCast(x, types.STRING))
 		grouped := expr.MustCall("regexp_replace", reversed, expr.Constant(`(\d{3})\B`), expr.Constant(`\1`+spec), expr.Constant("g"))
 		return expr.MustCall("reverse", grouped)
-	case isFixed && spec[0] == '.' && t.IsNumeric(): // rounds the decimal digits half away from zero, like round
-		if scale, err := strconv.Atoi(digits); err == nil && scale >= 0 && scale <= types.MaxPrecision/2 {
+	case isFixed && spec[0] == '.' && t.IsNumeric():
+		scale, err := strconv.Atoi(digits)
+		if err != nil || scale < 0 || scale > types.MaxPrecision/2 {
+			return nil
+		}
+		if t.IsInt() { // a FLOAT would lose digits
 			return mustCast(mustCast(x, types.DecimalOf(types.MaxPrecision, scale)), types.STRING)
 		}
+		return expr.MustCall("format_fixed", mustCast(x, types.FLOAT), expr.Constant(int64(scale)))
 	}
 	return nil
 }

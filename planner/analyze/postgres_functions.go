@@ -48,7 +48,7 @@ var postgresFunctions = map[string]string{
 	"array_lower":         "CASE WHEN $2 = 1 AND len($1) > 0 THEN 1 END",
 	"array_remove":        "list_filter($1, x -> x IS DISTINCT FROM $2)",
 	"parse_ident":         `string_split(replace($1, '"', ''), '.')`,
-	"quote_ident":         `CASE WHEN $1 ~ '^[a-z_][a-z0-9_]*$' THEN $1 ELSE '"' || replace($1, '"', '""') || '"' END`,
+	"quote_ident":         quoteIdent,
 	"quote_literal":       "'''' || replace($1::STRING, '''', '''''') || ''''",
 	"txid_current":        "1",
 	"pg_char_to_encoding": "CASE WHEN upper($1) IN ('UTF8', 'UTF-8') THEN 6 ELSE -1 END",
@@ -57,6 +57,22 @@ var postgresFunctions = map[string]string{
 	"has_function_privilege": "true", "has_sequence_privilege": "true", "pg_has_role": "true",
 	"pg_advisory_unlock_all": "''", // nothing takes such locks
 }
+
+// quoteIdent is the body of quote_ident. The keywords are those that PostgreSQL 15 quotes:
+// SELECT word FROM pg_get_keywords() WHERE catcode <> 'U'.
+const quoteIdent = `CASE WHEN $1 ~ '^[a-z_][a-z0-9_]*$' AND NOT contains(' ` +
+	"all analyse analyze and any array as asc asymmetric authorization between bigint binary bit boolean both " +
+	"case cast char character check coalesce collate collation column concurrently constraint create cross " +
+	"current_catalog current_date current_role current_schema current_time current_timestamp current_user dec " +
+	"decimal default deferrable desc distinct do else end except exists extract false fetch float for foreign " +
+	"freeze from full grant greatest group grouping having ilike in initially inner inout int integer intersect " +
+	"interval into is isnull join lateral leading least left like limit localtime localtimestamp national natural " +
+	"nchar none normalize not notnull null nullif numeric offset on only or order out outer overlaps overlay " +
+	"placing position precision primary real references returning right row select session_user setof similar " +
+	"smallint some substring symmetric table tablesample then time timestamp to trailing treat trim true union " +
+	"unique user using values varchar variadic verbose when where window with xmlattributes xmlconcat xmlelement " +
+	"xmlexists xmlforest xmlnamespaces xmlparse xmlpi xmlroot xmlserialize xmltable " +
+	`', ' ' || $1 || ' ') THEN $1 ELSE '"' || replace($1, '"', '""') || '"' END`
 
 // postgresValues are functions that are called without parentheses.
 var postgresValues = map[string]bool{

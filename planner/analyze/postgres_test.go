@@ -31,7 +31,10 @@ func postgresPlan(t *testing.T, src string, unknown ...string) (*logical.Sink, *
 func TestPostgresExpressions(t *testing.T) {
 	for src, want := range map[string]string{
 		"format('%s-%I-%L 5%%', 'a', 'b c', 'd''e')": `a-"b c"-'d''e' 5%`, "format('%I', 'abc')": "abc", "format('a')": "a",
-		"quote_ident('a_1')": "a_1", "quote_ident('A\"b')": `"A""b"`, "quote_literal(5)": "'5'",
+		"format('%I %I %I %I', 'select', 'name', 'user', 'int')": `"select" name "user" "int"`, "quote_ident('order')": `"order"`,
+		`format('{"a": %s, "b": {}}', 1)`: `{"a": 1, "b": {}}`, "format('%s_id {}', 'x')": "x_id {}",
+		"format('%s.%I', 'a', NULL)": "NULL", // an error in PostgreSQL
+		"quote_ident('a_1')":         "a_1", "quote_ident('A\"b')": `"A""b"`, "quote_literal(5)": "'5'",
 		"pg_size_pretty(10239)": "10239 bytes", "pg_size_pretty(10240)": "10 kB", "pg_size_pretty(10485760)": "10 MB", "pg_size_pretty(10737418240)": "10 GB",
 		"array_upper(ARRAY[1, 2], 1)": "2", "array_lower(ARRAY[1, 2], 1)": "1", "array_length(ARRAY[1, 2], 1)": "2", "array_length(ARRAY[1, 2], 2)": "NULL", "array_length(ARRAY[]::int[], 1)": "NULL",
 		"array_remove(ARRAY[1, 2, 1], 1)": "[2]", "pg_encoding_to_char(6)": "UTF8", "pg_char_to_encoding('utf8')": "6",
