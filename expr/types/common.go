@@ -13,8 +13,10 @@ import "slices"
 // anything in JSON.
 func CommonType(a, b Type) (t Type, ok bool) {
 	switch {
-	case a.Equal(b):
+	case a.Equal(b) && !b.ContainsJSONText():
 		return a, true
+	case a.Kind == String && b.Kind == String: // Equal ignores HoldsJSON, which either side may set
+		return b, true
 	case a.Kind == Null:
 		return b, true
 	case b.Kind == Null:

@@ -109,6 +109,12 @@ func (t Type) Equal(u Type) bool {
 	})
 }
 
+// ContainsJSONText reports whether t or a type nested in it has HoldsJSON set.
+func (t Type) ContainsJSONText() bool {
+	return t.HoldsJSON || t.Elem != nil && t.Elem.ContainsJSONText() ||
+		slices.ContainsFunc(t.Fields, func(f Field) bool { return f.Type.ContainsJSONText() })
+}
+
 // IsInt reports an integer of any width.
 func (t Type) IsInt() bool { return t.Kind >= Int8 && t.Kind <= Int64 }
 

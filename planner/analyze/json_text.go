@@ -34,7 +34,7 @@ func markJSONText(x expr.Expr) expr.Expr {
 // adaptToJSONText rewrites a call that has JSON text among its arguments. A function that builds JSON
 // embeds the text, and a subscript or field selects from it like json_extract, which counts from 0.
 func adaptToJSONText(fn string, args []expr.Expr) (string, []expr.Expr) {
-	if !slices.ContainsFunc(args, func(x expr.Expr) bool { return containsJSONText(x.Type()) }) {
+	if !slices.ContainsFunc(args, func(x expr.Expr) bool { return x.Type().ContainsJSONText() }) {
 		return fn, args
 	}
 	switch name := strings.ToLower(fn); {
@@ -51,15 +51,10 @@ func adaptToJSONText(fn string, args []expr.Expr) (string, []expr.Expr) {
 	return fn, args
 }
 
-func containsJSONText(t types.Type) bool {
-	return t.HoldsJSON || t.Elem != nil && containsJSONText(*t.Elem) ||
-		slices.ContainsFunc(t.Fields, func(f types.Field) bool { return containsJSONText(f.Type) })
-}
-
 // asJSON converts all JSON text in a value to the type JSON.
 func asJSON(x expr.Expr) expr.Expr {
 	switch t := x.Type(); {
-	case !containsJSONText(t):
+	case !t.ContainsJSONText():
 		return x
 	case t.Kind == types.List:
 		return expr.MustBuild(expr.NewLambda("list_transform", x, []string{"x"}, asJSON(&expr.Element{Name: "x", T: *t.Elem})))
