@@ -60,6 +60,7 @@ func (b *exprBinder) resolveWindow(o *ast.Over) (*ast.Over, bool) {
 			if !ok {
 				return nil, false
 			}
+			b.warnOfOverriddenClauses(o, out)
 			merged := *out
 			if len(o.Partition) > 0 {
 				merged.Partition = o.Partition
@@ -79,6 +80,20 @@ func (b *exprBinder) resolveWindow(o *ast.Over) (*ast.Over, bool) {
 	}
 	b.a.errorf(o.Base, hint, "no window %q", o.Base.Text)
 	return nil, false
+}
+
+// warnOfOverriddenClauses warns if o repeats a clause of the window that it refers to. DuckDB and
+// PostgreSQL reject this, but released versions of rainsql accept it.
+func (b *exprBinder) warnOfOverriddenClauses(o, base *ast.Over) {
+	warn := func(clause string, overridden bool) {
+		if overridden {
+			b.a.warn("OVER (" + o.Base.Text + " …) replaces the " + clause + " of window " + o.Base.Text +
+				" instead of adding to it; define a separate window")
+		}
+	}
+	warn("PARTITION BY", len(o.Partition) > 0 && len(base.Partition) > 0)
+	warn("ORDER BY", len(o.OrderBy) > 0 && len(base.OrderBy) > 0)
+	warn("frame", o.Frame != nil && base.Frame != nil)
 }
 
 // boundOrder orders the bounds of frames as they follow each other.
