@@ -193,16 +193,24 @@ func (c *cursor) callsUnnestOf() bool {
 	return lex.WordOf(*c.lex.Peek()) == "UNNEST"
 }
 
-// unnest parses UNNEST(list) [AS] x, or t(x).
+// unnest parses UNNEST(list) [WITH ORDINALITY] with an optional alias: [AS] x, t(x) or t(x, n).
 func (c *cursor) unnest(start lexer.Position) *ast.Unnest {
 	c.next()
 	u := &ast.Unnest{Expr: c.operand(precOr, "after UNNEST")}
+	if u.Ordinality = c.isWord("WITH") && strings.EqualFold(c.peek2().Value, "ORDINALITY"); u.Ordinality {
+		c.next()
+		c.next()
+	}
 	if u.Alias = c.alias(false); u.Alias != nil {
 		u.Table = u.Alias
 		if c.isOp("(") {
 			open := c.next().Pos
 			column := c.name(true, "a column")
 			u.Alias = &column
+			if u.Ordinality && c.acceptOp(",") {
+				position := c.name(true, "a column")
+				u.OrdinalityAlias = &position
+			}
 			c.expectClose(")", "to end the columns", open)
 		}
 	}

@@ -280,6 +280,11 @@ type Unnest struct {
 	Expr  Expr  `parser:"UNNEST @@"`
 	Alias *Name `parser:"( AS @@ )?"`
 	Table *Name
+
+	// Ordinality is SQL's WITH ORDINALITY, which adds a column with each element's position.
+	Ordinality bool
+	// OrdinalityAlias names that column, as n does in AS t(x, n). It may be nil.
+	OrdinalityAlias *Name
 }
 
 // Tee is TEE INTO sink.

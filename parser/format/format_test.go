@@ -61,6 +61,31 @@ func TestConformance(t *testing.T) {
 	}
 }
 
+// An unquoted table name matches in any case and a quoted one does not, so the quotes must stay.
+func TestKeepsQuotesOfTableNames(t *testing.T) {
+	for _, src := range []string{
+		`FROM "Sales"`, `SELECT * FROM "sales"`, `SELECT * FROM t JOIN "Sales" USING (k)`, `SELECT * FROM public."Sales"`,
+		`CREATE TABLE "Sales" AS SELECT 1`, `CREATE VIEW "Sales" AS SELECT 1`, `INSERT INTO "Sales" SELECT 1`,
+		`DROP TABLE "Sales"`, `DROP VIEW "Sales"`, `DESCRIBE "Sales"`, `COPY "Sales" TO './s.csv'`,
+	} {
+		if got := check(t, src); !strings.Contains(strings.ToLower(got), `"sales"`) {
+			t.Errorf("%s: got %s", src, got)
+		}
+		if got := check(t, strings.ReplaceAll(src, `"`, "")); strings.Contains(got, `"`) {
+			t.Errorf("%s without quotes: got %s", src, got)
+		}
+	}
+}
+
+func TestKeepsOrdinality(t *testing.T) {
+	for _, alias := range []string{"", " AS u", " AS u(x)", " AS u(x, n)"} {
+		want := "UNNEST(l) WITH ORDINALITY" + alias
+		if got := check(t, "SELECT * FROM t, unnest(l) with ordinality"+alias); !strings.Contains(got, want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
 func TestSyntaxError(t *testing.T) {
 	out, err := Source("x.rql", "FROM x; FILTRE y")
 	var diags *parser.Diagnostics

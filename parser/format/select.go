@@ -80,7 +80,8 @@ func (b *builder) query(p *ast.Pipeline, at int) (kids []*doc) {
 				kids = append(kids, hardBreak(b.toks.before(pos.Offset)), text(from))
 				from = ""
 			}
-			kids = append(kids, text("UNNEST("), b.expr(ast.Unparen(v.Expr)), text(")"+unnestAlias(v)))
+			kids = append(kids, text("UNNEST("), b.expr(ast.Unparen(v.Expr)), text(")"))
+			kids = append(kids, text(optional(v.Ordinality, " WITH ORDINALITY")+unnestAlias(v)))
 		default:
 			kids = append(kids, hardBreak(pos.Offset), b.verb(v))
 		}
@@ -118,6 +119,8 @@ func (b *builder) query(p *ast.Pipeline, at int) (kids []*doc) {
 
 func unnestAlias(v *ast.Unnest) string {
 	switch {
+	case v.OrdinalityAlias != nil:
+		return " AS " + name(v.Table) + "(" + name(v.Alias) + ", " + name(v.OrdinalityAlias) + ")"
 	case v.Table != nil && v.Table != v.Alias:
 		return " AS " + name(v.Table) + "(" + name(v.Alias) + ")"
 	case v.Alias != nil:

@@ -144,7 +144,7 @@ func (a *Analyzer) makesColumn(v ast.Verb, name string) bool {
 	case *ast.Rename:
 		return slices.ContainsFunc(v.List, func(r *ast.Renaming) bool { return is(r.To) })
 	case *ast.Unnest:
-		return is(v.Alias)
+		return is(v.Alias) || is(v.OrdinalityAlias)
 	case *ast.Parse:
 		pattern, _ := a.constantText(v.Pattern.Value)
 		return slices.ContainsFunc(namedGroup.FindAllStringSubmatch(pattern, -1), func(g []string) bool { return strings.EqualFold(g[1], name) })

@@ -19,14 +19,21 @@ func (a *Analyzer) bindUnnest(t *boundTable, v *ast.Unnest) {
 	}
 	if v.Alias != nil {
 		name = v.Alias.Text
-	} else if a.Postgres {
+	} else if a.Postgres || v.Ordinality {
 		name = "unnest"
 	} else {
 		name = a.itemName(&ast.Item{Expr: v.Expr})
 	}
+	added := []scopeEntry{{table: table, name: name, poison: true}}
+	if v.Ordinality {
+		added = append(added, scopeEntry{table: table, name: "ordinality", poison: true})
+		if v.OrdinalityAlias != nil {
+			added[1].name = v.OrdinalityAlias.Text
+		}
+	}
 	list := a.bind(t, v.Expr, "UNNEST")
 	if list == nil {
-		t.scope.entries = append(t.scope.entries, scopeEntry{name: name, poison: true})
+		t.scope.entries = append(t.scope.entries, added...)
 		return
 	}
 	if list.Type().Kind == types.Json { // a value that is no array is the only element of its list
@@ -38,17 +45,37 @@ func (a *Analyzer) bindUnnest(t *boundTable, v *ast.Unnest) {
 		elem = *list.Type().Elem
 	case k != types.Null:
 		a.errorf(v.Expr, "", "UNNEST needs a LIST, and this is %s", list.Type())
-		t.scope.entries = append(t.scope.entries, scopeEntry{name: name, poison: true})
+		t.scope.entries = append(t.scope.entries, added...)
 		return
 	}
-	col := a.newColumn(name, elem)
-	if list.Type().Kind == types.Null {
-		t.node = extendNode(t.node, []logical.Item{{Column: col, Expr: expr.Null(types.NULL)}})
-		t.node = &logical.Filter{Input: t.node, Cond: expr.Constant(false)}
-	} else {
-		t.node = &logical.Unnest{Input: t.node, List: list, Element: col}
+	items := []logical.Item{{Column: a.newColumn(name, elem), Expr: expr.Null(types.NULL)}}
+	if v.Ordinality {
+		items = append(items, logical.Item{Column: a.newColumn(added[1].name, types.INT), Expr: expr.Null(types.INT)})
 	}
-	t.scope.entries = append(t.scope.entries, scopeEntry{table: table, name: name, col: col})
+	switch {
+	case list.Type().Kind == types.Null:
+		t.node = &logical.Filter{Input: extendNode(t.node, items), Cond: expr.Constant(false)}
+	case v.Ordinality:
+		t.node = a.unnestWithPositions(t.node, list, items[0].Column, items[1].Column)
+	default:
+		t.node = &logical.Unnest{Input: t.node, List: list, Element: items[0].Column}
+	}
+	for i, it := range items {
+		added[i].col, added[i].poison = it.Column, false
+	}
+	t.scope.entries = append(t.scope.entries, added...)
+}
+
+// unnestWithPositions returns a row for each element of list, with its position counted from 1.
+func (a *Analyzer) unnestWithPositions(in logical.Node, list expr.Expr, element, position logical.Column) logical.Node {
+	names := []string{"x", "n"}
+	fields := []expr.Expr{&expr.Element{Name: "x", T: element.Type}, &expr.Element{Name: "n", Place: true, T: types.INT}}
+	pairs := expr.MustBuild(expr.NewLambda("list_transform", list, names, expr.MustBuild(expr.NewStruct(names, fields))))
+	pair := a.newColumn("pair", *pairs.Type().Elem)
+	return extendNode(&logical.Unnest{Input: in, List: pairs, Element: pair}, []logical.Item{
+		{Column: element, Expr: expr.MustCall("struct_extract", pair.Ref(), expr.Constant("x"))},
+		{Column: position, Expr: expr.MustCall("struct_extract", pair.Ref(), expr.Constant("n"))},
+	})
 }
 
 // rowFunction returns the list whose elements are the rows of a function that gives several; nil: it gives one value.
@@ -203,31 +230,9 @@ func (a *Analyzer) bindRowFunction(s *ast.Source, name string) (t *boundTable, o
 	}
 	t = &boundTable{node: &logical.Values{Rows: 1}, scope: &scope{source: name}}
 	before := len(a.diags.List)
-	if s.Ordinality {
-		rows = a.rowFunction("_pg_expandarray", []ast.Expr{rows})
-	}
-	a.bindUnnest(t, &ast.Unnest{Span: s.Span, Expr: rows, Alias: &column})
+	a.bindUnnest(t, &ast.Unnest{Span: s.Span, Expr: rows, Alias: &column, Ordinality: s.Ordinality})
 	if len(a.diags.List) > before {
 		return unknownTable(), true
 	}
-	if s.Ordinality {
-		return a.splitOrdinality(t), true
-	}
 	return t, true
-}
-
-// splitOrdinality makes two columns of the structs {x, n} that a table has.
-func (a *Analyzer) splitOrdinality(t *boundTable) *boundTable {
-	both := t.scope.entries[0]
-	var items []logical.Item
-	out := &scope{source: t.scope.source}
-	for field, name := range map[string]string{"x": both.name, "n": "ordinality"} {
-		e, item, _ := a.columnFor(name, expr.MustBuild(expr.NewCall("struct_extract", both.col.Ref(), expr.Constant(field))))
-		if field == "x" {
-			items, out.entries = append([]logical.Item{item}, items...), append([]scopeEntry{e}, out.entries...)
-			continue
-		}
-		items, out.entries = append(items, item), append(out.entries, e)
-	}
-	return &boundTable{node: newProject(t.node, items), scope: out}
 }
