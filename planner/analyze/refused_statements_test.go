@@ -64,9 +64,9 @@ func (clusterCatalog) CheckTarget(_ string, o connect.Options, _ types.Schema) (
 }
 
 func (clusterCatalog) QueryRows(context.Context, *logical.Sink) ([][]*string, error) { return nil, nil }
-func (clusterCatalog) QueryValues(context.Context, *logical.Sink) ([]string, error) { return nil, nil }
-func (clusterCatalog) CheckProgram(string) error                                    { return nil }
-func (clusterCatalog) HasCluster() bool                                             { return true }
+func (clusterCatalog) QueryValues(context.Context, *logical.Sink) ([]string, error)  { return nil, nil }
+func (clusterCatalog) CheckProgram(string) error                                     { return nil }
+func (clusterCatalog) HasCluster() bool                                              { return true }
 
 func (clusterCatalog) SystemTable(_ context.Context, name string) (*listing.Table, []string, error) {
 	if name != "nodes" {

@@ -43,7 +43,7 @@ func (c catalog) Follow(ctx context.Context, path string, o connect.Options) (*a
 func (catalog) CheckProgram(string) error { return nil }
 
 func (catalog) QueryRows(context.Context, *logical.Sink) ([][]*string, error) { return nil, nil }
-func (catalog) QueryValues(context.Context, *logical.Sink) ([]string, error) { return nil, nil }
+func (catalog) QueryValues(context.Context, *logical.Sink) ([]string, error)  { return nil, nil }
 
 func (catalog) HasCluster() bool { return false }
 
