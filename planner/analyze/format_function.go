@@ -4,8 +4,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
@@ -19,37 +17,39 @@ func (b *exprBinder) bindFormat(c *ast.Call) expr.Expr {
 		b.a.errorf(c.Args[0], "join texts with ||", "format takes a pattern in quotes")
 		return nil
 	}
-	if isBracePattern(pattern.Value, len(c.Args)-1) {
+	braces, percents := patternSyntaxes(pattern.Value, len(c.Args)-1)
+	if braces && !percents {
 		return b.bindBraceFormat(c, pattern)
+	}
+	if braces {
+		b.a.warn("a pattern of format has both {} and %s; the arguments replace the % specifiers, as in PostgreSQL")
 	}
 	return b.bindPercentFormat(c, pattern)
 }
 
-// isBracePattern reports whether a pattern is in DuckDB's syntax. One that has both braces and %s, %I
-// or %L is PostgreSQL's, unless the braces fit the arguments and the percent signs do not, or only
-// precede words, as in '{}%savings'.
-func isBracePattern(pattern string, args int) bool {
+// patternSyntaxes reports whether the arguments fit a pattern's braces, which are DuckDB's syntax, and
+// its %s, %I and %L, which are PostgreSQL's.
+func patternSyntaxes(pattern string, args int) (braces, percents bool) {
 	if args == 0 || !strings.Contains(pattern, "{") {
-		return false
+		return false, true
 	}
-	specifiers, beginWords, valid := 0, true, true
+	specifiers, valid := 0, true
 	for _, rest := range strings.Split(strings.ReplaceAll(pattern, "%%", " "), "%")[1:] {
 		if rest == "" || !strings.Contains("sIL", rest[:1]) {
 			valid = false
 			continue
 		}
-		next, _ := utf8.DecodeRuneInString(rest[1:])
-		specifiers, beginWords = specifiers+1, beginWords && unicode.IsLetter(next)
+		specifiers++
 	}
 	if specifiers == 0 {
-		return true
+		return true, false
 	}
 	fields, ok := parseBracePattern(pattern)
 	used := 0
 	for _, f := range fields {
 		used = max(used, f.arg+1)
 	}
-	return ok && used == args && (!valid || specifiers != args || beginWords)
+	return ok && used == args, valid && specifiers == args
 }
 
 // braceField is a part of a pattern in DuckDB's syntax: literal text, then {arg:spec} unless arg is -1.
@@ -169,7 +169,8 @@ func formatField(x expr.Expr, spec string) expr.Expr {
 		if err != nil || scale < 0 || scale > types.MaxPrecision/2 {
 			return nil
 		}
-		if t.IsInt() { // a FLOAT would lose digits
+		const floatDigits = 15
+		if t.IsInt() || t.Kind == types.Decimal && t.Precision > floatDigits { // a FLOAT would lose digits
 			return mustCast(mustCast(x, types.DecimalOf(types.MaxPrecision, scale)), types.STRING)
 		}
 		return expr.MustCall("format_fixed", mustCast(x, types.FLOAT), expr.Constant(int64(scale)))
