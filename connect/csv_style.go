@@ -3,14 +3,14 @@ package connect
 // CSVStyle is the formatting of an existing CSV file, which an upsert keeps when it rewrites the file.
 type CSVStyle struct {
 	CSVDialect
-	LinesAbove string   // titles, comments and blank lines above the table, with their line ends
-	Changes    []string // what a rewrite cannot keep, worded for a warning
+	Changes []string // what a rewrite does not keep, worded for a warning
 }
 
-// CSVDialect is the part of a CSVStyle that several files can share.
+// CSVDialect is the part of a file's formatting that a rewrite keeps. It excludes whatever the next
+// read could detect differently in other rows: titles, a missing header and unusual quotes.
 type CSVDialect struct {
-	Delimiter, Quote  string // "": the default of the format
-	Header, CRLF, BOM bool
+	Delimiter string // "": the default of the format
+	CRLF, BOM bool
 }
 
 // StyledSource is a Source that may consist of CSV files.

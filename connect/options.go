@@ -99,8 +99,8 @@ type PlanningNotes struct {
 	// the file that it replaces, and no other; 0: there must be none.
 	ReplacedVersion *uint64 `json:"over,omitempty"`
 
-	// Preamble is what a CSV sink writes before the header: a byte order mark, titles and comments.
-	Preamble string `json:"preamble,omitempty"`
+	// BOM makes a CSV sink start with a byte order mark.
+	BOM bool `json:"bom,omitempty"`
 
 	// CRLF makes a CSV sink end its lines with CR LF.
 	CRLF bool `json:"crlf,omitempty"`

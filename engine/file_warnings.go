@@ -24,7 +24,7 @@ func (cat *catalog) warnOfIgnoredOptions(path string, o connect.Options) {
 }
 
 // warnIfAppendHidesLocalFile warns if an append creates a file in the store while queries have so far
-// read the local file of that name. INSERT has the same text, so that it is reported once.
+// read the local file of that name. INSERT emits an identical notice, so the two are deduplicated.
 func (cat *catalog) warnIfAppendHidesLocalFile(p places.Place, path string, o connect.Options) {
 	if mode, _ := o.WriteMode(); mode != connect.Append || !connect.IsStored(path) || !cat.ReadsLocalFiles() {
 		return

@@ -27,8 +27,8 @@ func upsertScanOptions(plan *logical.Sink) (options *connect.Options) {
 	return options
 }
 
-// withStyleOfTarget makes an upsert write CSV as its target is written, and warns about whatever the
-// rewrite cannot keep. Planning has just read the target with the options that apply to reading.
+// withStyleOfTarget makes an upsert use the target's CSV dialect, and warns about whatever the
+// rewrite does not keep. Planning has just read the target with the options that apply to reading.
 func (cat *catalog) withStyleOfTarget(path string, o connect.Options) connect.Options {
 	read := connect.Options{Format: o.Format, Header: o.Header, Delimiter: o.Delimiter, Quote: o.Quote, Null: o.Null}
 	read.TimeZone = o.TimeZone
@@ -42,37 +42,20 @@ func (cat *catalog) withStyleOfTarget(path string, o connect.Options) connect.Op
 			changes = append(changes, change)
 		}
 	}
-	// All files are written with one set of options, so a title can be kept only in a single file.
-	keepsLinesAbove := len(o.PartitionBy) == 0 && !cat.forEarlierServers
 	dialect := styles[0].CSVDialect
 	for _, s := range styles {
 		for _, change := range s.Changes {
 			warn(change)
 		}
-		if !keepsLinesAbove && strings.TrimSpace(s.LinesAbove) != "" {
-			warn("removes the titles and comments above the table")
-		}
 		if s.CSVDialect != styles[0].CSVDialect {
 			warn("writes all files in one CSV dialect, although they differ now")
-			dialect.Header = dialect.Header || s.Header
 		}
 	}
 	if o.Delimiter == nil && dialect.Delimiter != "" {
 		o.Delimiter = &dialect.Delimiter
 	}
-	if o.Quote == nil && dialect.Quote != "" {
-		o.Quote = &dialect.Quote
-	}
-	if o.Header == nil && !dialect.Header {
-		o.Header = &dialect.Header
-	}
 	if !cat.forEarlierServers {
-		if o.CRLF = dialect.CRLF; dialect.BOM {
-			o.Preamble = "\ufeff"
-		}
-	}
-	if keepsLinesAbove {
-		o.Preamble += styles[0].LinesAbove
+		o.CRLF, o.BOM = dialect.CRLF, dialect.BOM
 	}
 	if len(changes) > 0 {
 		cat.notices = append(cat.notices, path+": the upsert "+strings.Join(changes, ", and "))

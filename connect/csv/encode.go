@@ -22,8 +22,7 @@ type Encoder struct {
 	signs   specialBytes
 
 	escapeFormulas bool
-	preamble       string
-	crlf           bool
+	bom, crlf      bool
 }
 
 // NewEncoder returns an encoder; format is csv or tsv. The options header,
@@ -42,7 +41,7 @@ func NewEncoder(format string, schema types.Schema, o connect.Options) (*Encoder
 			Hint: "keep the table without escape_formulas, and write the export from that",
 		}
 	}
-	e := &Encoder{dialect: d, schema: schema, escapeFormulas: o.EscapeFormulas, preamble: o.Preamble, crlf: o.CRLF}
+	e := &Encoder{dialect: d, schema: schema, escapeFormulas: o.EscapeFormulas, bom: o.BOM, crlf: o.CRLF}
 	for _, c := range []byte{d.sep, '\n', '\r'} {
 		e.special[c] = true
 	}
@@ -55,7 +54,9 @@ func NewEncoder(format string, schema types.Schema, o connect.Options) (*Encoder
 
 // Header appends the line of names, if there is to be one.
 func (e *Encoder) Header(dst []byte) []byte {
-	dst = append(dst, e.preamble...)
+	if e.bom {
+		dst = append(dst, "\ufeff"...)
+	}
 	if !e.header || len(e.schema) == 0 {
 		return dst
 	}

@@ -78,7 +78,7 @@ func (d *dialect) findTable(in scan.Input, display, format string, o connect.Opt
 			return t, scan.ReadError(err, display)
 		}
 		if l.Width > 0 {
-			t.style = styleOf(l, mark > 0, text)
+			t.style = styleOf(l, mark > 0, text, o)
 		}
 		return t, nil
 	}

@@ -10,21 +10,21 @@ import (
 )
 
 // styleOf describes a file for a writer that replaces it. text is its decoded head.
-func styleOf(l layout.Layout, hasBOM bool, text []byte) *connect.CSVStyle {
+func styleOf(l layout.Layout, hasBOM bool, text []byte, o connect.Options) *connect.CSVStyle {
 	above, _ := endOfLines(text, l.Above)
 	firstLine, _, ended := bytes.Cut(text[above:], []byte{'\n'})
-	s := &connect.CSVStyle{LinesAbove: string(text[:above])}
-	s.Header, s.CRLF, s.BOM = l.Header, ended && bytes.HasSuffix(firstLine, []byte{'\r'}), hasBOM
+	s := &connect.CSVStyle{}
+	s.CRLF, s.BOM = ended && bytes.HasSuffix(firstLine, []byte{'\r'}), hasBOM
 	if l.Width > 1 && l.Delimiter != ' ' {
 		s.Delimiter = string([]byte{l.Delimiter})
-	}
-	if l.Quote != 0 && l.Quote != '"' {
-		s.Quote = string([]byte{l.Quote})
 	}
 	for _, c := range []struct {
 		applies bool
 		change  string
 	}{
+		{len(bytes.TrimSpace(text[:above])) > 0, "removes the titles and comments above the table"},
+		{!l.Header && o.Header == nil, "adds a header, unless you specify header = false"},
+		{l.Quote != 0 && l.Quote != '"' && o.Quote == nil, "changes the quote character to a double quote"},
 		{l.Comment != 0, "removes the comment lines between the rows"},
 		{l.Blanks || l.Padded, "removes the padding around the fields"},
 		{l.Encoding != layout.UTF8, "converts the text to UTF-8"},

@@ -28,12 +28,16 @@ func LockDirectory(ctx context.Context, dir string) (unlock func(), err error) {
 }
 
 func lockFile(ctx context.Context, name string) (unlock func(), err error) {
-	for pause := time.Millisecond; ; pause = min(2*pause, 20*time.Millisecond) {
+	const maxOpenFailures = 5 // another user may remove the file between the two attempts to open it
+	for pause, failures := time.Millisecond, 0; ; pause = min(2*pause, 20*time.Millisecond) {
 		f, err := vfs.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o666)
 		if err != nil {
 			f, err = openFile(name) // the file of another user can still be locked
 		}
 		if err != nil {
+			if failures++; failures < maxOpenFailures {
+				continue
+			}
 			return func() {}, nil //nolint:nilerr // the partitions can be in writable subdirectories
 		}
 		free, lockErr := vfs.TryLock(f, false)

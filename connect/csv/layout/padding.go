@@ -13,6 +13,7 @@ type columnPadding struct {
 	filled, leading, trailing int
 	width, trimmedWidth       sameWidth
 	hasSpaces                 bool // also in a value that has nothing else
+	hasOnlySpaces             bool // in some value
 }
 
 func countPadding(rows []numberedRow) (columns []columnPadding) {
@@ -30,6 +31,7 @@ func countPadding(rows []numberedRow) (columns []columnPadding) {
 			c.width.add(utf8.RuneCount(f))
 			c.trimmedWidth.add(utf8.RuneCount(trimmed))
 			if len(trimmed) == 0 {
+				c.hasOnlySpaces = true
 				continue
 			}
 			c.filled++
@@ -62,7 +64,8 @@ func (c columnPadding) isAligned() bool { return !c.width.differs && c.trimmedWi
 
 // findPadding reports whether the spaces around all fields are to be removed, and whether they are
 // the usual spaces after a delimiter. Numbers and dates are parsed with their padding anyway, so
-// padding in those columns alone is no reason to change text.
+// padding in those columns alone is no reason to change text. But unless it is trimmed, a field of
+// spaces makes its column text.
 func (l *Layout) findPadding(rows []numberedRow) (trim, leading bool) {
 	all := countPadding(rows)
 	hasLeading := func(i int) bool { return i > 0 && 2*all[i].leading > all[i].filled }
@@ -86,9 +89,10 @@ func (l *Layout) findPadding(rows []numberedRow) (trim, leading bool) {
 	fixedWidth, needsTrimming, hasOwnSpaces := false, false, false
 	for i, c := range countPadding(values) {
 		paddedName, typed := head.isPadded(i), guesses[i].HasType()
-		if hasLeading(i) && (paddedName || !typed) {
+		if hasLeading(i) && (paddedName || !typed || c.hasOnlySpaces) {
 			return true, true
 		}
+		needsTrimming = needsTrimming || hasLeading(i) || typed && hasTrailing(i) && c.hasOnlySpaces
 		fixedWidth = fixedWidth || hasLeading(i) || hasTrailing(i) && (typed || paddedName)
 		needsTrimming = needsTrimming || paddedName || !typed && c.isAligned()
 		hasOwnSpaces = hasOwnSpaces || !typed && c.hasSpaces && !paddedName && !c.isAligned()
