@@ -84,3 +84,12 @@ func TestPaddedNumbersWithMissingValue(t *testing.T) {
 		}
 	}
 }
+
+func TestUpsertRefusesPathThatIsGlob(t *testing.T) {
+	for _, target := range []string{"./s[1].csv", "./h[1]/{p}.csv"} {
+		_, _, err := runOnFiles(t, map[string]string{"s1.csv": "id,p\n7,z\n"}, "SELECT 1 AS id, 'a' AS p INTO '"+target+"' (key = id)")
+		if err == nil || !strings.Contains(err.Error(), "as a glob") {
+			t.Errorf("%s: %v", target, err)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/local"
@@ -22,6 +23,13 @@ func newUpsertSink(p Place, path string, schema types.Schema, o connect.Options)
 	existing, err := p.Glob(partition.Pattern(path))
 	if err != nil {
 		return nil, err
+	}
+	// The plan has read the table through a glob, which must not have matched the files of another.
+	if connect.HasPattern(path) && strings.ContainsAny(path, "*?[") &&
+		(len(o.PartitionBy) > 0 || len(existing) > 0 && !slices.Contains(existing, path) && !p.Exists(path)) {
+		return nil, &connect.Error{
+			File: path, Msg: "an upsert would read this path as a glob", Hint: "use a path without *, ? and [",
+		}
 	}
 	u := upsert{path: path, schema: schema, options: o, existing: existing}
 	if in, ok := p.(ExternalPlace); ok {
