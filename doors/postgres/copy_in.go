@@ -78,6 +78,10 @@ func (q *copyIn) insert(ctx context.Context, name string) error {
 // maxCopyBatchBytes ends a batch of long rows. Parsed lists take up to twelve times their text.
 const maxCopyBatchBytes = 512 << 10
 
+// copiesOfRow is how often a row is in memory on its way into a file: as fields, as an Arrow array, and
+// as a page before and after compression.
+const copiesOfRow = 5
+
 // receive asks the client for its rows, and writes them.
 func (q *copyIn) receive(ctx context.Context, columns types.Schema, open func() (connect.Sink, error)) (n int64, err error) {
 	c := q.client
@@ -114,10 +118,20 @@ func (q *copyIn) receive(ctx context.Context, columns types.Schema, open func() 
 		}
 		return 0, err
 	}
+	longRows, longestRow := c.budget.Reserve("COPY row"), maxCopyBatchBytes
+	defer longRows.Release()
 	batchRows := vec.RowsPerBatch(types.StructOf(columns...).ValuesPerRow() - 1)
 	for held, heldBytes := 0, 0; ; {
 		fields, err := read()
 		isEnd := errors.Is(err, io.EOF)
+		rowBytes := 0
+		for _, field := range fields {
+			rowBytes += len(field)
+		}
+		if err == nil && rowBytes > longestRow {
+			err = longRows.Grow(int64(rowBytes-longestRow) * copiesOfRow)
+			longestRow = rowBytes
+		}
 		if err == nil {
 			err = addRow(batch, fields)
 		}
@@ -127,9 +141,7 @@ func (q *copyIn) receive(ctx context.Context, columns types.Schema, open func() 
 		if !isEnd {
 			n, held = n+1, held+1
 		}
-		for _, field := range fields {
-			heldBytes += len(field)
-		}
+		heldBytes += rowBytes
 		if held == batchRows || heldBytes >= maxCopyBatchBytes || isEnd && held > 0 {
 			if to == nil {
 				if to, err = open(); err != nil {
