@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"math/big"
+	"strconv"
 	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -300,7 +301,10 @@ func readBinaryArray(data []byte, elem types.Type) (*expr.Literal, error) {
 			return nil, err
 		}
 		if x, ok := v.Value.(decimal128.Num); ok {
-			v.Value = x.ToFloat64(int32(v.T.Scale))
+			// ToFloat64 divides by a power of ten, which does not always give the nearest FLOAT.
+			if v.Value, err = strconv.ParseFloat(x.BigInt().String()+"e-"+strconv.Itoa(v.T.Scale), 64); err != nil {
+				return nil, err
+			}
 		}
 		list[i], data = v.Value, data[size:]
 	}

@@ -229,3 +229,13 @@ func TestLongRunOfExtends(t *testing.T) {
 		t.Errorf("got %q, %v; want %q", got, err, want)
 	}
 }
+
+// Comparing every row with every element would take far more than the limit.
+func TestAnyOfLongArrayIsLookup(t *testing.T) {
+	text := expand("SET memory_limit = 16MB; SELECT count(*) AS n, count(value <> ALL('{1,NULL}'::INT[])) AS known "+
+		"FROM range(8000) WHERE value = ANY('{«#|,»}'::INT[])", 5000)
+	got, err := enginetest.Run(t, engine.Config{}, nil, "q", text)
+	if want := "n,known\n5000,1\n"; err != nil || got != want {
+		t.Errorf("got %q, %.200v; want %q", got, err, want)
+	}
+}

@@ -30,11 +30,12 @@ func ParseArray(s string) (list []*string, ok bool) {
 	}
 }
 
-// cutElement cuts the first element off a list. rest begins with the comma behind it.
+// cutElement cuts the first element off a list. quoted reports a quote or an escape in it, and rest
+// begins with the comma after it.
 func cutElement(s string) (item string, quoted bool, rest string, ok bool) {
 	s = strings.TrimLeft(s, " \t\r\n")
 	var b strings.Builder
-	inQuotes := false
+	inQuotes, literal := false, 0 // the first literal bytes of b end with a quoted or escaped one
 	for i := 0; i < len(s); i++ {
 		switch c := s[i]; {
 		case c == '\\':
@@ -42,12 +43,13 @@ func cutElement(s string) (item string, quoted bool, rest string, ok bool) {
 				return "", false, "", false
 			}
 			b.WriteByte(s[i])
+			quoted, literal = true, b.Len()
 		case c == '"':
-			inQuotes, quoted = !inQuotes, true
+			inQuotes, quoted, literal = !inQuotes, true, b.Len()
 		case inQuotes:
 			b.WriteByte(c)
 		case c == ',':
-			return finishElement(b.String(), quoted, s[i:])
+			return finishElement(b.String(), literal, quoted, s[i:])
 		case c == '{' || c == '}':
 			return "", false, "", false
 		default:
@@ -57,12 +59,11 @@ func cutElement(s string) (item string, quoted bool, rest string, ok bool) {
 	if inQuotes {
 		return "", false, "", false
 	}
-	return finishElement(b.String(), quoted, "")
+	return finishElement(b.String(), literal, quoted, "")
 }
 
-func finishElement(item string, quoted bool, rest string) (string, bool, string, bool) {
-	if !quoted {
-		item = strings.TrimRight(item, " \t\r\n")
-	}
+// finishElement removes trailing whitespace, except from the first literal bytes.
+func finishElement(item string, literal int, quoted bool, rest string) (string, bool, string, bool) {
+	item = item[:max(literal, len(strings.TrimRight(item, " \t\r\n")))]
 	return item, quoted, rest, item != "" || quoted
 }

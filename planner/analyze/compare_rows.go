@@ -265,6 +265,9 @@ func extremesOf(sub *ast.Pipeline) *ast.Pipeline {
 // bindAnyOfList binds x op ANY (list).
 func (b *exprBinder) bindAnyOfList(e *ast.Quantified, x expr.Expr) expr.Expr {
 	b.a.Typed.ask(e.List, types.ListOf(x.Type()))
+	if in := b.anyOfConstantList(e, x); in != nil {
+		return in
+	}
 	element := ast.Name{Span: e.Span, Text: "element of the list", Quoted: true}
 	test := func(op string) ast.Expr {
 		body := &ast.Binary{Span: e.Span, Op: op, X: e.X, Y: &ast.Ref{Span: e.Span, Name: element}}
@@ -280,4 +283,38 @@ func (b *exprBinder) bindAnyOfList(e *ast.Quantified, x expr.Expr) expr.Expr {
 		return nil
 	}
 	return expr.MustBuild(expr.NewCase([]expr.When{{If: found, Then: expr.Constant(true)}, {If: unknown, Then: expr.Null(types.BOOL)}}, expr.Constant(false)))
+}
+
+// anyOfConstantList binds x = ANY ($1) and x = ANY ('{…}'::type[]) as IN, which looks values up instead
+// of comparing every row with every element. It returns nil for anything else.
+func (b *exprBinder) anyOfConstantList(e *ast.Quantified, x expr.Expr) expr.Expr {
+	source := ast.Unparen(e.List)
+	if cast, ok := source.(*ast.Cast); ok {
+		source = ast.Unparen(cast.X)
+	}
+	_, isParameter := source.(*ast.Param)
+	if _, isString := source.(*ast.StringLit); e.Op != "=" || !isParameter && !isString {
+		return nil
+	}
+	errs := len(b.a.diags.List)
+	list, ok := b.bind(e.List).(*expr.Literal)
+	b.a.diags.List = b.a.diags.List[:errs] // the caller binds the list again
+	if !ok || list.T.Kind != types.List {
+		return nil
+	}
+	values, _ := list.Value.([]any)
+	elem := *list.T.Elem
+	if elem.IsNested() || elem.HasClock() || !elem.Equal(x.Type()) && (!elem.IsNumeric() || !x.Type().IsNumeric()) {
+		return nil
+	}
+	b.a.reserve(int64(len(values)) * logical.ExprNodeBytes)
+	items := make([]expr.Expr, len(values))
+	for i, v := range values {
+		items[i] = &expr.Literal{Value: v, T: elem}
+	}
+	in, err := expr.NewIn(x, items, false)
+	if err != nil {
+		return nil
+	}
+	return in
 }

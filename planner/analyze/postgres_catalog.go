@@ -166,12 +166,10 @@ func (b *exprBinder) castOID(e *ast.Cast, x expr.Expr, to types.Type) (out expr.
 // castWrittenValue converts '{a,b}' to a list, and the digits of bytes. ok is false where x is no such text.
 func (b *exprBinder) castWrittenValue(e *ast.Cast, x expr.Expr, to types.Type) (expr.Expr, bool) {
 	literal, isText := x.(*expr.Literal)
-	if b.a.Postgres && isText && to.Kind == types.Bytes { // '\x00ff'::bytea
+	if isText {
 		text, _ := literal.Value.(string)
-		if digits, isHex := strings.CutPrefix(text, `\x`); isHex {
-			if bytes, err := hex.DecodeString(digits); err == nil {
-				return &expr.Literal{Value: bytes, T: to}, true
-			}
+		if bytes, ok := b.a.hexBytes(text, to); ok {
+			return bytes, true
 		}
 	}
 	if !isText || to.Kind != types.List || literal.T.Kind != types.String || literal.Value == nil {
@@ -185,6 +183,10 @@ func (b *exprBinder) castWrittenValue(e *ast.Cast, x expr.Expr, to types.Type) (
 	for i, text := range elements {
 		list[i] = expr.Null(*to.Elem)
 		if text == nil {
+			continue
+		}
+		if bytes, ok := b.a.hexBytes(*text, *to.Elem); ok {
+			list[i] = bytes
 			continue
 		}
 		var err error
@@ -201,6 +203,16 @@ func (b *exprBinder) castWrittenValue(e *ast.Cast, x expr.Expr, to types.Type) (
 		return nil, true
 	}
 	return mustCast(out, to), true
+}
+
+// hexBytes converts a string such as '\x00ff' to BYTES, as clients of the PostgreSQL protocol expect.
+func (a *Analyzer) hexBytes(text string, to types.Type) (expr.Expr, bool) {
+	digits, isHex := strings.CutPrefix(text, `\x`)
+	if !a.Postgres || !isHex || to.Kind != types.Bytes {
+		return nil, false
+	}
+	bytes, err := hex.DecodeString(digits)
+	return &expr.Literal{Value: bytes, T: to}, err == nil
 }
 
 // constantValues returns the values of expressions that are all final constants. A timestamp without a
