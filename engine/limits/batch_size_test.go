@@ -51,3 +51,16 @@ func TestWideRowsComeInShortBatches(t *testing.T) {
 		}
 	}
 }
+
+func TestLongValuesComeInShortBatches(t *testing.T) {
+	const rows, most = 2000, 1000 // a row has 8,000 bytes on average, and a batch about 4 MB
+	for _, query := range []string{
+		"SELECT list(value) OVER (ORDER BY value) FROM range(2000)",
+		"SELECT list(value) OVER (ORDER BY value) FROM range(2000) ORDER BY value DESC",
+	} {
+		var m batchMeter
+		if err := newSession(t, engine.Config{}).Run(t.Context(), "q", query, &m); err != nil || m.rows != rows || m.largest > most {
+			t.Errorf("%s: %d rows, up to %d in a batch, %v; want %d, and at most %d", query, m.rows, m.largest, err, rows, most)
+		}
+	}
+}

@@ -122,6 +122,19 @@ func keyColumns(cols []arrow.Array, keys []dag.SortKey) ([]arrow.Array, []vec.So
 	return out, orders
 }
 
+// rowsPerBatchOf returns how many rows of columns to emit at once. It keeps batches of long strings and
+// lists near maxBatchBytes, because later operators and exchanges copy them without an account.
+func rowsPerBatchOf(env *op.Env, cols []arrow.Array) int {
+	var bytes int64
+	for _, c := range cols {
+		bytes += vec.Bytes(c)
+	}
+	if bytes <= maxBatchBytes {
+		return env.BatchRows()
+	}
+	return int(max(1, min(int64(env.BatchRows()), int64(cols[0].Len())*maxBatchBytes/bytes)))
+}
+
 // emitRows pushes rows of cols, in the given order, batch by batch.
 func emitRows(ctx context.Context, env *op.Env, cols []arrow.Array, rows []int32, out op.Output) error {
 	return emitRowsWithProgress(ctx, env, cols, rows, out, ignoreProgress)
@@ -129,8 +142,9 @@ func emitRows(ctx context.Context, env *op.Env, cols []arrow.Array, rows []int32
 
 // emitRowsWithProgress is emit, and reports how many rows have gone.
 func emitRowsWithProgress(ctx context.Context, env *op.Env, cols []arrow.Array, rows []int32, out op.Output, told func(rows int)) error {
-	for from := 0; from < len(rows); from += env.BatchRows() {
-		part := rows[from:min(from+env.BatchRows(), len(rows))]
+	step := rowsPerBatchOf(env, cols)
+	for from := 0; from < len(rows); from += step {
+		part := rows[from:min(from+step, len(rows))]
 		src := &op.Batch{Cols: cols, Split: -1}
 		b, err := src.Take(env.Alloc, part)
 		if err != nil {

@@ -100,9 +100,10 @@ func (w *Window) emitResults(ctx context.Context, rows *windowRows, results []ar
 			return err
 		}
 	}
-	at := make([]int32, 0, w.env.BatchRows())
-	for from := 0; from < rows.n; from += w.env.BatchRows() {
-		to := min(from+w.env.BatchRows(), rows.n)
+	step := rowsPerBatchOf(w.env, slices.Concat(rows.cols, results))
+	at := make([]int32, 0, step)
+	for from := 0; from < rows.n; from += step {
+		to := min(from+step, rows.n)
 		b := &op.Batch{Rows: to - from, Split: -1}
 		at = at[:0]
 		if order == nil {
