@@ -36,7 +36,7 @@ func layers() (*analysis.Analyzer, error) {
 		"expr": {
 			ListMode: "lax",
 			Files:    []string{"**/expr/*.go", "!$test"},
-			Allow:    []string{module + "/expr", module + "/internal/suggest"},
+			Allow:    []string{module + "/expr", module + "/internal/headroom", module + "/internal/suggest"},
 			Deny: map[string]string{
 				module: "expr knows types, text and vec only",
 			},
