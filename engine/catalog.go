@@ -25,7 +25,7 @@ type catalog struct {
 	tables      map[string]*analyze.Table      // what planning has looked at, so that it looks once
 	csvStyles   map[string][]connect.CSVStyle  // of the files of tables, by the same keys
 	storedNames map[string][]string            // the results of listings for table names, by glob
-	userTables  map[bool][]pgcatalog.UserTable // what the catalogs of PostgreSQL tell of, without and with columns
+	userTables  map[bool][]pgcatalog.UserTable // the tables that pg_catalog lists, without and with columns
 	streams     map[string]*plannedPipe        // by path: sources that can be read only once
 	follows     map[string]*followedPath       // by path: sources that the current statement follows
 	pipes       map[string]*tails.PipeTail     // by path: pipes that a statement follows

@@ -30,7 +30,7 @@ type reader struct {
 	starts    []uint32 // of the rows of the batch
 	lines     []int64  // of the rows of the batch, where they are wanted
 	rows      int64
-	fault     error // to tell once the rows before it have been given out
+	fault     error // returned after the rows that precede it
 	blockRows int   // rows that spans has room for
 	closed    bool
 	stats     connect.Stats // in the end, once closed

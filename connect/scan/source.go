@@ -12,16 +12,17 @@ import (
 	"github.com/rainsql/rainsql/connect/column"
 	"github.com/rainsql/rainsql/connect/infer"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/expr/vec/recycle"
 	"github.com/rainsql/rainsql/internal/headroom"
 )
 
 // Sizes that the readers of all text formats use.
 const (
-	ChunkBytes = 512 << 10 // of a split, and of one read
-	MaxRow     = 64 << 20  // the longest row, in bytes
-	MaxColumns = 100_000   // of a file; each takes kilobytes to read, however few bytes declare it
-	BatchRows  = 8192      // of a batch, where the scan does not say
+	ChunkBytes = 512 << 10        // of a split, and of one read
+	MaxRow     = 64 << 20         // the longest row, in bytes
+	MaxColumns = 100_000          // of a file; each takes kilobytes to read, however few bytes declare it
+	BatchRows  = vec.MaxBatchRows // the default size of a batch
 
 	lookahead = 4096 // read past a split at first, to finish its last row
 )

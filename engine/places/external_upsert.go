@@ -264,6 +264,7 @@ func (s *externalUpsert) lock() (held context.Context, unlock func(), err error)
 // query must not be retried automatically: its input can depend on the objects that it has replaced.
 func (s *externalUpsert) incompleteError(cause error, written []string) error {
 	return fmt.Errorf("%s: the upsert into %s is incomplete. No row is lost, but a row that moves to another partition "+
-		"can be in both. Run the same statement again to complete it. Already written: %s",
+		"can be in both. Run the same statement again to complete it, unless it reads that table. "+
+		"Already written: %s",
 		cause, secrets.Mask(s.path), strings.Join(written, ", "))
 }

@@ -134,7 +134,7 @@ func (b *exprBinder) bindBraceFormat(c *ast.Call, pattern *ast.StringLit) expr.E
 	}
 	fields, ok := parseBracePattern(pattern.Value)
 	if !ok || slices.ContainsFunc(fields, func(f braceField) bool { return f.arg >= len(args) }) {
-		b.a.errorf(pattern, "", "the pattern of format has a brace that matches no argument; {{ and }} stand for braces")
+		b.a.errorf(pattern, "", "the pattern of format has a brace that matches no argument; write {{ and }} for literal braces")
 		return nil
 	}
 	var out expr.Expr = expr.Constant("")
