@@ -95,22 +95,42 @@ func (p *MeteredAllocator) ReturnAll() {
 	p.made, p.held, p.err = 0, 0, nil
 }
 
-// RequestMemory asks for so many bytes, which are about to be made out of fewer. Without a budget behind mem it is always granted. For an allocator that
-// is shared it only checks whether there is so much: the operator that keeps the memory has an account.
-func RequestMemory(mem memory.Allocator, bytes int64) error {
+// ReserveMemory holds bytes of the budget behind mem while a result that much larger than its input is built. Other
+// tasks of the process see the reservation, so they cannot all pass the same check and then allocate together.
+// release must follow, and does nothing after an error. The operator that keeps the result then charges it to
+// its account. Without a budget behind mem, it always succeeds.
+func ReserveMemory(mem memory.Allocator, bytes int64) (release func(), err error) {
 	switch m := mem.(type) {
 	case *MeteredAllocator:
-		return m.Request(bytes)
+		return releaseNothing, m.Request(bytes) // held until ReturnAll
 	case *Limited:
 		if bytes <= UnmeteredBytes {
-			return nil
+			break
 		}
 		if err := m.Budget.Hold(m.Function, bytes, bytes); err != nil {
-			return err
+			return releaseNothing, err
 		}
-		return m.Budget.Hold(m.Function, -bytes, 0)
+		return func() { _ = m.Budget.Hold(m.Function, -bytes, 0) }, nil // giving back never fails
 	}
-	return nil
+	return releaseNothing, nil
+}
+
+// reserveGrowth is ReserveMemory for the difference between the sizes of a result and its input, which may be negative.
+func reserveGrowth(mem memory.Allocator, bytes int64) (release func(), err error) {
+	if bytes <= 0 {
+		return releaseNothing, nil
+	}
+	return ReserveMemory(mem, bytes)
+}
+
+func releaseNothing() {}
+
+// RequestMemory is ReserveMemory for expressions, whose MeteredAllocator holds the bytes until ReturnAll. With a shared
+// allocator it only checks that there is room, which suits code that asks again as it grows.
+func RequestMemory(mem memory.Allocator, bytes int64) error {
+	release, err := ReserveMemory(mem, bytes)
+	release()
+	return err
 }
 
 // RequestText is RequestMemory for a text of that length, if it is longer than a column can hold. Then there is an error in any case: about the memory, or the length.

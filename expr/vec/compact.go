@@ -30,9 +30,11 @@ func Compact(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	switch {
 	case IsText(a.DataType()):
 		r := Strings(a)
-		if err := askForCopies(mem, a, r); err != nil {
+		release, err := reserveCopies(mem, a, r)
+		if err != nil {
 			return nil, err
 		}
+		defer release()
 		b := NewViewBuilder(mem, viewType(a.DataType()), a.Len())
 		for i := range a.Len() {
 			if r.Null(i) {
@@ -49,10 +51,10 @@ func Compact(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	return Take(mem, a, sequence(a.Len()))
 }
 
-// askForCopies is for rows that share their text, of which each is to have its own.
-func askForCopies(mem memory.Allocator, a arrow.Array, r StringReader) error {
-	if _, ok := mem.(*Limited); !ok { // a purse is asked by the builder
-		return nil
+// reserveCopies reserves the extra memory that rows which share their text need once each has its own copy.
+func reserveCopies(mem memory.Allocator, a arrow.Array, r StringReader) (release func(), err error) {
+	if _, ok := mem.(*Limited); !ok { // a ViewBuilder asks a MeteredAllocator itself
+		return releaseNothing, nil
 	}
 	total := int64(0)
 	for i := range a.Len() {
@@ -60,10 +62,7 @@ func askForCopies(mem memory.Allocator, a arrow.Array, r StringReader) error {
 			total += int64(r.Len(i))
 		}
 	}
-	if more := total - Bytes(a); more > 0 {
-		return RequestMemory(mem, more)
-	}
-	return nil
+	return reserveGrowth(mem, total-Bytes(a))
 }
 
 // releaseUnusedBytes shortens the last block.
@@ -150,10 +149,12 @@ func ToPlainLayout(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 		offs.Release()
 		return nil, fmt.Errorf("%d bytes of text do not fit one plain column", total)
 	}
-	if err := RequestMemory(mem, int64(total)); err != nil {
+	release, err := ReserveMemory(mem, int64(total))
+	if err != nil {
 		offs.Release()
 		return nil, err
 	}
+	defer release()
 	data := memory.NewResizableBuffer(mem)
 	data.Resize(total + InlineMax) // so that short texts are copied at one length, which is faster
 	to := data.Bytes()

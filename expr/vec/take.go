@@ -145,6 +145,11 @@ func takePlain(mem memory.Allocator, a arrow.Array, idx []int32) (arrow.Array, e
 	if total > math.MaxInt32 {
 		return nil, fmt.Errorf("%d bytes of text do not fit one plain column", total)
 	}
+	release, err := reserveGrowth(mem, int64(total)-Bytes(a)) // a text may be taken several times
+	if err != nil {
+		return nil, err
+	}
+	defer release()
 	valid, nulls := takeValidity(mem, a, idx)
 	offs, data := memory.NewResizableBuffer(mem), memory.NewResizableBuffer(mem)
 	offs.Resize((len(idx) + 1) * 4)
@@ -173,10 +178,9 @@ func takeList(mem memory.Allocator, a *array.List, idx []int32) (arrow.Array, er
 		}
 		offs = append(offs, int32(min(total, math.MaxInt32)))
 	}
-	var err error
-	if more := total - int64(a.ListValues().Len()); more > 0 { // a list is taken several times
-		err = RequestMemory(mem, more*int64(4+ElementBytes(a.ListValues().DataType())))
-	}
+	repeated := total - int64(a.ListValues().Len()) // a list may be taken several times
+	release, err := reserveGrowth(mem, repeated*int64(4+ElementBytes(a.ListValues().DataType())))
+	defer release()
 	if err == nil && total > math.MaxInt32 {
 		err = fmt.Errorf("lists of more than %d elements do not fit one column", math.MaxInt32)
 	}

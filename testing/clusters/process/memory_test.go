@@ -2,7 +2,9 @@ package process
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"flag"
 	"fmt"
 	"io"
 	"maps"
@@ -30,6 +32,8 @@ import (
 	"github.com/rainsql/rainsql/internal/race"
 	"github.com/rainsql/rainsql/terminal/render"
 )
+
+var memorySeed = flag.Uint64("memory-seed", 0, "with -chaos, the seed of the queries of TestMemory (0: random)")
 
 // discard takes what queries give, and waits after each batch.
 type discard struct{ wait time.Duration }
@@ -130,8 +134,8 @@ func TestMemory(t *testing.T) {
 	const soon = 30 * time.Second // for a small query, while the others have all slots
 	clients, memory, span, seed := 8, int64(256_000_000), 5*time.Second, uint64(1)
 	if *chaos > 0 {
-		memory, span, seed = 2_000_000_000, *chaos, rand.Uint64()
-		t.Logf("seed %d", seed)
+		memory, span, seed = 2_000_000_000, *chaos, cmp.Or(*memorySeed, rand.Uint64())
+		t.Logf("-memory-seed %d", seed)
 	}
 	most := memory + max(memory/4, 128_000_000) // the headroom that the manual asks for
 	c := New(t, program(t), Options{Servers: 3, Args: []string{"--memory", fmt.Sprint(memory)}})
