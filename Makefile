@@ -2,6 +2,7 @@
 GO      ?= go
 BIN     := bin
 OUT     := out
+CONSOLE := server/console/web
 ROWS    ?= 200000
 QUERIES ?= 100000
 FUZZTIME ?= 30s
@@ -79,7 +80,7 @@ packages: build $(BIN)/nfpm ## Build dist/*.deb and *.rpm for ARCH (default this
 	@sed 's|/usr/local/bin|/usr/bin|; /^# The packages put it/d' deploy/rainsql.service > $(OUT)/package/rainsql.service
 	@for kind in deb rpm; do \
 		PACKAGE_VERSION='$(PACKAGE_VERSION)' PACKAGE_ARCH=$(ARCH) SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct 2>/dev/null || echo 0) \
-		$(BIN)/nfpm package --config packaging/nfpm.yaml --packager $$kind --target dist/ || exit 1; done
+		$(BIN)/nfpm package --config deploy/packaging/nfpm.yaml --packager $$kind --target dist/ || exit 1; done
 
 .PHONY: release
 # What make release builds, and where it lies until it is packed.
@@ -107,7 +108,7 @@ RACED  ?= $(shell $(GO) list ./cluster/... | grep -v /state$$) ./connect/follow 
 SCENES ?= ^Test(AppendedTogether|WrittenTogether|BegunAtOnce|SharedSinks|SlicesOnCluster|Remote|Job(Loses|Cancelled|Shown|Panics|AskedAgain)|Sinks$$|SlowReader|ManyWriters|ConcurrentAppends|SmallDisk|TwoWriters|EverythingAtOnce|RoundTrip$$|PiecesInOrder|PiecesWithoutOrder)
 # What `make test` tests. The gate leaves out the packages that `make race` tests.
 # The first takes longest and mostly has one core: it begins early, and the others have the rest.
-TESTED ?= ./testing/clusters ./...
+TESTED ?= ./test/clusters ./...
 
 # Tests and the compiler spend a quarter of their time less where garbage is collected less often.
 build generate test test-all race race-all: export GOGC ?= 300
@@ -126,7 +127,7 @@ test-all: ## Run those that take long, too
 .PHONY: race
 race: ## Run those in which goroutines meet under the race detector (needs a C compiler)
 	CGO_ENABLED=1 $(GO) test -race -vet=off -short $(AT_ONCE) $(RACED)
-	CGO_ENABLED=1 $(GO) test -race -vet=off -short $(AT_ONCE) -run '$(SCENES)' ./testing/clusters ./engine ./sdfs ./sdfs/block ./connect/compress ./connect/write
+	CGO_ENABLED=1 $(GO) test -race -vet=off -short $(AT_ONCE) -run '$(SCENES)' ./test/clusters ./engine ./sdfs ./sdfs/block ./connect/compress ./connect/write
 
 .PHONY: race-all
 race-all: ## Run all tests under it; twenty minutes and more
@@ -136,9 +137,9 @@ race-all: ## Run all tests under it; twenty minutes and more
 QEMU ?= $(firstword $(shell command -v qemu-aarch64 qemu-aarch64-static 2>/dev/null))
 test-arm64: ## Run the tests of whole queries as a program for arm64, by qemu-user (its package in Debian)
 	@mkdir -p $(OUT)
-	GOARCH=arm64 $(GO) test -vet=off -c -o $(OUT)/logictest.arm64 ./logictest
+	GOARCH=arm64 $(GO) test -vet=off -c -o $(OUT)/logictest.arm64 ./test/logictest
 	@sh internal/tools/fused.sh $(OUT)/logictest.arm64
-	@if [ -n '$(QEMU)' ]; then cd logictest && $(QEMU) ../$(OUT)/logictest.arm64 -test.short -test.timeout 60m -test.run 'Files|Conformance$$'; \
+	@if [ -n '$(QEMU)' ]; then cd test/logictest && $(QEMU) ../../$(OUT)/logictest.arm64 -test.short -test.timeout 60m -test.run 'Files|Conformance$$'; \
 	else echo 'skipped: there is no qemu-aarch64'; fi
 
 .PHONY: other-systems
@@ -157,19 +158,19 @@ goflags: # tells with which flags all is compiled
 
 .PHONY: unraced
 unraced: # lists the packages that make race leaves out
-	@echo ./testing/clusters; $(GO) list ./... | grep -vxF "$$($(GO) list $(RACED))"
+	@echo ./test/clusters; $(GO) list ./... | grep -vxF "$$($(GO) list $(RACED))"
 
 .PHONY: differential
 differential: ## Compare QUERIES (default 100000) random queries with DuckDB (needs a C compiler)
-	cd difftest && CGO_ENABLED=1 $(GO) run . -n $(QUERIES)
+	cd test/difftest && CGO_ENABLED=1 $(GO) run . -n $(QUERIES)
 
 .PHONY: differential-cluster
 differential-cluster: ## Compare 5000 of them on a cluster of three, too; ten minutes
-	cd difftest && CGO_ENABLED=1 $(GO) run . -cluster 3 -n 5000
+	cd test/difftest && CGO_ENABLED=1 $(GO) run . -cluster 3 -n 5000
 
 .PHONY: differential-short
 differential-short: ## Compare 700 of them under the race detector, for which make race has compiled all
-	cd difftest && CGO_ENABLED=1 $(GO) test -race -short -vet=off ./...
+	cd test/difftest && CGO_ENABLED=1 $(GO) test -race -short -vet=off ./...
 
 .PHONY: lint
 lint: $(BIN)/lint ## Check style, mistakes and the layering of packages
@@ -178,7 +179,7 @@ lint: $(BIN)/lint ## Check style, mistakes and the layering of packages
 	cd internal/tools/protogen && $(GO) vet -vettool=../../../$(BIN)/lint ./...
 	cd internal/tools/apidiff && $(GO) vet -vettool=../../../$(BIN)/lint ./...
 	cd internal/tools/mutants && $(GO) vet -vettool=../../../$(BIN)/lint ./...
-	@if command -v cc >/dev/null; then cd difftest && CGO_ENABLED=1 $(GO) vet -race -vettool=../$(BIN)/lint ./...; \
+	@if command -v cc >/dev/null; then cd test/difftest && CGO_ENABLED=1 $(GO) vet -race -vettool=../../$(BIN)/lint ./...; \
 	else echo 'difftest is left out: it needs a C compiler'; fi
 
 $(BIN)/lint: $(wildcard internal/tools/lint/*)
@@ -199,45 +200,45 @@ fmt: build ## Format the Go code and the queries
 	$(BIN)/rainsql fmt -w $$(git ls-files 'queries/*.rql')
 
 .PHONY: generate
-generate: $(BIN)/protogen ## Write the function reference, the manual page and the code of api anew
-	$(BIN)/protogen api $(BIN)/protoc-gen-go $(BIN)/protoc-gen-go-grpc
-	$(GO) run ./internal/docgen > docs/FUNCTIONS.md
+generate: $(BIN)/protogen ## Write the function reference, the manual page and the code of cluster/api again
+	$(BIN)/protogen cluster/api $(BIN)/protoc-gen-go $(BIN)/protoc-gen-go-grpc
+	$(GO) run ./internal/tools/docgen > docs/FUNCTIONS.md
 	$(GO) test ./cmd/rainsql -run TestManPage -rewrite >/dev/null
 
 $(BIN)/protogen: internal/tools/protogen/go.mod internal/tools/protogen/main.go
 	@mkdir -p $(BIN)
 	cd internal/tools/protogen && $(GO) build -o ../../../$(BIN)/ . google.golang.org/protobuf/cmd/protoc-gen-go google.golang.org/grpc/cmd/protoc-gen-go-grpc
 
-console/node_modules/.package-lock.json: console/package-lock.json
-	cd console && npm ci --silent
+$(CONSOLE)/node_modules/.package-lock.json: $(CONSOLE)/package-lock.json
+	cd $(CONSOLE) && npm ci --silent
 
 .PHONY: console
-console: console/node_modules/.package-lock.json ## Build the page for browsers, which the program embeds, from its sources in console (needs Node.js 20)
-	node console/build.js
+console: $(CONSOLE)/node_modules/.package-lock.json ## Build the page for browsers, which the program embeds, from its sources in server/console/web (needs Node.js 20)
+	node $(CONSOLE)/build.js
 
 .PHONY: console-check
-console-check: build console/node_modules/.package-lock.json ## Check and test the console, in Chromium too, and compare what is checked in with a new build
-	cd console && npm run --silent check
+console-check: build $(CONSOLE)/node_modules/.package-lock.json ## Check and test the console, in Chromium too, and compare what is checked in with a new build
+	cd $(CONSOLE) && npm run --silent check
 	@rm -rf $(OUT)/console
-	node console/build.js $(OUT)/console
-	diff -r $(OUT)/console doors/console/assets || { echo 'doors/console/assets is old: run make console'; exit 1; }
-	cd console && RAINSQL_PROGRAM=$(abspath $(BIN))/rainsql npm run --silent test:browser
+	node $(CONSOLE)/build.js $(OUT)/console
+	diff -r $(OUT)/console server/console/assets || { echo 'server/console/assets is old: run make console'; exit 1; }
+	cd $(CONSOLE) && RAINSQL_PROGRAM=$(abspath $(BIN))/rainsql npm run --silent test:browser
 
 .PHONY: console-live
-console-live: build console/node_modules/.package-lock.json ## Watch live pages of the console for MINUTES (default 60): they may not grow (needs Chromium)
-	cd console && LIVE_MINUTES=$(or $(MINUTES),60) RAINSQL_PROGRAM=$(abspath $(BIN))/rainsql npx vitest run --disable-console-intercept test/browser/live_pages.test.ts
+console-live: build $(CONSOLE)/node_modules/.package-lock.json ## Watch live pages of the console for MINUTES (default 60): they may not grow (needs Chromium)
+	cd $(CONSOLE) && LIVE_MINUTES=$(or $(MINUTES),60) RAINSQL_PROGRAM=$(abspath $(BIN))/rainsql npx vitest run --disable-console-intercept test/browser/live_pages.test.ts
 
 .PHONY: console-pictures
-console-pictures: build console/node_modules/.package-lock.json ## Draw the pictures of the console anew (needs Chromium)
-	cd console && PICTURES=$(abspath docs/pictures) RAINSQL_PROGRAM=$(abspath $(BIN))/rainsql npx vitest run test/browser/pictures.test.ts
+console-pictures: build $(CONSOLE)/node_modules/.package-lock.json ## Draw the pictures of the console anew (needs Chromium)
+	cd $(CONSOLE) && PICTURES=$(abspath docs/pictures) RAINSQL_PROGRAM=$(abspath $(BIN))/rainsql npx vitest run test/browser/pictures.test.ts
 
 .PHONY: pictures
 pictures: build ## Draw the pictures of the README anew: what is on the screen of a terminal
-	$(GO) run ./internal/pictures $(BIN)/rainsql docs/pictures
+	$(GO) run ./internal/tools/pictures $(BIN)/rainsql docs/pictures
 
 .PHONY: golden
 golden: ## Write down what the golden tests give now; read the difference
-	$(GO) test ./logictest ./parser ./parser/format ./planner/analyze ./planner/dag ./planner/optimize ./connect/formats ./connect/arrowipc ./connect/parquet ./queries ./docs ./sdfs ./sdfs/block ./sdfs/wal -rewrite
+	$(GO) test ./test/logictest ./parser ./parser/format ./planner/analyze ./planner/dag ./planner/optimize ./connect/formats ./connect/arrowipc ./connect/parquet ./queries ./docs ./sdfs ./sdfs/block ./sdfs/wal -rewrite
 
 .PHONY: fuzz
 fuzz: ## Fuzz each target for FUZZTIME (default 30s)
@@ -266,17 +267,17 @@ bench-parts: ## Run the benchmarks of packages
 
 .PHONY: chaos
 chaos: ## Hurt real servers in each way for CHAOS (default 5m), and check 200 histories (100 each of names and of contents); an hour (needs root)
-	$(GO) test -count=1 -v -timeout 24h ./testing/clusters/process -chaos $(CHAOS)
-	$(GO) test -count=1 -timeout 1h ./testing/clusters -run 'Linearizable|Epochs$$' -histories 100
+	$(GO) test -count=1 -v -timeout 24h ./test/clusters/process -chaos $(CHAOS)
+	$(GO) test -count=1 -timeout 1h ./test/clusters -run 'Linearizable|Epochs$$' -histories 100
 
 .PHONY: scale
 scale: ## Measure SERVERS (default 1000) simulated servers and a namespace of FILES (default 10 million); half an hour, 24 GB
-	GOGC=40 GOMEMLIMIT=18GiB $(GO) test -count=1 -v -timeout 24h ./testing/clusters -run 'Scale$$' -scale $(or $(SERVERS),1000)
+	GOGC=40 GOMEMLIMIT=18GiB $(GO) test -count=1 -v -timeout 24h ./test/clusters -run 'Scale$$' -scale $(or $(SERVERS),1000)
 	$(GO) test -count=1 -v -timeout 24h ./sdfs/namespace -run 'Scale$$' -scale-files $(or $(FILES),10000000)
 
 .PHONY: damage
 damage: ## Change a byte in any file of a server's folder, CHANGES times (default 500), and check that no file is lost; an hour
-	$(GO) test -count=1 -v -timeout 24h ./testing/clusters/process -run ChangedBytes -changes $(or $(CHANGES),500) -change-seed $(or $(SEED),1)
+	$(GO) test -count=1 -v -timeout 24h ./test/clusters/process -run ChangedBytes -changes $(or $(CHANGES),500) -change-seed $(or $(SEED),1)
 
 PYTHON_ENV = $(abspath $(BIN))/python
 .PHONY: python
@@ -292,16 +293,16 @@ python: build ## Build the wheel for Python into dist, check its sources, and te
 CLIENTS = $(abspath $(BIN))/clients
 clients: build ## Have clients of PostgreSQL read from rainsql: psql, Python's, and with npm and Maven node's and JDBC
 	@test -x $(CLIENTS)/bin/pip || python3 -m venv $(CLIENTS)
-	$(CLIENTS)/bin/pip install --quiet --disable-pip-version-check -r testing/pgclients/requirements.txt
+	$(CLIENTS)/bin/pip install --quiet --disable-pip-version-check -r test/pgclients/requirements.txt
 	@if command -v npm >/dev/null && ! test -d $(CLIENTS)/node_modules; then cd $(CLIENTS) && npm install --silent pg pg-cursor; fi
 	@if command -v mvn >/dev/null && ! ls $(CLIENTS)/postgresql-*.jar >/dev/null 2>&1; then \
 		mvn -q dependency:copy -Dartifact=org.postgresql:postgresql:42.7.4 -DoutputDirectory=$(CLIENTS); fi
-	cd testing/pgclients && $(CLIENTS)/bin/ruff check . && $(CLIENTS)/bin/ruff format --check . && $(CLIENTS)/bin/mypy
-	cd testing/pgclients && RAINSQL_PROGRAM=$(abspath $(BIN))/rainsql PGCLIENTS=$(CLIENTS) $(CLIENTS)/bin/python -B -m pytest -q -p no:cacheprovider
+	cd test/pgclients && $(CLIENTS)/bin/ruff check . && $(CLIENTS)/bin/ruff format --check . && $(CLIENTS)/bin/mypy
+	cd test/pgclients && RAINSQL_PROGRAM=$(abspath $(BIN))/rainsql PGCLIENTS=$(CLIENTS) $(CLIENTS)/bin/python -B -m pytest -q -p no:cacheprovider
 
 FLIGHT_ENV  = $(abspath $(BIN))/flightclients
 FLIGHT_JDBC = $(FLIGHT_ENV)/flight-sql-jdbc-driver-18.3.0.jar
-$(FLIGHT_ENV)/ready: testing/flightclients/requirements.txt
+$(FLIGHT_ENV)/ready: test/flightclients/requirements.txt
 	python3 -m venv $(FLIGHT_ENV)
 	$(FLIGHT_ENV)/bin/pip install --quiet --disable-pip-version-check -r $<
 	@touch $@
@@ -312,12 +313,12 @@ $(FLIGHT_JDBC): $(FLIGHT_ENV)/ready
 
 .PHONY: flight-clients
 flight-clients: build $(FLIGHT_JDBC) ## Test Flight SQL with the clients ADBC, polars, pandas and JDBC (needs Python 3.10, Java 17 and Maven)
-	cd testing/flightclients && $(FLIGHT_ENV)/bin/ruff check . && $(FLIGHT_ENV)/bin/ruff format --check . && $(FLIGHT_ENV)/bin/mypy
-	cd testing/flightclients && RAINSQL=$(abspath $(BIN))/rainsql FLIGHT_JDBC_DRIVER=$(FLIGHT_JDBC) $(FLIGHT_ENV)/bin/pytest -q
+	cd test/flightclients && $(FLIGHT_ENV)/bin/ruff check . && $(FLIGHT_ENV)/bin/ruff format --check . && $(FLIGHT_ENV)/bin/mypy
+	cd test/flightclients && RAINSQL=$(abspath $(BIN))/rainsql FLIGHT_JDBC_DRIVER=$(FLIGHT_JDBC) $(FLIGHT_ENV)/bin/pytest -q
 
 .PHONY: bench-flight
 bench-flight: build $(FLIGHT_ENV)/ready ## Compare a million rows through Flight SQL with reading their file (needs Python 3.10)
-	RAINSQL=$(abspath $(BIN))/rainsql $(FLIGHT_ENV)/bin/python testing/flightclients/speed.py
+	RAINSQL=$(abspath $(BIN))/rainsql $(FLIGHT_ENV)/bin/python test/flightclients/speed.py
 
 $(BIN)/versitygw:
 	GOFLAGS= GOBIN=$(abspath $(BIN)) $(GO) install github.com/versity/versitygw/cmd/versitygw@v1.8.0
@@ -330,25 +331,25 @@ s3: $(filter $(BIN)/versitygw,$(S3_SERVERS)) ## Run the S3 tests against versity
 
 .PHONY: objects
 objects: $(BIN)/versitygw ## Kill clients, servers and a real S3 server while they write objects, KILLS times each (default 100); twenty minutes
-	RAINSQL_TEST_S3=$(abspath $(BIN))/versitygw RAINSQL_TEST_KILLS=$(or $(KILLS),100) $(GO) test -count=1 -v -timeout 2h -run 'Objects' ./testing/clusters/process
+	RAINSQL_TEST_S3=$(abspath $(BIN))/versitygw RAINSQL_TEST_KILLS=$(or $(KILLS),100) $(GO) test -count=1 -v -timeout 2h -run 'Objects' ./test/clusters/process
 
 .PHONY: upgrade
 FROM ?= f7d52f5
 upgrade: ## Replace the servers of commit FROM (default the first release) by these, one by one, under load; minutes
-	RAINSQL_TEST_UPGRADE_FROM=$(FROM) $(GO) test -count=1 -v -run 'Upgrade$$' ./testing/clusters/process
+	RAINSQL_TEST_UPGRADE_FROM=$(FROM) $(GO) test -count=1 -v -run 'Upgrade$$' ./test/clusters/process
 
 .PHONY: detection
 detection: ## Measure how soon dead servers are noticed, and how many living ones are; twenty minutes
-	$(GO) test -run '^$$' -bench Detection -benchtime 5x -timeout 3h ./testing/clusters/process
+	$(GO) test -run '^$$' -bench Detection -benchtime 5x -timeout 3h ./test/clusters/process
 
 .PHONY: bench-files
 bench-files: ## Measure the file store of three servers on this machine: put, get, appends
-	$(GO) test -run '^$$' -bench 'Files/(disk|put|get)|Refill' -benchtime 5x -timeout 1h ./testing/clusters/process
-	$(GO) test -run '^$$' -bench 'Files/append' -benchtime 5000x -timeout 1h ./testing/clusters/process
+	$(GO) test -run '^$$' -bench 'Files/(disk|put|get)|Refill' -benchtime 5x -timeout 1h ./test/clusters/process
+	$(GO) test -run '^$$' -bench 'Files/append' -benchtime 5000x -timeout 1h ./test/clusters/process
 
 .PHONY: bench-jobs
 bench-jobs: ## Measure queries over a gigabyte on three servers of this machine against the program alone, and links between processes
-	$(GO) test -run '^$$' -bench Jobs -benchtime 7x -timeout 1h ./testing/clusters/process
+	$(GO) test -run '^$$' -bench Jobs -benchtime 7x -timeout 1h ./test/clusters/process
 	$(GO) test -run '^$$' -bench Carry ./cluster/link
 
 .PHONY: bench-clients
@@ -357,11 +358,11 @@ bench-clients: build ## Measure 50 users who ask three servers small queries at 
 
 .PHONY: bench-follow
 bench-follow: ## Measure how soon a row that was appended is in the file of a continuous query, embedded and on three servers; the machine must be idle
-	$(GO) test -run '^$$' -bench Follow -benchtime 400x ./bench ./testing/clusters/process
+	$(GO) test -run '^$$' -bench Follow -benchtime 400x ./bench ./test/clusters/process
 
 .PHONY: bench-logs
 bench-logs: ## Compare searches of a gigabyte of logs, on each of three servers and shipped, with grep and ripgrep
-	$(GO) test -run '^$$' -bench 'Grep|SystemLogs' -benchtime 5x -timeout 2h ./testing/clusters/process
+	$(GO) test -run '^$$' -bench 'Grep|SystemLogs' -benchtime 5x -timeout 2h ./test/clusters/process
 
 .PHONY: bench-spark
 bench-spark: build ## Compare with Spark Streaming, and write bench/RESULTS.md; 45 minutes, QUICK=1 five minutes (needs Python 3 and Java 17)

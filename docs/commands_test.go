@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rainsql/rainsql/testing/clusters/process"
+	"github.com/rainsql/rainsql/test/clusters/process"
 )
 
 // TestCommands runs the blocks of commands (```sh) of the pages that have some,

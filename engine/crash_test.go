@@ -18,7 +18,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/sdfs"
 	"github.com/rainsql/rainsql/terminal/render"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

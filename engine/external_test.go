@@ -23,7 +23,7 @@ import (
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/objectstore"
+	"github.com/rainsql/rainsql/test/objectstore"
 )
 
 // outside starts a web server over the working folder and an object store, and an engine that reaches both.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // failedDiskSetup makes the files that the scripts of TestFailedCallsOfDisk read and replace.

@@ -14,8 +14,8 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/engine/places"
-	"github.com/rainsql/rainsql/testing/disks"
-	"github.com/rainsql/rainsql/testing/objectstore"
+	"github.com/rainsql/rainsql/test/disks"
+	"github.com/rainsql/rainsql/test/objectstore"
 )
 
 // TestRefusedRequests has an object store refuse each request, in turn, while a query reads its objects, follows them or writes some. The query ends with that error. Another system than the

@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/stores"
+	"github.com/rainsql/rainsql/test/stores"
 )
 
 // storeCalls are the calls of a store, in order, with the code that made each.

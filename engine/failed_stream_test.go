@@ -11,8 +11,8 @@ import (
 
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/disks"
-	"github.com/rainsql/rainsql/testing/stores"
+	"github.com/rainsql/rainsql/test/disks"
+	"github.com/rainsql/rainsql/test/stores"
 )
 
 // joinedRows joins the files of each folder, whose names and rows depend on chance. The state of streams is left out.

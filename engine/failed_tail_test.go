@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/engine/tails"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // failingTail finds nothing, and has errors.

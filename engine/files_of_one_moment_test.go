@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/internal/enginetest"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/disks"
-	"github.com/rainsql/rainsql/testing/stores"
+	"github.com/rainsql/rainsql/test/disks"
+	"github.com/rainsql/rainsql/test/stores"
 )
 
 // replaceBoth replaces a.csv and b.csv in one step, by files whose only value is n.

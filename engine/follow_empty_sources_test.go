@@ -13,7 +13,7 @@ import (
 
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // TestAwaitedSources: a query waits until the first rows tell the columns of its source, unless something else is wrong with it.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/rainsql/rainsql/engine"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // notedJobs are the jobs of a cluster that has one, whose calls are noted. One of them may fail.

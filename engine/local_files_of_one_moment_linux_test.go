@@ -9,7 +9,7 @@ import (
 
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/internal/enginetest"
-	"github.com/rainsql/rainsql/testing/syscalls"
+	"github.com/rainsql/rainsql/test/syscalls"
 )
 
 // TestLocalFilesOfOneMoment replaces two files of the disk at each system call, in turn, of the goroutine that plans a query over both.

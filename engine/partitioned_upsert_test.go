@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/rainsql/rainsql/engine"
-	"github.com/rainsql/rainsql/testing/objectstore"
+	"github.com/rainsql/rainsql/test/objectstore"
 )
 
 // testConcurrentMoves has six writers start on an empty table. In each round, each moves the shared

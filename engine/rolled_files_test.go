@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/rainsql/rainsql/engine"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // TestRolledFiles: a stream writes a file whenever the time or the size of one is reached, and the rest as it ends, is stopped, or has its rows. A job that is stopped and a stream that fails

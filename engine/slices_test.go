@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/clusters"
+	"github.com/rainsql/rainsql/test/clusters"
 )
 
 // logFile is a file that grows, and what its rows are: file, number, length of the text, line and offset.

@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // TestStatementOutcomes runs statements over a store and a working folder with a few files.

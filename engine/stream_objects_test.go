@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/engine/places"
-	"github.com/rainsql/rainsql/testing/disks"
-	"github.com/rainsql/rainsql/testing/objectstore"
+	"github.com/rainsql/rainsql/test/disks"
+	"github.com/rainsql/rainsql/test/objectstore"
 )
 
 // rowsOf returns the rows of several csv files with equal headers, in order.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/disks"
-	"github.com/rainsql/rainsql/testing/stores"
+	"github.com/rainsql/rainsql/test/disks"
+	"github.com/rainsql/rainsql/test/stores"
 )
 
 // storedStream runs queries and jobs over the present rows of ./n.csv, with a store whose calls may fail.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // rankedRow is a row of TestTopRows. Values below 0 are NULL.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/rainsql/rainsql/expr/types"
-	"github.com/rainsql/rainsql/testing/messages"
+	"github.com/rainsql/rainsql/test/messages"
 )
 
 // TestDamagedWire damages each part of expressions and aggregates of all kinds in their JSON: it is refused, or reads back as it is.

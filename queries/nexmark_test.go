@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/internal/enginetest"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/clusters"
+	"github.com/rainsql/rainsql/test/clusters"
 )
 
 // nexmarkEvents is how many events the answers are of.

@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 	"github.com/rainsql/rainsql/internal/gen"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/clusters"
+	"github.com/rainsql/rainsql/test/clusters"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write down what the queries give now")

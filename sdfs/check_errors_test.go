@@ -9,7 +9,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // TestCheckOnFailingDisk fails each call of the disk in turn while a store is checked, open or not: that is an error or a fault in the report, and the store

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/rainsql/rainsql/sdfs/namespace"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // TestClosedStore: every method of a closed store, of its files and of its writers, that can return an error returns ErrClosed. A copy under way is cancelled.

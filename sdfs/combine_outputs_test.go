@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/rainsql/rainsql/sdfs/namespace"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // wanted are the bytes on disk that are not given up.

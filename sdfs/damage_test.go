@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/rainsql/rainsql/internal/vfs"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // closedStore is a disk with a store that was closed in order, and what is in it: large blocks,

@@ -6,7 +6,7 @@ import (
 	"io"
 	"testing"
 
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 func TestDeprecatedWriting(t *testing.T) {

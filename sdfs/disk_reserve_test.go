@@ -6,7 +6,7 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // fillSmall appends to one file after the other until the disk is full, and gives their number.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/rainsql/rainsql/sdfs/namespace"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 var errCall = errors.New("this call fails")

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 func TestMatch(t *testing.T) {

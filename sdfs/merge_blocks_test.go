@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/sdfs/namespace"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // TestSmallBlocksMerged: a file to which many small blocks are added has few in the end, whichever call adds them.

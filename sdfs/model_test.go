@@ -8,7 +8,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // TestModel does random things to a store and to a map, with reopenings after kills and orderly

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/rainsql/rainsql/internal/vfs"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // oddDisk is a disk whose files end their last read with io.EOF, as io.ReaderAt allows. Their calls of Size and Close may fail.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // TestOpenOnFailingDisk fails each call of the disk in turn while a store with files of all kinds is opened and read, after it was closed, and after its

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/rainsql/rainsql/sdfs/namespace"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // remote is a backend whose blocks count as those of other machines. It notes what is asked of it.

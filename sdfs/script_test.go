@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rainsql/rainsql/testing/disks"
-	"github.com/rainsql/rainsql/testing/scripts"
+	"github.com/rainsql/rainsql/test/disks"
+	"github.com/rainsql/rainsql/test/scripts"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write down what the scripts of testdata give now")

@@ -7,7 +7,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/rainsql/rainsql/cluster/state"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // TestFullPassedOver: of two servers, one of which has each block, one has no room. It is asked once.

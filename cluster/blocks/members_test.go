@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/rainsql/rainsql/cluster/state"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // moving is a log that goes on.

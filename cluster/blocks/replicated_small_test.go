@@ -13,11 +13,11 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/state"
 	"github.com/rainsql/rainsql/internal/race"
 	"github.com/rainsql/rainsql/sdfs/block"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // peers is a cluster of which server 1 is real and the others answer to PutSmall as a test has it.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/state"
 )
 

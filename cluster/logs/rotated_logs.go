@@ -14,7 +14,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/connect/follow"
 )
 

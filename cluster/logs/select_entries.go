@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/internal/grep"
 	"github.com/rainsql/rainsql/internal/logline"
 )

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/internal/grep"
 )
 

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/internal/logline"
 	"github.com/rainsql/rainsql/internal/shippedlogs"
 	"github.com/rainsql/rainsql/sdfs"

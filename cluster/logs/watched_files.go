@@ -12,7 +12,7 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/connect/follow"
 	"github.com/rainsql/rainsql/internal/grep"
 	"github.com/rainsql/rainsql/internal/logline"

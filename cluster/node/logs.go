@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/logs"
 	"github.com/rainsql/rainsql/cluster/logs/ship"
 	"github.com/rainsql/rainsql/cluster/state"

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/state"
 )
 

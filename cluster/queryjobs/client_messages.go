@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 )
 
 // A client may stop reading for as long as it likes, and only the end of its stream ends a Send that waits for it. So each Send has a goroutine of its own, and

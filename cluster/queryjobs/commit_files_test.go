@@ -11,7 +11,7 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/blocks"
 	"github.com/rainsql/rainsql/cluster/client"
 	"github.com/rainsql/rainsql/cluster/files"
@@ -19,7 +19,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/wire"
 	"github.com/rainsql/rainsql/sdfs"
 	"github.com/rainsql/rainsql/sdfs/namespace"
-	"github.com/rainsql/rainsql/testing/clusters/memnet"
+	"github.com/rainsql/rainsql/test/clusters/memnet"
 )
 
 // leaderService answers calls to the cluster by a log in memory.

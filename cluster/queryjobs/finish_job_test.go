@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/client"
 	"github.com/rainsql/rainsql/cluster/exposition"
 	"github.com/rainsql/rainsql/cluster/schedule"

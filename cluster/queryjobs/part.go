@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/link"
 	"github.com/rainsql/rainsql/cluster/queryjobs/report"
 	"github.com/rainsql/rainsql/cluster/queryjobs/splits"

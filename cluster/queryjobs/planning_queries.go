@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/queryjobs/report"
 	"github.com/rainsql/rainsql/cluster/state"
 )

@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 	"go.uber.org/zap"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/queryjobs/resultqueue"
 	"github.com/rainsql/rainsql/exec/exchange/frame"
 	"github.com/rainsql/rainsql/exec/op"

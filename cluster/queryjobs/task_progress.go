@@ -3,7 +3,7 @@ package queryjobs
 import (
 	"strings"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/queryjobs/report"
 	"github.com/rainsql/rainsql/exec/task"
 	"github.com/rainsql/rainsql/planner/dag"

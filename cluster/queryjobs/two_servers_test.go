@@ -8,14 +8,14 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/link"
 	"github.com/rainsql/rainsql/cluster/wire"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/exec/exchange/frame"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/clusters/memnet"
+	"github.com/rainsql/rainsql/test/clusters/memnet"
 )
 
 func openPlaces(s *sdfs.Store, g *dag.Graph) Opener { return places.NewWorkerOpener(s, g, true) }

@@ -10,7 +10,7 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/stats"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 )
 
 // streamsPerConn is how many streams share a connection: fewer than a server takes on one (NewServer), so that no call waits for another

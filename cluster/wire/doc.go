@@ -22,5 +22,5 @@
 // A server without a leader for 3 s takes itself for cut off and hands its clients' queries back, so that they ask another.
 // The leader gives no task to a server that leaves heartbeats unanswered for 1.5 s. With the leader and another of five
 // servers gone at once, writes took 3.9 s at most and queries 4.2 s (go test -v -count 12 -run TestLostServersHoldUpNobody
-// ./testing/clusters, in scripted time).
+// ./test/clusters, in scripted time).
 package wire

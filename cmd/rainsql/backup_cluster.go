@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/client"
 	"github.com/rainsql/rainsql/cluster/continuousjobs"
 	"github.com/rainsql/rainsql/cluster/queryclient"

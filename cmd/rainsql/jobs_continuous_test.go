@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/client"
 	continuous "github.com/rainsql/rainsql/cluster/continuousjobs"
 	"github.com/rainsql/rainsql/cluster/node"

@@ -6,7 +6,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/rainsql/rainsql/testing/objectstore"
+	"github.com/rainsql/rainsql/test/objectstore"
 )
 
 func TestURLsAsFileArguments(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/hinshun/vt10x"
 
-	"github.com/rainsql/rainsql/testing/terminals"
+	"github.com/rainsql/rainsql/test/terminals"
 )
 
 // asProgram makes the test binary be rainsql, so that tests can run it on a

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/client"
 	"github.com/rainsql/rainsql/cluster/queryclient"
 	"github.com/rainsql/rainsql/cluster/state"

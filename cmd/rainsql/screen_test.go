@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/rainsql/rainsql/testing/terminals"
+	"github.com/rainsql/rainsql/test/terminals"
 )
 
 // onScreen starts rainsql with arguments on a terminal.

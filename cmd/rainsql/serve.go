@@ -17,12 +17,6 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/rainsql/rainsql/cluster/identity"
-	"github.com/rainsql/rainsql/doors"
-	"github.com/rainsql/rainsql/doors/console"
-	"github.com/rainsql/rainsql/doors/flightsql"
-	"github.com/rainsql/rainsql/doors/httpapi"
-	"github.com/rainsql/rainsql/doors/oneport"
-	"github.com/rainsql/rainsql/doors/postgres"
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/exec/governor"
 	"github.com/rainsql/rainsql/exec/task"
@@ -31,6 +25,12 @@ import (
 	"github.com/rainsql/rainsql/internal/connlimit"
 	"github.com/rainsql/rainsql/internal/peeruser"
 	"github.com/rainsql/rainsql/planner/dag"
+	"github.com/rainsql/rainsql/server/console"
+	"github.com/rainsql/rainsql/server/flightsql"
+	"github.com/rainsql/rainsql/server/httpapi"
+	"github.com/rainsql/rainsql/server/mux"
+	"github.com/rainsql/rainsql/server/pgwire"
+	"github.com/rainsql/rainsql/server/session"
 )
 
 // serveFlags are the flags of `rainsql serve`.
@@ -87,7 +87,7 @@ func (f *serveFlags) serve(ctx context.Context) (err error) {
 	}
 	limits := connlimit.ForProcess(memory)
 	limits.Pending = min(limits.Pending, maxPendingConnections)
-	port := oneport.Split(connlimit.Wrap(l, limits), nil)
+	port := mux.Split(connlimit.Wrap(l, limits), nil)
 	defer func() { err = errors.Join(err, port.Close()) }()
 
 	gov := governor.Start(memory)
@@ -103,7 +103,7 @@ func (f *serveFlags) serve(ctx context.Context) (err error) {
 	api := httpapi.New(access)
 	api.HandlePage(console.Handler())
 	api.Handle(httpapi.SessionRoute, func(w http.ResponseWriter, r *http.Request) error {
-		who := doors.CallerOf(r.Context())
+		who := session.CallerOf(r.Context())
 		return httpapi.WriteJSON(w, sessionInfo{User: who.Name, Role: who.Role, Version: thisBuild().version})
 	})
 	s := &http.Server{Handler: api, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute, BaseContext: func(net.Listener) context.Context { return requests }}
@@ -112,7 +112,7 @@ func (f *serveFlags) serve(ctx context.Context) (err error) {
 		fmt.Fprintln(f.std.err, "warning: every user of this machine can run queries as you; --token-file FILE prevents that")
 	}
 	postgresEnded, flightEnded := make(chan error, 1), make(chan error, 1)
-	go func() { postgresEnded <- postgres.Serve(requests, port.Postgres, access, nil) }()
+	go func() { postgresEnded <- pgwire.Serve(requests, port.Postgres, access, nil) }()
 	go func() { flightEnded <- flightsql.Serve(requests, port.GRPC, access) }()
 	defer context.AfterFunc(ctx, func() {
 		endRequests() // queries that never end would be waited for
@@ -127,8 +127,8 @@ func (f *serveFlags) serve(ctx context.Context) (err error) {
 }
 
 // newAccess decides who may connect to the server at an address.
-func (f *serveFlags) newAccess(at netip.AddrPort) (access *doors.LocalAccess, err error) {
-	access = &doors.LocalAccess{}
+func (f *serveFlags) newAccess(at netip.AddrPort) (access *session.LocalAccess, err error) {
+	access = &session.LocalAccess{}
 	if f.tokenFile != "" {
 		if access.Token, err = readOrCreateToken(f.tokenFile); err != nil {
 			return nil, fmt.Errorf("--token-file: %w", err)
@@ -136,12 +136,12 @@ func (f *serveFlags) newAccess(at netip.AddrPort) (access *doors.LocalAccess, er
 	}
 	switch {
 	case peeruser.Check(at) == nil:
-		access.IsOwner = func(c doors.Credentials) bool {
+		access.IsOwner = func(c session.Credentials) bool {
 			client, err := netip.ParseAddrPort(c.RemoteAddr)
 			return err == nil && peeruser.IsSelf(client, at)
 		}
 	case access.Token != "":
-		access.IsOwner = func(doors.Credentials) bool { return false }
+		access.IsOwner = func(session.Credentials) bool { return false }
 	}
 	return access, nil
 }

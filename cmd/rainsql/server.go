@@ -23,7 +23,6 @@ import (
 	"github.com/rainsql/rainsql/cluster/node"
 	"github.com/rainsql/rainsql/cluster/queryjobs"
 	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/doors/httpapi"
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/exec/governor"
@@ -31,6 +30,7 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
+	"github.com/rainsql/rainsql/server/httpapi"
 )
 
 // serverFlags are the flags of `rainsql server`.

@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/cluster/identity"
-	"github.com/rainsql/rainsql/doors"
-	"github.com/rainsql/rainsql/doors/httpapi"
+	"github.com/rainsql/rainsql/server/httpapi"
+	"github.com/rainsql/rainsql/server/session"
 )
 
 // clusterCommands are the commands that /cluster/COMMAND runs, with the role that each needs. Those
@@ -35,7 +35,7 @@ func (d *queryDoor) serveCommand(w http.ResponseWriter, r *http.Request) error {
 	if name == "settings" && r.URL.Query().Has("arg") {
 		required = identity.Admin // with arguments it is the same as set
 	}
-	caller := doors.CallerOf(r.Context())
+	caller := session.CallerOf(r.Context())
 	role, _ := identity.ParseRole(caller.Role) // None allows nothing
 	switch {
 	case !known:
@@ -44,7 +44,7 @@ func (d *queryDoor) serveCommand(w http.ResponseWriter, r *http.Request) error {
 		w.Header().Set("Allow", http.MethodPost)
 		return httpapi.Refuse(http.StatusMethodNotAllowed, "%s changes the cluster: send it with POST", name)
 	case !role.Allows(required):
-		return fmt.Errorf("%w: this needs the role %s, and %s has %s", doors.ErrDenied, required, caller.Name, role)
+		return fmt.Errorf("%w: this needs the role %s, and %s has %s", session.ErrDenied, required, caller.Name, role)
 	}
 	args := strings.Split(strings.Replace(name, "settings", "set", 1), "/")
 	args = append(args, "--connect="+d.node.Load().Addr(), "--wait="+httpQueryWait.String())
@@ -69,7 +69,7 @@ func (d *queryDoor) serveCommand(w http.ResponseWriter, r *http.Request) error {
 
 // describeSession tells a client which server it asks, and who it is there.
 func (d *queryDoor) describeSession(w http.ResponseWriter, r *http.Request) error {
-	who := doors.CallerOf(r.Context())
+	who := session.CallerOf(r.Context())
 	return httpapi.WriteJSON(w, sessionInfo{
 		Cluster: true, Server: d.node.Load().Name(), User: who.Name, Role: who.Role,
 		Version: thisBuild().version,

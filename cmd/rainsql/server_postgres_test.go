@@ -10,8 +10,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/rainsql/rainsql/doors"
-	"github.com/rainsql/rainsql/doors/postgres"
+	"github.com/rainsql/rainsql/server/pgwire"
+	"github.com/rainsql/rainsql/server/session"
 )
 
 // TestPostgresLogin: a token is the password, and accepted only over TLS. Its role limits the statements.
@@ -38,7 +38,7 @@ func TestPostgresLogin(t *testing.T) {
 	conf.ClientAuth = tls.NoClientCert
 	ctx, end := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	go func() { ended <- postgres.Serve(ctx, l, door, &doors.TLS{Config: conf}) }()
+	go func() { ended <- pgwire.Serve(ctx, l, door, &session.TLS{Config: conf}) }()
 	defer func() {
 		end()
 		if err := errors.Join(<-ended, door.close()); err != nil {

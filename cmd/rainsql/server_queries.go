@@ -17,14 +17,14 @@ import (
 	"github.com/rainsql/rainsql/cluster/node"
 	"github.com/rainsql/rainsql/cluster/queryclient"
 	"github.com/rainsql/rainsql/cluster/state"
-	"github.com/rainsql/rainsql/doors"
-	"github.com/rainsql/rainsql/doors/console"
-	"github.com/rainsql/rainsql/doors/flightsql"
-	"github.com/rainsql/rainsql/doors/httpapi"
-	"github.com/rainsql/rainsql/doors/oneport"
-	"github.com/rainsql/rainsql/doors/postgres"
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/server/console"
+	"github.com/rainsql/rainsql/server/flightsql"
+	"github.com/rainsql/rainsql/server/httpapi"
+	"github.com/rainsql/rainsql/server/mux"
+	"github.com/rainsql/rainsql/server/pgwire"
+	"github.com/rainsql/rainsql/server/session"
 )
 
 // httpQueryWait is how long a query by HTTP waits for the cluster.
@@ -34,7 +34,7 @@ const httpQueryWait = 30 * time.Second
 type queryDoor struct {
 	flags *serverFlags
 	node  atomic.Pointer[node.Node] // nil: the server is starting
-	port  *oneport.Port             // nil: the server has not begun to listen
+	port  *mux.Port                 // nil: the server has not begun to listen
 
 	endConversations context.CancelFunc
 	conversations    sync.WaitGroup // in the protocols of PostgreSQL and Flight SQL
@@ -79,50 +79,50 @@ func (c *doorClient) close() error {
 
 var errStarting = errors.New("the server is starting: try again")
 
-// IsLocalOnly implements doors.Access. Without certificates there are no tokens.
+// IsLocalOnly implements session.Access. Without certificates there are no tokens.
 func (d *queryDoor) IsLocalOnly() bool { return d.flags.cfg.Certs == nil }
 
-// Identify implements doors.Access.
-func (d *queryDoor) Identify(c doors.Credentials) (doors.Caller, error) {
+// Identify implements session.Access.
+func (d *queryDoor) Identify(c session.Credentials) (session.Caller, error) {
 	n := d.node.Load()
 	switch {
-	case d.IsLocalOnly() && !doors.IsLocal(c.RemoteAddr):
-		return doors.Caller{}, doors.ErrRemote
+	case d.IsLocalOnly() && !session.IsLocal(c.RemoteAddr):
+		return session.Caller{}, session.ErrRemote
 	case d.IsLocalOnly():
 		c.Token = ""
 	case c.Token == "":
-		return doors.Caller{}, doors.ErrLogin
+		return session.Caller{}, session.ErrLogin
 	}
 	if n == nil {
-		return doors.Caller{}, errStarting
+		return session.Caller{}, errStarting
 	}
 	who, ok := n.Caller(c.Token)
 	if !ok {
-		return doors.Caller{}, doors.ErrUnknownToken
+		return session.Caller{}, session.ErrUnknownToken
 	}
-	return doors.Caller{Name: who.Name, Role: who.Role.String(), Token: c.Token}, nil
+	return session.Caller{Name: who.Name, Role: who.Role.String(), Token: c.Token}, nil
 }
 
-// Recheck implements doors.Access.
-func (d *queryDoor) Recheck(caller doors.Caller) error {
+// Recheck implements session.Access.
+func (d *queryDoor) Recheck(caller session.Caller) error {
 	if _, ok := d.node.Load().Caller(caller.Token); !ok {
-		return doors.ErrUnknownToken
+		return session.ErrUnknownToken
 	}
 	return nil
 }
 
-// Attribute implements doors.Access.
+// Attribute implements session.Access.
 func (d *queryDoor) Attribute(ctx context.Context, addr string) context.Context {
 	return d.node.Load().OnBehalfOf(ctx, addr)
 }
 
-// Memory implements doors.Access.
+// Memory implements session.Access.
 func (d *queryDoor) Memory() *op.Memory { return d.flags.cfg.Governor.Memory() }
 
-// Open implements doors.Access. It checks the token again, because a long upload may have come first,
+// Open implements session.Access. It checks the token again, because a long upload may have come first,
 // and because planning reads URLs with the server's secrets without asking the cluster.
 func (d *queryDoor) Open(ctx context.Context) (*engine.Session, func(error) error, error) {
-	caller := doors.CallerOf(ctx)
+	caller := session.CallerOf(ctx)
 	if err := d.Recheck(caller); err != nil {
 		return nil, nil, err
 	}
@@ -136,14 +136,14 @@ func (d *queryDoor) Open(ctx context.Context) (*engine.Session, func(error) erro
 	}, nil
 }
 
-// ScramKeys implements doors.ScramAccess.
-func (d *queryDoor) ScramKeys(name string) (doors.ScramKeys, string, bool) {
+// ScramKeys implements session.ScramAccess.
+func (d *queryDoor) ScramKeys(name string) (session.ScramKeys, string, bool) {
 	n := d.node.Load()
 	if n == nil {
-		return doors.ScramKeys{}, "", false
+		return session.ScramKeys{}, "", false
 	}
 	k, ticket, ok := n.LoginKeys(name)
-	return doors.ScramKeys{Salt: k.Salt, StoredKey: k.StoredKey, ServerKey: k.ServerKey, Iterations: identity.ScramIterations}, ticket, ok
+	return session.ScramKeys{Salt: k.Salt, StoredKey: k.StoredKey, ServerKey: k.ServerKey, Iterations: identity.ScramIterations}, ticket, ok
 }
 
 // acquire returns the client for a token; release gives it back.
@@ -189,14 +189,14 @@ func (d *queryDoor) release(token string, c *doorClient) error {
 
 // share implements node.Config.ShareHTTPListen.
 func (d *queryDoor) share(l net.Listener, conf *tls.Config, tlsOptional bool) net.Listener {
-	var encryption *doors.TLS
+	var encryption *session.TLS
 	if conf != nil {
-		encryption = &doors.TLS{Config: conf, Optional: tlsOptional}
+		encryption = &session.TLS{Config: conf, Optional: tlsOptional}
 	}
-	d.port = oneport.Split(l, encryption)
+	d.port = mux.Split(l, encryption)
 	ctx, end := context.WithCancel(context.Background())
 	d.endConversations = end
-	d.conversations.Go(func() { _ = postgres.Serve(ctx, d.port.Postgres, d, encryption) }) // it ends with the port
+	d.conversations.Go(func() { _ = pgwire.Serve(ctx, d.port.Postgres, d, encryption) }) // it ends with the port
 	d.conversations.Go(func() { _ = flightsql.Serve(ctx, d.port.GRPC, d) })
 	return d.port.HTTP
 }
@@ -244,7 +244,7 @@ func (d *queryDoor) connect(ctx context.Context, token string) (*doorClient, err
 		Files: store.Store, Remote: true, MaxTasks: state.MaxSlots, Run: queryclient.NewRunner(cl), Parallelism: tasks, Listings: (&clusterFlags{wait: httpQueryWait}).listings(cl), Jobs: queryclient.ContinuousJobs{Client: cl},
 		External: f.external, StoreOnly: true, Log: f.cfg.Logger, SharedMemory: d.Memory(),
 		OnPlanning: func(ctx context.Context, text string) (context.Context, func()) {
-			return n.Gateway().BeginPlanning(ctx, doors.CallerOf(ctx).Name, text)
+			return n.Gateway().BeginPlanning(ctx, session.CallerOf(ctx).Name, text)
 		},
 	})
 	return &doorClient{cl: cl, store: store, engine: e, made: time.Now(), users: 1}, nil
@@ -256,7 +256,7 @@ func explainDenial(ctx context.Context, err error) error {
 		return context.Cause(ctx)
 	}
 	if errors.Is(err, client.ErrDenied) {
-		return doors.Deny(err)
+		return session.Deny(err)
 	}
 	return err
 }

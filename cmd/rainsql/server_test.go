@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/cluster/node"
-	"github.com/rainsql/rainsql/doors/httpapi"
+	"github.com/rainsql/rainsql/server/httpapi"
 )
 
 // testServer is `rainsql server` in this process, assembled as the command does it.

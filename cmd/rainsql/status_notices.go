@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/client"
 	"github.com/rainsql/rainsql/cluster/state"
 	"github.com/rainsql/rainsql/internal/human"

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rainsql/rainsql/testing/syscalls"
+	"github.com/rainsql/rainsql/test/syscalls"
 )
 
 // lineReader reads each line that a follower finds, and counts it.

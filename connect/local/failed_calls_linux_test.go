@@ -14,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/testing/syscalls"
+	"github.com/rainsql/rainsql/test/syscalls"
 )
 
 // fileChange is a file that one commit writes. old is what it holds before, "": there is none.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/testing/syscalls"
+	"github.com/rainsql/rainsql/test/syscalls"
 )
 
 func TestNumbersOfDescriptors(t *testing.T) {

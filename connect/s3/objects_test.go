@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/connect/s3"
-	"github.com/rainsql/rainsql/testing/objectstore"
+	"github.com/rainsql/rainsql/test/objectstore"
 )
 
 func read(t *testing.T, c external.Client, address string) (string, error) {

@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/connect/s3"
-	"github.com/rainsql/rainsql/testing/objectstore"
+	"github.com/rainsql/rainsql/test/objectstore"
 )
 
 // TestRefusedCalls has a store refuse each call of a use in turn. That is an error with the cause, nothing is written, and no parts of it are left.

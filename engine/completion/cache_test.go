@@ -16,9 +16,9 @@ import (
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/disks"
-	"github.com/rainsql/rainsql/testing/objectstore"
-	"github.com/rainsql/rainsql/testing/stores"
+	"github.com/rainsql/rainsql/test/disks"
+	"github.com/rainsql/rainsql/test/objectstore"
+	"github.com/rainsql/rainsql/test/stores"
 )
 
 // strictLog is a log into which nothing may be written: completion goes on behind its own faults, and logs them.

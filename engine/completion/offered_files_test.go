@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/internal/listing"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/disks"
-	"github.com/rainsql/rainsql/testing/objectstore"
+	"github.com/rainsql/rainsql/test/disks"
+	"github.com/rainsql/rainsql/test/objectstore"
 )
 
 // TestOfferedFiles: files are offered where the query can use them, by names that can be typed.

@@ -13,8 +13,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/disks"
-	"github.com/rainsql/rainsql/testing/objectstore"
+	"github.com/rainsql/rainsql/test/disks"
+	"github.com/rainsql/rainsql/test/objectstore"
 )
 
 // TestExternalTail: each look finds the objects that have come, or have another content, and a later process goes on from the position.

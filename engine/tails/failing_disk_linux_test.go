@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/engine/tails"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/analyze"
-	"github.com/rainsql/rainsql/testing/syscalls"
+	"github.com/rainsql/rainsql/test/syscalls"
 )
 
 // TestLocalTailOnFailingDisk has each system call of looks at followed files fail, in turn, once or from then on. A call that keeps failing leads to an error or

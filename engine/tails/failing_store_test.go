@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/engine/tails"
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/testing/disks"
-	"github.com/rainsql/rainsql/testing/stores"
+	"github.com/rainsql/rainsql/test/disks"
+	"github.com/rainsql/rainsql/test/stores"
 )
 
 // TestStoreTailOnFailingStore has each call of the store fail, in turn, during a look at files that have changed. The look fails, or finds what it

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 
 	"github.com/rainsql/rainsql/internal/connlimit"
-	"github.com/rainsql/rainsql/testing/pipes"
+	"github.com/rainsql/rainsql/test/pipes"
 )
 
 // connect returns both ends of a new connection.

@@ -1,6 +1,6 @@
 // Package vfs is an interface to the disk: the few operations that the file
 // store needs, so that its tests can stop a process, tear a write or run out
-// of space at any of them (package testing/disks). OS is the real disk.
+// of space at any of them (package test/disks). OS is the real disk.
 //
 // Names are relative to the root of an FS, with '/' between their parts.
 // Errors satisfy errors.Is for fs.ErrNotExist, fs.ErrExist and, where the disk

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/rainsql/rainsql/planner/dag"
-	"github.com/rainsql/rainsql/testing/messages"
+	"github.com/rainsql/rainsql/test/messages"
 )
 
 // TestDamagedPlans damages each part of plans of all kinds in their JSON: it is refused, or reads back as it is.

@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // leftByKill is the disk of a store that was killed as it wrote, with a file beside its blocks that cannot be one.

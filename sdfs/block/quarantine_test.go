@@ -9,7 +9,7 @@ import (
 
 	"github.com/rainsql/rainsql/internal/vfs"
 	"github.com/rainsql/rainsql/sdfs/namespace"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 func inDir(disk *disks.Disk, dir string) []string {

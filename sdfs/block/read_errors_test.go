@@ -14,7 +14,7 @@ import (
 
 	"github.com/rainsql/rainsql/internal/vfs"
 	"github.com/rainsql/rainsql/sdfs/namespace"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // sectors is a disk with sectors that it cannot read: all of a page is lost with one of them, wherever the file is moved.

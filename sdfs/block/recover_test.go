@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/rainsql/rainsql/sdfs/namespace"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // putSmall puts the blocks of some numbers, all of one length, in a group.

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/sdfs/namespace"
-	"github.com/rainsql/rainsql/testing/scripts"
+	"github.com/rainsql/rainsql/test/scripts"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write down what the scripts of testdata give now")

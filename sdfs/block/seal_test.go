@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // TestSealIsTakenBack: a segment whose new name finds no room loses its index again. If that fails, the store writes no more.

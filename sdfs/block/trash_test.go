@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 func TestTrashDelay(t *testing.T) {

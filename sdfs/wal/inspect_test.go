@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/rainsql/rainsql/internal/vfs"
-	"github.com/rainsql/rainsql/testing/disks"
+	"github.com/rainsql/rainsql/test/disks"
 )
 
 // watchedDisk calls a function once, before a file is opened.

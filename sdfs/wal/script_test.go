@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/rainsql/rainsql/testing/scripts"
+	"github.com/rainsql/rainsql/test/scripts"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write down what the scripts of testdata give now")

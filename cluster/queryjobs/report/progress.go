@@ -1,7 +1,7 @@
 package report
 
 import (
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/exec/task"
 )
 

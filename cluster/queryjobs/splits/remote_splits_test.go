@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/rainsql/rainsql/api"
+	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/state"
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/exec/task"

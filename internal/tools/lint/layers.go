@@ -114,16 +114,16 @@ func layers() (*analysis.Analyzer, error) {
 		},
 		"terminal": {
 			ListMode: "lax",
-			Files:    []string{"!**/cmd/**", "!**/terminal/**", "!**/testing/**", "!**/internal/**", "!**/difftest/**", "!$test"},
+			Files:    []string{"!**/cmd/**", "!**/terminal/**", "!**/test/**", "!**/internal/**", "!$test"},
 			Deny: map[string]string{
 				module + "/terminal": "only the program itself talks to a person",
 			},
 		},
 		"testing": {
 			ListMode: "lax",
-			Files:    []string{"!**/testing/**", "!**/internal/pictures/**", "!**/difftest/**", "!$test"},
+			Files:    []string{"!**/test/**", "!**/internal/tools/pictures/**", "!$test"},
 			Deny: map[string]string{
-				module + "/testing": "for tests only",
+				module + "/test/": "for tests only",
 			},
 		},
 		"start": {

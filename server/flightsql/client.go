@@ -1,0 +1,115 @@
+package flightsql
+
+import (
+	"context"
+	"net"
+	"sync"
+
+	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/server/flightsql/messages"
+	"github.com/rainsql/rainsql/server/session"
+)
+
+// client is a connection. gRPC gives it to each call, as the address of its peer.
+type client struct {
+	net.Addr
+	connected context.Context
+	budget    *op.Memory
+	inbound   *inboundMeter
+
+	mu sync.Mutex
+	// A proxy may send the calls of several identities over one connection, and one must not be able
+	// to define the names that another uses.
+	sessions map[session.Caller]*clientSession
+}
+
+// clientSession is what the calls of one identity on one connection leave for later ones.
+type clientSession struct {
+	mu          sync.Mutex
+	state       engine.SessionState             // after the last text without a result, such as SET or LET
+	options     map[string]messages.OptionValue // that SetSessionOptions has set
+	definitions []*op.Reservation               // for the names in state
+}
+
+func (c *client) sessionOf(who session.Caller) *clientSession {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := c.sessions[who]
+	if s == nil {
+		s = &clientSession{options: map[string]messages.OptionValue{}}
+		c.sessions[who] = s
+		context.AfterFunc(c.connected, s.reset)
+	}
+	return s
+}
+
+// keepState saves the session state for later calls, with the memory that was reserved for its new
+// definitions. It cannot fail for lack of memory, since the script has already taken effect.
+func (c caller) keepState(state engine.SessionState, definitions *op.Reservation) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.connected.Err() != nil { // the session has been reset for the last time
+		definitions.Release()
+		return
+	}
+	c.state = state
+	if definitions != nil {
+		c.definitions = append(c.definitions, definitions)
+	}
+}
+
+// reset forgets what earlier calls have left.
+func (s *clientSession) reset() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.state, s.options = engine.SessionState{}, map[string]messages.OptionValue{}
+	for _, reserved := range s.definitions {
+		reserved.Release()
+	}
+	s.definitions = nil
+}
+
+// listener yields connections with a client as their address.
+type listener struct {
+	net.Listener
+	served context.Context
+	budget *op.Memory
+}
+
+// Accept implements net.Listener.
+func (l *listener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	ctx, end := context.WithCancel(l.served)
+	c := &client{
+		Addr: conn.RemoteAddr(), connected: ctx, budget: l.budget, inbound: newInboundMeter(l.budget),
+		sessions: map[session.Caller]*clientSession{},
+	}
+	return &clientConn{conn, c, end}, nil
+}
+
+// clientConn meters what its client sends, and ends the client's queries when it is closed.
+type clientConn struct {
+	net.Conn
+	client *client
+	end    context.CancelFunc
+}
+
+// RemoteAddr implements net.Conn.
+func (c *clientConn) RemoteAddr() net.Addr { return c.client }
+
+// Read implements net.Conn.
+func (c *clientConn) Read(p []byte) (int, error) {
+	n, err := c.Conn.Read(p)
+	c.client.inbound.add(n)
+	return n, err
+}
+
+// Close implements net.Conn.
+func (c *clientConn) Close() error {
+	c.end()
+	return c.Conn.Close()
+}

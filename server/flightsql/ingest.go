@@ -1,0 +1,106 @@
+package flightsql
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/binary"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/engine/pgcatalog"
+	"github.com/rainsql/rainsql/server/flightsql/messages"
+	"github.com/rainsql/rainsql/server/session"
+)
+
+// ingest writes the batches that a client sends into a table, and returns how many rows they have. They go into a file of the store, from which the engine
+// takes them at once.
+func (s *server) ingest(c caller, stream grpc.ServerStream, cmd command, first *messages.FlightData) (rows int64, err error) {
+	var q messages.Ingest
+	if err := cmd.decode(&q); err != nil {
+		return 0, err
+	}
+	if !isCatalog(q.Catalog) || !matches(q.Schema, schemaName) || q.Temporary || q.Table == "" {
+		return 0, invalid("a table has a name, is in the schema %s of the catalog %s, and is not temporary", schemaName, catalogName)
+	}
+	ctx := stream.Context()
+	if err := session.RequireWriter(ctx); err != nil {
+		return 0, err
+	}
+	release, err := s.access.Memory().ReserveQueued(ctx, "upload", session.UploadMemory(-1))
+	if err != nil {
+		return 0, err
+	}
+	defer release()
+	session, done, err := s.open(ctx, c)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = done(err) }()
+	into, err := beginInsert(ctx, session, q)
+	if err != nil {
+		return 0, err
+	}
+	name := "unfinished-copies/" + rand.Text() + ".arrows"
+	file, err := session.StoreFile(ctx, name)
+	if err != nil {
+		return 0, err
+	}
+	if err := copyStream(file, stream, first); err != nil {
+		return 0, errors.Join(err, file.Abort())
+	}
+	if err := file.Commit(ctx); err != nil {
+		return 0, err
+	}
+	rows, err = s.update(c, stream, into+" SELECT * FROM '"+name+"'")
+	return rows, errors.Join(err, session.RemoveStored(context.WithoutCancel(ctx), name))
+}
+
+// beginInsert returns the statement that takes the rows, up to their query.
+func beginInsert(ctx context.Context, session *engine.Session, q messages.Ingest) (string, error) {
+	tables, err := session.UserTables(ctx, false)
+	if err != nil {
+		return "", err
+	}
+	exists := slices.ContainsFunc(tables, func(t pgcatalog.UserTable) bool { return t.Name == q.Table })
+	name := `"` + strings.ReplaceAll(q.Table, `"`, `""`) + `"`
+	switch {
+	case !exists && q.Definition.IfNotExist == messages.FailIfMissing:
+		return "", status.Errorf(codes.NotFound, "there is no table %s", name)
+	case !exists:
+		return "CREATE TABLE " + name + " AS", nil
+	case q.Definition.IfExists == messages.AppendToTable:
+		return "INSERT INTO " + name, nil
+	case q.Definition.IfExists == messages.ReplaceTable:
+		return "CREATE OR REPLACE TABLE " + name + " AS", nil
+	}
+	return "", status.Errorf(codes.AlreadyExists, "there is a table %s already", name)
+}
+
+// copyStream writes the messages of a client as a file in Arrow's stream format.
+func copyStream(to io.Writer, stream grpc.ServerStream, m *messages.FlightData) error {
+	for {
+		if len(m.DataHeader) > 0 {
+			padding := -len(m.DataHeader) & 7
+			head := binary.LittleEndian.AppendUint32([]byte{0xff, 0xff, 0xff, 0xff}, uint32(len(m.DataHeader)+padding))
+			for _, part := range [][]byte{head, m.DataHeader, make([]byte, padding), m.DataBody} {
+				if _, err := to.Write(part); err != nil {
+					return err
+				}
+			}
+		}
+		m = &messages.FlightData{}
+		if err := stream.RecvMsg(m); errors.Is(err, io.EOF) {
+			_, err := to.Write([]byte{0xff, 0xff, 0xff, 0xff, 0, 0, 0, 0}) // the end of the stream
+			return err
+		} else if err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,197 @@
+package flightsql
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/array"
+	"github.com/apache/arrow-go/v18/arrow/memory"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/rainsql/rainsql/connect/arrowipc"
+	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/engine/pgcatalog"
+	"github.com/rainsql/rainsql/server/flightsql/messages"
+)
+
+// All tables are in one schema of one catalog.
+const (
+	catalogName = "rainsql"
+	schemaName  = "public"
+)
+
+// The types of tables.
+const (
+	tableType = "BASE TABLE"
+	viewType  = "VIEW"
+)
+
+// listing answers a command that asks about the server or its tables.
+type listing struct {
+	schema *arrow.Schema
+	fill   func(ctx context.Context, s *engine.Session, b *array.RecordBuilder) error // nil: there are no rows
+}
+
+// listing returns the answer to a command.
+func (c command) listing() (listing, error) {
+	text, optional := arrow.BinaryTypes.String, true
+	switch c.name {
+	case "CommandGetSqlInfo":
+		return c.serverInfo()
+	case "CommandGetCatalogs":
+		return listing{newSchema(column("catalog_name", text)), func(_ context.Context, _ *engine.Session, b *array.RecordBuilder) error {
+			appendTexts(b, catalogName)
+			return nil
+		}}, nil
+	case "CommandGetDbSchemas":
+		var q messages.GetTables
+		err := c.decode(&q)
+		return listing{newSchema(column("catalog_name", text, optional), column("db_schema_name", text)), func(_ context.Context, _ *engine.Session, b *array.RecordBuilder) error {
+			if isCatalog(q.Catalog) && matches(q.SchemaPattern, schemaName) {
+				appendTexts(b, catalogName, schemaName)
+			}
+			return nil
+		}}, err
+	case "CommandGetTableTypes":
+		return listing{newSchema(column("table_type", text)), func(_ context.Context, _ *engine.Session, b *array.RecordBuilder) error {
+			appendTexts(b, tableType)
+			appendTexts(b, viewType)
+			return nil
+		}}, nil
+	case "CommandGetTables":
+		return c.tables()
+	case "CommandGetPrimaryKeys":
+		return listing{schema: newSchema(
+			column("catalog_name", text, optional), column("db_schema_name", text, optional), column("table_name", text), column("column_name", text),
+			column("key_sequence", arrow.PrimitiveTypes.Int32), column("key_name", text, optional),
+		)}, nil
+	case "CommandGetImportedKeys", "CommandGetExportedKeys", "CommandGetCrossReference":
+		return listing{schema: newSchema(
+			column("pk_catalog_name", text, optional), column("pk_db_schema_name", text, optional), column("pk_table_name", text), column("pk_column_name", text),
+			column("fk_catalog_name", text, optional), column("fk_db_schema_name", text, optional), column("fk_table_name", text), column("fk_column_name", text),
+			column("key_sequence", arrow.PrimitiveTypes.Int32), column("fk_key_name", text, optional), column("pk_key_name", text, optional),
+			column("update_rule", arrow.PrimitiveTypes.Uint8), column("delete_rule", arrow.PrimitiveTypes.Uint8),
+		)}, nil
+	case "CommandGetXdbcTypeInfo":
+		return c.typeInfo()
+	}
+	return listing{}, status.Errorf(codes.Unimplemented, "%s is not answered here", c.name)
+}
+
+func newSchema(fields ...arrow.Field) *arrow.Schema { return arrow.NewSchema(fields, nil) }
+
+func column(name string, t arrow.DataType, optional ...bool) arrow.Field {
+	return arrow.Field{Name: name, Type: t, Nullable: len(optional) > 0}
+}
+
+// tables lists the tables that a query finds by name, with their columns if the client asks for them.
+func (c command) tables() (listing, error) {
+	var q messages.GetTables
+	if err := c.decode(&q); err != nil {
+		return listing{}, err
+	}
+	text := arrow.BinaryTypes.String
+	fields := []arrow.Field{column("catalog_name", text, true), column("db_schema_name", text, true), column("table_name", text), column("table_type", text)}
+	if q.IncludeSchema {
+		fields = append(fields, column("table_schema", arrow.BinaryTypes.Binary))
+	}
+	return listing{newSchema(fields...), func(ctx context.Context, s *engine.Session, b *array.RecordBuilder) error {
+		if !isCatalog(q.Catalog) || !matches(q.SchemaPattern, schemaName) {
+			return nil
+		}
+		found, err := s.UserTables(ctx, q.IncludeSchema)
+		if err != nil {
+			return err
+		}
+		slices.SortFunc(found, func(a, b pgcatalog.UserTable) int { return strings.Compare(a.Name, b.Name) })
+		for _, t := range found {
+			typ := tableType
+			if t.Definition != "" {
+				typ = viewType
+			}
+			if !matches(q.NamePattern, t.Name) || len(q.Types) > 0 && !slices.Contains(q.Types, typ) {
+				continue
+			}
+			appendTexts(b, catalogName, schemaName, t.Name, typ)
+			if q.IncludeSchema {
+				b.Field(4).(*array.BinaryBuilder).Append(schemaBytes(arrowipc.PlainSchema(t.Columns)))
+			}
+		}
+		return nil
+	}}, nil
+}
+
+// appendTexts appends a row, or the first columns of one.
+func appendTexts(b *array.RecordBuilder, row ...string) {
+	for i, v := range row {
+		b.Field(i).(*array.StringBuilder).Append(v)
+	}
+}
+
+func isCatalog(name *string) bool { return name == nil || *name == catalogName || *name == "" }
+
+// matches tells whether a name matches a pattern of LIKE; nil matches all.
+func matches(pattern *string, name string) bool {
+	if pattern == nil || *pattern == "" {
+		return true
+	}
+	return matchesRunes([]rune(*pattern), []rune(name))
+}
+
+func matchesRunes(pattern, name []rune) bool {
+	resumeAt, from := -1, 0 // behind the last %, and where its text ends
+	p, n := 0, 0
+	for n < len(name) {
+		switch {
+		case p < len(pattern) && pattern[p] == '%':
+			resumeAt, from = p+1, n
+			p++
+		case p < len(pattern) && (pattern[p] == '_' || pattern[p] == name[n]):
+			p++
+			n++
+		case resumeAt >= 0:
+			from++
+			p, n = resumeAt, from
+		default:
+			return false
+		}
+	}
+	for p < len(pattern) && pattern[p] == '%' {
+		p++
+	}
+	return p == len(pattern)
+}
+
+// sendListing sends the answer to a command.
+func (s *server) sendListing(c caller, stream grpc.ServerStream, cmd command) error {
+	l, err := cmd.listing()
+	if err != nil {
+		return err
+	}
+	b := array.NewRecordBuilder(memory.DefaultAllocator, l.schema)
+	defer b.Release()
+	if l.fill != nil {
+		session, done, err := s.open(stream.Context(), c)
+		if err != nil {
+			return err
+		}
+		if err := done(l.fill(stream.Context(), session, b)); err != nil {
+			return err
+		}
+	}
+	batch := b.NewRecordBatch()
+	defer batch.Release()
+	out := output{stream: stream}
+	if err := out.send(encodeSchema(l.schema)); err != nil {
+		return err
+	}
+	e := encoder{schema: l.schema}
+	if err := e.encodePlain(batch.Columns(), int(batch.NumRows()), out.send); err != nil {
+		return err
+	}
+	return out.wait()
+}

@@ -1,0 +1,171 @@
+package flightsql
+
+import (
+	"encoding/hex"
+	"strconv"
+	"strings"
+
+	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/array"
+
+	"github.com/rainsql/rainsql/parser/lex"
+	"github.com/rainsql/rainsql/server/session"
+)
+
+// template is a text with places for values: ?, $1 or $name.
+type template struct {
+	parts  []string // of the text, between the places
+	places []place
+	values int // how many a client gives
+}
+
+// place is where a value goes.
+type place struct {
+	index int    // of the value
+	name  string // "": it has none
+}
+
+// maxPlaces bounds the number in $1.
+const maxPlaces = 10_000
+
+// maxPlaceholders bounds how often placeholders occur in a statement.
+const maxPlaceholders = 200_000
+
+// maxBoundBytes bounds a statement with its values. A long value can fill many placeholders.
+const maxBoundBytes = 4 * maxRequestBytes
+
+// parseTemplate finds the places for values in a text.
+func parseTemplate(text string) (template, error) {
+	var t template
+	named := map[string]int{}
+	from := 0
+	for token := range session.Tokens(text) {
+		at := token.Pos.Offset
+		if token.Type != lex.Param || text[at] != '?' && text[at] != '$' {
+			continue
+		}
+		if len(t.places) == maxPlaceholders {
+			return t, invalid("a statement can have at most %d placeholders", maxPlaceholders)
+		}
+		p := place{index: t.values}
+		end := at + 1
+		if text[at] == '$' {
+			for end < len(text) && (text[end] == '_' || text[end]|0x20 >= 'a' && text[end]|0x20 <= 'z' || text[end] >= '0' && text[end] <= '9') {
+				end++
+			}
+			p.name = text[at+1 : end]
+			if n, err := strconv.Atoi(p.name); err == nil {
+				if n < 1 || n > maxPlaces {
+					return t, invalid("a parameter has a number from 1 to %d, and there is $%s", maxPlaces, p.name)
+				}
+				p.index, p.name = n-1, ""
+			} else if known, ok := named[p.name]; ok {
+				p.index = known
+			} else {
+				named[p.name] = p.index
+			}
+		}
+		t.values = max(t.values, p.index+1)
+		t.parts = append(t.parts, text[from:at])
+		t.places = append(t.places, p)
+		from = end
+	}
+	t.parts = append(t.parts, text[from:])
+	return t, nil
+}
+
+// boundSize returns the length of the text that withLiterals would return.
+func (t template) boundSize(literals []string) (n int64) {
+	for _, part := range t.parts {
+		n += int64(len(part))
+	}
+	for _, p := range t.places {
+		n += int64(len(literals[p.index]))
+	}
+	return n
+}
+
+// withLiterals returns the text with values in their places.
+func (t template) withLiterals(literals []string) string {
+	var b strings.Builder
+	for i, p := range t.places {
+		b.WriteString(t.parts[i])
+		b.WriteString(literals[p.index])
+	}
+	b.WriteString(t.parts[len(t.places)])
+	return b.String()
+}
+
+// withParameters returns the text as it is planned before there are values, and the names that its parameters have there.
+func (t template) withParameters() (text string, names []string) {
+	literals := make([]string, t.values)
+	for i := range literals {
+		names = append(names, "_"+strconv.Itoa(i+1))
+		literals[i] = "$" + names[i]
+	}
+	return t.withLiterals(literals), names
+}
+
+// names returns the names of the values, which are their numbers where they have none.
+func (t template) names() []string {
+	names := make([]string, t.values)
+	for i := range names {
+		names[i] = strconv.Itoa(i + 1)
+	}
+	for _, p := range t.places {
+		if p.name != "" {
+			names[p.index] = p.name
+		}
+	}
+	return names
+}
+
+// literal returns a value as a query has it.
+func literal(a arrow.Array, row int) (string, error) {
+	if a.IsNull(row) {
+		return "NULL", nil
+	}
+	cast := func(to string) (string, error) { return "CAST(" + quote(a.ValueStr(row)) + " AS " + to + ")", nil }
+	switch a := a.(type) {
+	case *array.Null:
+		return "NULL", nil
+	case *array.Boolean:
+		return strings.ToUpper(a.ValueStr(row)), nil
+	case *array.Int8, *array.Int16, *array.Int32, *array.Int64, *array.Uint8, *array.Uint16, *array.Uint32, *array.Uint64:
+		if text := a.ValueStr(row); text[0] != '-' {
+			return text, nil
+		}
+		return cast("INT") // a minus behind another would begin a comment
+	case *array.Float32, *array.Float64, *array.Float16:
+		return cast("DOUBLE")
+	case *array.String:
+		return quote(a.Value(row)), nil
+	case *array.LargeString:
+		return quote(a.Value(row)), nil
+	case *array.StringView:
+		return quote(a.Value(row)), nil
+	case *array.Binary:
+		return hexLiteral(a.Value(row)), nil
+	case *array.LargeBinary:
+		return hexLiteral(a.Value(row)), nil
+	case *array.BinaryView:
+		return hexLiteral(a.Value(row)), nil
+	case *array.Date32, *array.Date64:
+		return cast("DATE")
+	case *array.Timestamp:
+		dt := a.DataType().(*arrow.TimestampType)
+		text, to := a.Value(row).ToTime(dt.Unit).Format("2006-01-02T15:04:05.999999999"), "DATETIME"
+		if dt.TimeZone != "" {
+			text, to = text+"Z", "TIMESTAMP"
+		}
+		return "CAST(" + quote(text) + " AS " + to + ")", nil
+	case *array.Decimal32, *array.Decimal64, *array.Decimal128:
+		dt := a.DataType().(arrow.DecimalType)
+		return cast("DECIMAL(" + strconv.Itoa(int(dt.GetPrecision())) + "," + strconv.Itoa(int(dt.GetScale())) + ")")
+	}
+	return "", invalid("a parameter cannot be of type %s: give it as a text", a.DataType())
+}
+
+func quote(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
+
+func hexLiteral(b []byte) string { return "unhex('" + hex.EncodeToString(b) + "')" }

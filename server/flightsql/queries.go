@@ -1,0 +1,173 @@
+package flightsql
+
+import (
+	"context"
+	"time"
+
+	"github.com/apache/arrow-go/v18/arrow"
+	"google.golang.org/grpc"
+
+	"github.com/rainsql/rainsql/connect/arrowipc"
+	"github.com/rainsql/rainsql/server/flightsql/messages"
+)
+
+// statement is a prepared statement. It lies in its handle, so that the server keeps nothing.
+type statement struct {
+	Text  string `pb:"1"` // as it was prepared
+	Bound string `pb:"2"` // with the values of its parameters; "": there were none
+}
+
+// text returns what is to run.
+func (s statement) text() (string, error) {
+	if s.Bound != "" {
+		return s.Bound, nil
+	}
+	t, err := parseTemplate(s.Text)
+	if err == nil && t.values > 0 {
+		err = invalid("the statement has %d parameters without values", t.values)
+	}
+	return s.Text, err
+}
+
+// queryText returns the text of a command that asks for rows. ok is false for commands without one.
+func (c command) queryText() (text string, ok bool, err error) {
+	switch c.name {
+	case "CommandStatementQuery":
+		var q messages.StatementText
+		err := c.decode(&q)
+		return q.Query, true, err
+	case "CommandPreparedStatementQuery":
+		st, err := c.statement()
+		if err != nil {
+			return "", true, err
+		}
+		text, err := st.text()
+		return text, true, err
+	}
+	return "", false, nil
+}
+
+// statement reads the handle of a prepared statement.
+func (c command) statement() (statement, error) {
+	var h messages.Handle
+	var st statement
+	if err := c.decode(&h); err != nil {
+		return st, err
+	}
+	if err := messages.Unmarshal(h.Handle, &st); err != nil || st.Text == "" {
+		return st, invalid("this is no statement that was prepared here")
+	}
+	return st, nil
+}
+
+// flightInfo describes a result: its columns, and the ticket for its rows. A query begins to run.
+func (s *server) flightInfo(ctx context.Context, c caller, d *messages.FlightDescriptor) (*messages.FlightInfo, error) {
+	cmd, err := parseCommand(d.Cmd)
+	if err != nil {
+		return nil, err
+	}
+	text, isQuery, err := cmd.queryText()
+	if err != nil {
+		return nil, err
+	}
+	if !isQuery {
+		l, err := cmd.listing()
+		if err != nil {
+			return nil, err
+		}
+		return newInfo(l.schema, d, d.Cmd), nil
+	}
+	r, err := s.start(c, text)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.awaitSchema(ctx, r); err != nil {
+		return nil, err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r.forget = time.AfterFunc(maxPause, func() { s.remove(r, errPause) })
+	return newInfo(r.schema, d, pack("TicketStatementQuery", &messages.Handle{Handle: []byte(r.handle)})), nil
+}
+
+func newInfo(schema *arrow.Schema, d *messages.FlightDescriptor, ticket []byte) *messages.FlightInfo {
+	return &messages.FlightInfo{
+		Schema: schemaBytes(schema), FlightDescriptor: d, Endpoint: []messages.FlightEndpoint{{Ticket: messages.Ticket{Ticket: ticket}}},
+		TotalRecords: -1, TotalBytes: -1, Ordered: true,
+	}
+}
+
+// schema tells the columns of a result, and runs nothing.
+func (s *server) schema(ctx context.Context, c caller, d *messages.FlightDescriptor) (*messages.SchemaResult, error) {
+	cmd, err := parseCommand(d.Cmd)
+	if err != nil {
+		return nil, err
+	}
+	text, isQuery, err := cmd.queryText()
+	if err != nil {
+		return nil, err
+	}
+	if !isQuery {
+		l, err := cmd.listing()
+		if err != nil {
+			return nil, err
+		}
+		return &messages.SchemaResult{Schema: schemaBytes(l.schema)}, nil
+	}
+	schema, err := s.plan(ctx, c, text)
+	if err != nil {
+		return nil, err
+	}
+	return &messages.SchemaResult{Schema: schemaBytes(schema)}, nil
+}
+
+// plan returns the columns that a text gives. They have no fields if it gives no rows.
+func (s *server) plan(ctx context.Context, c caller, text string) (*arrow.Schema, error) {
+	session, done, err := s.open(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	schema, err := session.Schema(ctx, text)
+	if err := done(err); err != nil {
+		return nil, err
+	}
+	return arrowipc.PlainSchema(schema), nil
+}
+
+// get sends the rows of a ticket.
+func (s *server) get(c caller, stream grpc.ServerStream) error {
+	var t messages.Ticket
+	if err := stream.RecvMsg(&t); err != nil {
+		return err
+	}
+	cmd, err := parseCommand(t.Ticket)
+	if err != nil {
+		return err
+	}
+	if cmd.name == "TicketStatementQuery" {
+		var h messages.Handle
+		if err := cmd.decode(&h); err != nil {
+			return err
+		}
+		r, err := s.find(c, string(h.Handle), true)
+		if err != nil {
+			return err
+		}
+		return s.send(stream, r)
+	}
+	text, isQuery, err := cmd.queryText()
+	if err != nil {
+		return err
+	}
+	if !isQuery {
+		return s.sendListing(c, stream, cmd)
+	}
+	r, err := s.start(c, text)
+	if err != nil {
+		return err
+	}
+	if err := s.awaitSchema(stream.Context(), r); err != nil {
+		return err
+	}
+	return s.send(stream, r)
+}

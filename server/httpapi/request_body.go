@@ -1,0 +1,46 @@
+package httpapi
+
+import (
+	"errors"
+	"io"
+	"net/http"
+	"strings"
+
+	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/server/session"
+)
+
+// maxQueryBytes bounds the text of a query.
+const maxQueryBytes = 16 << 20
+
+var errLongQuery = Refuse(http.StatusRequestEntityTooLarge, "a query can have at most %d MB", maxQueryBytes>>20)
+
+// readText reads a request's body, and charges it to memory as it arrives. A client that announces
+// a large body and sends nothing therefore holds nothing.
+func readText(w http.ResponseWriter, r *http.Request, memory *op.Reservation) (string, error) {
+	body := http.MaxBytesReader(w, r.Body, maxQueryBytes)
+	var text strings.Builder
+	_, err := io.Copy(meteredWriter{&text, memory}, body)
+	if errors.As(err, new(*op.ExhaustedError)) {
+		text.Reset()
+		memory.Release()
+		_, _ = io.Copy(io.Discard, body) // most clients read the response only after they have sent everything
+	}
+	if errors.As(err, new(*http.MaxBytesError)) {
+		return "", errLongQuery
+	}
+	return text.String(), err
+}
+
+type meteredWriter struct {
+	to     io.Writer
+	memory *op.Reservation
+}
+
+// Write implements io.Writer.
+func (w meteredWriter) Write(p []byte) (int, error) {
+	if err := w.memory.Grow(session.RequestMemory(len(p))); err != nil {
+		return 0, err
+	}
+	return w.to.Write(p)
+}

@@ -1,0 +1,149 @@
+package httpapi
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"sync"
+	"time"
+
+	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/server/session"
+)
+
+// runningQueries has the queries whose requests bring an id, by which other requests of the same caller find them.
+type runningQueries struct {
+	mu   sync.Mutex
+	byID map[queryKey]*runningQuery
+
+	failed []failedQuery // the last ones whose answers broke off
+}
+
+// failedQuery has the error that the answer of a query had no place for.
+type failedQuery struct {
+	queryKey
+	problem *problem
+}
+
+// Errors are kept of so many queries, and each up to so many bytes.
+const (
+	maxKeptErrors     = 100
+	maxKeptErrorBytes = 64 << 10
+)
+
+// keepError keeps the error of a query that had an id, for control.
+func (q *runningQueries) keepError(key queryKey, err error) {
+	p := describeError(err)
+	if key.id == "" || len(p.Message)+len(p.Hint)+len(p.Text) > maxKeptErrorBytes {
+		return
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.failed = append(q.failed[max(0, len(q.failed)-maxKeptErrors+1):], failedQuery{key, p})
+}
+
+// findError returns the error of a query whose answer broke off; nil: none is known.
+func (q *runningQueries) findError(key queryKey) error {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	for _, f := range q.failed {
+		if f.queryKey == key {
+			return f.problem
+		}
+	}
+	return nil
+}
+
+type queryKey struct {
+	caller session.Caller
+	id     string
+}
+
+type runningQuery struct {
+	stop     context.CancelCauseFunc
+	progress *engine.Progress // nil: it is planned
+}
+
+var errStopped = errors.New("the query was stopped")
+
+// begin notes a query until end is called. Without an id there is nothing to note.
+func (q *runningQueries) begin(ctx context.Context, id string, out *answer) (_ context.Context, end func(), err error) {
+	if id == "" {
+		return ctx, func() {}, nil
+	}
+	ctx, stop := context.WithCancelCause(ctx)
+	one, key := &runningQuery{stop: stop}, queryKey{session.CallerOf(ctx), id}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if q.byID == nil {
+		q.byID = map[queryKey]*runningQuery{}
+	}
+	if q.byID[key] != nil {
+		stop(nil)
+		return ctx, nil, &requestError{http.StatusConflict, "a query with this id is running"}
+	}
+	q.byID[key] = one
+	out.watch = func(p *engine.Progress) {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		one.progress = p
+	}
+	return ctx, func() {
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		delete(q.byID, key)
+		stop(nil)
+	}, nil
+}
+
+// progressOfQuery is how far a query has come. Bytes are those of its files: done of total, which is -1 where it is not known.
+type progressOfQuery struct {
+	Milliseconds int64 `json:"ms"`
+	Waiting      bool  `json:"waiting"` // for slots of a cluster
+	Rows         int64 `json:"rows"`
+	Done         int64 `json:"done"`
+	Total        int64 `json:"total"`
+	Memory       int64 `json:"memory"`
+	Spilled      int64 `json:"spilled"`
+}
+
+// control tells how far a query has come, or why its answer broke off, or stops it.
+func (a *API) control(w http.ResponseWriter, r *http.Request) error {
+	key := queryKey{session.CallerOf(r.Context()), r.PathValue("id")}
+	failure := a.running.findError(key)
+	a.running.mu.Lock()
+	one := a.running.byID[key]
+	var progress *engine.Progress
+	if one != nil {
+		progress = one.progress
+	}
+	a.running.mu.Unlock()
+	switch {
+	case one == nil && failure != nil:
+		return failure
+	case one == nil:
+		return &requestError{http.StatusNotFound, "no query with this id is running"}
+	case r.Method == http.MethodDelete:
+		one.stop(errStopped)
+		w.WriteHeader(http.StatusNoContent)
+		return nil
+	case r.Method != http.MethodGet:
+		w.Header().Set("Allow", "GET, DELETE")
+		return &requestError{http.StatusMethodNotAllowed, "GET tells how far a query has come, DELETE stops it"}
+	}
+	var now progressOfQuery
+	if progress != nil {
+		s := progress.Snapshot()
+		now = progressOfQuery{int64(s.Elapsed / time.Millisecond), s.Waiting, s.Rows, s.Done, s.Total, s.Memory, s.Spilled}
+	}
+	return WriteJSON(w, now)
+}
+
+// WriteJSON answers with a value.
+func WriteJSON(w http.ResponseWriter, v any) error {
+	w.Header().Set("Content-Type", "application/json")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+	w.Header().Set("Cache-Control", "no-store")
+	return json.NewEncoder(w).Encode(v)
+}

@@ -1,0 +1,121 @@
+package pgwire
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/array"
+	"github.com/apache/arrow-go/v18/arrow/memory"
+
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/expr/vec"
+)
+
+// copyColumn gathers the values of a column that a client sends.
+type copyColumn struct {
+	types.Field
+	isBinary bool
+	texts    *array.StringViewBuilder // nil: values are read one by one
+	cast     *expr.Evaluator          // of the texts to the type; nil: they are the values
+	values   []any
+}
+
+// newCopyColumn returns an empty column. Texts that the engine reads as PostgreSQL does are read all at once.
+func newCopyColumn(f types.Field, isBinary bool, zone string) (*copyColumn, error) {
+	c := &copyColumn{Field: f, isBinary: isBinary}
+	switch f.Type.Kind {
+	case types.String, types.Decimal:
+	case types.Bool, types.Bytes, types.List, types.Struct:
+		return c, nil
+	default:
+		if isBinary {
+			return c, nil
+		}
+	}
+	c.texts = array.NewStringViewBuilder(memory.DefaultAllocator)
+	if f.Type.Kind == types.String {
+		return c, nil
+	}
+	cast, err := expr.NewCast(&expr.Column{T: types.STRING}, f.Type, false)
+	if err != nil {
+		return nil, err
+	}
+	c.cast, err = expr.NewEvaluator(expr.InZone(cast, zone), memory.DefaultAllocator, nil)
+	return c, err
+}
+
+// add appends a value; nil is NULL.
+func (c *copyColumn) add(data []byte) error {
+	switch {
+	case c.texts != nil && data == nil:
+		c.texts.AppendNull()
+		return nil
+	case c.texts != nil && c.isBinary && c.Type.Kind == types.Decimal:
+		digits, err := numericText(data)
+		c.texts.Append(digits)
+		return err
+	case c.texts != nil:
+		c.texts.Append(string(data))
+		return nil
+	case data == nil:
+		c.values = append(c.values, nil)
+		return nil
+	}
+	v, err := c.read(data)
+	if err != nil {
+		return fmt.Errorf("column %q: %w", c.Name, err)
+	}
+	c.values = append(c.values, v.Value)
+	return nil
+}
+
+func (c *copyColumn) read(data []byte) (*expr.Literal, error) {
+	if !c.isBinary {
+		return readText(string(data), c.Type)
+	}
+	v, err := readBinary(typeOf(c.Type).oid, append([]byte(nil), data...))
+	if err != nil || v.T.Equal(c.Type) {
+		return v, err
+	}
+	x, err := expr.NewCast(v, c.Type, false)
+	if fitting, ok := x.(*expr.Literal); ok {
+		return fitting, err
+	}
+	return nil, errors.Join(err, refuse(numericOutOfRange, "", "a value does not fit %s", c.Type))
+}
+
+// take returns the values, and begins anew. A row in the error counts from the first of them.
+func (c *copyColumn) take() (arrow.Array, error) {
+	if c.texts == nil {
+		list, err := vec.FromLiteral(memory.DefaultAllocator, c.values, types.ListOf(c.Type), 1)
+		if err != nil {
+			return nil, err
+		}
+		defer list.Release()
+		c.values = c.values[:0]
+		column := list.(array.ListLike).ListValues()
+		column.Retain()
+		return column, nil
+	}
+	texts := c.texts.NewArray()
+	if c.cast == nil {
+		return texts, nil
+	}
+	defer texts.Release()
+	out, err := c.cast.Eval(expr.Input{Cols: []arrow.Array{texts}, Rows: texts.Len()}, nil)
+	if err != nil {
+		return nil, fmt.Errorf("column %q: %w", c.Name, err)
+	}
+	return out, nil
+}
+
+func (c *copyColumn) close() {
+	if c.texts != nil {
+		c.texts.Release()
+	}
+	if c.cast != nil {
+		c.cast.Close()
+	}
+}

@@ -1,0 +1,367 @@
+package pgwire
+
+import (
+	"encoding/hex"
+	"fmt"
+	"math"
+	"math/big"
+	"strconv"
+	"strings"
+
+	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/decimal128"
+
+	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/text"
+	"github.com/rainsql/rainsql/expr/types"
+)
+
+// parameter is the value of one such as $1.
+type parameter struct {
+	text  string        // where a statement takes a number or a text itself, as behind LIMIT
+	value *expr.Literal // nil: the text reads as whatever its place asks for
+}
+
+// set gives a session the parameters of a text.
+func (q *engineText) set(s *engine.Session, params []parameter) {
+	for n, name := range q.numbers {
+		if n > len(params) {
+			continue
+		}
+		p := params[n-1]
+		s.SetParam(name, p.text)
+		if p.value != nil {
+			s.SetTypedParam(name, p.value)
+		}
+	}
+}
+
+// newParameter reads a value in text (0) or binary (1) format; nil is NULL.
+func newParameter(oid uint32, format int16, data []byte) (parameter, error) {
+	t, known := valueType(oid)
+	if elem, ok := elementOf(oid); ok {
+		t, known = types.ListOf(elem), true
+	}
+	switch {
+	case data == nil && oid == oidNumeric:
+		return parameter{value: expr.Null(types.DecimalOf(18, 3))}, nil
+	case data == nil:
+		return parameter{value: &expr.Literal{T: t}}, nil // of the type NULL, if there is no other
+	case format == 1:
+		v, err := readBinary(oid, data)
+		if err != nil {
+			return parameter{}, err
+		}
+		return parameter{constantText(v), v}, nil
+	case format != 0:
+		return parameter{}, refuse(invalidParameterValue, "", "unsupported format code: %d", format)
+	}
+	p := parameter{text: string(data)}
+	var err error
+	switch {
+	case oid == oidNumeric:
+		p.value, err = readNumber(p.text)
+	case known:
+		p.value, err = readText(p.text, t)
+	}
+	return p, err
+}
+
+// elementOf returns the type of the elements of an array's type.
+func elementOf(oid uint32) (types.Type, bool) {
+	if _, ok := valueType(oid); ok {
+		return types.Type{}, false
+	}
+	for _, a := range arrays {
+		if a.array != oid {
+			continue
+		}
+		if t, ok := valueType(a.element); ok {
+			return t, true
+		}
+		if a.element == oidNumeric {
+			return types.FLOAT, true
+		}
+		return types.STRING, true
+	}
+	return types.Type{}, false
+}
+
+// constantText returns a number or a text as it is written.
+func constantText(l *expr.Literal) string {
+	switch v := l.Value.(type) {
+	case int64, float64, bool, string:
+		return fmt.Sprint(v)
+	case decimal128.Num:
+		return v.ToString(int32(l.T.Scale))
+	}
+	return ""
+}
+
+// readText reads a value as PostgreSQL prints it.
+func readText(s string, t types.Type) (*expr.Literal, error) {
+	wrong := func() error {
+		return refuse(invalidTextRepresents, "", "invalid input syntax for type %s: %q", strings.ToLower(t.String()), s)
+	}
+	switch t.Kind {
+	case types.List:
+		v, err := readArray(s, *t.Elem)
+		if err != nil {
+			return nil, err
+		}
+		return &expr.Literal{Value: v, T: t}, nil
+	case types.String:
+		return expr.Constant(s), nil
+	case types.Bool:
+		switch word := strings.ToLower(strings.TrimSpace(s)); word {
+		case "t", "tr", "tru", "true", "y", "ye", "yes", "on", "1":
+			return expr.Constant(true), nil
+		case "f", "fa", "fal", "fals", "false", "n", "no", "of", "off", "0":
+			return expr.Constant(false), nil
+		}
+		return nil, wrong()
+	case types.Bytes:
+		digits, ok := strings.CutPrefix(s, `\x`)
+		if !ok {
+			return &expr.Literal{Value: []byte(s), T: types.BYTES}, nil
+		}
+		v, err := hex.DecodeString(digits)
+		if err != nil {
+			return nil, wrong()
+		}
+		return &expr.Literal{Value: v, T: types.BYTES}, nil
+	}
+	value := strings.TrimSpace(s)
+	if hasZonedDay(value) {
+		day, zone, _ := strings.Cut(value, " ")
+		if value = day; t.Kind == types.Timestamp {
+			value += " 00:00:00" + zone
+		}
+	}
+	x, err := expr.NewCast(expr.Constant(value), t, false)
+	if v, ok := x.(*expr.Literal); ok && err == nil {
+		return v, nil
+	}
+	return nil, wrong()
+}
+
+// hasZonedDay tells whether a text is a day with a time zone, such as 2026-01-31 +01.
+func hasZonedDay(s string) bool {
+	day, zone, ok := strings.Cut(s, " ")
+	return ok && len(day) == len("2026-01-31") && strings.Count(day, "-") == 2 && len(zone) >= len("+01") && strings.Trim(zone, "+-:0123456789") == "" && zone[0] < '0'
+}
+
+// readNumber reads a number with all its digits; one with an exponent, or with more than fit, is a FLOAT.
+func readNumber(s string) (*expr.Literal, error) {
+	digits := strings.TrimSpace(s)
+	whole, fraction, _ := strings.Cut(digits, ".")
+	n, ok := new(big.Int).SetString(whole+fraction, 10)
+	precision := len(strings.TrimLeft(strings.TrimLeft(whole, "+-"), "0")) + len(fraction)
+	if !ok || precision > types.MaxPrecision {
+		return readText(digits, types.FLOAT)
+	}
+	return &expr.Literal{Value: decimal128.FromBigInt(n), T: types.DecimalOf(max(precision, 1), len(fraction))}, nil
+}
+
+// readArray reads {1,NULL,"a b"}: an array of one dimension.
+func readArray(s string, elem types.Type) ([]any, error) {
+	release, err := expr.HoldForList(strings.Count(s, ",")+1, types.ListOf(elem))
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	elements, ok := text.ParseArray(s)
+	if !ok {
+		return nil, refuse(invalidTextRepresents, "arrays are written {1,2}, and have one dimension", "malformed array literal: %q", s)
+	}
+	list := make([]any, len(elements))
+	for i, element := range elements {
+		if element == nil {
+			continue
+		}
+		v, err := readText(*element, elem)
+		if err != nil {
+			return nil, err
+		}
+		list[i] = v.Value
+	}
+	return list, nil
+}
+
+// readBinary reads a value in PostgreSQL's binary format.
+func readBinary(oid uint32, data []byte) (*expr.Literal, error) {
+	if elem, ok := elementOf(oid); ok {
+		return readBinaryArray(data, elem)
+	}
+	if size := binarySize(oid); size > 0 && len(data) != size {
+		return nil, errWrongBinary
+	}
+	t, _ := valueType(oid)
+	switch oid {
+	case oidBool:
+		return expr.Constant(data[0] != 0), nil
+	case oidInt2:
+		return &expr.Literal{Value: int64(int16(network.Uint16(data))), T: t}, nil
+	case oidInt4:
+		return &expr.Literal{Value: int64(int32(network.Uint32(data))), T: t}, nil
+	case oidOID:
+		return &expr.Literal{Value: int64(network.Uint32(data)), T: t}, nil
+	case oidInt8:
+		return &expr.Literal{Value: int64(network.Uint64(data)), T: t}, nil
+	case oidFloat4:
+		return &expr.Literal{Value: float64(math.Float32frombits(network.Uint32(data))), T: t}, nil
+	case oidFloat8:
+		return &expr.Literal{Value: math.Float64frombits(network.Uint64(data)), T: t}, nil
+	case oidDate:
+		return &expr.Literal{Value: arrow.Date32(int32(network.Uint32(data)) + epochDays), T: t}, nil
+	case oidTimestamp, oidTimestamptz:
+		at := int64(network.Uint64(data))
+		if at == math.MaxInt64 || at == math.MinInt64 {
+			return nil, refuse(featureNotSupported, "use a date far away", "a parameter is an infinite time")
+		}
+		return &expr.Literal{Value: arrow.Timestamp(at + epochMicros), T: t}, nil
+	case oidInterval:
+		return &expr.Literal{Value: arrow.MonthDayNanoInterval{
+			Months: int32(network.Uint32(data[12:])), Days: int32(network.Uint32(data[8:])), Nanoseconds: int64(network.Uint64(data)) * 1000,
+		}, T: t}, nil
+	case oidBytea:
+		return &expr.Literal{Value: data, T: t}, nil
+	case oidNumeric:
+		return readBinaryNumeric(data)
+	case oidUUID:
+		return expr.Constant(fmt.Sprintf("%x-%x-%x-%x-%x", data[:4], data[4:6], data[6:8], data[8:10], data[10:])), nil
+	case oidJSONB:
+		if len(data) == 0 || data[0] != 1 {
+			return nil, errWrongBinary
+		}
+		return expr.Constant(string(data[1:])), nil
+	case 0, oidText, oidVarchar, oidBPChar, oidName, oidChar, oidJSON, oidUnknown:
+		return expr.Constant(string(data)), nil
+	}
+	return nil, refuse(featureNotSupported, "send it as text", "parameters of type %d cannot be read in binary format", oid)
+}
+
+// binarySize returns the bytes of a type whose values all have the same; 0: they vary.
+func binarySize(oid uint32) int {
+	switch oid {
+	case oidBool:
+		return 1
+	case oidInt2:
+		return 2
+	case oidInt4, oidOID, oidFloat4, oidDate:
+		return 4
+	case oidInt8, oidFloat8, oidTimestamp, oidTimestamptz:
+		return 8
+	case oidInterval, oidUUID:
+		return 16
+	}
+	return 0
+}
+
+var errWrongBinary = refuse(invalidBinaryRepresents, "", "incorrect binary data format")
+
+func readBinaryArray(data []byte, elem types.Type) (*expr.Literal, error) {
+	if len(data) < 12 {
+		return nil, errWrongBinary
+	}
+	out := &expr.Literal{Value: []any{}, T: types.ListOf(elem)}
+	dimensions, oid := network.Uint32(data), network.Uint32(data[8:])
+	if dimensions == 0 {
+		return out, nil
+	}
+	if dimensions != 1 || len(data) < 20 {
+		return nil, errWrongBinary
+	}
+	n := int(network.Uint32(data[12:]))
+	data = data[20:]
+	if n > len(data)/4 {
+		return nil, errWrongBinary
+	}
+	release, err := expr.HoldForList(n, out.T)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+	list := make([]any, n)
+	for i := range list {
+		if len(data) < 4 {
+			return nil, errWrongBinary
+		}
+		size := int(int32(network.Uint32(data)))
+		data = data[4:]
+		if size < 0 {
+			continue
+		}
+		if size > len(data) {
+			return nil, errWrongBinary
+		}
+		v, err := readBinary(oid, data[:size])
+		if err != nil {
+			return nil, err
+		}
+		if x, ok := v.Value.(decimal128.Num); ok {
+			// ToFloat64 divides by a power of ten, which does not always give the nearest FLOAT.
+			if v.Value, err = strconv.ParseFloat(x.BigInt().String()+"e-"+strconv.Itoa(v.T.Scale), 64); err != nil {
+				return nil, err
+			}
+		}
+		list[i], data = v.Value, data[size:]
+	}
+	out.Value = list
+	return out, nil
+}
+
+// readBinaryNumeric reads a number that may not be finite.
+func readBinaryNumeric(data []byte) (*expr.Literal, error) {
+	digits, err := numericText(data)
+	if err != nil {
+		return nil, err
+	}
+	return readNumber(digits)
+}
+
+// numericText returns the digits of a binary number, which has groups of four.
+func numericText(data []byte) (string, error) {
+	if len(data) < 8 || len(data) != 8+2*int(network.Uint16(data)) {
+		return "", errWrongBinary
+	}
+	weight, sign, scale := int(int16(network.Uint16(data[2:]))), network.Uint16(data[4:]), int(network.Uint16(data[6:]))
+	switch sign {
+	case 0xc000:
+		return "NaN", nil
+	case 0xd000:
+		return "Infinity", nil
+	case 0xf000:
+		return "-Infinity", nil
+	}
+	const most = 1000 // digits before the point, and behind it
+	if weight > most/4 || scale > most {
+		return "", errWrongBinary
+	}
+	var room [64]byte
+	digits := room[:0]
+	if sign != 0 {
+		digits = append(digits, '-')
+	}
+	group := func(i int) {
+		v := uint16(0)
+		if i >= 0 && 8+2*i < len(data) {
+			v = network.Uint16(data[8+2*i:])
+		}
+		digits = append(digits, byte('0'+v/1000%10), byte('0'+v/100%10), byte('0'+v/10%10), byte('0'+v%10))
+	}
+	digits = append(digits, '0')
+	for i := 0; i <= weight; i++ {
+		group(i)
+	}
+	if scale == 0 {
+		return string(digits), nil
+	}
+	digits = append(digits, '.')
+	from := len(digits)
+	for i := weight + 1; len(digits)-from < scale; i++ {
+		group(i)
+	}
+	return string(digits[:from+scale]), nil
+}

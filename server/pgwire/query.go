@@ -1,0 +1,325 @@
+package pgwire
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/alecthomas/participle/v2/lexer"
+	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/text"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/parser"
+	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/server/session"
+)
+
+// action executes a statement with the values of its parameters.
+type action interface {
+	// describe returns the columns of the rows to come. rows is false if there are none.
+	describe(ctx context.Context) (columns types.Schema, rows bool, err error)
+	// execute does it, or goes on with it. more tells that the limit of rows was reached, though there may be none behind it.
+	execute(ctx context.Context, to delivery) (tag string, more bool, err error)
+	// close ends it, if it has begun.
+	close()
+}
+
+// delivery is how rows are sent.
+type delivery struct {
+	formats   []int16 // of the columns
+	limit     int64   // 0: all
+	described bool    // the client has their description
+}
+
+// query is a statement that the engine runs.
+type query struct {
+	client  *client
+	text    *engineText
+	params  []parameter
+	kind    kind
+	promise types.Schema // the columns that the client was told for a prepared statement; nil: none
+	result  *result      // nil: it has not begun
+}
+
+// kind has the properties of an engine's statement that its syntax tells.
+type kind struct {
+	tag     string // of its end
+	counted bool   // the tag has the number of rows
+	rows    bool
+	pure    bool // to run it changes nothing, so that it may begin before it is asked for
+	defines bool // later statements depend on it
+}
+
+// kindOf returns the kind of a statement of the engine, or its syntax errors.
+func (c *client) kindOf(w *words, q *engineText) (kind, error) {
+	memory := c.budget.Reserve("parsing")
+	defer memory.Release()
+	script, err := parser.ParseContext(c.ctx, lexer.Position{Filename: "query", Line: 1, Column: 1}, q.sql, parser.Options{
+		PackRows: true,
+		Reserve: func(bytes int64) error {
+			if bytes < 0 {
+				memory.Shrink(-bytes)
+				return nil
+			}
+			return memory.Grow(bytes)
+		},
+	})
+	if err != nil || len(script.Statements) != 1 {
+		return kind{}, err
+	}
+	k := kind{tag: commandTag(w)}
+	switch body := script.Statements[0].Body.(type) {
+	case *ast.Pipeline:
+		k.rows, k.pure, k.counted = true, true, true
+		for _, v := range body.Verbs {
+			switch v.(type) {
+			case *ast.Into, *ast.Insert:
+				k.rows, k.pure = false, false
+			case *ast.Tee:
+				k.pure = false
+			}
+		}
+		switch {
+		case k.rows:
+			k.tag = "SELECT"
+		case w.is("CREATE"):
+			k.tag = "SELECT" // as PostgreSQL calls CREATE TABLE AS
+		case !w.is("COPY"):
+			k.tag = "INSERT 0"
+		}
+	case *ast.Explain:
+		k.rows, k.pure = true, !body.Analyze
+	case *ast.Describe, *ast.Show, *ast.Summarize:
+		k.rows, k.pure = true, true
+	default:
+		k.defines = true
+	}
+	return k, nil
+}
+
+// commandTag returns the first words of a statement, such as DROP TABLE.
+func commandTag(w *words) string {
+	ahead := *w
+	first := strings.ToUpper(ahead.tokens[ahead.at].Value)
+	ahead.at++
+	if first != "CREATE" && first != "DROP" {
+		return first
+	}
+	for ahead.accept("OR", "REPLACE", "TEMP", "TEMPORARY") {
+	}
+	if ahead.done() {
+		return first
+	}
+	return first + " " + strings.ToUpper(ahead.tokens[ahead.at].Value)
+}
+
+// describe implements action.
+func (q *query) describe(ctx context.Context) (types.Schema, bool, error) {
+	if !q.kind.rows {
+		return nil, false, nil
+	}
+	if !q.kind.pure && q.result == nil {
+		columns, _, err := q.client.inspect(ctx, q.text, q.params, nil)
+		return columns, true, err
+	}
+	return q.start(ctx)
+}
+
+// start begins the query, unless it has begun, and waits for its columns.
+func (q *query) start(ctx context.Context) (types.Schema, bool, error) {
+	if q.result == nil {
+		q.result = q.client.run(q.text, q.params)
+	}
+	defer q.result.until(ctx)()
+	<-q.result.known
+	if !q.result.rows {
+		<-q.result.ended
+		return nil, false, q.result.failure()
+	}
+	q.result.pause()
+	return q.result.columns, true, nil
+}
+
+// execute implements action.
+func (q *query) execute(ctx context.Context, to delivery) (string, bool, error) {
+	columns, rows, err := q.start(ctx)
+	if err != nil {
+		return "", false, err
+	}
+	if !rows {
+		return q.finish(0)
+	}
+	if q.promise != nil && !sameTypes(q.promise, columns) {
+		if len(q.client.surprises) >= maxStatements {
+			clear(q.client.surprises)
+		}
+		q.client.surprises[q.text.sql] = columns
+		return "", false, refuse(featureNotSupported, "prepare the statement again", "cached plan must not change result type")
+	}
+	if !to.described {
+		q.client.send(describeColumns(columns, to.formats))
+	}
+	n, more, err := q.client.sendRows(ctx, q.result, to.limit, rowWriter(to.formats))
+	if err != nil || more {
+		return fmt.Sprint(q.kind.tag, " ", n), more, err
+	}
+	return q.finish(n)
+}
+
+// finish sends the statement's notices, takes over its session state, and returns its tag.
+func (q *query) finish(rows int64) (string, bool, error) {
+	q.client.sendNotices(q.result)
+	if q.kind.defines {
+		if err := q.client.definitions.Grow(session.DefinitionMemory(q.text.sql)); err != nil {
+			return "", false, err
+		}
+		q.client.state = q.result.state
+	}
+	if !q.kind.rows {
+		rows = q.result.summary.RowsOut
+	}
+	if q.kind.counted {
+		return fmt.Sprint(q.kind.tag, " ", rows), false, nil
+	}
+	return q.kind.tag, false, nil
+}
+
+// close implements action.
+func (q *query) close() {
+	if q.result != nil {
+		q.result.close()
+	}
+}
+
+func sameTypes(a, b types.Schema) bool {
+	if len(a) != len(b) {
+		return false
+	}
+	for i := range a {
+		if typeOf(a[i].Type).oid != typeOf(b[i].Type).oid {
+			return false
+		}
+	}
+	return true
+}
+
+// writer appends a row to the messages for a client.
+type writer func(dst []byte, columns []columnValues, row int) ([]byte, error)
+
+// columnValues are the values of a column, as they are sent.
+type columnValues struct {
+	arrow.Array
+	append  encoder
+	noNulls bool
+}
+
+// newColumnValues prepares a column of a batch.
+func newColumnValues(a arrow.Array, t types.Type, format int16, zone *text.Zone) columnValues {
+	c := columnValues{Array: a, noNulls: a.DataType().ID() != arrow.NULL && a.NullN() == 0}
+	if format == 1 {
+		c.append = binaryEncoder(a, t)
+	} else {
+		c.append = textEncoder(a, t, zone)
+	}
+	return c
+}
+
+// isNull tells whether a row has no value.
+func (c *columnValues) isNull(row int) bool { return !c.noNulls && isNull(c.Array, row) }
+
+// rowFormat has the formats of the columns, and the function that appends a row.
+type rowFormat struct {
+	formats []int16
+	write   writer
+}
+
+// maxRowBytes bounds a row, as the length of a message has 31 bits.
+const maxRowBytes = 1 << 30
+
+func rowWriter(formats []int16) rowFormat { return rowFormat{formats, appendDataRow} }
+
+// appendDataRow appends a row as a message DataRow.
+func appendDataRow(dst []byte, columns []columnValues, row int) ([]byte, error) {
+	start := len(dst)
+	dst = append(dst, 'D', 0, 0, 0, 0)
+	return finishRow(appendValues(dst, columns, row), start)
+}
+
+// appendValues appends the number of values, and each behind its length.
+func appendValues(dst []byte, columns []columnValues, row int) []byte {
+	dst = network.AppendUint16(dst, uint16(len(columns)))
+	for i := range columns {
+		if columns[i].isNull(row) {
+			dst = append(dst, 0xff, 0xff, 0xff, 0xff)
+			continue
+		}
+		at := len(dst)
+		dst = columns[i].append(append(dst, 0, 0, 0, 0), row)
+		network.PutUint32(dst[at:], uint32(len(dst)-at-4))
+	}
+	return dst
+}
+
+// finishRow puts the length into a message.
+func finishRow(dst []byte, start int) ([]byte, error) {
+	if len(dst)-start > maxRowBytes {
+		return dst[:start], refuse("54000", "", "a row has more than %d MB", maxRowBytes>>20)
+	}
+	network.PutUint32(dst[start+1:], uint32(len(dst)-start-1))
+	return dst, nil
+}
+
+// sendRows sends up to limit rows (0: all) of a result. more tells that the limit was reached.
+func (c *client) sendRows(ctx context.Context, r *result, limit int64, format rowFormat) (n int64, more bool, err error) {
+	defer r.until(ctx)()
+	r.resume()
+	defer r.pause()
+	zone := c.zone()
+	for limit == 0 || n < limit {
+		ok, err := r.next(func() error {
+			c.sendNotices(r)
+			return c.flush()
+		})
+		if !ok {
+			return n, false, err
+		}
+		columns := make([]columnValues, len(r.now.columns))
+		for i, a := range r.now.columns {
+			columns[i] = newColumnValues(a, r.columns[i].Type, formatOf(format.formats, i), zone)
+		}
+		for ; r.at < r.now.rows && (limit == 0 || n < limit); r.at++ {
+			if c.out, err = format.write(c.out, columns, r.at); err != nil {
+				return n, false, err
+			}
+			n++
+			if len(c.out) >= flushBytes {
+				if err := c.flush(); err != nil {
+					return n, false, err
+				}
+			}
+		}
+	}
+	return n, true, nil
+}
+
+func (c *client) sendNotices(r *result) {
+	list := r.takeNotices()
+	if level, _ := c.setting("client_min_messages"); level == "warning" || level == "error" {
+		return
+	}
+	for _, text := range list {
+		c.send((*pgproto3.NoticeResponse)((&sqlError{code: successfulCompletionCode, message: text}).response("NOTICE")))
+	}
+}
+
+// zone returns the time zone in which moments are printed.
+func (c *client) zone() *text.Zone { return text.ZoneOf(c.zoneName()) }
+
+func (c *client) zoneName() string {
+	name, _ := expr.ZoneName(cmp.Or(c.state.Setting("timezone"), "UTC")) // it was checked when it was set
+	return name
+}

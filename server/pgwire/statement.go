@@ -1,0 +1,200 @@
+package pgwire
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/alecthomas/participle/v2/lexer"
+
+	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/parser/lex"
+	"github.com/rainsql/rainsql/server/session"
+)
+
+// statement is one statement of a text that a client has sent. Its tokens exclude comments, and end
+// with the semicolon or end-of-file token after it.
+type statement struct {
+	text   string // all that was sent
+	tokens []lexer.Token
+}
+
+// keptTokens is how many tokens of a statement for the engine are kept in full. After them only
+// parameters matter here, and a bulk INSERT can have millions of tokens.
+const keptTokens = 1000
+
+// isForEngine reports whether a statement that starts with this token is passed on whole.
+func isForEngine(first lexer.Token) bool {
+	return slices.Contains([]string{"SELECT", "INSERT", "WITH", "VALUES", "FROM", "CREATE"}, strings.ToUpper(first.Value))
+}
+
+// splitStatements splits a text at its semicolons, and drops empty statements. It charges the tokens
+// of a long text to memory.
+func splitStatements(text string, memory *op.Reservation) ([]*statement, error) {
+	const chunkBytes = 64 << 10
+	var list []*statement
+	var tokens []lexer.Token
+	var uncharged int64
+	dropsRest := false
+	for t := range session.Tokens(text) {
+		isEnd := t.EOF() || t.Type == lex.Op && t.Value == ";"
+		switch {
+		case isEnd && len(tokens) == 0:
+			continue
+		case isEnd:
+			list = append(list, &statement{text, append(tokens, t)})
+			tokens, dropsRest = nil, false
+			uncharged += statementBytes
+		case dropsRest && t.Type != lex.Param && tokens[len(tokens)-1].Type != lex.Param:
+			continue
+		default:
+			tokens = append(tokens, t)
+			dropsRest = dropsRest || len(tokens) == keptTokens && isForEngine(tokens[0])
+		}
+		if uncharged += tokenBytes; uncharged >= chunkBytes {
+			if err := memory.Grow(uncharged); err != nil {
+				return nil, err
+			}
+			uncharged = 0
+		}
+	}
+	return list, nil
+}
+
+// engineText is a statement, or a part of one, as the engine gets it. Parameters have names there: $_1 in place of $1.
+type engineText struct {
+	sql     string
+	sent    string // all that the client has sent
+	from    int    // where the text begins in it
+	added   []int  // where sql has a byte that sent has not
+	numbers map[int]string
+
+	replaced bool // the door has written sql: a fault in it is where the client's words begin
+}
+
+// engineText returns the statement from a token to another.
+func (s *statement) engineText(from, to int) *engineText {
+	begin, end := s.tokens[from].Pos.Offset, s.tokens[to].Pos.Offset
+	q := &engineText{sent: s.text, from: begin, numbers: map[int]string{}}
+	var sql strings.Builder
+	at := begin
+	for i, t := range s.tokens[from:to] {
+		if t.Type != lex.Param {
+			continue
+		}
+		name := t.Value[1:]
+		if next := s.tokens[from+i+1]; name == "_" && next.Type == lex.Number && next.Pos.Offset == t.Pos.Offset+1 {
+			sql.WriteString(s.text[at:next.Pos.Offset])
+			q.added = append(q.added, sql.Len())
+			sql.WriteByte('_')
+			at = next.Pos.Offset
+			name += next.Value
+		}
+		if n, err := strconv.Atoi(strings.TrimPrefix(name, "_")); err == nil && n > 0 {
+			q.numbers[n] = name
+		}
+	}
+	sql.WriteString(s.text[at:end])
+	q.sql = sql.String()
+	return q
+}
+
+// position returns the place of a byte of sql in the client's text, in characters from 1.
+func (q *engineText) position(offset int) int {
+	if q == nil {
+		return 0
+	}
+	if q.replaced {
+		offset = 0
+	}
+	at := q.from + offset
+	for _, a := range q.added {
+		if a < offset {
+			at--
+		}
+	}
+	return 1 + utf8.RuneCountInString(q.sent[:min(at, len(q.sent))])
+}
+
+// restoreNames writes parameters in a message as the client did.
+func (q *engineText) restoreNames(message string) string {
+	if q == nil || len(q.added) == 0 {
+		return message
+	}
+	return strings.ReplaceAll(message, "$_", "$")
+}
+
+// words reads a statement from its beginning, a token at a time.
+type words struct {
+	*statement
+	at int
+}
+
+// is tells whether the next token is one of some words, which are in upper case, or a sign.
+func (w *words) is(list ...string) bool {
+	t := w.tokens[w.at]
+	if w.done() || t.Type == lex.String || t.Type == lex.Quoted {
+		return false
+	}
+	return slices.ContainsFunc(list, func(word string) bool { return strings.EqualFold(word, t.Value) })
+}
+
+// accept steps over the next token if it is one of some words.
+func (w *words) accept(list ...string) bool {
+	if !w.is(list...) {
+		return false
+	}
+	w.at++
+	return true
+}
+
+// acceptAll steps over a phrase, if all of it is next.
+func (w *words) acceptAll(phrase ...string) bool {
+	before := w.at
+	for _, word := range phrase {
+		if !w.accept(word) {
+			w.at = before
+			return false
+		}
+	}
+	return true
+}
+
+// done tells whether the statement has ended.
+func (w *words) done() bool { return w.at >= len(w.tokens)-1 }
+
+// value reads a name, a string or a number. A name without quotes is in lower case.
+func (w *words) value() (string, bool) {
+	if w.done() {
+		return "", false
+	}
+	t := w.tokens[w.at]
+	w.at++
+	switch t.Type {
+	case lex.String:
+		return strings.ReplaceAll(t.Value[1:len(t.Value)-1], "''", "'"), true
+	case lex.Quoted:
+		q := t.Value[:1]
+		return strings.ReplaceAll(t.Value[1:len(t.Value)-1], q+q, q), true
+	case lex.Op:
+		if (t.Value == "-" || t.Value == "+") && !w.done() && w.tokens[w.at].Type == lex.Number {
+			w.at++
+			return strings.TrimPrefix(t.Value, "+") + w.tokens[w.at-1].Value, true
+		}
+		w.at--
+		return "", false
+	}
+	return strings.ToLower(t.Value), true
+}
+
+// fail returns the error of a syntax that the door does not know, at the next token.
+func (w *words) fail(hint string) *sqlError {
+	at := min(w.at, len(w.tokens)-1)
+	e := refuse(syntaxError, hint, "syntax error at end of input")
+	if !w.done() {
+		e = refuse(syntaxError, hint, "syntax error at or near %q", w.tokens[at].Value)
+	}
+	e.position = 1 + utf8.RuneCountInString(w.text[:w.tokens[at].Pos.Offset])
+	return e
+}

@@ -1,0 +1,200 @@
+package pgwire
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"github.com/rainsql/rainsql/engine"
+)
+
+// transaction is the state of a transaction block. Each statement takes effect at once, so a rollback restores only settings and names.
+type transaction struct {
+	status byte     // I: there is none; T: it is open; E: a statement in it has failed
+	modes  settings // of BEGIN; they change nothing but SHOW
+	before savepoint
+	saved  []savepoint
+}
+
+// savepoint has the settings and names of a moment.
+type savepoint struct {
+	name     string
+	state    engine.SessionState
+	settings settings
+}
+
+func (c *client) savepoint(name string) savepoint { return savepoint{name, c.state, c.settings} }
+
+// restore returns to a savepoint, and reports the settings that change.
+func (c *client) restore(s savepoint) {
+	before := make([]string, len(reported))
+	for i, name := range reported {
+		before[i], _ = c.setting(strings.ToLower(name))
+	}
+	c.state, c.settings = s.state, s.settings
+	for i, name := range reported {
+		if after, _ := c.setting(strings.ToLower(name)); after != before[i] {
+			c.report(strings.ToLower(name))
+		}
+	}
+}
+
+// transactionCommand returns the function that executes BEGIN, COMMIT, ROLLBACK, SAVEPOINT or RELEASE; nil for other statements.
+func (c *client) transactionCommand(w *words) (func() (string, error), error) {
+	switch {
+	case w.accept("BEGIN"):
+		w.accept("WORK", "TRANSACTION")
+		modes, err := w.transactionModes()
+		return c.begin("BEGIN", modes), err
+	case w.acceptAll("START", "TRANSACTION"):
+		modes, err := w.transactionModes()
+		return c.begin("START TRANSACTION", modes), err
+	case w.accept("COMMIT", "END"):
+		if w.is("PREPARED") {
+			return nil, refuse(featureNotSupported, "", "there are no prepared transactions")
+		}
+		w.accept("WORK", "TRANSACTION")
+		return c.end(true, w.acceptChain()), w.expectEnd()
+	case w.accept("SAVEPOINT"):
+		name, _ := w.value()
+		return func() (string, error) {
+			if c.tx.status == 'I' {
+				return "", refuse(noActiveTransaction, "", "SAVEPOINT can only be used in transaction blocks")
+			}
+			c.tx.saved = append(c.tx.saved, c.savepoint(name))
+			return "SAVEPOINT", nil
+		}, w.expectEnd()
+	case w.accept("RELEASE"):
+		w.accept("SAVEPOINT")
+		name, _ := w.value()
+		return func() (string, error) {
+			i, err := c.findSavepoint("RELEASE SAVEPOINT", name)
+			if err == nil {
+				c.tx.saved = c.tx.saved[:i]
+			}
+			return "RELEASE", err
+		}, w.expectEnd()
+	case w.accept("ROLLBACK", "ABORT"):
+		if w.is("PREPARED") {
+			return nil, refuse(featureNotSupported, "", "there are no prepared transactions")
+		}
+		w.accept("WORK", "TRANSACTION")
+		if !w.accept("TO") {
+			return c.end(false, w.acceptChain()), w.expectEnd()
+		}
+		w.accept("SAVEPOINT")
+		name, _ := w.value()
+		return func() (string, error) {
+			i, err := c.findSavepoint("ROLLBACK TO SAVEPOINT", name)
+			if err == nil {
+				c.restore(c.tx.saved[i])
+				c.tx.saved, c.tx.status = c.tx.saved[:i+1], 'T'
+			}
+			return "ROLLBACK", err
+		}, w.expectEnd()
+	}
+	return nil, nil
+}
+
+func (c *client) begin(tag string, modes settings) func() (string, error) {
+	return func() (string, error) {
+		if c.tx.status != 'I' {
+			c.warn(activeTransaction, "there is already a transaction in progress")
+			return tag, nil
+		}
+		c.tx = transaction{status: 'T', modes: modes, before: c.savepoint("")}
+		return tag, nil
+	}
+}
+
+// end executes COMMIT (keep) or ROLLBACK. A failed transaction is rolled back in any case.
+func (c *client) end(keep, chain bool) func() (string, error) {
+	return func() (string, error) {
+		tag := "COMMIT"
+		if !keep || c.tx.status == 'E' {
+			tag = "ROLLBACK"
+		}
+		if c.tx.status == 'I' {
+			c.warn(noActiveTransaction, "there is no transaction in progress")
+			return tag, nil
+		}
+		if tag == "ROLLBACK" {
+			c.restore(c.tx.before)
+		}
+		for name, before := range c.local {
+			value := ""
+			if before != nil {
+				value = *before
+			}
+			if err := c.change(name, value, before == nil); err != nil {
+				return "", err
+			}
+		}
+		c.local = nil
+		c.closePortals(func(p *portal) bool { return !p.holds || tag == "ROLLBACK" && p.isNew })
+		for _, p := range c.portals {
+			p.isNew = false
+		}
+		if c.tx = (transaction{status: 'I'}); chain {
+			c.tx = transaction{status: 'T', before: c.savepoint("")}
+		}
+		return tag, nil
+	}
+}
+
+func (c *client) findSavepoint(what, name string) (int, error) {
+	if c.tx.status == 'I' {
+		return 0, refuse(noActiveTransaction, "", "%s can only be used in transaction blocks", what)
+	}
+	for i, s := range slices.Backward(c.tx.saved) {
+		if s.name == name {
+			return i, nil
+		}
+	}
+	return 0, refuse(invalidSavepoint, "", "savepoint %q does not exist", name)
+}
+
+// transactionModes reads the modes of a transaction, as settings have them.
+func (w *words) transactionModes() (settings, error) {
+	modes := settings{}
+	for !w.done() {
+		switch {
+		case w.acceptAll("ISOLATION", "LEVEL"):
+			from := w.at
+			if !w.accept("SERIALIZABLE") && !w.acceptAll("REPEATABLE", "READ") && !w.acceptAll("READ", "COMMITTED") && !w.acceptAll("READ", "UNCOMMITTED") {
+				return nil, w.fail("")
+			}
+			modes["transaction_isolation"] = strings.Join(strings.Fields(strings.ToLower(w.textOf(from, w.at))), " ")
+		case w.acceptAll("READ", "ONLY"):
+			modes["transaction_read_only"] = "on"
+		case w.acceptAll("READ", "WRITE"):
+			modes["transaction_read_only"] = "off"
+		case w.acceptAll("NOT", "DEFERRABLE"):
+			modes["transaction_deferrable"] = "off"
+		case w.accept("DEFERRABLE"):
+			modes["transaction_deferrable"] = "on"
+		default:
+			return nil, w.fail("")
+		}
+		w.accept(",")
+	}
+	return modes, nil
+}
+
+// acceptChain steps over AND [NO] CHAIN.
+func (w *words) acceptChain() bool {
+	return !w.acceptAll("AND", "NO", "CHAIN") && w.acceptAll("AND", "CHAIN")
+}
+
+func (w *words) expectEnd() error {
+	if !w.done() {
+		return w.fail("")
+	}
+	return nil
+}
+
+// warn tells the client of something that is odd, and no error.
+func (c *client) warn(code, message string) {
+	c.send((*pgproto3.NoticeResponse)((&sqlError{code: code, message: message}).response("WARNING")))
+}

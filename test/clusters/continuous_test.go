@@ -1,0 +1,436 @@
+package clusters
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/rainsql/rainsql/cluster/api"
+	"github.com/rainsql/rainsql/cluster/client"
+	"github.com/rainsql/rainsql/cluster/continuousjobs"
+	"github.com/rainsql/rainsql/cluster/exposition"
+	"github.com/rainsql/rainsql/cluster/queryclient"
+	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/sdfs/namespace"
+)
+
+// counting is a loop for tests. An epoch replaces the job's frontier at the version that it read, and makes a file with its number: that is one entry, so
+// that two drivers can never both have an epoch.
+type counting struct {
+	c     *Cluster
+	every time.Duration
+	roams bool // epochs go by way of any server, not only the one that runs the loop
+
+	overtaken atomic.Int64 // epochs that another driver had before
+
+	mu      sync.Mutex
+	runs    map[string]int // of each job, how many loops began
+	at      map[string]int // of each job, how many run now
+	most    int            // of one job, at once
+	drained map[string]int
+	by      map[string]string // of each job, the server whose loop began last
+	fail    func(job string, epoch uint64) error
+}
+
+func (c *Cluster) counting(every time.Duration) *counting {
+	l := &counting{c: c, every: every, runs: map[string]int{}, at: map[string]int{}, drained: map[string]int{}, by: map[string]string{}}
+	c.SetLoops(func(s *Server) continuousjobs.LoopFunc {
+		return func(ctx context.Context, job continuousjobs.Job, tell func(continuousjobs.Status)) error {
+			return l.run(ctx, s, job, tell)
+		}
+	})
+	return l
+}
+
+func (l *counting) begin(s *Server, job string) (end func()) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.runs[job]++
+	l.at[job]++
+	l.most = max(l.most, l.at[job])
+	l.by[job] = s.Name
+	return func() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.at[job]--
+	}
+}
+
+// failing gives what an epoch ends with.
+func (l *counting) failing(job string, epoch uint64) error {
+	l.mu.Lock()
+	fail := l.fail
+	l.mu.Unlock()
+	if fail == nil {
+		return nil
+	}
+	return fail(job, epoch)
+}
+
+func (l *counting) fails(f func(job string, epoch uint64) error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.fail = f
+}
+
+// driver is the server whose loop of a job began last.
+func (l *counting) driver(job string) string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.by[job]
+}
+
+// running is how many loops of a job run now, and began how many ever did.
+func (l *counting) running(job string) int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.at[job]
+}
+
+func (l *counting) began(job string) int {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.runs[job]
+}
+
+func (l *counting) run(ctx context.Context, s *Server, job continuousjobs.Job, tell func(continuousjobs.Status)) error {
+	defer l.begin(s, job.Name)()
+	cl := l.c.clientOf(s)
+	defer cl.Close()
+	if l.roams {
+		cl = l.c.Client()
+	}
+	for {
+		var drained bool
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-job.Drain:
+			drained = true
+		case <-time.After(l.every):
+		}
+		epoch, err := l.epoch(ctx, cl, job)
+		if errors.Is(err, namespace.ErrConflict) || errors.Is(err, namespace.ErrExists) { // another driver has it
+			l.overtaken.Add(1)
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		tell(continuousjobs.Status{Epoch: epoch, LagBytes: 7, LagTime: 3 * time.Second, StateBytes: 100, Read: 10, Used: 4, Filtered: 3, Late: 2, Skipped: 1, Files: 1})
+		if drained {
+			l.mu.Lock()
+			defer l.mu.Unlock()
+			l.drained[job.Name]++
+			return nil
+		}
+	}
+}
+
+// epoch commits the next one, if no other driver has.
+func (l *counting) epoch(ctx context.Context, cl *client.Client, job continuousjobs.Job) (uint64, error) {
+	name := job.Folder + "frontier"
+	resp, err := cl.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_File{File: name}})
+	if err != nil {
+		return 0, err
+	}
+	next := namespace.Entry{Kind: namespace.Create, Name: name}
+	epoch := uint64(1)
+	if list := resp.GetFiles(); len(list) > 0 {
+		next, epoch = namespace.Entry{Kind: namespace.Replace, Name: name, Version: list[0].GetVersion()}, list[0].GetGeneration()+1
+	}
+	if err := l.failing(job.Name, epoch); err != nil {
+		return 0, err
+	}
+	o, err := cl.Propose(ctx, state.Entry{Kind: state.Files, Files: namespace.Entry{Kind: namespace.Commit, List: []namespace.Entry{
+		next, {Kind: namespace.Create, Name: fmt.Sprintf("%s/%06d", job.Name, epoch)},
+	}}})
+	return epoch, errors.Join(err, o.Err)
+}
+
+// clientOf is a client of one server, which its caller closes.
+func (c *Cluster) clientOf(s *Server) *client.Client {
+	for i, other := range c.Servers {
+		if other == s {
+			return c.lostClient(i).client
+		}
+	}
+	panic("no such server")
+}
+
+// epochs gives how many epochs of a job were committed, and fails if one is missing.
+func (c *Cluster) epochs(job string) int {
+	c.t.Helper()
+	var s *state.State
+	for _, server := range c.Servers {
+		if n := server.Node(); n != nil && (s == nil || n.Coordinator().State().Index() > s.Index()) {
+			s = n.Coordinator().State()
+		}
+	}
+	n := 0
+	for name := range s.Files().Files(job + "/") {
+		if n++; name != fmt.Sprintf("%s/%06d", job, n) {
+			c.t.Fatalf("epoch %d of %s is %s", n, job, name)
+		}
+	}
+	return n
+}
+
+// goes waits until a job has committed some more epochs.
+func (c *Cluster) goes(job string, most time.Duration) time.Duration {
+	c.t.Helper()
+	n := c.epochs(job)
+	return c.WaitUntil(job+" goes on", most, func() bool { return c.epochs(job) >= n+3 })
+}
+
+func (c *Cluster) server(name string) *Server {
+	for _, s := range c.Servers {
+		if s.Name == name {
+			return s
+		}
+	}
+	c.t.Fatalf("no server %q", name)
+	return nil
+}
+
+// pipeline is the text of a job whose loop does not read it.
+const pipeline = "FROM 'a' FOLLOW INTO 'b'"
+
+// TestContinuousJob: a job runs until it is dropped, is told of, paused, resumed and drained, and leaves nothing behind.
+func TestContinuousJob(t *testing.T) {
+	three(t, func(t *testing.T, c *Cluster) {
+		l := c.counting(50 * time.Millisecond)
+		jobs := queryclient.ContinuousJobs{Client: c.Client(0)}
+		ctx := t.Context()
+		do := func(action string) {
+			t.Helper()
+			if err := jobs.Control(ctx, action, "hot"); err != nil {
+				t.Fatal(action, err)
+			}
+		}
+		if err := jobs.Create(ctx, "hot", pipeline, map[string]string{"x": "1"}, map[string]string{"parallelism": "2"}); err != nil {
+			t.Fatal(err)
+		}
+		c.goes("hot", time.Second)
+		time.Sleep(100 * time.Millisecond)
+		one, _, err := jobs.Find(ctx, "hot")
+		if err != nil || one.GetStatus() != "running" || one.GetText() != pipeline || one.GetParams()["x"] != "1" || one.GetSettings()["parallelism"] != "2" || one.GetUser() != "anyone" ||
+			one.GetProgress().GetEpoch() < 3 || one.GetProgress().GetRead() != 10 || one.GetDriver() != l.driver("hot") {
+			t.Errorf("%v, %v", one, err)
+		}
+		var page exposition.Page
+		c.server(one.GetDriver()).Node().Streams().WriteMetrics(&page)
+		for _, line := range []string{`rainsql_streams{status="running"} 1`, `rainsql_stream_failures{job="hot"} 0`, `rainsql_stream_lag_seconds{job="hot"} 3`, `rainsql_stream_rows_late_total{job="hot"} 2`} {
+			if !strings.Contains(string(page.Bytes()), "\n"+line+"\n") {
+				t.Errorf("no %s in %s", line, page.Bytes())
+			}
+		}
+		if err := jobs.Create(ctx, "hot", pipeline, nil, nil); !errors.Is(err, state.ErrJobName) {
+			t.Error("of the same name:", err)
+		}
+		if created, err := jobs.Ensure(ctx, "hot", pipeline, map[string]string{"x": "1"}, map[string]string{"parallelism": "2"}); err != nil || created {
+			t.Error("the same once more:", created, err)
+		}
+		if _, err := jobs.Ensure(ctx, "hot", pipeline+" ", map[string]string{"x": "1"}, map[string]string{"parallelism": "2"}); !errors.Is(err, state.ErrJobName) {
+			t.Error("another text:", err)
+		}
+		do("PAUSE")
+		time.Sleep(100 * time.Millisecond)
+		n := c.epochs("hot")
+		time.Sleep(time.Minute)
+		if one, _, err := jobs.Find(ctx, fmt.Sprint(one.GetId())); err != nil || one.GetStatus() != "paused" || c.epochs("hot") != n {
+			t.Errorf("%d epochs after %d: %v, %v", c.epochs("hot"), n, one, err)
+		}
+		do("RESUME")
+		c.goes("hot", time.Second)
+		do("DRAIN")
+		if err := jobs.WaitDrained(ctx, one.GetId()); err != nil {
+			t.Error(err)
+		}
+		if l.drained["hot"] != 1 || l.most != 1 {
+			t.Errorf("drained %d times; %d loops at once", l.drained["hot"], l.most)
+		}
+		for name := range c.Leader().Node().Coordinator().State().Files().Files("system/") {
+			t.Errorf("%s is left", name)
+		}
+		if _, _, err := jobs.Find(ctx, "hot"); !errors.Is(err, state.ErrNoJob) {
+			t.Error(err)
+		}
+		if err := jobs.Control(ctx, "DROP", "hot"); !errors.Is(err, state.ErrNoJob) {
+			t.Error(err)
+		}
+		if err := jobs.Create(ctx, "long", strings.Repeat("x", 1<<20), nil, nil); !errors.Is(err, state.ErrJobSpec) {
+			t.Error(err)
+		}
+	})
+}
+
+// killDriver ends the server that drives a job, and tells its name.
+func (c *Cluster) killDriver(l *counting, job string) *Server {
+	s := c.server(l.driver(job))
+	s.Kill()
+	return s
+}
+
+// TestContinuousFaults: a job outlives its driver, the leader, the server by way of which it was created, and a restart of all. No epoch is missing or
+// committed twice; the servers that are left go on within seconds.
+func TestContinuousFaults(t *testing.T) {
+	five(t, func(t *testing.T, c *Cluster) {
+		l := c.counting(250 * time.Millisecond)
+		for i := range 5 {
+			if err := (queryclient.ContinuousJobs{Client: c.Client(4)}).Create(t.Context(), fmt.Sprint("job", i), pipeline, nil, nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		all := func(when string, most time.Duration) {
+			t.Helper()
+			began := time.Now()
+			for i := range 5 {
+				c.goes(fmt.Sprint("job", i), most)
+			}
+			t.Logf("%s: all go on after %v", when, time.Since(began))
+		}
+		all("at first", 5*time.Second)
+		c.Servers[4].Kill()
+		all("the gateway is gone", 15*time.Second)
+		c.Servers[4].Start()
+		c.WaitReady()
+		s := c.killDriver(l, "job2")
+		all("a driver is gone", 15*time.Second)
+		s.Start()
+		c.WaitReady()
+		s = c.Leader()
+		s.Kill()
+		all("the leader is gone", 30*time.Second)
+		s.Start()
+		c.WaitReady()
+		for _, s := range c.Servers {
+			s.Kill()
+		}
+		for _, s := range c.Servers {
+			s.Start()
+		}
+		c.WaitReady()
+		all("all were started anew", 10*time.Second)
+		time.Sleep(time.Minute) // they are spread again
+		resp, err := (queryclient.ContinuousJobs{Client: c.Client()}).List(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, j := range resp.GetJobs() {
+			if j.GetFailures() > 0 && j.GetReason() == "" {
+				t.Errorf("a failure without a reason: %v", j)
+			}
+		}
+		at := map[string]int{}
+		for i := range 5 {
+			at[l.driver(fmt.Sprint("job", i))]++
+		}
+		if len(at) != 5 {
+			t.Errorf("five servers, and the jobs are at %v", at)
+		}
+	})
+}
+
+// TestContinuousTwice: a driver that hears nothing of the others does not know that it was replaced, and goes on beside its successor for a while. Each
+// epoch is committed once, and the old one ends when it hears of the new one.
+func TestContinuousTwice(t *testing.T) {
+	five(t, func(t *testing.T, c *Cluster) {
+		l := c.counting(50 * time.Millisecond)
+		l.roams = true
+		if err := (queryclient.ContinuousJobs{Client: c.Client()}).Create(t.Context(), "hot", pipeline, nil, nil); err != nil {
+			t.Fatal(err)
+		}
+		c.goes("hot", 5*time.Second)
+		old := c.server(l.driver("hot"))
+		for _, s := range c.Servers {
+			if s != old {
+				c.Net.Block(s.Host, old.Host)
+				c.Net.Block(old.Host, s.Host)
+			}
+		}
+		c.WaitUntil("two drive it", time.Minute, func() bool { return l.running("hot") == 2 })
+		for range 20 {
+			c.goes("hot", 10*time.Second)
+		}
+		if l.running("hot") != 2 || l.overtaken.Load() == 0 {
+			t.Errorf("%d loops run, %d epochs were overtaken", l.running("hot"), l.overtaken.Load())
+		}
+		c.Net.Heal()
+		c.WaitUntil("one is left", time.Minute, func() bool { return l.running("hot") == 1 })
+		c.goes("hot", 10*time.Second)
+	})
+}
+
+// TestContinuousFailures: a loop that fails or panics is tried again after growing pauses, on one server after another, and goes on when it can. A server
+// does not suffer.
+func TestContinuousFailures(t *testing.T) {
+	long(t)
+	three(t, func(t *testing.T, c *Cluster) {
+		l := c.counting(50 * time.Millisecond)
+		l.fails(func(job string, _ uint64) error {
+			if job == "panics" {
+				panic("no such thing")
+			}
+			return errors.New("bad.csv:7: no number")
+		})
+		jobs := queryclient.ContinuousJobs{Client: c.Client(0)}
+		for _, name := range []string{"fails", "panics"} {
+			if err := jobs.Create(t.Context(), name, pipeline, nil, nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		time.Sleep(65 * time.Second) // tries after 0, 1, 3, 7, 15, 31 and 63 seconds
+		for name, reason := range map[string]string{"fails": "bad.csv:7: no number", "panics": "internal error: no such thing"} {
+			one, _, err := jobs.Find(t.Context(), name)
+			if err != nil || one.GetStatus() != "failing" || one.GetFailures() != 7 || !strings.HasPrefix(one.GetReason(), reason) || one.GetRetryMicros() <= time.Now().UnixMicro() || l.began(name) != 7 {
+				t.Errorf("%d tries: %v, %v", l.began(name), one, err)
+			}
+		}
+		l.fails(nil)
+		if err := jobs.Control(t.Context(), "RESUME", "fails"); err != nil {
+			t.Fatal(err)
+		}
+		c.goes("fails", time.Second)
+		if took := c.goes("panics", 2*time.Minute); took < 50*time.Second {
+			t.Errorf("it was tried again after %v", took)
+		}
+	})
+}
+
+// TestContinuousMany: two hundred jobs run, spread over all servers. Once they have nothing to do, nothing is written to the log.
+func TestContinuousMany(t *testing.T) {
+	long(t)
+	three(t, func(t *testing.T, c *Cluster) {
+		l := c.counting(10 * time.Minute)
+		jobs := queryclient.ContinuousJobs{Client: c.Client(0)}
+		for i := range 200 {
+			if err := jobs.Create(t.Context(), fmt.Sprint("job", i), pipeline, nil, nil); err != nil {
+				t.Fatal(err)
+			}
+		}
+		c.WaitUntil("all run", 30*time.Second, func() bool {
+			for i := range 200 {
+				if l.running(fmt.Sprint("job", i)) != 1 {
+					return false
+				}
+			}
+			return true
+		})
+		for _, s := range c.Servers {
+			if n := len(s.Node().Streams().LoopStatuses()); n < 66 || n > 67 {
+				t.Errorf("%s drives %d", s.Name, n)
+			}
+		}
+		index := c.Leader().Node().Coordinator().State().Index()
+		time.Sleep(5 * time.Minute)
+		if now := c.Leader().Node().Coordinator().State().Index(); now != index {
+			t.Errorf("%d entries in five minutes in which nothing happens", now-index)
+		}
+	})
+}

@@ -1,0 +1,296 @@
+package clusters
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/rainsql/rainsql/cluster/client"
+	"github.com/rainsql/rainsql/cluster/files"
+	"github.com/rainsql/rainsql/cluster/queryclient"
+	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/cluster/wire"
+	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/exec/task"
+	"github.com/rainsql/rainsql/planner/dag"
+	"github.com/rainsql/rainsql/test/clusters/memnet"
+)
+
+// teeQuery hands out rows and writes a file.
+const teeQuery = "FROM 'numbers.csv' TEE INTO 'tee.csv' AGGREGATE count(*) AS n"
+
+// jobAt is the latest job as a server's log has it; nil: there is none.
+func jobAt(s *Server) (j *state.Job) {
+	for j = range s.Node().Coordinator().State().Jobs() {
+	}
+	return j
+}
+
+// propose has the cluster apply an entry.
+func propose(t *testing.T, cl *client.Client, e state.Entry) {
+	t.Helper()
+	if o, err := cl.Propose(t.Context(), e); err != nil || o.Err != nil {
+		t.Fatal(err, o.Err)
+	}
+}
+
+// alone asks a query that one slot runs.
+func alone(ctx context.Context, cl *client.Client, src string, h engine.Handler) error {
+	s := files.OpenStore(cl)
+	defer s.Close()
+	e := engine.New(engine.Config{Parallelism: 1, SplitBytes: 10000, Files: s, Remote: true, Run: queryclient.NewRunner(cl)})
+	return errors.Join(e.NewSession(nil).Run(ctx, "test.rql", src, h), e.Close())
+}
+
+// tee has a gateway run teeQuery, and holds back what the leader sends it when the row is handed out and the file all but written: it learns nothing of the
+// log, nor of what comes of its commit.
+func tee(t *testing.T, c *Cluster) (gateway *Server, cl *client.Client, done <-chan error) {
+	t.Helper()
+	numbers(t, c)
+	gateway = c.Servers[0] // of servers that have as much room it gets the task
+	gateway.Kill()
+	gateway.Start()
+	c.WaitReady()
+	leader := c.Leader()
+	cl = c.Client(c.place(leader))
+	to := c.Client(0)
+	if err := alone(t.Context(), to, sumQuery+" INTO 'before.csv'", newRows()); err != nil { // from now on it has a lease to write under
+		t.Fatal(err)
+	}
+	// Rows of text wait at the client while a guess about their file may turn out wrong: those of Arrow do not.
+	if err := alone(t.Context(), to, "FROM 'numbers.csv' INTO 'numbers.arrow'", newRows()); err != nil {
+		t.Fatal(err)
+	}
+	gateway.SlowSync(2 * time.Second)
+	h := newOpenRows()
+	ch := make(chan error, 1)
+	go func() { ch <- alone(t.Context(), to, strings.Replace(teeQuery, "numbers.csv", "numbers.arrow", 1), h) }()
+	<-h.seen
+	time.Sleep(1650 * time.Millisecond) // and it was sent 250 ms before: the others have the file, the gateway's disk is on it, and it does not miss the leader before it commits
+	c.Net.Block(leader.Host, gateway.Host)
+	return gateway, cl, ch
+}
+
+// TestTeeOvertaken: the commit of a query that hands out rows and writes a file comes too late for its attempt. The query fails, and says why: nothing of
+// it is begun anew, though the job is still this gateway's.
+func TestTeeOvertaken(t *testing.T) {
+	three(t, func(t *testing.T, c *Cluster) {
+		gateway, cl, done := tee(t, c)
+		c.Net.Block(gateway.Host, c.Leader().Host)
+		time.Sleep(5 * time.Second) // it would commit by now
+		j := jobAt(c.Leader())
+		propose(t, cl, state.Entry{Kind: state.JobSubmit, Key: j.Key, Width: 1, Servers: []state.Holder{j.Gateway}})
+		c.Net.Heal()
+		err := <-done
+		if err == nil || !strings.Contains(err.Error(), "rows had been handed out already, so the query cannot begin anew") {
+			t.Error(err)
+		}
+		if j := last(t, cl); j.GetStatus() != "failed" || !strings.Contains(j.GetReason(), "rows had been handed out") {
+			t.Errorf("%v", j)
+		}
+		c.idle()
+		s := files.OpenStore(cl)
+		defer s.Close()
+		if _, err := s.Stat(t.Context(), "tee.csv"); err == nil {
+			t.Error("what failed has written a file")
+		}
+		gateway.SlowSync(0)
+		if err := alone(t.Context(), c.Client(0), sumQuery, newOpenRows()); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
+// TestTeeUnanswered: the commit of such a query may reach the log, and neither the answer nor the log the gateway. Asked again the cluster refuses then: the
+// job is over. So it is, and the query is done, whichever way it went.
+func TestTeeUnanswered(t *testing.T) {
+	three(t, func(t *testing.T, c *Cluster) {
+		_, cl, done := tee(t, c)
+		time.Sleep(5 * time.Second)
+		c.Net.Heal()
+		if err := <-done; err != nil {
+			t.Error(err)
+		}
+		if j := last(t, cl); j.GetAttempts() != 1 || j.GetStatus() != "done" {
+			t.Errorf("%v", j)
+		}
+	})
+}
+
+// TestTakenOverAfterRows: a gateway that has sent rows does not end a job that another has by now: its client may have got none of them.
+func TestTakenOverAfterRows(t *testing.T) {
+	three(t, func(t *testing.T, c *Cluster) {
+		numbers(t, c)
+		cl := c.Client(1)
+		c.slowScans(time.Second)
+		h := newOpenRows()
+		done := asking(c, c.Client(0), t.Context(), "FROM 'numbers.csv' TEE INTO 'tee.csv'", h)
+		<-h.seen
+		j, other := jobAt(c.Servers[0]), jobAt(c.Servers[0]).Gateway
+		for n := range c.Servers[0].Node().Coordinator().State().Nodes() {
+			if n.Name == "n2" {
+				other = state.Holder{Node: n.ID, Incarnation: n.Incarnation}
+			}
+		}
+		propose(t, cl, state.Entry{Kind: state.JobSubmit, Key: j.Key, Width: 1, Servers: []state.Holder{other}})
+		if err := <-done; err == nil || !strings.Contains(err.Error(), "rows had been handed out already") {
+			t.Error(err)
+		}
+		time.Sleep(time.Second)
+		if j := last(t, cl); j.GetStatus() != "running" || j.GetGatewayName() != "n2" {
+			t.Errorf("%v", j)
+		}
+	})
+}
+
+// TestClientCutOff: a gateway hears no more of its client, which lives, and ends the job. The client has its answer by way of another server, once.
+func TestClientCutOff(t *testing.T) {
+	for _, src := range []string{sumQuery, sumQuery + " INTO 'out.csv' (mode = 'append')"} {
+		three(t, func(t *testing.T, c *Cluster) {
+			numbers(t, c)
+			cl := c.Client(2)
+			cut := c.Net.Host("cut off")
+			client := client.New(client.Config{
+				Addrs: []string{c.Servers[0].addr(), c.Servers[1].addr()}, NodeTimeout: 2 * time.Second, Dialer: wire.Dialer{Net: network{cut.Process()}.Dial},
+			})
+			defer client.Close()
+			c.slowScans(10 * time.Second)
+			h := newOpenRows()
+			done := asking(c, client, t.Context(), src, h)
+			gateway := c.until(cl, "running")[0].GetGatewayName()
+			c.Net.Block(cut, c.Servers[slices.IndexFunc(c.Servers, func(s *Server) bool { return s.Name == gateway })].Host)
+			c.WaitUntil("the gateway has noticed, or the client, which comes by the other", time.Minute, func() bool {
+				j := listJobs(t, cl)[0]
+				return j.GetStatus() == "cancelled" || j.GetGatewayName() != gateway
+			})
+			c.slowScans(0)
+			if err := <-done; err != nil {
+				t.Error(err)
+			}
+			if strings.Contains(src, "INTO") {
+				s := files.OpenStore(cl)
+				defer s.Close()
+				if got := string(get(t, s, "out.csv")); got != sumAnswer {
+					t.Errorf("it wrote %q", got)
+				}
+			} else if h.n != 1 {
+				t.Errorf("%d rows", h.n)
+			}
+			c.Net.Heal()
+			c.idle()
+		})
+	}
+}
+
+// TestClientAlone: a client that hears none of its servers any more ends a query under way after the time for which it tries.
+func TestClientAlone(t *testing.T) {
+	three(t, func(t *testing.T, c *Cluster) {
+		numbers(t, c)
+		cut := c.Net.Host("cut off")
+		client := client.New(client.Config{
+			Addrs: []string{c.Servers[0].addr(), c.Servers[1].addr(), c.Servers[2].addr()}, RetryTimeout: 10 * time.Second, Dialer: wire.Dialer{Net: network{cut.Process()}.Dial},
+		})
+		defer client.Close()
+		c.slowScans(time.Hour)
+		done := asking(c, client, t.Context(), sumQuery, newOpenRows())
+		c.until(c.Client(), "running")
+		time.Sleep(time.Minute) // a long query is no silence
+		c.Net.Partition([]*memnet.Host{cut}, c.Hosts(0, 1, 2))
+		began := time.Now()
+		err := <-done
+		if took := time.Since(began); took > 13*time.Second || err == nil {
+			t.Errorf("after %v: %v", took, err)
+		}
+		c.slowScans(0)
+		c.Net.Heal()
+		c.idle()
+	})
+}
+
+// TestCancelledAfterRows: whose query was ended by another is told so, not to run it again, though rows of it were handed out.
+func TestCancelledAfterRows(t *testing.T) {
+	three(t, func(t *testing.T, c *Cluster) {
+		numbers(t, c)
+		cl := c.Client(1)
+		c.slowScans(time.Second)
+		h := newOpenRows()
+		done := asking(c, c.Client(0), t.Context(), "FROM 'numbers.csv'", h)
+		<-h.seen
+		cancelJob(t, cl, last(t, cl).GetId())
+		if err := <-done; err == nil || !strings.Contains(err.Error(), "ended it with 'rainsql job cancel'") {
+			t.Error(err)
+		}
+		c.idle()
+	})
+}
+
+// TestSlowReaderCancelled: a query whose client does not read leaves nothing when somebody ends it, and its client is told so when it reads again.
+func TestSlowReaderCancelled(t *testing.T) {
+	three(t, func(t *testing.T, c *Cluster) {
+		numbers(t, c)
+		cl := c.Client(2)
+		h := newRows()
+		done := asking(c, c.Client(1), t.Context(), "FROM 'numbers.csv' AS a JOIN 'numbers.csv' AS b ON a.word = b.word AND a.n < 200", h)
+		<-h.seen
+		time.Sleep(500 * time.Millisecond) // later the rest of the result goes to disk, and the query is done
+		cancelJob(t, cl, last(t, cl).GetId())
+		c.idle()
+		close(h.gate)
+		if err := <-done; err == nil || !strings.Contains(err.Error(), "ended it with 'rainsql job cancel'") {
+			t.Error(err)
+		}
+	})
+}
+
+// TestInterruptFrozen: whoever interrupts a query waits for no server that does not even take it.
+func TestInterruptFrozen(t *testing.T) {
+	three(t, func(t *testing.T, c *Cluster) {
+		numbers(t, c)
+		cl := c.Client(0)
+		ctx, cancel := context.WithCancelCause(t.Context())
+		var began time.Time
+		frozen := func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
+			c.Servers[0].Host.Freeze()
+			began = time.Now()
+			time.AfterFunc(time.Second, func() { cancel(errors.New("interrupted")) })
+			return queryclient.NewRunner(cl)(ctx, g, rt, stats)
+		}
+		s := files.OpenStore(cl)
+		e := engine.New(engine.Config{Parallelism: 1, Files: s, Remote: true, Run: frozen})
+		err := e.NewSession(nil).Run(ctx, "test.rql", "FROM 'numbers.csv' FILTER word <> '"+strings.Repeat("x", 20<<20)+"'", newOpenRows())
+		if took := time.Since(began); err == nil || !strings.Contains(err.Error(), "interrupted") || took > 3*time.Second {
+			t.Errorf("after %v: %v", took, err)
+		}
+		c.Servers[0].Host.Thaw()
+		_ = s.Close()
+	})
+}
+
+// newOpenRows is newRows that waits for nothing.
+func newOpenRows() *rows {
+	h := newRows()
+	close(h.gate)
+	return h
+}
+
+// TestServerDiesAfterRows: a gateway or another server is killed when the whole answer was sent, and not yet that it is whole. The query is run anew, and
+// nobody sees a row twice: the client has not handed it out.
+func TestServerDiesAfterRows(t *testing.T) {
+	for victim := range 2 {
+		three(t, func(t *testing.T, c *Cluster) {
+			numbers(t, c)
+			c.Servers[0].SlowSync(2 * time.Second)
+			h := newOpenRows()
+			done := asking(c, c.Client(0, 1, 2), t.Context(), teeQuery, h)
+			c.WaitUntil("the row was sent", time.Minute, func() bool { j := jobAt(c.Leader()); return j != nil && j.Status == state.Running })
+			time.Sleep(200 * time.Millisecond)
+			c.Servers[victim].Kill()
+			if err := <-done; err != nil || h.n != 1 {
+				t.Errorf("server %d dies: %d rows, %v", victim, h.n, err)
+			}
+		})
+	}
+}

@@ -1,0 +1,335 @@
+// Package scripts runs what is written in testdata: commands to a store on a disk in memory, and below each what came of it. A store's package says what its
+// commands do and how its state reads; those to the disk are here.
+//
+// Each paragraph is a script of its own, on a new disk. The commands are the lines that begin with >. A command behind "each fails: " is repeated, with all
+// that has led to it, until each operation of the disk has failed once.
+package scripts
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"testing/synctest"
+
+	"github.com/rainsql/rainsql/test/disks"
+)
+
+// Say writes a line of what came of a command.
+type Say func(format string, args ...any)
+
+// Player runs the commands of a script.
+type Player interface {
+	// Run runs a command, and returns its error.
+	Run(verb string, args []string, say Say) error
+	// State gives the state by parts: the name of each and its text. Those that have changed are told after each command. Nil means that all is closed.
+	State() [][2]string
+	// Short gives the names of things that are random or long their short form.
+	Short(text string) string
+	// File gives the whole name of a file.
+	File(short string) string
+	// End closes what is open.
+	End()
+}
+
+// World is the surroundings of a script's commands.
+type World struct {
+	T       testing.TB
+	Disk    *disks.Disk
+	Context context.Context
+
+	mu     sync.Mutex // guards events
+	events []string
+	player Player
+	hook   func(disks.Op) disks.Fault // while a command runs
+	state  map[string]string
+	files  map[string]int64 // their sizes
+}
+
+// Test runs the scripts of testdata, or writes down what they give now.
+func Test(t *testing.T, rewrite bool, start func(*World) Player) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // the goroutines of a store hand on to each other, which takes several times as long between processors
+	files, err := filepath.Glob("testdata/*.txt")
+	if err != nil || len(files) == 0 {
+		t.Fatal("no scripts", err)
+	}
+	for _, name := range files {
+		t.Run(strings.TrimSuffix(filepath.Base(name), ".txt"), func(t *testing.T) {
+			text, err := os.ReadFile(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var out []string
+			for script := range strings.SplitSeq(strings.TrimSpace(string(text)), "\n\n") {
+				var got string
+				synctest.Test(t, func(t *testing.T) { got = play(t, script, start) })
+				if got != script && !rewrite {
+					t.Errorf("this script\n%s\n\ngives\n%s", script, got)
+				}
+				out = append(out, got)
+			}
+			if rewrite {
+				if err := os.WriteFile(name, []byte(strings.Join(out, "\n\n")+"\n"), 0o600); err != nil {
+					t.Fatal(err)
+				}
+			}
+		})
+	}
+}
+
+func begin(t *testing.T, start func(*World) Player) *World {
+	w := &World{T: t, Disk: disks.New(), Context: t.Context(), state: map[string]string{}}
+	w.player = start(w)
+	w.changedFiles()
+	return w
+}
+
+func play(t *testing.T, script string, start func(*World) Player) string {
+	var out, done []string
+	w := begin(t, start)
+	for line := range strings.Lines(script) {
+		line = strings.TrimSpace(line)
+		command, ok := strings.CutPrefix(line, "> ")
+		if !ok {
+			if strings.HasPrefix(line, "#") && len(done) == 0 {
+				out = append(out, line) // the title
+			}
+			continue
+		}
+		out = append(out, line)
+		if how, each, ok := strings.Cut(command, ": "); ok {
+			out = append(out, eachFails(t, done, each, how, start)...)
+			continue
+		}
+		out = append(out, w.do(command)...)
+		done = append(done, command)
+	}
+	w.player.End()
+	return strings.Join(out, "\n")
+}
+
+var failures = map[string]syscall.Errno{
+	"each fails": syscall.EIO, "each finds no room": syscall.ENOSPC, "each finds no memory": syscall.ENOMEM, "each finds no memory once": syscall.ENOMEM,
+	"each is forbidden": syscall.EACCES, "each fails, in any order": syscall.EIO, "each finds no room, in any order": syscall.ENOSPC,
+}
+
+// call is an operation of the disk: the one of a number among those of its kind on a file.
+type call struct {
+	what   string // kind and file
+	number int
+}
+
+// eachFails repeats a command, and what has led to it, as often as it uses the disk. Each time another operation fails, and if not once, others of its kind on
+// the same file from then on. It tells how each attempt differs from a good one.
+//
+// For a command that does several things at once it sorts that, and leaves out the trash, which the background looks through whenever it comes to it.
+func eachFails(t *testing.T, before []string, command, how string, start func(*World) Player) []string {
+	fault, ok := failures[how]
+	if !ok {
+		t.Fatalf("unknown failure %q", how)
+	}
+	how, anyOrder := strings.CutSuffix(how, ", in any order")
+	var calls []call
+	attempt := func(failing call) []string {
+		w, counts := begin(t, start), map[string]int{}
+		defer w.player.End()
+		for _, c := range before {
+			w.do(c)
+		}
+		w.hook = func(op disks.Op) disks.Fault {
+			if fault == syscall.ENOSPC && !slices.Contains([]string{"create", "write", "rename", "mkdir"}, op.Kind) {
+				return disks.Fault{}
+			}
+			c := call{what: w.short(op.Kind + " " + op.Path)}
+			counts[c.what]++
+			if c.number = counts[c.what]; failing.number == 0 && !(anyOrder && strings.Contains(op.Path, "trash")) {
+				calls = append(calls, c)
+			}
+			if c == failing || !strings.HasSuffix(how, "once") && c.what == failing.what && c.number > failing.number {
+				return disks.Fault{Err: fault}
+			}
+			return disks.Fault{}
+		}
+		return w.do(command)
+	}
+	good := attempt(call{})
+	var out []string
+	for _, c := range calls {
+		line, got := c.what+": ", attempt(c)
+		if slices.Equal(got, good) {
+			line += "no difference"
+		} else {
+			line += strings.Join(slices.DeleteFunc(got, func(s string) bool { return slices.Contains(good, s) }), " | ")
+		}
+		if !slices.Contains(out, line) {
+			out = append(out, line)
+		}
+	}
+	if anyOrder {
+		slices.Sort(out)
+	}
+	return out
+}
+
+var longNumber = regexp.MustCompile(`\b0{8,15}([1-9a-f][0-9a-f]*)\b`)
+
+// Event tells of something that happens in the background.
+func (w *World) Event(format string, args ...any) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.events = append(w.events, fmt.Sprintf(format, args...))
+}
+
+func (w *World) short(text string) string {
+	return strings.ReplaceAll(longNumber.ReplaceAllString(w.player.Short(text), "$1"), "\n", "; ")
+}
+
+// do runs a command and returns what came of it.
+func (w *World) do(command string) []string {
+	words := strings.Fields(command)
+	var out []string
+	say := func(format string, args ...any) { out = append(out, w.short(fmt.Sprintf(format, args...))) }
+	disk := w.Disk
+	disk.SetHook(w.hook)
+	known, err := w.run(words[0], words[1:])
+	if !known {
+		err = w.player.Run(words[0], words[1:], say)
+	}
+	synctest.Wait() // for what it has set going
+	disk.SetHook(nil)
+	if err != nil {
+		say("error: %v", err)
+	}
+	w.mu.Lock()
+	for _, e := range w.events {
+		say("event: %s", e)
+	}
+	w.events = nil
+	w.mu.Unlock()
+	if changed := w.changedFiles(); changed != "" {
+		say("files: %s", changed)
+	}
+	state := w.player.State()
+	if held := w.Disk.Used() - w.size(); state == nil && held != 0 {
+		say("%d bytes are in use though their files are gone", held)
+	}
+	for _, part := range state {
+		if was := w.state[part[0]]; part[1] != was {
+			w.state[part[0]] = part[1]
+			say("%s: %s", part[0], part[1])
+		}
+	}
+	return out
+}
+
+// run runs a command to the disk.
+func (w *World) run(verb string, args []string) (known bool, err error) {
+	switch verb {
+	case "stop": // the context ends
+		ctx, stop := context.WithCancel(w.Context)
+		stop()
+		w.Context = ctx
+	case "go-on":
+		w.Context = w.T.Context()
+	case "fail": // all operations of a kind on a file, until the next command of this name
+		w.hook = nil
+		if len(args) == 2 {
+			file := w.player.File(args[1])
+			w.hook = func(op disks.Op) disks.Fault {
+				if op.Kind == args[0] && op.Path == file {
+					return disks.Fault{Err: syscall.EIO}
+				}
+				return disks.Fault{}
+			}
+		}
+	case "flip": // a bit of a byte
+		err = w.Disk.FlipBit(w.player.File(args[0]), int64(Number(args[1]))*8)
+	case "resize":
+		err = w.resize(w.player.File(args[0]), Number(args[1]))
+	case "add": // a file of zeros, or a folder
+		name := w.player.File(args[0])
+		if args[1] == "folder" {
+			return true, w.Disk.Mkdir(name)
+		}
+		f, err := w.Disk.Create(name)
+		if err != nil {
+			return true, err
+		}
+		_ = f.Close() // never fails
+		return true, w.resize(name, Number(args[1]))
+	case "remove":
+		err = w.Disk.Remove(w.player.File(args[0]))
+	default:
+		return false, nil
+	}
+	return true, err
+}
+
+func (w *World) resize(name string, size int) error {
+	f, err := w.Disk.OpenWrite(name)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = f.Close() }() // never fails
+	return f.Truncate(int64(size))
+}
+
+// changedFiles lists those that are new, have another size now, or are gone.
+func (w *World) changedFiles() string {
+	var list, gone []string
+	now := map[string]int64{}
+	for _, name := range w.Disk.Files() {
+		e, err := w.Disk.Stat(name)
+		if err != nil {
+			w.T.Fatal(err)
+		}
+		now[name] = e.Size
+		if was, ok := w.files[name]; !ok || was != e.Size {
+			list = append(list, w.short(fmt.Sprintf("%s %d", name, e.Size)))
+		}
+	}
+	for name := range w.files {
+		if _, ok := now[name]; !ok {
+			gone = append(gone, w.short(name+" is gone"))
+		}
+	}
+	w.files = now
+	slices.Sort(list) // by their short names
+	slices.Sort(gone)
+	return strings.Join(append(list, gone...), ", ")
+}
+
+// size is the bytes in all files.
+func (w *World) size() (sum int64) {
+	for _, size := range w.files {
+		sum += size
+	}
+	return sum
+}
+
+// Number reads a number of a script.
+func Number(text string) int {
+	n, err := strconv.Atoi(text)
+	if err != nil {
+		panic(err)
+	}
+	return n
+}
+
+// LongName gives a file its name with all 16 digits if it has a number for a name.
+func LongName(short string) string {
+	dir, base := filepath.Split(short)
+	n, suffix, ok := strings.Cut(base, ".")
+	if !ok || n == "" || strings.Trim(n, "0123456789") != "" {
+		return short
+	}
+	return fmt.Sprintf("%s%016x.%s", dir, Number(n), suffix)
+}
