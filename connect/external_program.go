@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // Program describes how rows go through an external program: written to its standard
@@ -57,3 +58,6 @@ func (e *ProgramError) Error() string {
 	}
 	return s
 }
+
+// ErrorKind implements errkind.Classified.
+func (e *ProgramError) ErrorKind() errkind.Kind { return errkind.ProgramFailed }

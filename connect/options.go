@@ -1,12 +1,14 @@
 package connect
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/internal/suggest"
 )
@@ -224,6 +226,9 @@ func (e *Error) Error() string {
 	}
 	return secrets.Mask(b.String())
 }
+
+// ErrorKind implements errkind.Classified.
+func (e *Error) ErrorKind() errkind.Kind { return cmp.Or(errkind.Of(e.Err), errkind.BadInput) }
 
 // Unsupported is an error about a sound file with content that cannot be read. It matches errors.ErrUnsupported.
 func Unsupported(format string, args ...any) *Error {

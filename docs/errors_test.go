@@ -135,7 +135,7 @@ func (s *source) read(f *ast.File, files *token.FileSet) {
 			}
 		case *ast.ValueSpec:
 			for _, name := range n.Names {
-				if strings.HasPrefix(name.Name, "Err") && len(n.Values) == 1 && strings.HasPrefix(text(n.Values[0]), "errors.New") {
+				if strings.HasPrefix(name.Name, "Err") && len(n.Values) == 1 && createsError(n.Values[0]) {
 					s.kinds[f.Name.Name+"."+name.Name] = true
 				}
 			}
@@ -158,7 +158,7 @@ func (s *source) read(f *ast.File, files *token.FileSet) {
 				}
 			}
 		case *ast.CallExpr:
-			if f.Name.Name == "expr" && slices.Contains([]string{"errors.New", "fmt.Errorf"}, text(n)) && len(n.Args) > 0 {
+			if f.Name.Name == "expr" && (createsError(n) || strings.HasSuffix(text(n), ".Errorf")) && len(n.Args) > 0 {
 				at := files.Position(n.Pos())
 				if !hasCure(n.Args[0]) && !slices.ContainsFunc(inner, func(name string) bool { return strings.HasPrefix(filepath.Base(at.Filename), name) }) {
 					s.messages[longest(n.Args[0])] = at.String()
@@ -171,6 +171,12 @@ func (s *source) read(f *ast.File, files *token.FileSet) {
 		}
 		return true
 	})
+}
+
+// createsError reports whether e calls errors.New or the New of an error kind.
+func createsError(e ast.Expr) bool {
+	name := text(e)
+	return name == "errors.New" || strings.HasPrefix(name, "errkind.") && strings.HasSuffix(name, ".New")
 }
 
 // text is a name as it is written: Error, connect.Error, *Error, errors.New(…).

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/engine/places"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
@@ -38,7 +39,7 @@ func (cat *catalog) prepareForCluster(ctx context.Context, g *dag.Graph) (*dag.G
 	g, sink := withRowsToCaller(g)
 	g.Inputs = inputs
 	if err := g.Check(); err != nil {
-		return nil, nil, fmt.Errorf("internal: the plan for the cluster: %w", err)
+		return nil, nil, errkind.Internal.Errorf("internal: the plan for the cluster: %w", err)
 	}
 	if sink == nil {
 		return g, nil, nil

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"errors"
 	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -11,6 +10,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // StreamHandler is a Handler that shows what continuous queries give.
@@ -90,7 +90,7 @@ func (o *streamOutput) dropHeldRows() {
 // nextSink returns the sink for the rows of the next epoch.
 func (o *streamOutput) nextSink(schema types.Schema) (connect.Sink, error) {
 	if o.schema != nil && !o.schema.Equal(schema) {
-		return nil, errors.New("internal: the columns of a continuous query have changed")
+		return nil, errkind.Internal.New("internal: the columns of a continuous query have changed")
 	}
 	o.schema = schema
 	h, streams := o.h.(StreamHandler)

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/parser/lex"
 	"github.com/rainsql/rainsql/planner/analyze"
@@ -130,7 +130,7 @@ func (st *continuousQuery) status(now time.Time) JobStatus {
 type jobHandler struct{ log *zap.Logger }
 
 func (h *jobHandler) Rows(types.Schema) (connect.Sink, error) {
-	return nil, errors.New("internal: a job has a result that it writes nowhere")
+	return nil, errkind.Internal.New("internal: a job has a result that it writes nowhere")
 }
 func (h *jobHandler) Text(string) error { return nil }
 func (h *jobHandler) Notice(text string) {

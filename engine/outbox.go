@@ -18,6 +18,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/engine/places"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/planner/analyze"
@@ -211,7 +212,7 @@ func (st *continuousQuery) writeGroup(ctx context.Context, group int64) error {
 	text := fmt.Sprintf("FROM '%s%s%012d/*.arrow'", st.cfg.folder, outboxFolder, group)
 	script, err := parser.ParseAt(lexer.Position{Line: 1, Column: 1}, text)
 	if err != nil {
-		return fmt.Errorf("internal: %w", err)
+		return errkind.Internal.Errorf("internal: %w", err)
 	}
 	_, ready, err := s.bindScript(ctx, cat, script, text, nil)
 	if err != nil {
@@ -219,7 +220,7 @@ func (st *continuousQuery) writeGroup(ctx context.Context, group int64) error {
 	}
 	q, ok := ready[0].(*analyze.Query)
 	if !ok {
-		return errors.New("internal: the rows of an outbox are no query")
+		return errkind.Internal.New("internal: the rows of an outbox are no query")
 	}
 	target := b.target
 	target.Options.Roll, target.Options.Mode = "", ""

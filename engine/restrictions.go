@@ -1,13 +1,14 @@
 package engine
 
 import (
-	"errors"
 	"fmt"
+
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // ErrRestricted is found by errors.Is in the error for a statement that ForbidPrograms or
 // ForbidChanges rules out.
-var ErrRestricted = errors.New("not allowed")
+var ErrRestricted = errkind.Denied.New("not allowed")
 
 // restrictions limit what a session may do. Each is the reason that errors give, or "".
 type restrictions struct{ programs, changes string }

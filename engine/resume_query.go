@@ -12,6 +12,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/analyze"
 )
@@ -222,7 +223,7 @@ func (st *continuousQuery) checkKeptGroups(f *frontier) error {
 	}
 	q, ok := meaning.(*analyze.Query)
 	if !ok || q.Stream == nil {
-		return errors.New("internal: a query that follows its sources has become another")
+		return errkind.Internal.New("internal: a query that follows its sources has become another")
 	}
 	if err := f.checkCanResume(q.Stream.Groups, st.session.followedText()); err != nil {
 		return cannotGoOn(err)

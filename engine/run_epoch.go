@@ -10,6 +10,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/follow"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/human"
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/dag"
@@ -27,7 +28,7 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 	}
 	q, ok := meaning.(*analyze.Query)
 	if !ok || q.Stream == nil {
-		return errors.New("internal: a query that follows its sources has become another")
+		return errkind.Internal.New("internal: a query that follows its sources has become another")
 	}
 	var at frontier
 	if st.cfg.isStored {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/alecthomas/participle/v2/lexer"
 
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
@@ -276,6 +277,16 @@ type errorWithCause struct {
 
 func (c *errorWithCause) Unwrap() []error { return append([]error{c.error}, c.cause...) }
 
+// ErrorKind returns the kind of a cause for which the statement is not to blame, if there is one.
+func (c *errorWithCause) ErrorKind() errkind.Kind {
+	for _, cause := range c.cause {
+		if k := errkind.Of(cause); k == errkind.Denied || k.IsServerFault() {
+			return k
+		}
+	}
+	return errkind.Unknown
+}
+
 // joinErrors joins the errors of the grammar and of the meaning.
 func joinErrors(src string, errs ...error) error {
 	all := &parser.Diagnostics{Source: src}
@@ -323,5 +334,5 @@ func (s *Session) runStatement(ctx context.Context, cat *catalog, meaning analyz
 	case *analyze.ControlJob:
 		return s.controlJob(ctx, cat, m, h)
 	}
-	return fmt.Errorf("internal: no action for %T", meaning)
+	return errkind.Internal.Errorf("internal: no action for %T", meaning)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/listing"
 	"github.com/rainsql/rainsql/planner/analyze"
 )
@@ -72,11 +73,11 @@ func newSummary() listing.Table {
 func nullPercentage(rows string, valid any) (any, error) {
 	all, err := strconv.ParseInt(rows, 10, 64)
 	if err != nil {
-		return nil, fmt.Errorf("internal: %w", err)
+		return nil, errkind.Internal.Errorf("internal: %w", err)
 	}
 	there, err := strconv.ParseInt(fmt.Sprint(valid), 10, 64)
 	if err != nil {
-		return nil, fmt.Errorf("internal: %w", err)
+		return nil, errkind.Internal.Errorf("internal: %w", err)
 	}
 	if all == 0 {
 		return nil, nil
@@ -90,7 +91,7 @@ type singleRowSink struct{ values []any }
 
 func (o *singleRowSink) Write(cols []arrow.Array, rows int) error {
 	if rows != 1 || o.values != nil {
-		return fmt.Errorf("internal: more than one row")
+		return errkind.Internal.Errorf("internal: more than one row")
 	}
 	for _, c := range cols {
 		if c.IsNull(0) {

@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
@@ -42,6 +43,9 @@ func withTimeLimitOf(ctx context.Context, v string) (context.Context, *timeLimit
 type timeLimitError struct{ limit string }
 
 func (o *timeLimitError) Error() string { return "the query ran longer than time_limit = " + o.limit }
+
+// ErrorKind implements errkind.Classified.
+func (o *timeLimitError) ErrorKind() errkind.Kind { return errkind.TimeLimit }
 
 // setWaiting notes whether the query waits.
 func (l *timeLimit) setWaiting(waits bool) {

@@ -1,7 +1,6 @@
 package expr
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"math/bits"
@@ -9,11 +8,12 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 var (
-	errZeroDivision = errors.New("division by zero: guard it, as in CASE WHEN x <> 0 THEN … END, or use /, which gives inf")
-	errOverflow     = errors.New("the result does not fit INT (64 bits): CAST an operand to FLOAT or DECIMAL")
+	errZeroDivision = errkind.DivisionByZero.New("division by zero: guard it, as in CASE WHEN x <> 0 THEN … END, or use /, which gives inf")
+	errOverflow     = errkind.OutOfRange.New("the result does not fit INT (64 bits): CAST an operand to FLOAT or DECIMAL")
 )
 
 // nullsOf marks in b every row where an operand is NULL. A constant NULL never

@@ -12,6 +12,7 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/headroom"
 )
 
@@ -156,7 +157,7 @@ func NewCase(whens []When, els Expr) (Expr, error) {
 	}
 	t, err := commonType(results)
 	if err != nil {
-		return nil, fmt.Errorf("the branches of CASE have no common type: %w", err)
+		return nil, errkind.TypeMismatch.Errorf("the branches of CASE have no common type: %w", err)
 	}
 	if results, err = coerceArguments(results, t); err != nil {
 		return nil, err
@@ -174,7 +175,7 @@ func NewCase(whens []When, els Expr) (Expr, error) {
 // coerceToBool converts the literals 'true' and 'false', and NULL.
 func coerceToBool(e Expr, where string) (Expr, error) {
 	if k := e.Type().Kind; k != types.Bool && k != types.Null && k != types.Json && !isTextLiteral(e) {
-		return nil, fmt.Errorf("%s needs a condition (BOOL), not %s: compare it with something", where, e.Type())
+		return nil, errkind.TypeMismatch.Errorf("%s needs a condition (BOOL), not %s: compare it with something", where, e.Type())
 	}
 	return coerce(e, types.BOOL)
 }
@@ -223,7 +224,7 @@ func NewIn(e Expr, list []Expr, not bool) (Expr, error) {
 	}
 	t, err := commonType(all)
 	if err != nil {
-		return nil, fmt.Errorf("the values of IN have no common type: %w", err)
+		return nil, errkind.TypeMismatch.Errorf("the values of IN have no common type: %w", err)
 	}
 	if all, err = coerceArguments(all, t); err != nil {
 		return nil, err

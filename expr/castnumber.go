@@ -1,7 +1,6 @@
 package expr
 
 import (
-	"fmt"
 	"math"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -10,6 +9,7 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 func boolAsInt(v vector) func(i int) int64 {
@@ -57,7 +57,7 @@ func shortFloatIn(v vector) func(i int) float64 {
 }
 
 func rangeError(v any, t types.Type) error {
-	return fmt.Errorf("%v does not fit %s; TRY_CAST makes it NULL", v, t)
+	return errkind.OutOfRange.Errorf("%v does not fit %s; TRY_CAST makes it NULL", v, t)
 }
 
 func fromIntKernel(from, to types.Type, try bool, read argumentReader[int64]) kernel {

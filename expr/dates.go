@@ -1,11 +1,12 @@
 package expr
 
 import (
-	"errors"
 	"math"
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
+
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 const (
@@ -153,7 +154,7 @@ func subInterval(t arrow.Timestamp, v arrow.MonthDayNanoInterval) (arrow.Timesta
 	return addInterval(t, n)
 }
 
-var errIntervalRange = errors.New("the result does not fit INTERVAL")
+var errIntervalRange = errkind.OutOfRange.New("the result does not fit INTERVAL")
 
 func negInterval(v arrow.MonthDayNanoInterval) (arrow.MonthDayNanoInterval, error) {
 	if v.Months == math.MinInt32 || v.Days == math.MinInt32 || v.Nanoseconds == math.MinInt64 {

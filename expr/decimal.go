@@ -12,6 +12,7 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // decimalSum is the type of a + b and a - b: room for a carry, as in DuckDB.
@@ -109,7 +110,7 @@ func decimalKernel(sign string, fast fastDecimals, f func(x, y decimal128.Num) (
 			if err != nil || z.FitsInPrecision(int32(c.t.Precision)) {
 				return z, err
 			}
-			return p, fmt.Errorf("%s %s %s: the result does not fit %s: CAST an operand to FLOAT",
+			return p, errkind.OutOfRange.Errorf("%s %s %s: the result does not fit %s: CAST an operand to FLOAT",
 				text.AppendDecimal(nil, x(i), sx), sign, text.AppendDecimal(nil, y(i), sy), c.t)
 		})
 	}

@@ -1,6 +1,7 @@
 package expr
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // Env is the input of expressions beside their columns.
@@ -33,6 +35,9 @@ type RowError struct {
 
 // Error is the failure without the row, whose number means little to a user.
 func (e *RowError) Error() string { return e.Err.Error() }
+
+// ErrorKind implements errkind.Classified.
+func (e *RowError) ErrorKind() errkind.Kind { return cmp.Or(errkind.Of(e.Err), errkind.InvalidText) }
 
 // Unwrap returns the failure.
 func (e *RowError) Unwrap() error { return e.Err }

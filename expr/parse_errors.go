@@ -12,6 +12,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // parseError is the error of text that is no value of t, with advice.
@@ -25,9 +26,9 @@ func parseError(s []byte, t types.Type) error {
 		shown = append(append([]byte{}, shown...), "…"...)
 	}
 	if trimmed := bytes.TrimSpace(s); t.IsNumeric() && text.IsNullWord(trimmed) {
-		return fmt.Errorf("cannot read '%s' as %s; TRY_CAST makes it NULL, as does (null = '%s') behind the name of a csv", shown, t, trimmed)
+		return errkind.InvalidText.Errorf("cannot read '%s' as %s; TRY_CAST makes it NULL, as does (null = '%s') behind the name of a csv", shown, t, trimmed)
 	}
-	return fmt.Errorf("cannot read '%s' as %s; %sTRY_CAST makes it NULL", shown, t, parseHint(bytes.TrimSpace(s), t))
+	return errkind.InvalidText.Errorf("cannot read '%s' as %s; %sTRY_CAST makes it NULL", shown, t, parseHint(bytes.TrimSpace(s), t))
 }
 
 func parseHint(s []byte, t types.Type) string {

@@ -1,12 +1,14 @@
 package expr
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // FuncError is the error of a call that cannot be built. The planner adds the position: of
@@ -48,6 +50,17 @@ func (e *FuncError) Error() string {
 	}
 	return fmt.Sprintf("%s does not take (%s): it takes %s; CAST what has another type",
 		e.Fn, strings.Join(args, ", "), strings.Join(takes, " or "))
+}
+
+// ErrorKind implements errkind.Classified.
+func (e *FuncError) ErrorKind() errkind.Kind {
+	switch {
+	case e.Err != nil:
+		return cmp.Or(errkind.Of(e.Err), errkind.InvalidArgument)
+	case comparison[e.Fn]:
+		return errkind.TypeMismatch
+	}
+	return errkind.UndefinedFunction
 }
 
 // comparison are the operators whose signatures would tell a user nothing.

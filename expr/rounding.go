@@ -1,7 +1,6 @@
 package expr
 
 import (
-	"fmt"
 	"math"
 	"strconv"
 
@@ -9,6 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/decimal128"
 
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // roundingMode is a direction in which digits are dropped.
@@ -196,7 +196,7 @@ func (r roundingMode) decimals(c *kernelCall) (arrow.Array, error) {
 			v, ok = rescale(r.drop(v, int(drop)), scale-int(drop), c.t.Scale, c.t.Precision)
 		}
 		if !ok {
-			return v, fmt.Errorf("the rounded number does not fit %s", c.t)
+			return v, errkind.OutOfRange.Errorf("the rounded number does not fit %s", c.t)
 		}
 		return v, nil
 	})

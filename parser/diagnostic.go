@@ -9,6 +9,7 @@ import (
 
 	"github.com/alecthomas/participle/v2/lexer"
 
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/parser/ast"
 )
@@ -17,13 +18,17 @@ import (
 type Diagnostic struct {
 	Start, End lexer.Position // the words at fault, [Start, End)
 	Msg        string
-	Hint       string // what to do; may be empty
+	Hint       string       // what to do; may be empty
+	Kind       errkind.Kind // a syntax error if unknown
 }
 
 // Error is "file:line:column: message", without the source line.
 func (d *Diagnostic) Error() string {
 	return fmt.Sprintf("%s:%d:%d: %s", d.Start.Filename, d.Start.Line, d.Start.Column, d.Msg)
 }
+
+// ErrorKind implements errkind.Classified.
+func (d *Diagnostic) ErrorKind() errkind.Kind { return cmp.Or(d.Kind, errkind.Syntax) }
 
 func diagAt(start, end lexer.Position, msg, hint string) *Diagnostic {
 	return &Diagnostic{Start: start, End: end, Msg: msg, Hint: hint}
@@ -61,6 +66,14 @@ func (d *Diagnostics) Error() string {
 		fmt.Fprintf(&sb, "\nand %d more errors", more)
 	}
 	return sb.String()
+}
+
+// ErrorKind returns the kind of the first error.
+func (d *Diagnostics) ErrorKind() errkind.Kind {
+	if len(d.List) == 0 {
+		return errkind.Syntax
+	}
+	return d.List[0].ErrorKind()
 }
 
 // Err returns d, or nil when it is empty. An error that was found twice, as where an expression stands for several, stays once.

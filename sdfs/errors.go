@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"syscall"
 
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/sdfs/block"
 	"github.com/rainsql/rainsql/sdfs/namespace"
 	"github.com/rainsql/rainsql/sdfs/wal"
@@ -18,16 +19,16 @@ var (
 	ErrName     = namespace.ErrName     // not a name for a file
 
 	// ErrNoSpace means that the disk is full. Reads and Remove still work.
-	ErrNoSpace = errors.New("the disk of the file store is full: remove files (rainsql fs rm NAME) or make room on it, then try again")
+	ErrNoSpace = errkind.DiskFull.New("the disk of the file store is full: remove files (rainsql fs rm NAME) or make room on it, then try again")
 	// ErrBackup means that the store is a backup.
-	ErrBackup = errors.New("the folder is a backup, which only 'rainsql backup' changes; 'rainsql restore' copies its files into another store")
+	ErrBackup = errkind.Denied.New("the folder is a backup, which only 'rainsql backup' changes; 'rainsql restore' copies its files into another store")
 	// ErrReadOnly means that writing to the disk failed in a way that leaves its content unknown.
 	// Reads go on; reopening the store finds out.
-	ErrReadOnly = errors.New("the file store takes no more changes after a disk error; reopen it (restart the process)")
+	ErrReadOnly = errkind.Storage.New("the file store takes no more changes after a disk error; reopen it (restart the process)")
 	// ErrUnknown means that the caller stopped waiting: the change may or may not take effect.
-	ErrUnknown = errors.New("the change may still take effect")
+	ErrUnknown = errkind.OutcomeUnknown.New("the change may still take effect")
 	// ErrClosed means that the store, the file or the writer is closed.
-	ErrClosed = errors.New("closed")
+	ErrClosed = errkind.Unavailable.New("closed")
 )
 
 // CorruptError means that stored bytes are not those that were written; it names file, block,

@@ -1,6 +1,10 @@
 package sdfs
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/rainsql/rainsql/internal/errkind"
+)
 
 // Fault is something wrong with a store.
 type Fault struct {
@@ -25,6 +29,9 @@ func (f Fault) Error() string {
 	}
 	return text
 }
+
+// ErrorKind implements errkind.Classified.
+func (f Fault) ErrorKind() errkind.Kind { return errkind.Storage }
 
 func newLogFault(e *DamageError) Fault {
 	return Fault{Path: e.Path, Offset: e.Offset, Reason: e.Reason}

@@ -1379,7 +1379,8 @@ type JobOver struct {
 	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
 	Progress      *Progress              `protobuf:"bytes,3,opt,name=progress,proto3" json:"progress,omitempty"` // at the end
 	Meters        []*Meter               `protobuf:"bytes,4,rep,name=meters,proto3" json:"meters,omitempty"`
-	Tasks         []*TaskInfo            `protobuf:"bytes,5,rep,name=tasks,proto3" json:"tasks,omitempty"` // where it was to be measured
+	Tasks         []*TaskInfo            `protobuf:"bytes,5,rep,name=tasks,proto3" json:"tasks,omitempty"`                          // where it was to be measured
+	ErrorKind     string                 `protobuf:"bytes,6,opt,name=error_kind,json=errorKind,proto3" json:"error_kind,omitempty"` // see package errkind; "" if it is not known
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1447,6 +1448,13 @@ func (x *JobOver) GetTasks() []*TaskInfo {
 		return x.Tasks
 	}
 	return nil
+}
+
+func (x *JobOver) GetErrorKind() string {
+	if x != nil {
+		return x.ErrorKind
+	}
+	return ""
 }
 
 // Progress is what the tasks of a job have done.
@@ -2365,6 +2373,7 @@ type PartOver struct {
 	Progress      *Progress              `protobuf:"bytes,4,opt,name=progress,proto3" json:"progress,omitempty"`
 	Files         []*WrittenFile         `protobuf:"bytes,5,rep,name=files,proto3" json:"files,omitempty"`
 	Meters        []*Meter               `protobuf:"bytes,6,rep,name=meters,proto3" json:"meters,omitempty"`
+	ErrorKind     string                 `protobuf:"bytes,7,opt,name=error_kind,json=errorKind,proto3" json:"error_kind,omitempty"` // as in JobOver
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2439,6 +2448,13 @@ func (x *PartOver) GetMeters() []*Meter {
 		return x.Meters
 	}
 	return nil
+}
+
+func (x *PartOver) GetErrorKind() string {
+	if x != nil {
+		return x.ErrorKind
+	}
+	return ""
 }
 
 // WrittenFile is a file, or a piece of one, that a part wrote and no entry names yet.
@@ -3180,13 +3196,15 @@ const file_jobs_proto_rawDesc = "" +
 	"\tvalidated\x18\x04 \x01(\bR\tvalidated\"0\n" +
 	"\x04Rows\x12\x14\n" +
 	"\x05frame\x18\x01 \x01(\fR\x05frame\x12\x12\n" +
-	"\x04more\x18\x02 \x01(\bR\x04more\"\xda\x01\n" +
+	"\x04more\x18\x02 \x01(\bR\x04more\"\xf9\x01\n" +
 	"\aJobOver\x12\x16\n" +
 	"\x06status\x18\x01 \x01(\tR\x06status\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x128\n" +
 	"\bprogress\x18\x03 \x01(\v2\x1c.rainsql.cluster.v1.ProgressR\bprogress\x121\n" +
 	"\x06meters\x18\x04 \x03(\v2\x19.rainsql.cluster.v1.MeterR\x06meters\x122\n" +
-	"\x05tasks\x18\x05 \x03(\v2\x1c.rainsql.cluster.v1.TaskInfoR\x05tasks\"\xc3\x03\n" +
+	"\x05tasks\x18\x05 \x03(\v2\x1c.rainsql.cluster.v1.TaskInfoR\x05tasks\x12\x1d\n" +
+	"\n" +
+	"error_kind\x18\x06 \x01(\tR\terrorKind\"\xc3\x03\n" +
 	"\bProgress\x12\x14\n" +
 	"\x05bytes\x18\x01 \x01(\x03R\x05bytes\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x12\n" +
@@ -3249,14 +3267,16 @@ const file_jobs_proto_rawDesc = "" +
 	"\fPartResponse\x12:\n" +
 	"\bprogress\x18\x01 \x01(\v2\x1c.rainsql.cluster.v1.ProgressH\x00R\bprogress\x122\n" +
 	"\x04over\x18\x02 \x01(\v2\x1c.rainsql.cluster.v1.PartOverH\x00R\x04overB\x06\n" +
-	"\x04what\"\x89\x02\n" +
+	"\x04what\"\xa8\x02\n" +
 	"\bPartOver\x12-\n" +
 	"\x03end\x18\x01 \x01(\x0e2\x1b.rainsql.cluster.v1.PartEndR\x03end\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\x12\x12\n" +
 	"\x04peer\x18\x03 \x01(\fR\x04peer\x128\n" +
 	"\bprogress\x18\x04 \x01(\v2\x1c.rainsql.cluster.v1.ProgressR\bprogress\x125\n" +
 	"\x05files\x18\x05 \x03(\v2\x1f.rainsql.cluster.v1.WrittenFileR\x05files\x121\n" +
-	"\x06meters\x18\x06 \x03(\v2\x19.rainsql.cluster.v1.MeterR\x06meters\"\xd3\x01\n" +
+	"\x06meters\x18\x06 \x03(\v2\x19.rainsql.cluster.v1.MeterR\x06meters\x12\x1d\n" +
+	"\n" +
+	"error_kind\x18\a \x01(\tR\terrorKind\"\xd3\x01\n" +
 	"\vWrittenFile\x12\x14\n" +
 	"\x05entry\x18\x01 \x01(\fR\x05entry\x127\n" +
 	"\x06blocks\x18\x02 \x03(\v2\x1f.rainsql.cluster.v1.StagedBlockR\x06blocks\x12\x14\n" +

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/vfs"
 	"github.com/rainsql/rainsql/sdfs/block"
 	"github.com/rainsql/rainsql/sdfs/namespace"
@@ -55,13 +56,13 @@ type LocalStore struct {
 // Errors that errors.Is finds in those of block stores, here and on other servers.
 var (
 	// ErrFull means that a server's disk has no room for new blocks.
-	ErrFull = errors.New("the disk has no room for new blocks")
+	ErrFull = errkind.DiskFull.New("the disk has no room for new blocks")
 	// ErrNoCopy means that all servers were asked for a block, and none has a copy that is whole.
-	ErrNoCopy = errors.New("no server has a copy that is whole")
+	ErrNoCopy = errkind.Storage.New("no server has a copy that is whole")
 	// ErrNoAnswer means that none of those that answered has a copy that is whole, and others did not answer.
-	ErrNoAnswer = errors.New("servers that may have a copy do not answer")
+	ErrNoAnswer = errkind.Unavailable.New("servers that may have a copy do not answer")
 	// ErrTooFewCopies means that fewer servers than must have a block could store it.
-	ErrTooFewCopies = errors.New("too few servers could store a block")
+	ErrTooFewCopies = errkind.Unavailable.New("too few servers could store a block")
 )
 
 // MaxBlock is the most bytes of a block.

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -15,6 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/rainsql/rainsql/cluster/wire"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // callUntilAnswered calls one node after the other until one answers.
@@ -74,6 +73,9 @@ func (c *Client) callUntilAnswered(ctx context.Context, changes, unbounded bool,
 			case codes.PermissionDenied, codes.Unauthenticated:
 				denied = why // here: a node that lags does not know a new token yet
 			default:
+				if status.Code(err) == codes.InvalidArgument && !(changes && mayHaveTakenEffect) && !isClockAhead(err) {
+					return false, &rejectedError{why}
+				}
 				return end(ErrUnavailable, why)
 			}
 			if unbounded && c.isCutOff() {
@@ -99,6 +101,13 @@ func (c *Client) callUntilAnswered(ctx context.Context, changes, unbounded bool,
 		return end(ErrUnreachable, last)
 	}
 }
+
+// rejectedError is the answer to an invalid request. It matches ErrUnavailable, which promises that
+// nothing was changed.
+type rejectedError struct{ error }
+
+func (*rejectedError) Unwrap() error           { return ErrUnavailable }
+func (*rejectedError) ErrorKind() errkind.Kind { return errkind.InvalidArgument }
 
 // retryPause returns the wait before all nodes are asked once more: short for a few seconds, in which there should be a new leader.
 func retryPause(round int) time.Duration {
@@ -164,17 +173,4 @@ func (progressHandler) HandleRPC(ctx context.Context, event stats.RPCStats) {
 		t.answered.Store(true)
 		t.last.Store(time.Now().UnixNano())
 	}
-}
-
-// noConnection are the beginnings of gRPC's messages for failures to connect.
-var noConnection = []string{
-	`connection error: desc = "transport: Error while dialing`,
-	`connection error: desc = "transport: authentication handshake failed`,
-}
-
-// isLeaderUnreachable reports whether the node that was asked could not connect to the leader: it passes on gRPC's error.
-func isLeaderUnreachable(err error) bool {
-	return status.Code(err) == codes.Unavailable && slices.ContainsFunc(noConnection, func(begins string) bool {
-		return strings.HasPrefix(status.Convert(err).Message(), begins)
-	})
 }

@@ -14,25 +14,24 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/rainsql/rainsql/cluster/api"
-	"github.com/rainsql/rainsql/cluster/state"
 	"github.com/rainsql/rainsql/cluster/wire"
-	"github.com/rainsql/rainsql/sdfs/namespace"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // Errors that errors.Is finds in those of a client.
 var (
 	// ErrUnreachable means that no node answered.
-	ErrUnreachable = errors.New("the cluster cannot be reached")
+	ErrUnreachable = errkind.Unreachable.New("the cluster cannot be reached")
 	// ErrUnavailable means that nodes answered, but none could do it; nothing was changed.
-	ErrUnavailable = errors.New("the cluster cannot do it now")
+	ErrUnavailable = errkind.Unavailable.New("the cluster cannot do it now")
 	// ErrTooLarge means that the log does not take an entry of that size, now or later; nothing was changed.
-	ErrTooLarge = errors.New("the change is too large")
+	ErrTooLarge = errkind.InvalidArgument.New("the change is too large")
 	// ErrUnknown means that a change was sent and its result is not known: it may or may not take effect.
-	ErrUnknown = errors.New("the change may or may not have taken effect")
+	ErrUnknown = errkind.OutcomeUnknown.New("the change may or may not have taken effect")
 	// ErrClock is found beside ErrUnavailable if the leader refuses the time of the nodes that the client knows: by way of others it may work.
 	ErrClock = errors.New("by another node it may be done")
 	// ErrDenied means that the client may not do it.
-	ErrDenied = errors.New("not allowed")
+	ErrDenied = errkind.Denied.New("not allowed")
 )
 
 // Config names the nodes of a cluster, and identifies the client.
@@ -198,18 +197,4 @@ func (c *Client) moveToFront(addr string) {
 		return
 	}
 	c.addrs = append([]string{addr}, slices.Delete(slices.Clone(c.addrs), i, i+1)...)
-}
-
-// DecodeRefusal returns the refusal in a response, or nil.
-func DecodeRefusal(r *api.Refusal) error {
-	if r == nil {
-		return nil
-	}
-	reason := errors.New(r.GetReason())
-	for _, known := range slices.Concat(state.Reasons(), namespace.Reasons()) {
-		if known.Error() == r.GetReason() {
-			reason = known
-		}
-	}
-	return &state.Refusal{Reason: reason, Name: r.GetName(), Detail: r.GetDetail()}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -103,9 +102,6 @@ func (h *Change) Send(ctx context.Context, call func(context.Context, grpc.Clien
 	return o, err
 }
 
-// clockAhead is the text of coordinator.ErrClock, in the answer to a request whose time is too far ahead.
-const clockAhead = "the clock of who sent the request is too far ahead of the cluster's"
-
 // sendOnce sends the change with the cluster's time, as far as it is known. retry reports that only its time was refused: one of the two clocks was set
 // since, and the cluster's is asked for anew.
 func (h *Change) sendOnce(ctx context.Context, call func(context.Context, grpc.ClientConnInterface, Stamp) (*api.ProposeResponse, error)) (o Outcome, retry bool, err error) {
@@ -119,7 +115,7 @@ func (h *Change) sendOnce(ctx context.Context, call func(context.Context, grpc.C
 	ahead := false
 	maybe, err := c.callUntilAnswered(ctx, true, false, func(ctx context.Context, conn grpc.ClientConnInterface) (err error) {
 		resp, err = call(ctx, conn, Stamp{c.id, h.seq, h.at})
-		ahead = status.Code(err) == codes.InvalidArgument && strings.Contains(status.Convert(err).Message(), clockAhead)
+		ahead = isClockAhead(err)
 		return err
 	})
 	maybe = maybe || !fresh

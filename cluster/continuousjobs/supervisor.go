@@ -3,7 +3,6 @@ package continuousjobs
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 
 	"github.com/rainsql/rainsql/cluster/client"
 	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/sdfs"
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
@@ -251,7 +251,7 @@ func (l *loop) runRecovered(log *zap.Logger) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
 			log.Error("internal error", zap.Any("reason", v), zap.Stack("stack"))
-			err = fmt.Errorf("internal error: %v; this is a bug, please report it", v)
+			err = errkind.Internal.Errorf("internal error: %v; this is a bug, please report it", v)
 		}
 	}()
 	spec, cfg := l.job.Spec, l.s.cfg

@@ -15,6 +15,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/queryjobs"
 	"github.com/rainsql/rainsql/exec/exchange/frame"
 	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/planner/dag"
 )
 
 // A query cannot begin anew once its rows were handed out. So the first of them are held back until there are so many, or so much time has passed:
@@ -123,7 +124,7 @@ func (a *answerReader) handleMessage(ctx context.Context, m *api.RunResponse) (o
 }
 
 // errNotValidated ends a query whose server is of an earlier version.
-var errNotValidated = &replanError{"the server does not validate files that planning had in a cache"}
+var errNotValidated = &jobError{"the server does not validate files that planning had in a cache", dag.ErrChanged}
 
 // beginAttempt is called at the begin of an attempt. No rows of the one before were handed out.
 func (a *answerReader) beginAttempt() (err error) {

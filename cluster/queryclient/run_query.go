@@ -3,7 +3,6 @@ package queryclient
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -19,6 +18,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/queryjobs/report"
 	"github.com/rainsql/rainsql/cluster/state"
 	"github.com/rainsql/rainsql/exec/task"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
@@ -104,7 +104,7 @@ func (q *query) runOn(outer context.Context, conn grpc.ClientConnInterface) erro
 		return q.setResult(q.interruptedError(context.Cause(outer)))
 	}
 	if err != nil && q.rows > 0 && !q.settled {
-		return q.setResult(fmt.Errorf("%s; %d rows had been handed out already, so the query cannot begin anew by itself: run it again", status.Convert(err).Message(), q.rows))
+		return q.setResult(errkind.Unavailable.Errorf("%s; %d rows had been handed out already, so the query cannot begin anew by itself: run it again", status.Convert(err).Message(), q.rows))
 	}
 	return err
 }
@@ -177,13 +177,13 @@ func (q *query) handleEnd(m *api.JobOver) error {
 		_, _ = rand.Read(q.key[:]) // never fails
 		return status.Error(codes.Aborted, m.GetReason())
 	case m.GetStatus() == "cancelled", m.GetStatus() == queryjobs.StatusClientGone:
-		return q.setResult(fmt.Errorf("the job was cancelled: %s", m.GetReason()))
+		return q.setResult(errkind.Canceled.Errorf("the job was cancelled: %s", m.GetReason()))
 	case m.GetStatus() == queryjobs.StatusDenied:
-		return q.setResult(fmt.Errorf("%w%s", client.ErrDenied, strings.TrimPrefix(m.GetReason(), client.ErrDenied.Error())))
+		return q.setResult(&jobError{m.GetReason(), client.ErrDenied})
 	case m.GetStatus() == queryjobs.StatusFilesChanged && q.rows == 0:
-		return q.setResult(&replanError{m.GetReason()})
+		return q.setResult(&jobError{m.GetReason(), dag.ErrChanged})
 	}
-	return q.setResult(errors.New(m.GetReason()))
+	return q.setResult(errkind.Kind(m.GetErrorKind()).New(m.GetReason()))
 }
 
 // maxResubmissions bounds how often a query is submitted as a new job: the query may be what makes its servers crash.
@@ -209,11 +209,14 @@ func (q *query) hadNoEffect(status string) bool {
 	return status == queryjobs.StatusClientGone || status == queryjobs.StatusCannotRetry || status == queryjobs.StatusResultLost && len(q.graph.Targets()) == 0
 }
 
-// replanError is the error of a query that may be planned again.
-type replanError struct{ reason string }
+// jobError is the message of a server, with a cause that callers look for.
+type jobError struct {
+	reason string
+	cause  error
+}
 
-func (c *replanError) Error() string { return c.reason }
-func (c *replanError) Unwrap() error { return dag.ErrChanged }
+func (e *jobError) Error() string { return e.reason }
+func (e *jobError) Unwrap() error { return e.cause }
 
 // buildReport adds up what the servers have measured.
 func buildReport(g *dag.Graph, end *api.JobOver) *task.Report {

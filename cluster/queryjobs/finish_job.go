@@ -14,8 +14,8 @@ import (
 
 	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/client"
-	"github.com/rainsql/rainsql/cluster/schedule"
 	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/sdfs"
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
@@ -40,9 +40,6 @@ func (r *gatewayJob) detachedContext() (context.Context, context.CancelFunc) {
 	}
 }
 
-// rowsSentNote follows the error of a job that gets no further attempt.
-const rowsSentNote = "; rows had been handed out already, so the query cannot begin anew by itself: run it again"
-
 // finishAttempt puts the result of an attempt into the log, and tells the client if the job has ended.
 func (r *gatewayJob) finishAttempt(a *attempt, end *api.PartOver) error {
 	ctx, cancel := r.detachedContext()
@@ -54,10 +51,14 @@ func (r *gatewayJob) finishAttempt(a *attempt, end *api.PartOver) error {
 	if end.GetEnd() == api.PartEnd_DONE {
 		return r.completeJob(ctx, a)
 	}
+	r.failure = errkind.Kind(end.GetErrorKind())
 	a.filesChanged = end.GetEnd() == api.PartEnd_CHANGED
 	a.close() // before the check for rows that were handed out: what runs of the attempt might still hand out some
 	a.abandonResult()
 	if end.GetEnd() == api.PartEnd_SURROUNDINGS {
+		if !r.failure.IsServerFault() {
+			r.failure = errkind.Unavailable
+		}
 		switch cause := context.Cause(r.ctx); {
 		case cause != nil:
 			return cause
@@ -138,6 +139,7 @@ func (r *gatewayJob) completeJob(ctx context.Context, a *attempt) error {
 		}
 		e = state.Entry{Kind: state.JobEnd, Job: r.id, Attempt: a.job.Attempt, Outcome: state.Failed, Value: err.Error()}
 		a.filesChanged = errors.Is(err, namespace.ErrConflict) // as where two queries begin a file
+		r.failure = errkind.Of(err)
 		a.denied = errors.Is(err, client.ErrDenied)
 		if errors.Is(err, namespace.ErrLeaseEnded) { // of a server that did nothing for long
 			r.retryIfPossible(&e, a)
@@ -222,8 +224,11 @@ func (r *gatewayJob) sendDone(m *api.JobOver, a *attempt) error {
 
 func (r *gatewayJob) endMessage(j *state.Job, a *attempt) *api.JobOver {
 	m := &api.JobOver{Status: j.Status.String(), Reason: j.Reason}
-	if j.Status == state.Failed && strings.HasSuffix(j.Reason, rowsSentNote) {
-		m.Status = StatusCannotRetry
+	if j.Status == state.Failed {
+		m.ErrorKind = string(r.failure)
+	}
+	if failedAfterSendingRows(j) {
+		m.Status, m.ErrorKind = StatusCannotRetry, string(errkind.Unavailable)
 	}
 	if a != nil {
 		if j.Status == state.Done && r.continuous == 0 {
@@ -244,6 +249,7 @@ func (r *gatewayJob) endMessage(j *state.Job, a *attempt) *api.JobOver {
 	} else if endedForLackOfClient(j) {
 		m.Status = StatusClientGone
 	} else if j.Status == state.Done && r.graph.ReturnsRows() {
+		m.ErrorKind = string(errkind.OutcomeUnknown)
 		m.Status, m.Reason = StatusResultLost, "the query was done, and the server that had its rows is gone"
 		if list := r.graph.Targets(); len(list) > 0 { // a client that asks again may need to know
 			m.Reason += "; it has written " + strings.Join(list, ", ")
@@ -263,11 +269,6 @@ const (
 	StatusDenied       = "denied"  // it has failed: its user may not change one of the files that it wrote
 	StatusCannotRetry  = "spent"   // it has failed in its surroundings after rows were sent, and gets no further attempt: a client that has passed on none of them may submit it anew
 )
-
-// endedForLackOfClient reports whether a job was ended only because its client seemed to be gone.
-func endedForLackOfClient(j *state.Job) bool {
-	return j.Status == state.Cancelled && (j.Reason == errClientGone.Error() || j.Reason == schedule.ClientGoneReason)
-}
 
 // stopJob ends this gateway's work on a job that has not ended by itself.
 func (r *gatewayJob) stopJob(cause error) error {

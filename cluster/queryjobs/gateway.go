@@ -20,6 +20,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/queryjobs/resultqueue"
 	"github.com/rainsql/rainsql/cluster/state"
 	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
@@ -153,7 +154,8 @@ type gatewayJob struct {
 	validated   bool        // the files that its planning had in a cache are current
 
 	submittedAt time.Time
-	lastAttempt *attempt // that ran here; nil: none did yet
+	lastAttempt *attempt     // that ran here; nil: none did yet
+	failure     errkind.Kind // of that attempt
 }
 
 // Why a job ends before its time.
@@ -190,7 +192,7 @@ func (g *Gateway) Run(stream grpc.BidiStreamingServer[api.RunRequest, api.RunRes
 	planMemory := g.cfg.Governor.Memory().Reserve("plan")
 	defer planMemory.Release()
 	if err := planMemory.Grow(decodedGraphFactor * min(max(0, submit.GetRun().GetGraphBytes()), dag.MaxWireBytes)); err != nil {
-		return stream.Send(&api.RunResponse{What: &api.RunResponse_Over{Over: &api.JobOver{Status: state.Failed.String(), Reason: err.Error()}}})
+		return stream.Send(&api.RunResponse{What: &api.RunResponse_Over{Over: &api.JobOver{Status: state.Failed.String(), Reason: err.Error(), ErrorKind: string(errkind.Of(err))}}})
 	}
 	data, err := receiveEncodedGraph(submit.GetRun().GetGraphBytes(), func() ([]byte, error) {
 		m, err := stream.Recv()

@@ -23,6 +23,7 @@ import (
 	"github.com/rainsql/rainsql/exec/turns"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/vec/recycle"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
@@ -212,6 +213,9 @@ func (o timeLimitError) Error() string {
 	return fmt.Sprintf("the query ran longer than --query-time = %v, the most that a server gives one", time.Duration(o))
 }
 
+// ErrorKind implements errkind.Classified.
+func (o timeLimitError) ErrorKind() errkind.Kind { return errkind.TimeLimit }
+
 // watchAttempt ends the part when the log has another attempt for the job or, for an unlogged job,
 // when its gateway goes down.
 func (p *part) watchAttempt() {
@@ -228,9 +232,6 @@ func (p *part) watchAttempt() {
 		}
 	}
 }
-
-// gatewayGoneReason is matched in the reports of workers of release 993fb5a; see correctShutdownFailure.
-const gatewayGoneReason = "the server that runs the job is gone"
 
 // checkCurrent returns why the part is obsolete in state s. Only watchAttempt calls it.
 //

@@ -16,6 +16,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/exec/task"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
 )
@@ -37,7 +38,7 @@ func classifyPartError(err error) *api.PartOver {
 	if err == nil {
 		return &api.PartOver{}
 	}
-	over := &api.PartOver{End: api.PartEnd_QUERY, Reason: err.Error()}
+	over := &api.PartOver{End: api.PartEnd_QUERY, Reason: err.Error(), ErrorKind: string(errkind.Of(err))}
 	if len(over.GetReason()) > maxReasonBytes {
 		over.Reason = strings.ToValidUTF8(over.GetReason()[:maxReasonBytes], "") + "…"
 	}

@@ -4,26 +4,27 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
 // The reasons for which an entry is refused, beside those of package namespace. A refusal
 // changes nothing.
 var (
-	ErrNoNode   = errors.New("no such node in the cluster")
+	ErrNoNode   = errkind.NotFound.New("no such node in the cluster")
 	ErrNameUsed = errors.New("another node has this name")
 	ErrEvicted  = errors.New("the node has left the cluster for good: a new data directory makes it a new node")
 	ErrOutdated = errors.New("the node has been started anew since")
-	ErrStatus   = errors.New("not while the node is what it is")
+	ErrStatus   = errkind.Conflict.New("not while the node is what it is")
 	ErrCluster  = errors.New("it belongs to another cluster")
-	ErrNoToken  = errors.New("no such token")
-	ErrToken    = errors.New("there is a token of this name")
-	ErrNoJob    = errors.New("no such job in the cluster")
-	ErrJobOver  = errors.New("the job has ended")
+	ErrNoToken  = errkind.NotFound.New("no such token")
+	ErrToken    = errkind.AlreadyExists.New("there is a token of this name")
+	ErrNoJob    = errkind.NotFound.New("no such job in the cluster")
+	ErrJobOver  = errkind.Conflict.New("the job has ended")
 	ErrAttempt  = errors.New("another attempt of the job has taken its place")
-	ErrJobs     = errors.New("too many jobs wait or run")
-	ErrJobName  = errors.New("there is a continuous job of this name")
-	ErrJobSpec  = errors.New("this cannot be a continuous job")
+	ErrJobs     = errkind.Unavailable.New("too many jobs wait or run")
+	ErrJobName  = errkind.AlreadyExists.New("there is a continuous job of this name")
+	ErrJobSpec  = errkind.InvalidArgument.New("this cannot be a continuous job")
 	ErrStreams  = errors.New("too many continuous jobs")
 	ErrEntry    = namespace.ErrEntry
 	ErrStale    = namespace.ErrStale

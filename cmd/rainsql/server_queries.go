@@ -19,6 +19,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/server/console"
 	"github.com/rainsql/rainsql/server/flightsql"
 	"github.com/rainsql/rainsql/server/httpapi"
@@ -77,7 +78,7 @@ func (c *doorClient) close() error {
 	return err
 }
 
-var errStarting = errors.New("the server is starting: try again")
+var errStarting = errkind.Unavailable.New("the server is starting: try again")
 
 // IsLocalOnly implements session.Access. Without certificates there are no tokens.
 func (d *queryDoor) IsLocalOnly() bool { return d.flags.cfg.Certs == nil }

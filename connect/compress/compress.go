@@ -22,6 +22,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/scan"
 	"github.com/rainsql/rainsql/connect/write"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // The compressions, by the ending of a file's name.
@@ -87,7 +88,7 @@ func Reader(in io.Reader, kind string, goroutines int) (r io.Reader, stop func()
 		z, err := xz.ReaderConfig{DictCap: MaxWindow}.NewReader(bufio.NewReaderSize(in, 64<<10))
 		return z, func() {}, err
 	}
-	return nil, nil, fmt.Errorf("internal: unknown compression %q", kind)
+	return nil, nil, errkind.Internal.Errorf("internal: unknown compression %q", kind)
 }
 
 // compressedInput is a stream with the file under it.
@@ -210,7 +211,7 @@ func Create(out write.Output, kind string) (write.Output, error) {
 		}
 		return &packingWriter{out, z}, nil
 	}
-	return nil, fmt.Errorf("internal: unknown compression %q", kind)
+	return nil, errkind.Internal.Errorf("internal: unknown compression %q", kind)
 }
 
 type packingWriter struct {

@@ -8,12 +8,12 @@ package external
 import (
 	"context"
 	"crypto/x509"
-	"errors"
 	"io"
 	"net/netip"
 	"time"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // System describes the systems that addresses of some schemes lead to.
@@ -110,7 +110,7 @@ type File struct {
 }
 
 // ErrChanged is found by errors.Is in the error of a file that has another content than before.
-var ErrChanged = errors.New("it has changed since it was opened")
+var ErrChanged = errkind.Conflict.New("it has changed since it was opened")
 
 // TemporaryError is an error that may be gone after a while.
 type TemporaryError struct {
@@ -125,7 +125,7 @@ func (e *TemporaryError) Error() string { return e.Err.Error() }
 func (e *TemporaryError) Unwrap() error { return e.Err }
 
 // ErrNotAllowed is found by errors.Is in the error of an address that the operator of a server lets no query reach.
-var ErrNotAllowed = errors.New("queries of this cluster may not reach it")
+var ErrNotAllowed = errkind.Denied.New("queries of this cluster may not reach it")
 
 // Browser is a Client that completes addresses.
 type Browser interface {

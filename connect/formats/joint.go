@@ -2,13 +2,13 @@ package formats
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/write"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // ParallelWritePlace is a Place where several may write what appears as one.
@@ -53,7 +53,7 @@ func NewJoint(place ParallelWritePlace, path, display string, schema types.Schem
 		}}, nil
 	}
 	if !o.CanBeWrittenInPieces() || sharing != connect.BySplit && sharing != connect.ByTask {
-		return nil, fmt.Errorf("internal: a %s file written %s", k, sharing)
+		return nil, errkind.Internal.Errorf("internal: a %s file written %s", k, sharing)
 	}
 	p := write.Pieces{
 		Encoder: func() (write.Encoder, error) {

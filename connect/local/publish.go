@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
@@ -177,7 +178,7 @@ func (w *Writer) close() error {
 }
 
 // ErrOvertaken is found by errors.Is if a commit was refused, and nothing was written, because another process had changed the file.
-var ErrOvertaken = errors.New("another process has written the file")
+var ErrOvertaken = errkind.Conflict.New("another process has written the file")
 
 func (w *Writer) overtakenError(err error) error {
 	return &connect.Error{File: w.display, Msg: "was written by another process meanwhile", Hint: "run the query again", Err: errors.Join(ErrOvertaken, err)}

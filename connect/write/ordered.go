@@ -2,7 +2,6 @@ package write
 
 import (
 	"container/heap"
-	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -11,6 +10,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // maxWaitingText is how many bytes of text wait, of all tasks here, for what comes
@@ -73,7 +73,7 @@ func (o *orderedPieces) addText(task, split int, text []byte, splitEnded bool) e
 	defer o.mu.Unlock()
 	r := o.pending[split]
 	if at, ok := o.reached[task]; o.err == nil && (!ok || split < at || r != nil && r.task != task) {
-		o.err = fmt.Errorf("internal: task %d writes rows of split %d out of order", task, split)
+		o.err = errkind.Internal.Errorf("internal: task %d writes rows of split %d out of order", task, split)
 	}
 	if o.err != nil {
 		return o.err
@@ -295,7 +295,7 @@ func (o *orderedPieces) Commit() error {
 	err := o.err
 	o.mu.Unlock()
 	if err == nil && left > 0 {
-		err = fmt.Errorf("internal: a file of which %d pieces or tasks are left", left)
+		err = errkind.Internal.Errorf("internal: a file of which %d pieces or tasks are left", left)
 	}
 	if err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 	"github.com/rainsql/rainsql/connect/local"
 	"github.com/rainsql/rainsql/connect/partition"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/secrets"
 )
 
@@ -41,7 +42,7 @@ func newExternalUpsert(p ExternalPlace, u upsert) (connect.Sink, error) {
 	for _, name := range u.options.Key {
 		i, ok, _ := u.schema.Index(name)
 		if !ok {
-			return nil, fmt.Errorf("internal: the key column %q is not written to %s", name, secrets.Mask(u.path))
+			return nil, errkind.Internal.Errorf("internal: the key column %q is not written to %s", name, secrets.Mask(u.path))
 		}
 		s.keys = append(s.keys, i)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // MemoryPath begins the paths of tables that a continuous query keeps in this process.
@@ -115,7 +116,7 @@ func (m *MemoryTables) Open(path string) (connect.Source, error) {
 	defer m.mu.Unlock()
 	t := m.now[path]
 	if t == nil {
-		return nil, errors.New("internal: nothing was kept as " + strings.TrimPrefix(path, MemoryPath))
+		return nil, errkind.Internal.New("internal: nothing was kept as " + strings.TrimPrefix(path, MemoryPath))
 	}
 	return &memorySource{memoryTable: t, path: path}, nil
 }

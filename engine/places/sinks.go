@@ -9,6 +9,7 @@ import (
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/connect/partition"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // CheckTarget checks that a path of a place can be written as asked, and completes the options. columns is nil where they are not known.
@@ -113,7 +114,7 @@ func newSink(p Place, path string, schema types.Schema, o connect.Options) (conn
 func newJoint(p Place, path string, schema types.Schema, o connect.Options, sharing connect.Sharing, tasks []int) (connect.JointTarget, error) {
 	d, ok := p.(formats.ParallelWritePlace)
 	if !ok {
-		return nil, fmt.Errorf("internal: %s is written by several tasks", path)
+		return nil, errkind.Internal.Errorf("internal: %s is written by several tasks", path)
 	}
 	return formats.NewJoint(d, path, path, schema, o, sharing, tasks)
 }

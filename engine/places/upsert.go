@@ -12,6 +12,7 @@ import (
 	"github.com/rainsql/rainsql/connect/local"
 	"github.com/rainsql/rainsql/connect/partition"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // An upsert rewrites every file of its table, on condition that the file is still as the query read
@@ -47,7 +48,7 @@ func newUpsertSink(p Place, path string, schema types.Schema, o connect.Options)
 	case Local:
 		return newLocalUpsert(in, u)
 	}
-	return nil, fmt.Errorf("internal: %s does not support upserts", path)
+	return nil, errkind.Internal.Errorf("internal: %s does not support upserts", path)
 }
 
 // upsert describes the target of a query with the option key.

@@ -2,7 +2,6 @@ package places
 
 import (
 	"errors"
-	"fmt"
 	"io/fs"
 	"maps"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/connect/multi"
 	"github.com/rainsql/rainsql/connect/scan"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
@@ -102,7 +102,7 @@ func (v *Versions) Inputs(paths []string) ([]dag.Input, error) {
 		for _, name := range names {
 			f, ok := v.files[name]
 			if !ok {
-				return nil, fmt.Errorf("internal: %s is read, and planning has not looked at %s", path, name)
+				return nil, errkind.Internal.Errorf("internal: %s is read, and planning has not looked at %s", path, name)
 			}
 			in.Files = append(in.Files, f)
 		}

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/human"
 )
 
@@ -179,10 +180,6 @@ type ExhaustedError struct {
 	All      bool // or that for all of them together
 }
 
-// ServerExhaustedPrefix starts the message of an ExhaustedError with All. It identifies that error
-// after it has passed through a cluster's log, which stores only the message.
-const ServerExhaustedPrefix = "the server is out of memory"
-
 // Error has advice for the user.
 func (e *ExhaustedError) Error() string {
 	limit, holds, reduce := human.Bytes(e.Limit), human.Bytes(e.Holds), "filter earlier"
@@ -191,17 +188,25 @@ func (e *ExhaustedError) Error() string {
 	}
 	switch {
 	case e.All && e.Holds > e.Limit:
-		return fmt.Sprintf("%s (--memory = %s), and this query's %s alone needs %s; %s, or start the server with more --memory",
-			ServerExhaustedPrefix, limit, e.Operator, holds, reduce)
+		return fmt.Sprintf("the server is out of memory (--memory = %s), and this query's %s alone needs %s; %s, or start the server with more --memory",
+			limit, e.Operator, holds, reduce)
 	case e.All:
-		return fmt.Sprintf("%s (--memory = %s), and this query's %s needs %s; retry when other queries have finished",
-			ServerExhaustedPrefix, limit, e.Operator, holds)
+		return fmt.Sprintf("the server is out of memory (--memory = %s), and this query's %s needs %s; retry when other queries have finished",
+			limit, e.Operator, holds)
 	case e.Most:
 		return fmt.Sprintf("the query needs more than memory_limit = %s, the most that a server gives one: its %s holds %s; "+
 			"%s, or have the server started with more --query-memory", limit, e.Operator, holds, reduce)
 	}
 	return fmt.Sprintf("the query needs more than memory_limit = %s: its %s holds %s; raise it with SET memory_limit, or %s",
 		limit, e.Operator, holds, reduce)
+}
+
+// ErrorKind implements errkind.Classified.
+func (e *ExhaustedError) ErrorKind() errkind.Kind {
+	if e.All {
+		return errkind.OutOfMemory
+	}
+	return errkind.MemoryLimit
 }
 
 // Hold implements vec.Budget.

@@ -18,6 +18,7 @@ import (
 	"github.com/rainsql/rainsql/exec/turns"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/listing"
 	"github.com/rainsql/rainsql/planner/dag"
 )
@@ -223,6 +224,9 @@ type InternalError struct {
 func (e *InternalError) Error() string {
 	return "internal error: " + e.Reason + "; this is a bug, please report it with the query"
 }
+
+// ErrorKind implements errkind.Classified.
+func (e *InternalError) ErrorKind() errkind.Kind { return errkind.Internal }
 
 func (p *asyncLeaf) next(ctx context.Context) (exchange.Message, error) {
 	if len(p.ch) == 0 {

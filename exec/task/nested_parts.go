@@ -2,7 +2,6 @@ package task
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // withPartColumns returns a source that can make the parts of columns that a scan asks for. Planning asks those for parts whose format
@@ -30,7 +30,7 @@ func (p partSource) Open(ctx context.Context, s connect.Split, scan connect.Scan
 	scan.Columns = make([]connect.Column, len(asked))
 	for i, c := range asked {
 		if c.Path != nil || c.Type != nil && !c.Type.IsNested() {
-			return nil, fmt.Errorf("internal: the source has no parts of column %d", c.Index)
+			return nil, errkind.Internal.Errorf("internal: the source has no parts of column %d", c.Index)
 		}
 		scan.Columns[i] = connect.Column{Index: c.Index, Pseudo: c.Pseudo}
 	}

@@ -3,7 +3,6 @@ package task
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"slices"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/rainsql/rainsql/exec/turns"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
@@ -209,7 +209,7 @@ func (r *execution) buildOperator(ctx context.Context, n *opNode, st *dag.Stage,
 	case *dag.Result:
 		n.op, n.last = operators.NewResultSink(s.Columns, withRowLimit(r.rt.Result, r.rt.RowLimit)), true
 	default:
-		return fmt.Errorf("internal: no operator for %T", s)
+		return errkind.Internal.Errorf("internal: no operator for %T", s)
 	}
 	return nil
 }

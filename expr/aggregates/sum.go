@@ -1,14 +1,13 @@
 package aggregates
 
 import (
-	"fmt"
-
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/decimal128"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // sumStates is the state of a sum: 128 bits as a DECIMAL of the values' scale,
@@ -35,7 +34,7 @@ func newSum(c *Call, mem memory.Allocator) (Accumulator, error) {
 	case types.Decimal:
 		return newExactSums(c, mem, false, func(s *exactSums) (arrow.Array, error) {
 			if !s.isDecimal() {
-				return nil, fmt.Errorf("sum: the result does not fit %s: CAST the values to FLOAT", c.T)
+				return nil, errkind.OutOfRange.Errorf("sum: the result does not fit %s: CAST the values to FLOAT", c.T)
 			}
 			return eachGroup(mem, c.T, s.groups, func(g int) (decimal128.Num, bool) { return s.num(g), s.has(g) }), nil
 		}), nil
@@ -43,7 +42,7 @@ func newSum(c *Call, mem memory.Allocator) (Accumulator, error) {
 	return newExactSums(c, mem, false, func(s *exactSums) (arrow.Array, error) {
 		for g, high := range s.high.V {
 			if high != 0 {
-				return nil, fmt.Errorf("sum: %s does not fit INT (64 bits): CAST the values to DECIMAL or FLOAT", s.num(g).BigInt())
+				return nil, errkind.OutOfRange.Errorf("sum: %s does not fit INT (64 bits): CAST the values to DECIMAL or FLOAT", s.num(g).BigInt())
 			}
 		}
 		return eachGroup(mem, c.T, s.groups, func(g int) (int64, bool) { return s.low.V[g], s.has(g) }), nil

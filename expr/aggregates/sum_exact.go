@@ -1,7 +1,6 @@
 package aggregates
 
 import (
-	"errors"
 	"fmt"
 	"math"
 
@@ -11,6 +10,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // exactSums adds INTs and DECIMALs in 128 bits. The sum of group g is high[g]·2⁶⁴ + low[g]. Nearly all sums fit low, and high is made with the
@@ -24,7 +24,7 @@ type exactSums struct {
 	result func(s *exactSums) (arrow.Array, error)
 }
 
-var errSum = errors.New("the sum does not fit 128 bits: CAST the values to FLOAT")
+var errSum = errkind.OutOfRange.New("the sum does not fit 128 bits: CAST the values to FLOAT")
 
 func newExactSums(c *Call, mem memory.Allocator, counted bool, result func(s *exactSums) (arrow.Array, error)) *exactSums {
 	return &exactSums{sum: sumStates(c)[0], valueTally: valueTally{mem: mem, counted: counted}, result: result}

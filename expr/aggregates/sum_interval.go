@@ -1,13 +1,12 @@
 package aggregates
 
 import (
-	"fmt"
-
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // intervalSum adds INTERVALs part by part, in wide fields: a month is no fixed number of days, nor a day of hours.
@@ -83,7 +82,7 @@ func newIntervalSums(c *Call, mem memory.Allocator, mean bool) Accumulator {
 		})
 		if over {
 			out.Release()
-			return nil, fmt.Errorf("%s: the result does not fit INTERVAL", c.Fn)
+			return nil, errkind.OutOfRange.Errorf("%s: the result does not fit INTERVAL", c.Fn)
 		}
 		return out, nil
 	}

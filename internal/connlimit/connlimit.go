@@ -13,6 +13,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // Limits are the most connections that a listener has open. Both must be positive.
@@ -31,7 +33,7 @@ func ForProcess(memory int64) Limits {
 }
 
 // ErrTooMany is found by errors.Is in the error of MarkAuthenticated.
-var ErrTooMany = errors.New("too many connections")
+var ErrTooMany = errkind.TooManyConnections.New("too many connections")
 
 const (
 	// gracePeriod is how long a pending connection is safe from being closed for a newer one.

@@ -11,6 +11,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/listing"
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
@@ -288,11 +289,23 @@ func (a *Analyzer) Err() error { return a.diags.Err() }
 // diagnosticBytes estimates the memory of an error without its strings.
 const diagnosticBytes = 512
 
-// errorf reports an error at a node. Inside a LET's use it is not reported
-// again: the LET itself was checked where it stands.
+// errorf reports an error at a node. If one of args is an error, the report has its kind.
 func (a *Analyzer) errorf(n ast.Node, hint, format string, args ...any) {
+	kind := errkind.Unknown
+	for _, arg := range args {
+		if cause, ok := arg.(error); ok {
+			kind = errkind.Of(cause)
+		}
+	}
+	a.report(kind, n, hint, format, args...)
+}
+
+// report is errorf with an explicit kind. Errors inside a LET are reported where it is defined, and
+// not again where it is used.
+func (a *Analyzer) report(kind errkind.Kind, n ast.Node, hint, format string, args ...any) {
 	if a.inLet == 0 {
 		d := parser.At(n, hint, format, args...)
+		d.Kind = kind
 		a.reserve(diagnosticBytes + int64(len(d.Msg)+len(d.Hint)))
 		a.diags.List = append(a.diags.List, d)
 	}
@@ -310,7 +323,7 @@ func (a *Analyzer) hasManyErrors() bool { return len(a.diags.List) >= parser.Max
 
 // reportUnsupported refuses syntax that the engine does not run yet.
 func (a *Analyzer) reportUnsupported(n ast.Node, what string) {
-	a.errorf(n, "", "%s is not supported yet", what)
+	a.report(errkind.Unsupported, n, "", "%s is not supported yet", what)
 }
 
 func (a *Analyzer) newColumn(name string, t types.Type) logical.Column {

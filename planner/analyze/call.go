@@ -9,6 +9,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
@@ -60,7 +61,7 @@ func (b *exprBinder) reportCallError(n ast.Expr, args []ast.Expr, err error) {
 	if fe.Fn == "+" && len(args) == 2 && !slices.ContainsFunc(fe.Args, func(t types.Type) bool { return t.Kind != types.String }) {
 		hint = fmt.Sprintf("to join text write %s || %s", b.a.nodeText(args[0]), b.a.nodeText(args[1]))
 	}
-	b.a.errorf(at, hint, "%s", msg)
+	b.a.report(errkind.Of(err), at, hint, "%s", msg)
 }
 
 // numberHint returns a hint about the text at args[i] where fn takes a number.

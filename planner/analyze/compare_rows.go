@@ -3,6 +3,7 @@ package analyze
 import (
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -19,7 +20,7 @@ func rowItems(e ast.Expr) []ast.Expr {
 func (b *exprBinder) expandRowComparison(e *ast.Binary) ast.Expr {
 	x, y := rowItems(e.X), rowItems(e.Y)
 	if len(x) != len(y) {
-		b.a.errorf(e, "", "rows of %d and %d values cannot be compared", max(len(x), 1), max(len(y), 1))
+		b.a.report(errkind.TypeMismatch, e, "", "rows of %d and %d values cannot be compared", max(len(x), 1), max(len(y), 1))
 		return nil
 	}
 	pair := func(op string, i int) ast.Expr {
@@ -39,7 +40,7 @@ func (b *exprBinder) expandRowComparison(e *ast.Binary) ast.Expr {
 		case "<", "<=", ">", ">=": // the first that differs decides
 			out = join("OR", pair(e.Op[:1], i), join("AND", pair("=", i), out))
 		default:
-			b.a.errorf(e, "", "%s does not take rows", e.Op)
+			b.a.report(errkind.UndefinedFunction, e, "", "%s does not take rows", e.Op)
 			return nil
 		}
 	}
@@ -83,7 +84,7 @@ func (b *exprBinder) bindRowInSubquery(e *ast.In) expr.Expr {
 		for i, x := range row {
 			common, ok := types.ComparisonType(x.Type(), cols[i].col.Type)
 			if !ok {
-				b.a.errorf(e, "CAST one of them", "%s cannot be compared with %s of the query", x.Type(), cols[i].col.Type)
+				b.a.report(errkind.TypeMismatch, e, "CAST one of them", "%s cannot be compared with %s of the query", x.Type(), cols[i].col.Type)
 				return nil
 			}
 			left, right := mustCast(x, common), mustCast(cols[i].col.Ref(), common)

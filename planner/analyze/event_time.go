@@ -28,20 +28,20 @@ func (a *Analyzer) bindEventTime(ev *ast.EventTime, t *boundTable) {
 		a.errorf(ev, "write it before AGGREGATE", "EVENT TIME is the time of the rows of a source, and these are results")
 		return
 	}
-	e, msg, hint := t.scope.find("", ev.Column.Text)
-	if msg != "" {
-		a.errorf(ev.Column, hint, "%s", msg)
+	e, hint, err := t.scope.find("", ev.Column.Text)
+	if err != nil {
+		a.errorf(ev.Column, hint, "%s", err)
 	}
-	read := e.col
-	if msg == "" && !e.poison {
-		if e, msg = a.convertToTimestamp(t, ev, e); msg != "" { // so that windows of it are not reported, too
+	read, ok := e.col, err == nil && !e.poison
+	if ok {
+		if e, ok = a.convertToTimestamp(t, ev, e); !ok { // so that windows of it are not reported, too
 			t.scope = t.scope.clone()
 			for i := range t.scope.entries {
 				t.scope.entries[i].poison = t.scope.entries[i].poison || t.scope.entries[i].col.ID == e.col.ID
 			}
 		}
 	}
-	if msg == "" && !e.poison && t.flow.kind == endless {
+	if ok && t.flow.kind == endless {
 		a.addClock(t, ev, e, read)
 		return
 	}
@@ -69,7 +69,7 @@ func (a *Analyzer) bindDeferredEventTime(l deferredEventTime, t *boundTable) {
 		return
 	}
 	name := l.event.Column.Text
-	if e, msg := t.scope.lookup("", name); msg == "" && !e.poison && e.col.Type.IsTemporal() && t.flow.kind == endless && t.flow.event == 0 {
+	if e, err := t.scope.lookup("", name); err == nil && !e.poison && e.col.Type.IsTemporal() && t.flow.kind == endless && t.flow.event == 0 {
 		a.bindEventTime(l.event, t)
 		a.noticeImpliedTime(name, "EVENT TIME "+name+" WATERMARK 5s")
 	}
@@ -101,7 +101,7 @@ func impliedEventTime(verbs []ast.Verb) *ast.EventTime {
 // name means this.
 func (a *Analyzer) verbMakingTime(l deferredEventTime, t *boundTable, verbs []ast.Verb) (maker ast.Verb) {
 	name := l.event.Column.Text
-	if e, msg := t.scope.lookup("", name); !l.implied && msg == "" && (e.poison || e.col.Type.HasClock()) {
+	if e, err := t.scope.lookup("", name); !l.implied && err == nil && (e.poison || e.col.Type.HasClock()) {
 		return nil
 	}
 	for _, v := range verbs {
@@ -212,14 +212,14 @@ func canBeTime(s string) bool {
 }
 
 // convertToTimestamp makes the column of EVENT TIME a TIMESTAMP. A number counts from 1970 on, in the unit that its size tells.
-func (a *Analyzer) convertToTimestamp(t *boundTable, ev *ast.EventTime, e scopeEntry) (scopeEntry, string) {
+func (a *Analyzer) convertToTimestamp(t *boundTable, ev *ast.EventTime, e scopeEntry) (_ scopeEntry, ok bool) {
 	if !e.col.Type.HasClock() && !a.checkCanBeTime(t, ev, e) {
-		return e, "it is no time"
+		return e, false
 	}
 	var x expr.Expr
 	switch from, is := e.col.Ref(), e.col.Type; {
 	case is.Kind == types.Timestamp:
-		return e, ""
+		return e, true
 	case is.IsTemporal():
 		x = mustCast(from, types.TIMESTAMP)
 	case is.IsInt():
@@ -229,9 +229,8 @@ func (a *Analyzer) convertToTimestamp(t *boundTable, ev *ast.EventTime, e scopeE
 	case is.Kind == types.String:
 		x = expr.MustCall("coalesce", tryCast(from, types.TIMESTAMP), timestampFromEpoch(tryCast(from, types.FLOAT)))
 	default:
-		msg := "EVENT TIME needs a time"
-		a.errorf(ev.Column, "name a column that is a TIMESTAMP, a text or a number", msg+", and %q is %s", e.name, e.col.Type)
-		return e, msg
+		a.errorf(ev.Column, "name a column that is a TIMESTAMP, a text or a number", "EVENT TIME needs a time, and %q is %s", e.name, e.col.Type)
+		return e, false
 	}
 	made := e
 	made.col = a.newColumn(e.name, types.TIMESTAMP)
@@ -242,7 +241,7 @@ func (a *Analyzer) convertToTimestamp(t *boundTable, ev *ast.EventTime, e scopeE
 			t.scope.entries[i].col = made.col
 		}
 	}
-	return made, ""
+	return made, true
 }
 
 // addClock has the rows of a stream noted by event time. A row is waited for until a later one by more than WATERMARK has come. LATE INTO gets the column of which
@@ -315,8 +314,8 @@ func (a *Analyzer) useWindowTime(t *boundTable, at ast.Expr, x expr.Expr) expr.E
 	}
 	start, end := at.Extent()
 	ev := &ast.EventTime{Span: ast.Span{Pos: start, EndPos: end}, Column: &ast.Name{Text: text}}
-	e, msg := a.convertToTimestamp(t, ev, e)
-	if msg != "" {
+	e, ok := a.convertToTimestamp(t, ev, e)
+	if !ok {
 		return nil
 	}
 	a.addClock(t, ev, e, e.col)

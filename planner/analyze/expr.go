@@ -6,6 +6,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/suggest"
 	"github.com/rainsql/rainsql/parser/ast"
 )
@@ -43,7 +44,7 @@ func (b *exprBinder) bindAll(list []ast.Expr) (out []expr.Expr, ok bool) {
 func (b *exprBinder) bindCondition(e ast.Expr, where string) expr.Expr {
 	x := b.bind(e)
 	if x != nil && x.Type().Kind != types.Bool && x.Type().Kind != types.Null {
-		b.a.errorf(e, "compare it with something", "%s needs a condition, and this is %s", where, x.Type())
+		b.a.report(errkind.TypeMismatch, e, "compare it with something", "%s needs a condition, and this is %s", where, x.Type())
 		return nil
 	}
 	return x
@@ -134,8 +135,8 @@ func (b *exprBinder) bindNode(e ast.Expr) expr.Expr {
 }
 
 func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Expr {
-	e, msg := b.scope.lookup(table, name.Text)
-	if msg != "" && b.scope.names != nil {
+	e, err := b.scope.lookup(table, name.Text)
+	if err != nil && b.scope.names != nil {
 		if table == "" {
 			if x, ok := b.bindAlias(name.Text); ok {
 				return x
@@ -145,7 +146,7 @@ func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Ex
 			return nil
 		}
 	}
-	if msg != "" {
+	if err != nil {
 		if col, ok := b.a.useOuterColumn(table, name.Text); ok {
 			return col.Ref()
 		}
@@ -156,17 +157,17 @@ func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Ex
 			return b.bind(&ast.Call{Span: name.Span, Name: name, Brackets: name.Span})
 		}
 		if found, ok := b.scope.findSynonym(table, name.Text); ok {
-			e, msg = found, ""
+			e, err = found, nil
 		}
 	}
 	switch {
-	case msg != "" && (b.a.assumeColumn(b.scope, table, name.Text) || len(b.scope.entries) > 0 && b.a.rebindWithKey(name.Text)):
+	case err != nil && (b.a.assumeColumn(b.scope, table, name.Text) || len(b.scope.entries) > 0 && b.a.rebindWithKey(name.Text)):
 		return nil
-	case msg != "" && (b.a.inLet > 0 || b.a.hasManyErrors()):
-		b.a.errorf(n, "", "%s", msg)
+	case err != nil && (b.a.inLet > 0 || b.a.hasManyErrors()):
+		b.a.errorf(n, "", "%s", err)
 		return nil
-	case msg != "":
-		_, _, hint := b.scope.find(table, name.Text)
+	case err != nil:
+		_, hint, _ := b.scope.find(table, name.Text)
 		if near := b.a.quotingHint(n, b.scope); near != "" && !name.Quoted {
 			hint = near
 		} else if table == "" && !name.Quoted && expr.IsFunction(strings.ToLower(name.Text)) && !strings.HasPrefix(hint, "did you mean") {
@@ -176,7 +177,7 @@ func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Ex
 		} else if name.Quoted && !strings.HasPrefix(hint, "did you mean") {
 			hint = "text is written in single quotes: '" + name.Text + "'"
 		}
-		b.a.errorf(n, hint, "%s", msg)
+		b.a.errorf(n, hint, "%s", err)
 		return nil
 	case e.poison:
 		return nil
@@ -200,7 +201,7 @@ func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 		return b.bindColumn(e, t.Name.Text, e.Name)
 	}
 	if ok {
-		if _, msg := b.scope.lookup("", t.Name.Text); msg != "" && !b.a.hasOuterColumn("", t.Name.Text) {
+		if _, err := b.scope.lookup("", t.Name.Text); err != nil && !b.a.hasOuterColumn("", t.Name.Text) {
 			if b.a.assumeColumn(b.scope, "", t.Name.Text) {
 				return nil
 			}
@@ -208,7 +209,7 @@ func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 			if hint == "" {
 				hint = b.tableHint(t.Name.Text)
 			}
-			b.a.errorf(t, hint, "no table or column %q", t.Name.Text)
+			b.a.report(errkind.UndefinedColumn, t, hint, "no table or column %q", t.Name.Text)
 			return nil
 		}
 	}
@@ -231,11 +232,11 @@ func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 
 // isStructField tells whether t.a is a field: there is a table t without a column a, and a column t with fields.
 func (b *exprBinder) isStructField(name, field string) bool {
-	if _, missing := b.scope.lookup(name, field); missing == "" {
+	if _, missing := b.scope.lookup(name, field); missing == nil {
 		return false
 	}
 	e, missing := b.scope.lookup("", name)
-	return missing == "" && !e.poison && (e.col.Type.Kind == types.Json || expr.HasField(e.col.Type, field))
+	return missing == nil && !e.poison && (e.col.Type.Kind == types.Json || expr.HasField(e.col.Type, field))
 }
 
 func (b *exprBinder) tableHint(name string) string {
@@ -266,7 +267,7 @@ func (b *exprBinder) bindUnary(e *ast.Unary) expr.Expr {
 	}
 	x := b.bind(e.X)
 	if x != nil && !x.Type().IsNumeric() && x.Type().Kind != types.Null {
-		b.a.errorf(e, "", "+ does not take %s", x.Type())
+		b.a.report(errkind.UndefinedFunction, e, "", "+ does not take %s", x.Type())
 		return nil
 	}
 	return x

@@ -6,6 +6,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -113,7 +114,7 @@ func (a *Analyzer) checkJoinOfStream(t, right *boundTable, v *ast.Join, kind str
 	switch {
 	case right.scope.poison || t.scope.poison:
 	case right.flow.kind != bounded && t.flow.kind != bounded:
-		a.errorf(v, "join each with a table, or write one into a file first", "a join of two sources that are followed is not supported yet")
+		a.report(errkind.Unsupported, v, "join each with a table, or write one into a file first", "a join of two sources that are followed is not supported yet")
 		return false
 	case right.flow.kind != bounded:
 		a.errorf(v, "begin with the source that is followed, and JOIN the table", "a table cannot be joined with a source that is followed")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -75,8 +76,8 @@ func (a *Analyzer) itemName(it *ast.Item) string {
 
 // fieldsAsScope gives the fields of a column, as if that were a table, and what each is; nil if there is no such column.
 func (a *Analyzer) fieldsAsScope(in *scope, name string) (*scope, map[int]expr.Expr) {
-	e, msg := in.lookup("", name)
-	if msg != "" || e.poison || e.col.Type.Kind != types.Struct {
+	e, err := in.lookup("", name)
+	if err != nil || e.poison || e.col.Type.Kind != types.Struct {
 		return nil, nil
 	}
 	out, made := &scope{}, map[int]expr.Expr{}
@@ -98,14 +99,14 @@ func (a *Analyzer) bindStar(t *boundTable, st *ast.Star) (entries []scopeEntry, 
 		if s, made = a.fieldsAsScope(t.scope, st.Table.Text); s == nil {
 			e, missing := t.scope.lookup("", st.Table.Text)
 			switch {
-			case missing == "" && e.poison:
+			case missing == nil && e.poison:
 				t.scope.poison = true // any name may be one of its fields
 				return nil, nil
-			case missing == "":
+			case missing == nil:
 				a.errorf(st.Table, "", "%q is %s, which has no fields to list", st.Table.Text, e.col.Type)
 				return nil, nil
 			}
-			a.errorf(st.Table, t.scope.nearestNameHint("", st.Table.Text), "no table or STRUCT %q here", st.Table.Text)
+			a.report(errkind.NotFound, st.Table, t.scope.nearestNameHint("", st.Table.Text), "no table or STRUCT %q here", st.Table.Text)
 			return nil, nil
 		}
 	}
@@ -146,12 +147,12 @@ func (a *Analyzer) bindStar(t *boundTable, st *ast.Star) (entries []scopeEntry, 
 	}
 	for _, n := range st.Except {
 		if !used[strings.ToLower(n.Text)] && !s.isOfGroupedRows(n.Text) {
-			a.errorf(n, s.nearestNameHint("", n.Text), "%s", s.missingColumnMessage("", n.Text))
+			a.report(errkind.UndefinedColumn, n, s.nearestNameHint("", n.Text), "%s", s.missingColumnMessage("", n.Text))
 		}
 	}
 	for _, r := range st.Replace {
 		if !used[strings.ToLower(r.Name.Text)] {
-			a.errorf(r.Name, s.nearestNameHint("", r.Name.Text), "%s", s.missingColumnMessage("", r.Name.Text))
+			a.report(errkind.UndefinedColumn, r.Name, s.nearestNameHint("", r.Name.Text), "%s", s.missingColumnMessage("", r.Name.Text))
 		}
 	}
 	return entries, items
@@ -197,12 +198,12 @@ func (a *Analyzer) findColumnPosition(s *scope, c *ast.Column) (int, bool) {
 	if c.Table == nil {
 		return a.findNamePosition(s, c.Name, "")
 	}
-	e, msg, hint := s.find(c.Table.Text, c.Name.Text)
-	if msg != "" {
+	e, hint, err := s.find(c.Table.Text, c.Name.Text)
+	if err != nil {
 		if a.assumeColumn(s, c.Table.Text, c.Name.Text) {
 			return 0, false
 		}
-		a.errorf(c, hint, "%s", msg)
+		a.errorf(c, hint, "%s", err)
 		return 0, false
 	}
 	i := slices.IndexFunc(s.entries, func(have scopeEntry) bool { return have.name == e.name && have.table == e.table && !have.hidden })
@@ -215,15 +216,15 @@ func (a *Analyzer) findColumnPosition(s *scope, c *ast.Column) (int, bool) {
 
 // findNamePosition finds the entry that a name without a table means.
 func (a *Analyzer) findNamePosition(s *scope, n *ast.Name, hint string) (int, bool) {
-	e, msg, near := s.find("", n.Text)
-	if msg != "" {
+	e, near, err := s.find("", n.Text)
+	if err != nil {
 		if a.assumeColumn(s, "", n.Text) {
 			return 0, false
 		}
 		if hint != "" && !strings.HasPrefix(near, "did you mean") {
 			near = hint
 		}
-		a.errorf(n, near, "%s", msg)
+		a.errorf(n, near, "%s", err)
 		return 0, false
 	}
 	for i, have := range s.entries {

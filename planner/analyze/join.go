@@ -6,6 +6,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -62,7 +63,7 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 		both, merged = a.bindUsing(t, right, j, v.Using)
 	case v.On != nil:
 		if c, ok := v.On.(*ast.Ref); ok && t.scope.hasColumn(c.Name.Text) && right.scope.hasColumn(c.Name.Text) {
-			a.errorf(c, "write JOIN … USING ("+a.nodeText(c)+")", "ON needs a condition, and this is a column of both tables")
+			a.report(errkind.TypeMismatch, c, "write JOIN … USING ("+a.nodeText(c)+")", "ON needs a condition, and this is a column of both tables")
 			t.scope = &scope{poison: true}
 			return
 		}
@@ -104,7 +105,7 @@ func (a *Analyzer) correlate(at ast.Node, t *boundTable, j *logical.Join, used [
 	j.Left = t.node
 	right, cols, refused := d.pushOuterValues(j.Right)
 	if refused != "" {
-		a.errorf(at, "compute it with a JOIN instead", "%s in a subquery that uses columns of the table around it is not supported", refused)
+		a.report(errkind.Unsupported, at, "compute it with a JOIN instead", "%s in a subquery that uses columns of the table around it is not supported", refused)
 		return false
 	}
 	j.Right = right
@@ -118,7 +119,7 @@ func (a *Analyzer) correlate(at ast.Node, t *boundTable, j *logical.Join, used [
 func (a *Analyzer) joinNaturally(t, right *boundTable, v *ast.Join) *ast.Join {
 	out := *v
 	for _, e := range t.scope.visible() {
-		if _, missing := right.scope.lookup("", e.name); missing == "" {
+		if _, missing := right.scope.lookup("", e.name); missing == nil {
 			out.Using = append(out.Using, &ast.Name{Span: v.Span, Text: e.name, Quoted: true})
 		}
 	}
@@ -247,10 +248,10 @@ func hideEntries(entries, keys []scopeEntry) {
 }
 
 func (a *Analyzer) findUsingKey(s *scope, n *ast.Name, side string) (scopeEntry, bool) {
-	e, msg, hint := s.find("", n.Text)
-	if msg != "" && !a.assumeColumn(s, "", n.Text) {
-		a.errorf(n, hint, "%s, the table on the %s", msg, side)
+	e, hint, err := s.find("", n.Text)
+	if err != nil && !a.assumeColumn(s, "", n.Text) {
+		a.errorf(n, hint, "%s, the table on the %s", err, side)
 		return scopeEntry{}, false
 	}
-	return e, msg == "" && !e.poison
+	return e, err == nil && !e.poison
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -61,7 +62,7 @@ func (a *Analyzer) bindDropFunction(n *ast.Name) Statement {
 		if expr.IsFunction(key) || expr.IsAggregate(key) {
 			hint = "it is a function of the language"
 		}
-		a.errorf(n, hint, "no function %q was created", n.Text)
+		a.report(errkind.UndefinedFunction, n, hint, "no function %q was created", n.Text)
 		return nil
 	}
 	a.env.macros = a.env.macros.without(key)

@@ -9,6 +9,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -52,7 +53,7 @@ func (a *Analyzer) bindInsert(t *boundTable, v *ast.Insert) {
 		case !ok:
 			return
 		case !found:
-			a.errorf(v.Table, "CREATE TABLE "+v.Table.Text+" AS SELECT … makes it", "no table %q", v.Table.Text)
+			a.report(errkind.NotFound, v.Table, "CREATE TABLE "+v.Table.Text+" AS SELECT … makes it", "no table %q", v.Table.Text)
 			return
 		}
 		file = p
@@ -147,7 +148,7 @@ func (a *Analyzer) fitTable(t *boundTable, v *ast.Insert, there *Table) bool {
 	}
 	for _, n := range v.Columns {
 		if _, unknown := source[strings.ToLower(n.Text)]; unknown {
-			a.errorf(n, "", "the table has no column %q", n.Text)
+			a.report(errkind.UndefinedColumn, n, "", "the table has no column %q", n.Text)
 			return false
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/suggest"
 	"github.com/rainsql/rainsql/parser/ast"
 )
@@ -242,7 +243,7 @@ func (a *Analyzer) paramValue(p *ast.Param) (string, bool) {
 		if near := suggest.Nearest(p.Name, slices.Sorted(maps.Keys(a.params))); near != "" {
 			hint = fmt.Sprintf("$%s has one: did you mean that? Else %s", near, hint)
 		}
-		a.errorf(p, hint, "no value for parameter $%s", p.Name)
+		a.report(errkind.UndefinedParameter, p, hint, "no value for parameter $%s", p.Name)
 	}
 	return v, ok
 }

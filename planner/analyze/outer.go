@@ -18,8 +18,8 @@ type outerTable struct {
 // useOuterColumn finds a name in the tables around a subquery, the nearest first.
 func (a *Analyzer) useOuterColumn(table, name string) (logical.Column, bool) {
 	for _, f := range slices.Backward(a.outer) {
-		e, msg := f.scope.lookup(table, name)
-		if msg != "" || e.poison {
+		e, err := f.scope.lookup(table, name)
+		if err != nil || e.poison {
 			continue
 		}
 		if !slices.ContainsFunc(f.used, func(c logical.Column) bool { return c.ID == e.col.ID }) {
@@ -33,8 +33,8 @@ func (a *Analyzer) useOuterColumn(table, name string) (logical.Column, bool) {
 // hasOuterColumn is useOuterColumn without using the column.
 func (a *Analyzer) hasOuterColumn(table, name string) bool {
 	return slices.ContainsFunc(a.outer, func(f *outerTable) bool {
-		_, msg := f.scope.lookup(table, name)
-		return msg == ""
+		_, err := f.scope.lookup(table, name)
+		return err == nil
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -192,7 +193,7 @@ func (a *Analyzer) bindCondition(t *boundTable, e ast.Expr, where string) expr.E
 	case types.Null:
 		return expr.Null(types.BOOL)
 	}
-	a.errorf(e, "compare it with something", "%s needs a condition, and this is %s", where, cond.Type())
+	a.report(errkind.TypeMismatch, e, "compare it with something", "%s needs a condition, and this is %s", where, cond.Type())
 	return nil
 }
 

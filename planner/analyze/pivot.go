@@ -85,8 +85,8 @@ func (a *Analyzer) checkPivot(t *boundTable, v *ast.Pivot) (used map[int]bool, o
 		return nil, false
 	}
 	before := len(a.diags.List)
-	if _, msg, hint := t.scope.find("", v.Key.Text); msg != "" {
-		a.errorf(v.Key, hint, "%s", msg)
+	if _, hint, err := t.scope.find("", v.Key.Text); err != nil {
+		a.errorf(v.Key, hint, "%s", err)
 	}
 	used = map[int]bool{}
 	for _, it := range v.Items {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -158,7 +159,7 @@ func (b *exprBinder) castOID(e *ast.Cast, x expr.Expr, to types.Type) (out expr.
 		return expr.Null(to), true
 	}
 	if ok {
-		b.a.errorf(e.X, "", "%s %q does not exist", map[string]string{"pg_class": "relation", "pg_type": "type"}[which], name)
+		b.a.report(errkind.NotFound, e.X, "", "%s %q does not exist", map[string]string{"pg_class": "relation", "pg_type": "type"}[which], name)
 	}
 	return nil, true
 }

@@ -129,7 +129,7 @@ func nameInTable(in *scope, e ast.Expr, typed string) string {
 			table, column = t.Name.Text, e.Name
 		}
 	}
-	if found, missing := in.lookup(table, column.Text); missing == "" && !column.Quoted {
+	if found, missing := in.lookup(table, column.Text); missing == nil && !column.Quoted {
 		return found.name
 	}
 	return typed

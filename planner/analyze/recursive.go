@@ -8,6 +8,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -194,7 +195,7 @@ func (a *Analyzer) queryRows(t *boundTable, at ast.Node, found *textRows) (rows 
 		around := a.outer[len(a.outer)-1].table
 		below, by, refused := a.newDecorrelator(around, found.outer).pushOuterValues(node)
 		if refused != "" {
-			a.errorf(at, "compute it with a JOIN instead", "%s in a recursion that uses columns of the table around it is not supported", refused)
+			a.report(errkind.Unsupported, at, "compute it with a JOIN instead", "%s in a recursion that uses columns of the table around it is not supported", refused)
 			return nil, false
 		}
 		node = below

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/prefix"
 	"github.com/rainsql/rainsql/internal/suggest"
 	"github.com/rainsql/rainsql/parser"
@@ -103,38 +104,38 @@ func foldName(name string) string { return foldCase(strings.TrimSpace(name)) }
 // hasColumn reports whether a name means a column.
 func (s *scope) hasColumn(name string) bool {
 	_, missing := s.lookup("", name)
-	return missing == ""
+	return missing == nil
 }
 
 // find resolves a name, qualified if table is not empty: first exactly, then in
 // any case. A pseudo-column gives way to a column of the same name. The error
 // is a message and a hint.
-func (s *scope) find(table, name string) (e scopeEntry, msg, hint string) {
-	if e, msg = s.lookup(table, name); msg == "" {
-		return e, "", ""
+func (s *scope) find(table, name string) (e scopeEntry, hint string, err error) {
+	if e, err = s.lookup(table, name); err == nil {
+		return e, "", nil
 	}
 	if found := s.matches(table, name); len(found) > 0 {
-		return e, msg, ambiguityHint(found)
+		return e, ambiguityHint(found), err
 	}
 	// A hint compares the name with every column. Only the first errors are shown.
 	if s.hints++; s.hints > parser.MaxShownErrors {
-		return e, msg, ""
+		return e, "", err
 	}
-	return e, msg, s.nearestNameHint(table, name)
+	return e, s.nearestNameHint(table, name), err
 }
 
 // lookup is find without the hint.
-func (s *scope) lookup(table, name string) (e scopeEntry, msg string) {
+func (s *scope) lookup(table, name string) (e scopeEntry, err error) {
 	if s.poison {
-		return scopeEntry{poison: true}, ""
+		return scopeEntry{poison: true}, nil
 	}
 	switch found := s.matches(table, name); {
 	case len(found) == 0:
-		return e, s.missingColumnMessage(table, name)
+		return e, errkind.UndefinedColumn.New(s.missingColumnMessage(table, name))
 	case len(found) > 1 && !isSameColumn(found):
-		return e, fmt.Sprintf("column %q is ambiguous: %s", name, describeEntries(found))
+		return e, errkind.AmbiguousColumn.Errorf("column %q is ambiguous: %s", name, describeEntries(found))
 	default:
-		return found[0], ""
+		return found[0], nil
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -210,12 +211,12 @@ func (a *Analyzer) findOrdered(e ast.Expr, s *scope) (found scopeEntry, ok, vali
 		}
 		n, err := strconv.Atoi(e.Text)
 		if err != nil || n < 1 || n > len(entries) {
-			a.errorf(e, "", "there is no column %s: SELECT has %d", e.Text, len(entries))
+			a.report(errkind.UndefinedColumn, e, "", "there is no column %s: SELECT has %d", e.Text, len(entries))
 			return found, false, false
 		}
 		return entries[n-1], true, true
 	case *ast.Ref:
-		if found, msg := s.lookup("", e.Name.Text); msg == "" {
+		if found, err := s.lookup("", e.Name.Text); err == nil {
 			return found, true, true
 		}
 	}

@@ -163,7 +163,7 @@ func (a *Analyzer) checkGroupedStars(v *ast.Select, rows, groups *scope) bool {
 		}
 		for _, e := range rows.starEntries(it.Star.Table) {
 			excepted := slices.ContainsFunc(it.Star.Except, func(n *ast.Name) bool { return strings.EqualFold(n.Text, e.name) })
-			if _, missing := groups.lookup(e.table, e.name); !excepted && missing != "" {
+			if _, missing := groups.lookup(e.table, e.name); !excepted && missing != nil {
 				a.errorf(it, "name the columns", "column %s of * must be in GROUP BY, or in an aggregate such as any_value(%[1]s)", e.name)
 				return false
 			}
@@ -405,8 +405,8 @@ func (b *exprBinder) bindSilently(e ast.Expr, s *scope) expr.Expr {
 
 // reportUngrouped reports a column of the rows that the groups have not.
 func (b *exprBinder) reportUngrouped(n ast.Node, table string, name ast.Name) bool {
-	e, msg := b.scope.names.groups.input.lookup(table, name.Text)
-	if msg != "" || e.poison {
+	e, err := b.scope.names.groups.input.lookup(table, name.Text)
+	if err != nil || e.poison {
 		return false
 	}
 	hint := ""

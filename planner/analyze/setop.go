@@ -76,10 +76,10 @@ func (a *Analyzer) matchColumnsByName(t, other *boundTable) {
 		out := &scope{source: side.scope.source, rowless: side.scope.rowless}
 		var missing []logical.Item
 		for _, e := range names {
-			if _, msg := out.lookup("", e.name); msg == "" {
+			if _, err := out.lookup("", e.name); err == nil {
 				continue
 			}
-			if found, msg := have.lookup("", e.name); msg == "" {
+			if found, err := have.lookup("", e.name); err == nil {
 				out.entries = append(out.entries, found)
 				continue
 			}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/suggest"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
@@ -247,7 +248,7 @@ func (a *Analyzer) reportFileError(n ast.Node, err error) {
 	if errors.As(err, &ce) {
 		bare := *ce
 		bare.Hint = ""
-		a.errorf(n, ce.Hint, "%s", bare.Error())
+		a.errorf(n, ce.Hint, "%s", &bare)
 		return
 	}
 	a.errorf(n, "", "%s", err)
@@ -290,7 +291,7 @@ func (a *Analyzer) bindNamedSource(s *ast.Source) *boundTable {
 			if t, ok := a.bindCatalogTable(s, strings.ToLower(s.Name.Text)); ok {
 				return t
 			}
-			a.errorf(s.Name, fileHint(s.Name.Text), "no source %q", s.Name.Text)
+			a.report(errkind.NotFound, s.Name, fileHint(s.Name.Text), "no source %q", s.Name.Text)
 			return unknownTable()
 		}
 		path, found, ok := a.tableOfName(s.Name)
@@ -303,7 +304,7 @@ func (a *Analyzer) bindNamedSource(s *ast.Source) *boundTable {
 					return t
 				}
 			}
-			a.errorf(s.Name, a.nameHint(s.Name), "no source %q", s.Name.Text)
+			a.report(errkind.NotFound, s.Name, a.nameHint(s.Name), "no source %q", s.Name.Text)
 			return unknownTable()
 		}
 		if strings.HasSuffix(path, ViewEnding) {

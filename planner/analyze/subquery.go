@@ -3,6 +3,7 @@ package analyze
 import (
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -134,7 +135,7 @@ func (b *exprBinder) bindInSubquery(e *ast.In) expr.Expr {
 	}
 	common, ok := types.ComparisonType(x.Type(), col.Type)
 	if !ok {
-		b.a.errorf(e, "CAST one of them", "%s cannot be compared with %s of the pipeline", x.Type(), col.Type)
+		b.a.report(errkind.TypeMismatch, e, "CAST one of them", "%s cannot be compared with %s of the pipeline", x.Type(), col.Type)
 		return nil
 	}
 	j := &logical.Join{Kind: logical.MarkJoin, Mark: logical.NewMark(b.a.newID()), In: true}

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/listing"
 	"github.com/rainsql/rainsql/internal/suggest"
 	"github.com/rainsql/rainsql/parser/ast"
@@ -40,7 +41,7 @@ func (a *Analyzer) bindSystemTable(s *ast.Source) *boundTable {
 		if near := suggest.Nearest(short, names); near != "" {
 			hint = "did you mean system." + near + "?"
 		}
-		a.errorf(s.Name, hint, "no table %q", full)
+		a.report(errkind.NotFound, s.Name, hint, "no table %q", full)
 		return unknownTable()
 	}
 	return a.newListing(full, short, found)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/gen/nexmark"
 	"github.com/rainsql/rainsql/internal/suggest"
 	"github.com/rainsql/rainsql/parser/ast"
@@ -63,7 +64,7 @@ func (a *Analyzer) bindTableFunction(s *ast.Source) *boundTable {
 	if near := suggest.Nearest(s.Name.Text, names); near != "" {
 		hint = fmt.Sprintf("did you mean %s?", near)
 	}
-	a.errorf(s.Name, hint, "no table function %q", s.Name.Text)
+	a.report(errkind.UndefinedFunction, s.Name, hint, "no table function %q", s.Name.Text)
 	return unknownTable()
 }
 

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
@@ -134,7 +135,7 @@ func (a *Analyzer) bindDropStored(b *ast.Control) Statement {
 	case b.Object == "VIEW" && !isView:
 		a.errorf(n, a.nameHint(n), "no view %q", n.Text)
 	case !found:
-		a.errorf(n, "", "no table %q", n.Text)
+		a.report(errkind.NotFound, n, "", "no table %q", n.Text)
 	case b.Object == "TABLE" && isView:
 		a.errorf(n, "write DROP VIEW "+n.Text, "%q is a view", n.Text)
 	case b.Object == "TABLE" && connect.IsLocal(file):

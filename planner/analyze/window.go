@@ -6,6 +6,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/suggest"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
@@ -100,7 +101,7 @@ func (b *exprBinder) reportUnknownWindowFunction(c *ast.Call) {
 		names = append(names, n)
 	}
 	if near := suggest.Nearest(strings.ToLower(c.Name.Text), names); near != "" {
-		b.a.errorf(c.Name.Span, "did you mean "+near+"?", "no function %q", c.Name.Text)
+		b.a.report(errkind.UndefinedFunction, c.Name.Span, "did you mean "+near+"?", "no function %q", c.Name.Text)
 		return
 	}
 	_, err := expr.NewAgg(c.Name.Text, nil, false, nil, nil)

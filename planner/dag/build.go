@@ -2,11 +2,11 @@ package dag
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -106,7 +106,7 @@ func (b *builder) positions(s *stageOutput, cols []logical.Column) []int {
 func (b *builder) positionOf(s *stageOutput, id int, name string) int {
 	at := s.position(id)
 	if at < 0 {
-		b.err = fmt.Errorf("internal: column %q (%d) is not in the input of its operator", name, id)
+		b.err = errkind.Internal.Errorf("internal: column %q (%d) is not in the input of its operator", name, id)
 		return 0
 	}
 	return at

@@ -1,9 +1,8 @@
 package dag
 
 import (
-	"fmt"
-
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -21,7 +20,7 @@ func (b *builder) buildSharedScan(n *logical.SharedScan) *stageOutput {
 	for _, c := range n.Out {
 		at := s.position(c.From)
 		if at < 0 {
-			b.err = fmt.Errorf("internal: column %q (%d) is not in shared table %d", c.Name, c.From, n.ID)
+			b.err = errkind.Internal.Errorf("internal: column %q (%d) is not in shared table %d", c.Name, c.From, n.ID)
 			return s
 		}
 		p.Exprs = append(p.Exprs, Expr{&expr.Column{ID: at, Name: c.Name, T: c.Type}})
@@ -41,6 +40,6 @@ func (b *builder) buildSharedTable(n *logical.SharedScan) *stageOutput {
 	if input := b.sharedInputs[n.ID]; input != nil {
 		return b.buildWithPosition(input)
 	}
-	b.err = fmt.Errorf("internal: no shared table %d", n.ID)
+	b.err = errkind.Internal.Errorf("internal: no shared table %d", n.ID)
 	return b.buildLeaf(&Values{}, nil)
 }

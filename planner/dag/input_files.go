@@ -1,12 +1,12 @@
 package dag
 
 import (
-	"errors"
 	"fmt"
 	"math"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/multi"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // Input has the files in the store behind the path of a Scan, a name or a
@@ -37,7 +37,7 @@ type InputFile struct {
 
 // ErrChanged is found by errors.Is if a file is another than the graph has.
 // It is enough to plan the query again, from its text.
-var ErrChanged = errors.New("a file was replaced or removed after the query was planned")
+var ErrChanged = errkind.Conflict.New("a file was replaced or removed after the query was planned")
 
 // Input returns the input that belongs to a path; nil: the graph has none for it.
 func (g *Graph) Input(path string) *Input {

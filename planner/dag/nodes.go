@@ -6,6 +6,7 @@ import (
 
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -80,7 +81,7 @@ func (b *builder) buildOperator(n logical.Node) *stageOutput {
 	case *logical.SharedScan:
 		return b.dropPosition(b.buildSharedScan(n))
 	}
-	b.err = fmt.Errorf("internal: no stage for %T", n)
+	b.err = errkind.Internal.Errorf("internal: no stage for %T", n)
 	return b.buildLeaf(&Values{}, n.Columns())
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
@@ -46,3 +47,6 @@ func (e *CorruptError) Error() string {
 	}
 	return b.String()
 }
+
+// ErrorKind implements errkind.Classified.
+func (e *CorruptError) ErrorKind() errkind.Kind { return errkind.Storage }

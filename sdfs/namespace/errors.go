@@ -4,18 +4,20 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // The reasons for which an entry is refused. A refusal changes nothing.
 var (
-	ErrNotFound   = errors.New("no such file in the store")
-	ErrExists     = errors.New("the file exists already")
-	ErrConflict   = errors.New("the file was changed meanwhile")
-	ErrLeaseEnded = errors.New("the lease has ended")
+	ErrNotFound   = errkind.NotFound.New("no such file in the store")
+	ErrExists     = errkind.AlreadyExists.New("the file exists already")
+	ErrConflict   = errkind.Conflict.New("the file was changed meanwhile")
+	ErrLeaseEnded = errkind.Unavailable.New("the lease has ended")
 	ErrStale      = errors.New("the request is too old to be repeated")
-	ErrName       = errors.New("not a valid file name")
+	ErrName       = errkind.InvalidArgument.New("not a valid file name")
 	ErrEntry      = errors.New("not a valid entry")
-	ErrHolders    = errors.New("too few of the nodes that have the blocks are active any more")
+	ErrHolders    = errkind.Unavailable.New("too few of the nodes that have the blocks are active any more")
 )
 
 // Refusal is the error of a refused entry; errors.Is finds its reason.

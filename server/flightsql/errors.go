@@ -1,16 +1,12 @@
 package flightsql
 
 import (
-	"context"
 	"errors"
 	"strings"
 
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/exec/task"
-	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/server/session"
 )
 
@@ -40,25 +36,10 @@ func statusOf(err error) error {
 	if len(text) > maxErrorBytes {
 		text = strings.ToValidUTF8(text[:maxErrorBytes], "") + " …"
 	}
-	code := codes.Unknown
-	switch {
-	case errors.Is(err, session.ErrLogin):
-		code = codes.Unauthenticated
+	if errors.Is(err, session.ErrLogin) {
 		text += ": send the header authorization: Bearer TOKEN, or log in with the token as the password"
-	case session.IsDenied(err):
-		code = codes.PermissionDenied
-	case session.IsOverloaded(err):
-		code = codes.ResourceExhausted
-	case errors.Is(err, context.Canceled):
-		code = codes.Canceled
-	case errors.Is(err, context.DeadlineExceeded):
-		code = codes.DeadlineExceeded
-	case errors.As(err, new(*parser.Diagnostics)), errors.As(err, new(*connect.Error)):
-		code = codes.InvalidArgument
-	case errors.As(err, new(*task.InternalError)):
-		code = codes.Internal
 	}
-	return status.Error(code, text)
+	return status.Error(session.CodesOf(err).GRPC, text)
 }
 
 // invalid returns the error of a request that the client has to change.

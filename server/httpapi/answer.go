@@ -184,7 +184,7 @@ func (a *answer) fail(err error) {
 
 // describeError returns an error as clients get it, with its status.
 func describeError(err error) *problem {
-	p := &problem{status: http.StatusInternalServerError, Message: err.Error(), Text: err.Error()}
+	p := &problem{status: session.CodesOf(err).HTTP, Message: err.Error(), Text: err.Error()}
 	var known *problem
 	var diags *parser.Diagnostics
 	var fault *connect.Error
@@ -192,22 +192,16 @@ func describeError(err error) *problem {
 	switch {
 	case errors.As(err, &known):
 		return known
-	case session.IsDenied(err):
-		p.status = http.StatusForbidden
-	case session.IsOverloaded(err):
-		p.status = http.StatusServiceUnavailable
+	case p.status == http.StatusForbidden, p.status == http.StatusServiceUnavailable: // no part of the text is at fault
 	case errors.As(err, &diags) && len(diags.List) > 0:
 		first := diags.List[0]
-		p.status = http.StatusBadRequest
 		p.Message, p.Line, p.Column, p.Hint = first.Msg, first.Start.Line, first.Start.Column, first.Hint
 	case errors.As(err, &wrong):
 		p.status = wrong.status
 	case errors.Is(err, session.ErrLogin):
 		p.Hint = "send the header Authorization: Bearer TOKEN"
 		p.Text += ": " + p.Hint
-		p.status = http.StatusUnauthorized
 	case errors.As(err, &fault):
-		p.status = http.StatusBadRequest
 		bare := *fault
 		bare.Hint = ""
 		p.Message, p.Hint = bare.Error(), fault.Hint

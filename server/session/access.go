@@ -12,11 +12,11 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"strings"
 
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/internal/connlimit"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // Access authenticates clients and opens their sessions.
@@ -82,17 +82,6 @@ func RequireWriter(ctx context.Context) error {
 	return nil
 }
 
-// IsDenied reports whether a request failed for lack of rights.
-func IsDenied(err error) bool {
-	return errors.Is(err, ErrDenied) || errors.Is(err, engine.ErrRestricted)
-}
-
-// IsOverloaded reports whether a request failed because the server is out of memory or connections,
-// so that a later retry may succeed.
-func IsOverloaded(err error) bool {
-	return errors.Is(err, connlimit.ErrTooMany) || err != nil && strings.Contains(err.Error(), op.ServerExhaustedPrefix+" (--memory")
-}
-
 // TLS is the encryption of a port.
 type TLS struct {
 	Config   *tls.Config
@@ -115,9 +104,9 @@ type ScramKeys struct {
 
 var (
 	// ErrLogin matches the error for a request that needs a token and has none.
-	ErrLogin = errors.New("a token is needed")
+	ErrLogin = errkind.Unauthenticated.New("a token is needed")
 	// ErrDenied matches the error for a request that its sender may not make.
-	ErrDenied = errors.New("not allowed")
+	ErrDenied = errkind.Denied.New("not allowed")
 	// ErrUnknownToken is the error for a token that is wrong or has been revoked. It matches ErrDenied.
 	ErrUnknownToken = Deny(errors.New("not allowed: the token is unknown or has been revoked"))
 	// ErrRemote is the error for a client on another machine where no tokens exist. It matches ErrDenied.
@@ -131,6 +120,9 @@ type denial struct{ error }
 
 // Unwrap returns the error that Deny was given.
 func (d *denial) Unwrap() error { return d.error }
+
+// ErrorKind implements errkind.Classified.
+func (*denial) ErrorKind() errkind.Kind { return errkind.Denied }
 
 // Is implements errors.Is.
 func (*denial) Is(target error) bool { return target == ErrDenied }

@@ -12,7 +12,7 @@ func layers() (*analysis.Analyzer, error) {
 		"parser": {
 			ListMode: "lax",
 			Files:    []string{"**/parser/**", "!$test"},
-			Allow:    []string{module + "/parser", module + "/internal/secrets", module + "/internal/suggest"},
+			Allow:    []string{module + "/parser", module + "/internal/errkind", module + "/internal/secrets", module + "/internal/suggest"},
 			Deny: map[string]string{
 				module: "the parser knows only its ast",
 			},
@@ -28,7 +28,7 @@ func layers() (*analysis.Analyzer, error) {
 		"aggregates": {
 			ListMode: "lax",
 			Files:    []string{"**/expr/aggregates/**", "!$test"},
-			Allow:    []string{module + "/expr/types", module + "/expr/text", module + "/expr/vec"},
+			Allow:    []string{module + "/expr/types", module + "/expr/text", module + "/expr/vec", module + "/internal/errkind"},
 			Deny: map[string]string{
 				module: "aggregates know types and columns, not expressions",
 			},
@@ -36,7 +36,7 @@ func layers() (*analysis.Analyzer, error) {
 		"expr": {
 			ListMode: "lax",
 			Files:    []string{"**/expr/*.go", "!$test"},
-			Allow:    []string{module + "/expr", module + "/internal/headroom", module + "/internal/suggest"},
+			Allow:    []string{module + "/expr", module + "/internal/errkind", module + "/internal/headroom", module + "/internal/suggest"},
 			Deny: map[string]string{
 				module: "expr knows types, text and vec only",
 			},
@@ -44,7 +44,7 @@ func layers() (*analysis.Analyzer, error) {
 		"connect": {
 			ListMode: "lax",
 			Files:    []string{"**/connect/**", "!$test"},
-			Allow:    []string{module + "/connect", module + "/expr/types", module + "/expr/text", module + "/expr/vec", module + "/internal/headroom", module + "/internal/human", module + "/internal/secrets", module + "/internal/syserror", module + "/internal/vfs", module + "/internal/suggest"},
+			Allow:    []string{module + "/connect", module + "/expr/types", module + "/expr/text", module + "/expr/vec", module + "/internal/errkind", module + "/internal/headroom", module + "/internal/human", module + "/internal/secrets", module + "/internal/syserror", module + "/internal/vfs", module + "/internal/suggest"},
 			Deny: map[string]string{
 				module: "connect knows values and bytes, not queries",
 			},
@@ -52,7 +52,7 @@ func layers() (*analysis.Analyzer, error) {
 		"sdfs": {
 			ListMode: "lax",
 			Files:    []string{"**/sdfs/**", "**/internal/vfs/**", "!$test"},
-			Allow:    []string{module + "/sdfs", module + "/internal/persistent", module + "/internal/vfs", module + "/internal/strictcbor"},
+			Allow:    []string{module + "/sdfs", module + "/internal/errkind", module + "/internal/persistent", module + "/internal/vfs", module + "/internal/strictcbor"},
 			Deny: map[string]string{
 				module: "the store knows bytes and disks, not queries",
 			},

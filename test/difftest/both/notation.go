@@ -1,10 +1,10 @@
 package both
 
 import (
-	"fmt"
 	"regexp"
 	"strings"
 
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/format"
 	"github.com/rainsql/rainsql/test/difftest/gen"
 )
@@ -73,10 +73,10 @@ func canonical(src string) (string, error) {
 	}
 	again, err := format.Source("query.rql", text)
 	if err != nil {
-		return "", fmt.Errorf("internal: formatting gives a text that is not valid: %w\n%s", err, text)
+		return "", errkind.Internal.Errorf("internal: formatting gives a text that is not valid: %w\n%s", err, text)
 	}
 	if again != text {
-		return "", fmt.Errorf("internal: formatting twice gives another text:\n%s\n%s", text, again)
+		return "", errkind.Internal.Errorf("internal: formatting twice gives another text:\n%s\n%s", text, again)
 	}
 	return text, nil
 }
