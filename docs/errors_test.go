@@ -26,6 +26,7 @@ var notShown = []string{
 	"flat.ErrDamaged", "thrift.ErrShort", "encoding.ErrCode", "encoding.ErrEnd", // parts of "is damaged"
 	"namespace.ErrEntry", "namespace.ErrLeaseEnded", "namespace.ErrStale", // of the log of the store
 	"connect.ErrEnough", "pager.ErrLeft", // between a query and its reader
+	"admin.ErrProblems", "admin.ErrNoMatch", "admin.ErrIncomplete", "admin.ErrNoSuchFile", "stdio.ErrBrokenPipe", // exit statuses
 	"disks.ErrStopped",                                                           // of tests
 	"an aggregate was not resolved to a call", "cannot add up a column of Arrow", // of broken plans
 	"scan.Fault", "recast.Error", "expr.RowError", "expr.FuncError", "connect.Error", "manual.NotFoundError",

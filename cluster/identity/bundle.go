@@ -158,14 +158,17 @@ func (b *Bundle) ServerTLS() *tls.Config {
 // ClientTLS returns the configuration of a client that talks to nodes of the authority only. It is the caller's to change. The name of the host is not
 // compared: the authority is the cluster's own and gives certificates of nodes to nodes alone, and their addresses
 // change.
-func (b *Bundle) ClientTLS() *tls.Config {
-	return b.withCertificate(&tls.Config{
+func (b *Bundle) ClientTLS() *tls.Config { return b.withCertificate(b.AnonymousClientTLS()) }
+
+// AnonymousClientTLS is ClientTLS for a client that presents no certificate.
+func (b *Bundle) AnonymousClientTLS() *tls.Config {
+	return &tls.Config{
 		MinVersion: tls.VersionTLS13, NextProtos: []string{"h2"}, Time: b.clock,
 		// What Go would verify has the host's name in it. VerifyConnection does the rest, and unlike
 		// VerifyPeerCertificate does so for resumed sessions too.
 		InsecureSkipVerify: true,
 		VerifyConnection:   b.verifyNode,
-	})
+	}
 }
 
 func (b *Bundle) withCertificate(conf *tls.Config) *tls.Config {

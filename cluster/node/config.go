@@ -95,12 +95,10 @@ type Config struct {
 	Streams continuousjobs.LoopFunc
 	// StreamFiles reads from the text of a continuous job which files it names. Without it two jobs may write one file.
 	StreamFiles func(text string, params map[string]string) continuousjobs.JobFiles
-	// Queries answers the requests on HTTPListen that the node does not: queries, and the console.
-	Queries http.Handler
-	// ShareHTTPListen takes the connections of HTTPListen, serves those of other protocols, and yields
-	// those of HTTP. conf is nil without certificates. If tlsOptional is set, which it is on loopback,
-	// clients may also connect without TLS. Default: all connections are HTTP.
-	ShareHTTPListen func(l net.Listener, conf *tls.Config, tlsOptional bool) net.Listener
+	// ServeClients takes over the listener of HTTPListen once the node can run queries. It returns the
+	// handler for the requests that the node does not serve itself, and the HTTP connections. conf is nil
+	// without certificates. If tlsOptional is set, which it is on loopback, clients may connect without TLS.
+	ServeClients func(n *Node, l net.Listener, conf *tls.Config, tlsOptional bool) (http.Handler, net.Listener)
 	// PublicMetrics serves /metrics without a token.
 	PublicMetrics bool
 	// Timing is that of the coordinator.

@@ -40,7 +40,7 @@ func (n *Node) httpRoutes() []httpRoute {
 	}
 }
 
-// HTTPRoutes returns the patterns that the node serves itself, without those of Config.Queries.
+// HTTPRoutes returns the patterns that the node serves itself, without those of Config.ServeClients.
 func (n *Node) HTTPRoutes() (patterns []string) {
 	for _, route := range n.httpRoutes() {
 		patterns = append(patterns, route.pattern)
@@ -100,15 +100,12 @@ func (n *Node) serveMetrics(w http.ResponseWriter, _ *http.Request) {
 	_, _ = w.Write(n.metricsPage().Bytes())
 }
 
-// startHTTP serves health checks, metrics, profiles and Config.Queries. With certificates it speaks
+// startHTTP serves health checks, metrics, profiles and Config.ServeClients. With certificates it speaks
 // TLS, which is mandatory unless the port is on loopback.
 func (n *Node) startHTTP(l net.Listener) {
 	mux := http.NewServeMux()
 	for _, route := range n.httpRoutes() {
 		mux.HandleFunc(route.pattern, n.guard(route))
-	}
-	if n.cfg.Queries != nil {
-		mux.Handle("/", n.cfg.Queries)
 	}
 	n.web = &http.Server{
 		Handler: mux, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 64 << 10,
@@ -122,8 +119,10 @@ func (n *Node) startHTTP(l net.Listener) {
 	}
 	tlsOptional := isLoopback(l.Addr().String())
 	l = connlimit.Wrap(l, connlimit.ForProcess(n.cfg.Memory))
-	if n.cfg.ShareHTTPListen != nil {
-		l = n.cfg.ShareHTTPListen(l, conf, tlsOptional)
+	if n.cfg.ServeClients != nil {
+		var others http.Handler
+		others, l = n.cfg.ServeClients(n, l, conf, tlsOptional)
+		mux.Handle("/", others)
 	} else if conf != nil && !tlsOptional {
 		l = tls.NewListener(l, conf)
 	}

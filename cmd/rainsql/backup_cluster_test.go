@@ -1,13 +1,16 @@
 package main
 
 import (
+	"encoding/json"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rainsql/rainsql/cluster/node"
+	"github.com/rainsql/rainsql/server"
 )
 
 // TestRestoreCluster: a new cluster gets settings, tokens and jobs of another from a backup, and the jobs go on with the next row.
@@ -20,7 +23,7 @@ func TestRestoreCluster(t *testing.T) {
 		}
 	}
 	start := func() func(want int, args ...string) string {
-		addr := serversWith(t, t.TempDir(), func(c *node.Config) { c.Certs, c.Streams = certs, (&serverFlags{}).runContinuousJob }, "n1")[0]
+		addr := serversWith(t, t.TempDir(), func(c *node.Config) { c.Certs, c.Streams = certs, server.Config{}.NodeConfig().Streams }, "n1")[0]
 		return func(want int, args ...string) string {
 			t.Helper()
 			if !slices.Contains(args, "--certs") {
@@ -84,7 +87,16 @@ func TestRestoreCluster(t *testing.T) {
 	}
 
 	second(0, "backup", "again")
-	saved, err := readClusterBackup("again")
+	var saved struct {
+		Jobs []struct {
+			Name         string
+			WithoutAdmin bool `json:"without_admin"`
+		}
+	}
+	text, err := os.ReadFile(filepath.Join("again", "cluster.json"))
+	if err == nil {
+		err = json.Unmarshal(text, &saved)
+	}
 	if err != nil || len(saved.Jobs) != 2 {
 		t.Fatal(saved, err)
 	}

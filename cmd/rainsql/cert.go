@@ -9,6 +9,7 @@ import (
 
 	"github.com/rainsql/rainsql/cluster/identity"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/listing"
 )
 
@@ -91,11 +92,11 @@ func (f *certFlags) ca([]string) error {
 
 func (f *certFlags) node(args []string) error {
 	if err := identity.CheckName(args[0]); err != nil {
-		return usageError{err}
+		return errkind.Usage.Wrap(err)
 	}
 	for _, h := range f.hosts {
 		if err := identity.CheckHost(h); err != nil {
-			return usageError{err}
+			return errkind.Usage.Wrap(err)
 		}
 	}
 	to := f.target(args[0])
@@ -108,11 +109,11 @@ func (f *certFlags) node(args []string) error {
 
 func (f *certFlags) client(args []string) error {
 	if err := identity.CheckName(args[0]); err != nil {
-		return usageError{err}
+		return errkind.Usage.Wrap(err)
 	}
 	role, err := identity.ParseRole(f.role)
 	if err != nil {
-		return usageError{err}
+		return errkind.Usage.Wrap(err)
 	}
 	to := f.target(args[0])
 	if err := identity.IssueClient(f.dir, to, args[0], role); err != nil {
@@ -130,5 +131,5 @@ func (f *certFlags) show(args []string) error {
 	t := listing.NewTextTable("name", "role")
 	t.Column("valid_until", types.TIMESTAMP)
 	t.Add(b.Peer().Name, b.Peer().Role, b.ExpiresAt())
-	return showListing(f.std, &f.format, t)
+	return f.std.printer().Table(t, f.format)
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"io"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -11,16 +12,16 @@ import (
 
 // newCompletion writes the script with which a shell completes our command lines.
 func newCompletion(std streams) *cobra.Command {
-	shells := map[string]func(root *cobra.Command, out standardOut) error{
-		"bash": func(root *cobra.Command, out standardOut) error {
+	shells := map[string]func(root *cobra.Command, out io.Writer) error{
+		"bash": func(root *cobra.Command, out io.Writer) error {
 			if _, err := out.Write([]byte(withoutPackage)); err != nil {
 				return err
 			}
 			return root.GenBashCompletionV2(out, true)
 		},
-		"zsh":        func(root *cobra.Command, out standardOut) error { return root.GenZshCompletion(out) },
-		"fish":       func(root *cobra.Command, out standardOut) error { return root.GenFishCompletion(out, true) },
-		"powershell": func(root *cobra.Command, out standardOut) error { return root.GenPowerShellCompletionWithDesc(out) },
+		"zsh":        func(root *cobra.Command, out io.Writer) error { return root.GenZshCompletion(out) },
+		"fish":       func(root *cobra.Command, out io.Writer) error { return root.GenFishCompletion(out, true) },
+		"powershell": func(root *cobra.Command, out io.Writer) error { return root.GenPowerShellCompletionWithDesc(out) },
 	}
 	return &cobra.Command{
 		Use:   "completion bash|zsh|fish",
@@ -40,7 +41,7 @@ try it in the shell you are in:
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return shells[args[0]](cmd.Root(), standardOut{std.out})
+			return shells[args[0]](cmd.Root(), std.printer())
 		},
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/cluster/node"
+	"github.com/rainsql/rainsql/server"
 )
 
 // TestDashboard holds the metrics and labels that the Grafana dashboard asks for against those that a server gives, with a continuous job on it.
@@ -29,7 +30,7 @@ func TestDashboard(t *testing.T) {
 	if err := json.Unmarshal(text, &board); err != nil {
 		t.Fatal(err)
 	}
-	addr := serversWith(t, t.TempDir(), func(c *node.Config) { c.ShipLogs, c.Streams = true, (&serverFlags{}).runContinuousJob }, "n1")[0]
+	addr := serversWith(t, t.TempDir(), func(c *node.Config) { c.ShipLogs, c.Streams = true, server.Config{}.NodeConfig().Streams }, "n1")[0]
 	for _, query := range []string{"FROM range(3) INTO 'in.csv'", "CREATE JOB watched AS FROM 'in.csv' FOLLOW INTO 'out.csv'"} {
 		if code, _, errs := invoke(t, "", "-c", query, "--connect", addr); code != 0 {
 			t.Fatal(errs)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/terminal/progress"
+	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
 // commonFlags are the flags of every command that runs or moves something.
@@ -64,13 +64,5 @@ func (c *commonFlags) showsProgress() bool {
 	case "off":
 		return false
 	}
-	return isTerminal(c.std.err) && supportsDrawing()
-}
-
-// startTransferLine shows how far a transfer has come, if progress is shown.
-func (c *commonFlags) startTransferLine(what string, total int64) *progress.Transfer {
-	if !c.showsProgress() {
-		return nil
-	}
-	return progress.Start(c.std.err, what, total)
+	return stdio.IsTerminal(c.std.err) && stdio.SupportsDrawing()
 }

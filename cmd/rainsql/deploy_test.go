@@ -13,6 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/rainsql/rainsql/cluster/node"
+	"github.com/rainsql/rainsql/server"
 )
 
 // TestDeployedMetrics: a server has each metric that a file of deploy names. It has a certificate, a continuous job, and ships its logs.
@@ -36,7 +37,9 @@ func TestDeployedMetrics(t *testing.T) {
 	}
 	t.Chdir(t.TempDir())
 	certs := makeCerts(t)
-	addr := serversWith(t, t.TempDir(), func(c *node.Config) { c.Certs, c.ShipLogs, c.Streams = certs, true, (&serverFlags{}).runContinuousJob }, "n1")[0]
+	addr := serversWith(t, t.TempDir(), func(c *node.Config) {
+		c.Certs, c.ShipLogs, c.Streams = certs, true, server.Config{}.NodeConfig().Streams
+	}, "n1")[0]
 	ask := func(query string) string {
 		t.Helper()
 		code, out, errs := invoke(t, "", "-c", query, "--connect", addr, "--certs", "certs/boss")

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/rainsql/rainsql/parser/format"
+	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
 // errDiffers ends fmt -d where a difference was shown: exit status 1, with no more to say.
@@ -52,7 +53,7 @@ func (f *formatter) run(files []string) error {
 	}
 	for _, file := range files {
 		err := f.file(file)
-		if errors.Is(err, errBrokenPipe) {
+		if errors.Is(err, stdio.ErrBrokenPipe) {
 			return err
 		}
 		if err != nil {
@@ -87,7 +88,7 @@ func (f *formatter) file(file string) error {
 	case f.write:
 		return nil
 	}
-	_, err = io.WriteString(standardOut{f.std.out}, text)
+	_, err = io.WriteString(f.std.printer(), text)
 	return err
 }
 

@@ -1,38 +1,15 @@
 package main
 
 import (
+	"cmp"
 	"context"
-	"fmt"
-	"strings"
+	"slices"
 
 	"github.com/spf13/cobra"
 
-	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/engine"
-	"github.com/rainsql/rainsql/expr/types"
-	"github.com/rainsql/rainsql/internal/human"
-	"github.com/rainsql/rainsql/internal/listing"
+	"github.com/rainsql/rainsql/terminal/fsops"
+	"github.com/rainsql/rainsql/terminal/stdio"
 )
-
-const putText = `Copy a local file, or standard input for -, into the store. Where NAME ends
-with /, the file keeps its own name below it. The files below a folder are
-copied, each to its path below NAME/; small ones appear in groups.`
-
-const getText = `Copy a file of the store to a local one, or to standard output for -. Of a
-folder the files below it are copied, each to its path below LOCAL. If the
-folder LOCAL exists, a file or folder gets its own name in it; the files of
-NAME/, with a / at the end, go straight into it, as those of put do.`
-
-const mvText = `Rename a file, or all files of a folder. Where TO ends with /, a file keeps its
-own name below it. If the folder TO exists, a folder goes into it under its own
-name; the files of FROM/, with a / at the end, go straight into it. No file is
-replaced.`
-
-const rmText = `Remove files. A pattern removes all files that it matches, -r also folders with
-the files below them. Files that are not there are told at the end, as rm does.`
-
-const duText = `Show what the store takes on disk. With PATTERN: the files and bytes of each
-file and folder that it matches, such as fs du '*' or fs du 'logs/*'.`
 
 // storeConnect describes --connect where a command also works on the embedded
 // store.
@@ -41,15 +18,8 @@ const storeConnect = "HOST:PORT of one or more nodes of the cluster with the fil
 // fsFlags are the flags of `rainsql fs`.
 type fsFlags struct {
 	*commonFlags
-	cluster   clusterFlags
-	format    string
-	force     bool
-	long      bool
-	repair    bool
-	recursive bool
-	from      string
-
-	wholeCluster bool // restore: also what the cluster had beside its files
+	cluster clusterFlags
+	ops     fsops.Ops
 }
 
 func newFS(c *commonFlags) *cobra.Command {
@@ -72,43 +42,43 @@ A pattern has * ? [a-z] {a,b} within a part of a name, and ** across its parts.`
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	f.cluster.registerConnection(cmd.PersistentFlags(), storeConnect)
-	add := func(use, short string, least, most int, run func(cmd *cobra.Command, args []string) error) *cobra.Command {
-		sub := &cobra.Command{Use: use, Short: short, Args: argumentRange(least, most), RunE: run}
+	add := func(use, short string, least, most int, run fsAction) *cobra.Command {
+		sub := &cobra.Command{Use: use, Short: short, Args: argumentRange(least, most), RunE: f.runner(run)}
 		cmd.AddCommand(sub)
 		return sub
 	}
-	put := add("put LOCAL NAME", "Copy a local file or folder (- is standard input) into the store", 2, 2, f.put)
+	put := add("put LOCAL NAME", "Copy a local file or folder (- is standard input) into the store", 2, 2, (*fsops.Ops).Put)
 	put.Long = putText
-	put.Flags().BoolVarP(&f.force, "force", "f", false, "replace a file of that name")
-	get := add("get NAME LOCAL", "Copy a file or folder out of the store (- is standard output)", 2, 2, f.get)
+	put.Flags().BoolVarP(&f.ops.Force, "force", "f", false, "replace a file of that name")
+	get := add("get NAME LOCAL", "Copy a file or folder out of the store (- is standard output)", 2, 2, (*fsops.Ops).Get)
 	get.Long = getText
-	get.Flags().BoolVarP(&f.force, "force", "f", false, "replace local files of that name")
-	get.Flags().StringVar(&f.from, "from", "", "read only the copies on this node; works without a majority of nodes")
-	add("cat NAME…", "Write files to standard output", 1, -1, f.cat)
-	add("append LOCAL NAME", "Append a local file, or - for standard input, to a stored one", 2, 2, f.append)
-	add("multiappend NAME NODE=LOCAL…", "Append files from the disks of nodes, all at once", 2, -1, f.multiappend).Long = multiappendText
-	ls := add("ls [PATTERN]", "List the files", 0, 1, f.ls)
-	ls.Flags().BoolVarP(&f.long, "long", "l", false, "show size, blocks and time")
-	ls.Flags().StringVar(&f.from, "from", "", "list the files as 'get --from' finds them; works without a majority of nodes")
+	get.Flags().BoolVarP(&f.ops.Force, "force", "f", false, "replace local files of that name")
+	get.Flags().StringVar(&f.ops.From, "from", "", "read only the copies on this node; works without a majority of nodes")
+	add("cat NAME…", "Write files to standard output", 1, -1, (*fsops.Ops).Cat)
+	add("append LOCAL NAME", "Append a local file, or - for standard input, to a stored one", 2, 2, (*fsops.Ops).Append)
+	add("multiappend NAME NODE=LOCAL…", "Append files from the disks of nodes, all at once", 2, -1, (*fsops.Ops).MultiAppend).Long = multiappendText
+	ls := add("ls [PATTERN]", "List the files", 0, 1, (*fsops.Ops).List)
+	ls.Flags().BoolVarP(&f.ops.Long, "long", "l", false, "show size, blocks and time")
+	ls.Flags().StringVar(&f.ops.From, "from", "", "list the files as 'get --from' finds them; works without a majority of nodes")
 	f.formatFlag(ls)
-	f.formatFlag(add("stat NAME", "Describe a file", 1, 1, f.stat))
-	locate := add("locate NAME", "List the blocks of a file and where their copies are", 1, 1, f.locate)
+	f.formatFlag(add("stat NAME", "Describe a file", 1, 1, (*fsops.Ops).Stat))
+	locate := add("locate NAME", "List the blocks of a file and where their copies are", 1, 1, (*fsops.Ops).Locate)
 	locate.Long = locateText
 	f.formatFlag(locate)
-	store := add("store [NODE]", "List the nodes' storage, or the blocks on one node", 0, 1, f.store)
+	store := add("store [NODE]", "List the nodes' storage, or the blocks on one node", 0, 1, (*fsops.Ops).Storage)
 	store.Long = storeText
 	f.formatFlag(store)
-	add("mv FROM TO", "Rename a file or folder", 2, 2, f.mv).Long = mvText
-	rm := add("rm NAME…", "Remove files; a pattern removes all that it matches", 1, -1, f.rm)
+	add("mv FROM TO", "Rename a file or folder", 2, 2, (*fsops.Ops).Move).Long = mvText
+	rm := add("rm NAME…", "Remove files; a pattern removes all that it matches", 1, -1, (*fsops.Ops).Remove)
 	rm.Long = rmText
-	rm.Flags().BoolVarP(&f.recursive, "recursive", "r", false, "remove folders with all files below them")
-	rm.Flags().BoolVarP(&f.force, "force", "f", false, "ignore files that do not exist")
-	add("merge NAME", "Merge the small blocks that appends leave in a file", 1, 1, f.merge)
-	check := add("check", "Read all stored data and list what is damaged", 0, 0, f.check)
+	rm.Flags().BoolVarP(&f.ops.Recursive, "recursive", "r", false, "remove folders with all files below them")
+	rm.Flags().BoolVarP(&f.ops.Force, "force", "f", false, "ignore files that do not exist")
+	add("merge NAME", "Merge the small blocks that appends leave in a file", 1, 1, (*fsops.Ops).Merge)
+	check := add("check", "Read all stored data and list what is damaged", 0, 0, (*fsops.Ops).Check)
 	check.Long = checkText
-	check.Flags().BoolVar(&f.repair, "repair", false, "restore missing copies at once (with --connect)")
+	check.Flags().BoolVar(&f.ops.Repair, "repair", false, "restore missing copies at once (with --connect)")
 	f.formatFlag(check)
-	du := add("du [PATTERN]", "Show the size of the store, or of files and folders", 0, 1, f.du)
+	du := add("du [PATTERN]", "Show the size of the store, or of files and folders", 0, 1, (*fsops.Ops).DiskUsage)
 	du.Long = duText
 	f.formatFlag(du)
 	for _, sub := range []*cobra.Command{put, get} { // which always copy all of a folder
@@ -121,7 +91,7 @@ A pattern has * ? [a-z] {a,b} within a part of a name, and ** across its parts.`
 }
 
 func (f *fsFlags) formatFlag(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&f.format, "format", "", "table, csv, json, … as for queries")
+	cmd.Flags().StringVar(&f.ops.Format, "format", "", "table, csv, json, … as for queries")
 }
 
 func argumentRange(minArgs, maxArgs int) cobra.PositionalArgs {
@@ -133,80 +103,55 @@ func argumentRange(minArgs, maxArgs int) cobra.PositionalArgs {
 	}
 }
 
-// show writes a listing in the format asked for.
-func (f *fsFlags) show(t listing.Table) error { return showListing(f.std, &f.format, t) }
+func newBackupCommands(c *commonFlags) []*cobra.Command {
+	command := func(use, short, long string, least, most int, run fsAction) (*cobra.Command, *fsFlags) {
+		f := &fsFlags{commonFlags: c, cluster: clusterFlags{std: c.std}}
+		cmd := &cobra.Command{Use: use, Short: short, Long: long, Args: argumentRange(least, most), RunE: f.runner(run)}
+		f.cluster.registerConnection(cmd.Flags(), storeConnect)
+		return cmd, f
+	}
+	backup, b := command("backup DIR", "Copy the whole file store into a folder, only what is new", backupText, 1, 1, (*fsops.Ops).Backup)
+	backup.Flags().BoolVarP(&b.ops.Force, "force", "f", false, "replace the backup of another store")
+	backup.Flags().BoolVar(&b.ops.Repair, "check", false, "read all of the backup, and copy again what is damaged")
+	restore, f := command("restore DIR [PATTERN]", "Copy the files of a backup into the file store", restoreText, 1, 2, (*fsops.Ops).Restore)
+	restore.Flags().BoolVarP(&f.ops.Force, "force", "f", false, "replace files that have other content or cannot be read")
+	restore.Flags().BoolVar(&f.ops.WholeCluster, "cluster", false, "also restore settings, tokens and continuous jobs")
+	return []*cobra.Command{backup, restore}
+}
 
-func (f *fsFlags) ls(cmd *cobra.Command, args []string) error {
-	pattern := ""
-	if len(args) > 0 {
-		pattern = args[0]
-	}
-	files, err := f.find(cmd, pattern)
-	if folder := strings.TrimSuffix(pattern, "/"); err == nil && len(files) == 0 && folder != "" && !connect.HasPattern(folder) {
-		files, err = f.find(cmd, folder+"/**")
-	}
-	if err != nil {
+type fsAction func(*fsops.Ops, context.Context, []string) error
+
+func (f *fsFlags) runner(run fsAction) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		if err := f.prepare(cmd); err != nil {
+			return err
+		}
+		err := run(&f.ops, cmd.Context(), args)
+		if f.ops.Cluster != nil {
+			err = f.cluster.explain(cmd.Context(), err)
+		}
 		return err
 	}
-	if len(files) == 0 && pattern != "" {
-		return fmt.Errorf("no file matches %q", pattern)
-	}
-	if f.long || f.format != "" {
-		return f.show(engine.FileListing(files))
-	}
-	for _, info := range files {
-		if _, err := fmt.Fprintln(standardOut{f.std.out}, info.Name); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
-func (f *fsFlags) stat(cmd *cobra.Command, args []string) error {
-	return f.with(cmd, func(ctx context.Context, s *fileStore) error {
-		info, err := s.Stat(ctx, args[0])
-		if err != nil {
-			return err
-		}
-		var t listing.Table
-		for _, c := range []string{"name", "bytes", "blocks", "id", "generation", "version", "created", "modified"} {
-			typ := types.INT
-			switch c {
-			case "name":
-				typ = types.STRING
-			case "created", "modified":
-				typ = types.TIMESTAMP
-			}
-			t.Column(c, typ)
-		}
-		t.Add(info.Name, info.Size, info.Blocks, info.ID, info.Generation, info.Version, info.Created, info.Modified)
-		return f.show(t)
-	})
+// prepare checks the flags and completes f.ops.
+func (f *fsFlags) prepare(cmd *cobra.Command) error {
+	if err := cmp.Or(f.check(), stdio.CheckFormat(f.ops.Format)); err != nil { // before a check of hours
+		return err
+	}
+	f.ops.Embedded, f.ops.In, f.ops.Out, f.ops.ShowProgress = f.storeConfig(), f.std.in, f.std.printer(), f.showsProgress()
+	clustered, err := f.cluster.isClusterMeant(cmd)
+	if clustered {
+		f.ops.Cluster = f.cluster.store
+	}
+	return err
 }
 
-func (f *fsFlags) merge(cmd *cobra.Command, args []string) error {
-	return f.with(cmd, func(ctx context.Context, s *fileStore) error {
-		before, after, err := s.merge(ctx, args[0])
-		if err != nil {
-			return err
-		}
-		fmt.Fprintf(f.std.err, "%s: %s before, %s now\n", args[0], human.Count(before, "block"), human.Count(after, "block"))
+// names completes a name in the store, without waiting long for a cluster.
+func (f *fsFlags) names(cmd *cobra.Command, word string) []string {
+	if f.prepare(cmd) != nil {
 		return nil
-	})
-}
-
-// merge merges a file, where its blocks are, and returns how many there were and are.
-func (s *fileStore) merge(ctx context.Context, name string) (before, after int64, err error) {
-	if s.remote != nil {
-		return s.remote.Merge(ctx, name)
 	}
-	was, err := s.Stat(ctx, name)
-	if err == nil {
-		err = s.Merge(ctx, name)
-	}
-	if err != nil {
-		return 0, 0, err
-	}
-	is, err := s.Stat(ctx, name)
-	return int64(was.Blocks), int64(is.Blocks), err
+	f.cluster.wait = tabTime
+	return f.ops.Complete(cmd.Context(), word, slices.Contains([]string{"put", "get", "mv", "rm", "ls", "du"}, cmd.Name()))
 }

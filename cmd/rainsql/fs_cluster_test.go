@@ -10,10 +10,7 @@ import (
 
 	"github.com/rainsql/rainsql/cluster/identity"
 	"github.com/rainsql/rainsql/cluster/node"
-	"github.com/rainsql/rainsql/cluster/queryjobs"
-	"github.com/rainsql/rainsql/engine/places"
-	"github.com/rainsql/rainsql/planner/dag"
-	"github.com/rainsql/rainsql/sdfs"
+	"github.com/rainsql/rainsql/server"
 )
 
 // servers starts a cluster of some servers, each on a folder of its name in dir, and gives their addresses.
@@ -44,7 +41,7 @@ func serversWith(t *testing.T, dir string, change func(*node.Config), names ...s
 	for i, name := range names {
 		cfg := node.Config{
 			Dir: filepath.Join(dir, name), Name: name, Listen: "127.0.0.1:0", Join: addrs[:min(i, 1)], Profile: "local",
-			Slots: perCore, Opener: func(f *sdfs.Store, g *dag.Graph) queryjobs.Opener { return places.NewWorkerOpener(f, g, false) },
+			Slots: server.SlotsPerCore, Opener: server.Config{}.NodeConfig().Opener,
 			Logs:         []string{filepath.Join(dir, name, "watched", "*")},
 			PrivateFiles: name == "n1", ReserveBytes: 1 << 12, MinFreeBytes: 1, Drain: time.Second, OnFatal: func(err error) { t.Error(name, err) },
 		}

@@ -58,7 +58,7 @@ nexmark  events of the NEXMark benchmark as JSON lines`,
 			}
 			set := dataSets[slices.Index(names, args[0])]
 			if out == "" {
-				return set.make(standardOut{std.out}, rows, seed)
+				return set.make(std.printer(), rows, seed)
 			}
 			return writeFileAtomically(out, func(w io.Writer) error { return set.make(w, rows, seed) })
 		},

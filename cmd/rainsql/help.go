@@ -10,9 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/suggest"
 	"github.com/rainsql/rainsql/terminal/manual"
 	"github.com/rainsql/rainsql/terminal/pager"
+	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
 // maxTextWidth is the width beyond which lines of text are hard to read.
@@ -56,18 +58,18 @@ topics' lists them, 'rainsql help tutorial' is where to begin.`,
 
 // page writes a topic behind a text; on a terminal that it is too long for it goes to a pager.
 func (s streams) page(ctx context.Context, sig *interrupts, before string, topic manual.Topic) error {
-	screen := isTerminal(s.out)
+	screen := stdio.IsTerminal(s.out)
 	var sb strings.Builder
 	sb.WriteString(before)
-	if err := manual.Render(&sb, topic, s.textWidth(), screen && supportsDrawing()); err != nil {
+	if err := manual.Render(&sb, topic, s.textWidth(), screen && stdio.SupportsDrawing()); err != nil {
 		return err
 	}
-	if _, lines := screenSize(s.out); screen && os.Getenv("TERM") != "dumb" && strings.Count(sb.String(), "\n") >= lines {
+	if _, lines := stdio.ScreenSize(s.out); screen && os.Getenv("TERM") != "dumb" && strings.Count(sb.String(), "\n") >= lines {
 		if pager.Show(ctx, s.out, sig.giveTerminal, sb.String()) {
 			return nil
 		}
 	}
-	_, err := io.WriteString(standardOut{s.out}, sb.String())
+	_, err := io.WriteString(s.printer(), sb.String())
 	return err
 }
 
@@ -87,7 +89,7 @@ func suggestCommands(root *cobra.Command, err error) error {
 		missing.Near = slices.Insert(missing.Near, 0, near)
 	}
 	missing.List = "rainsql help topics"
-	return usageError{err}
+	return errkind.Usage.Wrap(err)
 }
 
 // completeHelp offers the commands, then the topics.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/rainsql/rainsql/cluster/admin"
 	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/client"
 	"github.com/rainsql/rainsql/cluster/queryclient"
@@ -17,6 +18,34 @@ import (
 
 // tabTime bounds the wait for a cluster when a shell asks, for Tab, which shows no errors.
 const tabTime = time.Second
+
+// completion returns how the arguments of a cluster command are completed, or nil.
+func (f *clusterFlags) completion(command string) cobra.CompletionFunc {
+	switch command {
+	case "job show":
+		return f.completeJobs(false)
+	case "job cancel", "tasks":
+		return f.completeJobs(true)
+	case "job pause", "job resume", "job drop":
+		return f.completeOne(func(ctx context.Context, c *client.Client) ([]cobra.Completion, error) {
+			return continuousNames(ctx, c), nil
+		})
+	case "task kill":
+		return f.completeOne(f.completeTasks)
+	case "set":
+		return completeSettings
+	}
+	return nil
+}
+
+func completeSettings(_ *cobra.Command, args []string, _ string) (list []cobra.Completion, _ cobra.ShellCompDirective) {
+	for _, s := range state.SettingInfos() {
+		if len(args) == 0 {
+			list = append(list, cobra.CompletionWithDesc(s.Name, s.Description))
+		}
+	}
+	return list, cobra.ShellCompDirectiveNoFileComp
+}
 
 // completeOne completes the one argument of a command with the names from find.
 func (f *clusterFlags) completeOne(find func(context.Context, *client.Client) ([]cobra.Completion, error)) cobra.CompletionFunc {
@@ -27,7 +56,7 @@ func (f *clusterFlags) completeOne(find func(context.Context, *client.Client) ([
 		}
 		f.wait = tabTime
 		var list []cobra.Completion
-		err := f.with(cmd.Context(), func(ctx context.Context, c *client.Client) (err error) {
+		err := f.with(cmd.Context(), true, func(ctx context.Context, c *client.Client) (err error) {
 			list, err = find(ctx, c)
 			return err
 		})
@@ -55,13 +84,6 @@ func (f *clusterFlags) completeJobs(onlyRunning bool) cobra.CompletionFunc {
 	})
 }
 
-// completeContinuous completes the names of continuous jobs.
-func (f *clusterFlags) completeContinuous() cobra.CompletionFunc {
-	return f.completeOne(func(ctx context.Context, c *client.Client) ([]cobra.Completion, error) {
-		return continuousNames(ctx, c), nil
-	})
-}
-
 // continuousNames returns the completions for continuous jobs: none if the cluster does not answer.
 func continuousNames(ctx context.Context, c *client.Client) (list []cobra.Completion) {
 	resp, err := queryclient.ContinuousJobs{Client: c}.List(ctx)
@@ -76,10 +98,10 @@ func continuousNames(ctx context.Context, c *client.Client) (list []cobra.Comple
 
 // completeTasks completes the ids of tasks that run.
 func (f *clusterFlags) completeTasks(ctx context.Context, c *client.Client) ([]cobra.Completion, error) {
-	resp, err := runningTasks(ctx, c, 0)
+	resp, err := admin.RunningTasks(ctx, c, 0)
 	var list []cobra.Completion
 	for _, t := range resp.GetTasks() {
-		list = append(list, cobra.CompletionWithDesc(taskID(t.GetJob(), t.GetDone()), t.GetNodeName()+", "+t.GetOperators()))
+		list = append(list, cobra.CompletionWithDesc(admin.TaskID(t.GetJob(), t.GetDone()), t.GetNodeName()+", "+t.GetOperators()))
 	}
 	return list, err
 }

@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/client"
 	continuous "github.com/rainsql/rainsql/cluster/continuousjobs"
 	"github.com/rainsql/rainsql/cluster/node"
@@ -17,6 +16,7 @@ import (
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
+	"github.com/rainsql/rainsql/server"
 )
 
 // standingLoop tells a status and stands still; the job "bad" fails instead.
@@ -39,7 +39,7 @@ func standingLoop(ctx context.Context, job continuous.Job, tell func(continuous.
 // TestContinuousCommands drives the commands that look at continuous jobs and change them.
 func TestContinuousCommands(t *testing.T) {
 	n, err := node.Start(node.Config{
-		Dir: t.TempDir(), Name: "n1", Listen: "127.0.0.1:0", Profile: "local", Slots: perCore, ReserveBytes: 1 << 12, MinFreeBytes: 1, Drain: time.Second,
+		Dir: t.TempDir(), Name: "n1", Listen: "127.0.0.1:0", Profile: "local", Slots: server.SlotsPerCore, ReserveBytes: 1 << 12, MinFreeBytes: 1, Drain: time.Second,
 		Opener:  func(f *sdfs.Store, g *dag.Graph) queryjobs.Opener { return places.NewWorkerOpener(f, g, false) },
 		Streams: standingLoop, OnFatal: func(err error) { t.Error(err) },
 	})
@@ -107,22 +107,10 @@ func TestContinuousCommands(t *testing.T) {
 	}
 }
 
-// TestContinuousStatus: of a job that is held back it is told for how long.
-func TestContinuousStatus(t *testing.T) {
-	for want, j := range map[string]*api.StreamInfo{
-		"running":                 {Status: "running"},
-		"failing: next try in 4s": {Status: "failing", RetryMicros: 1e6 + 4.2e6},
-	} {
-		if got := continuousStatus(j, 1e6); got != want {
-			t.Errorf("%q, not %q", got, want)
-		}
-	}
-}
-
 // TestLastEpochStages: any server tells what the stages of a continuous job did in its last epoch, and epochs push no query out of what a gateway remembers.
 func TestLastEpochStages(t *testing.T) {
 	t.Parallel()
-	list := serversWith(t, t.TempDir(), func(c *node.Config) { c.Streams = (&serverFlags{}).runContinuousJob }, "n1", "n2")
+	list := serversWith(t, t.TempDir(), func(c *node.Config) { c.Streams = server.Config{}.NodeConfig().Streams }, "n1", "n2")
 	for _, query := range []string{"FROM range(3) INTO 'in.csv'", "CREATE JOB copy AS FROM 'in.csv' FOLLOW INTO 'out.csv'"} {
 		if code, _, errs := invoke(t, "", "-c", query, "--connect", list[0]); code != 0 {
 			t.Fatal(errs)

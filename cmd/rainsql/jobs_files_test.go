@@ -9,12 +9,15 @@ import (
 	"github.com/rainsql/rainsql/cluster/client"
 	"github.com/rainsql/rainsql/cluster/node"
 	"github.com/rainsql/rainsql/cluster/queryclient"
+	"github.com/rainsql/rainsql/server"
 )
 
 // TestJobsOfOneFile: of jobs that are created at once by way of two servers, and write the same file, one is kept.
 func TestJobsOfOneFile(t *testing.T) {
 	t.Parallel()
-	addrs := serversWith(t, t.TempDir(), func(c *node.Config) { c.Streams, c.StreamFiles = standingLoop, filesOfJob }, "n1", "n2")
+	addrs := serversWith(t, t.TempDir(), func(c *node.Config) {
+		c.Streams, c.StreamFiles = standingLoop, server.Config{}.NodeConfig().StreamFiles
+	}, "n1", "n2")
 	const most = 6
 	var work sync.WaitGroup
 	var errs [most]error

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/rainsql/rainsql/cluster/api"
+	"github.com/rainsql/rainsql/cluster/state"
 )
 
 // earlier is a server of a version that has no Lead.
@@ -18,7 +19,7 @@ type earlier struct {
 
 func (earlier) Read(context.Context, *api.ReadRequest) (*api.ReadResponse, error) {
 	id := make([]byte, 16)
-	return &api.ReadResponse{Leader: idText(id), Nodes: []*api.NodeInfo{{Id: id, Name: "n1", Status: "active"}}}, nil
+	return &api.ReadResponse{Leader: state.ID(id).String(), Nodes: []*api.NodeInfo{{Id: id, Name: "n1", Status: "active"}}}, nil
 }
 
 func TestLeadCommand(t *testing.T) {

@@ -111,8 +111,8 @@ func TestLogsOfFilesFollowed(t *testing.T) {
 	interrupted := errors.New("interrupted")
 	ended := make(chan error, 1)
 	go func() {
-		cmd := newLogs(streams{in: os.Stdin, out: out, err: os.Stderr})
-		cmd.SetArgs([]string{"-f", "--since", "2026-01-01", "--level", "error", "--connect", addrs[0], "app.log"})
+		cmd := newRoot(&commonFlags{std: streams{in: os.Stdin, out: out, err: os.Stderr}})
+		cmd.SetArgs([]string{"logs", "-f", "--since", "2026-01-01", "--level", "error", "--connect", addrs[0], "app.log"})
 		cmd.SilenceErrors, cmd.SilenceUsage = true, true
 		ended <- errors.Join(cmd.ExecuteContext(ctx), out.Close())
 	}()

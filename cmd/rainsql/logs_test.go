@@ -92,8 +92,8 @@ func TestLogsFollowed(t *testing.T) {
 	interrupted := errors.New("interrupted")
 	ended := make(chan error, 1)
 	go func() {
-		cmd := newLogs(streams{in: os.Stdin, out: out, err: os.Stderr})
-		cmd.SetArgs([]string{"-f", "--connect", addrs[0]})
+		cmd := newRoot(&commonFlags{std: streams{in: os.Stdin, out: out, err: os.Stderr}})
+		cmd.SetArgs([]string{"logs", "-f", "--connect", addrs[0]})
 		cmd.SilenceErrors, cmd.SilenceUsage = true, true
 		ended <- errors.Join(cmd.ExecuteContext(ctx), out.Close())
 	}()

@@ -10,13 +10,14 @@ import (
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/terminal/prompt"
 	"github.com/rainsql/rainsql/terminal/render"
+	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
 // prompt reads statements and commands from standard input: edited on a
 // terminal, line by line on a dumb one, and as a script from anything else.
 func (q *queryFlags) prompt(ctx context.Context, s *engine.Session) error {
 	sh := prompt.New(ctx, q.shellConfig(s))
-	if !isTerminal(q.std.in) {
+	if !stdio.IsTerminal(q.std.in) {
 		s.ReserveStdin()
 		if !isRegularFile(q.std.in) {
 			return sh.Pipe(ctx, prompt.ReadPipe(ctx, "stdin", q.std.in, true))
@@ -28,7 +29,7 @@ func (q *queryFlags) prompt(ctx context.Context, s *engine.Session) error {
 		return sh.Script(ctx, "stdin", string(text))
 	}
 	idle := q.signals.atPrompt()
-	if os.Getenv("TERM") == "dumb" || !isTerminal(q.screen()) {
+	if os.Getenv("TERM") == "dumb" || !stdio.IsTerminal(q.screen()) {
 		return sh.Lines(ctx, idle)
 	}
 	return sh.Edit(ctx)
@@ -37,27 +38,27 @@ func (q *queryFlags) prompt(ctx context.Context, s *engine.Session) error {
 // screen is the prompt's output: standard output, unless results go
 // elsewhere than to the terminal.
 func (q *queryFlags) screen() *os.File {
-	if isTerminal(q.std.out) {
+	if stdio.IsTerminal(q.std.out) {
 		return q.std.out
 	}
 	return q.std.err
 }
 
 func (q *queryFlags) shellConfig(s *engine.Session) prompt.Config {
-	interactive := isTerminal(q.std.in)
+	interactive := stdio.IsTerminal(q.std.in)
 	c := prompt.Config{
-		Session: s, Screen: q.screen(), Out: standardOut{q.std.out}, Err: q.std.err,
+		Session: s, Screen: q.screen(), Out: q.std.printer(), Err: q.std.err,
 		Handler:   q.promptHandler,
 		Interrupt: func(ctx context.Context) (context.Context, func()) { return ctx, func() {} },
 		Aside:     q.signals.giveTerminal,
-		Size:      func() (int, int) { return screenSize(q.screen()) },
-		Display:   prompt.Display{Format: q.format, Timing: q.timer, MaxRows: screenRows},
+		Size:      func() (int, int) { return stdio.ScreenSize(q.screen()) },
+		Display:   prompt.Display{Format: q.format, Timing: q.timer, MaxRows: stdio.ScreenRows},
 	}
 	if interactive {
 		c.In = q.std.in
 		c.Interrupt = q.signals.withInterrupt
-		c.Color = supportsDrawing() && isTerminal(q.screen())
-		c.ErrColor = supportsDrawing() && isTerminal(q.std.err)
+		c.Color = stdio.SupportsDrawing() && stdio.IsTerminal(q.screen())
+		c.ErrColor = stdio.SupportsDrawing() && stdio.IsTerminal(q.std.err)
 		c.History, c.Startup = historyFile(), startupFile()
 		c.Greeting = greeting(thisBuild().version)
 	}
@@ -86,7 +87,7 @@ func (q *queryFlags) promptHandler(v prompt.Display) engine.Handler {
 		h.table = func() render.Options {
 			o := options()
 			o.MaxRows, o.Expanded, o.Null = v.MaxRows, v.Expanded, v.Null
-			if isTerminal(q.std.in) {
+			if stdio.IsTerminal(q.std.in) {
 				o.Page, o.PageWide = v.Page, v.PageCut
 			}
 			return o

@@ -14,11 +14,13 @@ import (
 
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/human"
 	"github.com/rainsql/rainsql/internal/suggest"
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/terminal/prompt"
 	"github.com/rainsql/rainsql/terminal/render"
+	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
 // queryFlags are the flags of the commands that run scripts.
@@ -111,14 +113,17 @@ func (q *queryFlags) session(cmd *cobra.Command) (s *engine.Session, done func(e
 	}
 	for name, value := range settings { // before anything is connected to
 		if err := analyze.CheckSetting(name, value); err != nil {
-			return nil, nil, usageError{err}
+			return nil, nil, errkind.Usage.Wrap(err)
 		}
 	}
 	var e *engine.Engine
 	if clustered {
-		if e, done, err = q.clusterEngine(cmd.Context()); err != nil {
-			return nil, nil, err
+		ctx := cmd.Context()
+		c, err := q.cluster.connectEngine(ctx)
+		if err != nil {
+			return nil, nil, q.cluster.explain(ctx, err)
 		}
+		e, done = c.Engine, func(err error) error { return errors.Join(q.cluster.explain(ctx, err), c.Close()) }
 	} else {
 		e = q.engine()
 		done = func(err error) error { return errors.Join(err, e.Close()) }
@@ -126,7 +131,7 @@ func (q *queryFlags) session(cmd *cobra.Command) (s *engine.Session, done func(e
 	s = e.NewSession(params)
 	for name, value := range settings {
 		if err := s.Set(name, value); err != nil {
-			return nil, nil, done(usageError{err})
+			return nil, nil, done(errkind.Usage.Wrap(err))
 		}
 	}
 	return s, done, nil
@@ -204,7 +209,7 @@ func (q *queryFlags) run(cmd *cobra.Command) (err error) {
 func (q *queryFlags) chooseFormat() error {
 	if q.format != "" {
 		if err := render.Check(q.format); err != nil {
-			return usageError{err}
+			return errkind.Usage.Wrap(err)
 		}
 		for _, ending := range []string{".gz", ".zst"} {
 			if strings.HasSuffix(q.out, ending) && render.IsFile(q.format) {
@@ -220,13 +225,13 @@ func (q *queryFlags) chooseFormat() error {
 			return usagef("%s: its name does not tell its format; say it: --format csv, or %s", q.out, strings.Join(formats.Names()[1:], ", "))
 		}
 		if err := formats.CheckWritableName(q.out); err != nil {
-			return usageError{err}
+			return errkind.Usage.Wrap(err)
 		}
 		q.format = format
 		return nil
 	}
 	q.format = "csv"
-	if isTerminal(q.std.out) {
+	if stdio.IsTerminal(q.std.out) {
 		q.format = "table"
 	}
 	return nil

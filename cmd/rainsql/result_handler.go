@@ -14,6 +14,7 @@ import (
 	"github.com/rainsql/rainsql/internal/human"
 	"github.com/rainsql/rainsql/terminal/progress"
 	"github.com/rainsql/rainsql/terminal/render"
+	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
 // resultHandler shows the results of a session. It implements engine.PlanHandler and
@@ -42,9 +43,9 @@ const progressAfter = 300 * time.Millisecond
 // handler returns one for the standard files.
 func (c *commonFlags) handler(format string) *resultHandler {
 	return &resultHandler{
-		out: standardOut{c.std.out}, err: c.std.err, format: format, screen: isTerminal(c.std.out), apart: isRegularFile(c.std.out),
-		table: c.std.tableOptions, progress: c.showsProgress(),
-		width: func() int { columns, _ := screenSize(c.std.err); return columns },
+		out: c.std.printer(), err: c.std.err, format: format, screen: stdio.IsTerminal(c.std.out), apart: isRegularFile(c.std.out),
+		table: c.std.printer().TableOptions, progress: c.showsProgress(),
+		width: func() int { columns, _ := stdio.ScreenSize(c.std.err); return columns },
 	}
 }
 

@@ -3,16 +3,16 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"strings"
 	"unicode"
 
 	"github.com/spf13/cobra"
 
+	"github.com/rainsql/rainsql/cluster/admin"
 	"github.com/rainsql/rainsql/cluster/client"
-	"github.com/rainsql/rainsql/internal/syserror"
-	"github.com/rainsql/rainsql/terminal/render"
+	"github.com/rainsql/rainsql/internal/errkind"
+	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
 // streams are the process's standard files.
@@ -20,6 +20,8 @@ type streams struct {
 	in       *os.File
 	out, err *os.File
 }
+
+func (s streams) printer() stdio.Printer { return stdio.Printer{Out: s.out, Err: s.err} }
 
 // Exit statuses.
 const (
@@ -30,13 +32,7 @@ const (
 	exitInterrupted = 130
 )
 
-// usageError is wrong use of the command line.
-type usageError struct{ err error }
-
-func (e usageError) Error() string { return e.err.Error() }
-func (e usageError) Unwrap() error { return e.err }
-
-func usagef(format string, args ...any) error { return usageError{fmt.Errorf(format, args...)} }
+func usagef(format string, args ...any) error { return errkind.Usage.Errorf(format, args...) }
 
 // run is the program: it returns the exit status.
 func run(args []string, std streams) int {
@@ -58,34 +54,25 @@ func run(args []string, std streams) int {
 	case errors.Is(err, errInterrupted):
 		fmt.Fprintln(std.err, "interrupted")
 		return exitInterrupted
-	case errors.Is(err, errBrokenPipe):
+	case errors.Is(err, stdio.ErrBrokenPipe):
 		return exitFailed // the reader has what it wanted; a message would be noise
 	case errors.Is(err, errDiffers):
 		return exitFailed // the difference was shown
-	case errors.Is(err, errDamaged):
+	case errors.Is(err, admin.ErrProblems):
 		return exitFailed // the damage was shown
-	case errors.Is(err, errMisnamed):
+	case errors.Is(err, admin.ErrNoSuchFile):
 		return exitUsage
-	case errors.Is(err, errIncomplete), errors.Is(err, errNoMatch):
+	case errors.Is(err, admin.ErrIncomplete), errors.Is(err, admin.ErrNoMatch):
 		return exitFailed // the parts that were not searched were named
-	case errors.As(err, &usageError{}), strings.HasPrefix(err.Error(), "unknown command"):
-		fmt.Fprintf(std.err, "rainsql: %s\nrun 'rainsql --help' for how to use it\n", std.cleanError(firstLine(err)))
+	case errkind.Of(err) == errkind.Usage:
+		fmt.Fprintf(std.err, "rainsql: %s\nrun 'rainsql --help' for how to use it\n", std.printer().FitNotice(firstLine(err)))
 		return exitUsage
 	}
-	fmt.Fprintln(std.err, std.cleanError(err.Error()))
+	fmt.Fprintln(std.err, std.printer().FitNotice(err.Error()))
 	if errors.Is(err, client.ErrUnreachable) {
 		return exitUnreachable
 	}
 	return exitFailed
-}
-
-// cleanError keeps control characters in names and files from the terminal.
-func (s streams) cleanError(text string) string {
-	if !isTerminal(s.err) {
-		return text
-	}
-	columns, _ := screenSize(s.err)
-	return render.Wrap(render.Clean(text), columns)
 }
 
 func firstLine(err error) string {
@@ -123,19 +110,16 @@ topics' lists what else there is to read.`,
 	}
 	q.register(root, true)
 	c.register(root)
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usageError{err} })
+	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return errkind.Usage.Wrap(err) })
 	// Cobra's own --version brings text/template, with which the linker keeps
 	// every method of every type: a third more program.
 	root.Flags().BoolVar(&version, "version", false, "show the version; 'rainsql version' shows more")
 	root.CompletionOptions.DisableDefaultCmd = true
 	root.SetUsageFunc(std.usage)
 	root.SetHelpCommand(newHelp(std, c.signals))
-	root.AddCommand(newExplain(c), newDescribe(c), newConvert(c), newFS(c), newFmt(std), newGen(std), newVersion(std), newCompletion(std), newServe(c), newServer(c), newCert(std), newGrep(std), newLogs(std))
+	root.AddCommand(newExplain(c), newDescribe(c), newConvert(c), newFS(c), newFmt(std), newGen(std), newVersion(std), newCompletion(std), newServe(c), newServer(c), newCert(std))
 	root.AddCommand(newBackupCommands(c)...)
-	root.AddCommand(newClusterCommands(std)...)
-	root.AddCommand(newLead(std), newSet(std))
-	root.AddCommand(newCordonCommands(std)...)
-	root.AddCommand(newJobCommands(std)...)
+	addClusterCommands(root, std)
 	return root
 }
 
@@ -155,29 +139,7 @@ func noArgs(cmd *cobra.Command, args []string) error {
 	return usagef("unknown command %q; to run a script write rainsql -f %s", args[0], args[0])
 }
 
-func isTerminal(f *os.File) bool {
-	info, err := f.Stat()
-	return err == nil && info.Mode()&os.ModeCharDevice != 0 && f.Name() != os.DevNull
-}
-
 func isRegularFile(f *os.File) bool {
 	info, err := f.Stat()
 	return err == nil && info.Mode().IsRegular()
-}
-
-// errBrokenPipe is a reader of standard output that has left.
-var errBrokenPipe = errors.New("broken pipe")
-
-// standardOut marks a broken pipe, which ends a query and is no fault.
-type standardOut struct{ w io.Writer }
-
-func (s standardOut) Write(p []byte) (int, error) {
-	n, err := s.w.Write(p)
-	if err != nil && syserror.IsBrokenPipe(err) {
-		return n, errBrokenPipe
-	}
-	if err != nil {
-		err = fmt.Errorf("standard output cannot be written: %w", err)
-	}
-	return n, err
 }

@@ -6,31 +6,15 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
-	"net/http"
 	"net/netip"
 	"os"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/sync/semaphore"
 
 	"github.com/rainsql/rainsql/cluster/identity"
 	"github.com/rainsql/rainsql/engine"
-	"github.com/rainsql/rainsql/exec/governor"
-	"github.com/rainsql/rainsql/exec/task"
-	"github.com/rainsql/rainsql/expr/vec"
-	"github.com/rainsql/rainsql/expr/vec/recycle"
-	"github.com/rainsql/rainsql/internal/connlimit"
-	"github.com/rainsql/rainsql/internal/peeruser"
-	"github.com/rainsql/rainsql/planner/dag"
-	"github.com/rainsql/rainsql/server/console"
-	"github.com/rainsql/rainsql/server/flightsql"
-	"github.com/rainsql/rainsql/server/httpapi"
-	"github.com/rainsql/rainsql/server/mux"
-	"github.com/rainsql/rainsql/server/pgwire"
-	"github.com/rainsql/rainsql/server/session"
+	"github.com/rainsql/rainsql/server"
 )
 
 // serveFlags are the flags of `rainsql serve`.
@@ -65,9 +49,6 @@ of a connection: there everyone on the machine may connect or, with
 	return cmd
 }
 
-// maxPendingConnections is lower than a server's, since a request here may have a megabyte of URL.
-const maxPendingConnections = 64
-
 func (f *serveFlags) serve(ctx context.Context) (err error) {
 	memory, err := parseMemoryFlag("memory", f.memory, engine.MachineMemory())
 	if err != nil {
@@ -81,69 +62,19 @@ func (f *serveFlags) serve(ctx context.Context) (err error) {
 	if err != nil || !at.Addr().Unmap().IsLoopback() {
 		return errors.Join(usagef("--listen %s: other machines would reach your files; a cluster has logins: rainsql server --help", f.listen), l.Close())
 	}
-	access, err := f.newAccess(at)
-	if err != nil {
-		return errors.Join(err, l.Close())
-	}
-	limits := connlimit.ForProcess(memory)
-	limits.Pending = min(limits.Pending, maxPendingConnections)
-	port := mux.Split(connlimit.Wrap(l, limits), nil)
-	defer func() { err = errors.Join(err, port.Close()) }()
-
-	gov := governor.Start(memory)
-	defer gov.Close()
-	access.Budget = gov.Memory()
-	access.Engine = engine.New(engine.Config{
-		Store: f.storeConfig(), MemoryLimit: memory, SharedMemory: gov.Memory(),
-		Run: governedRunner(gov, memory),
-	})
-
-	requests, endRequests := context.WithCancel(context.Background())
-	defer endRequests()
-	api := httpapi.New(access)
-	api.HandlePage(console.Handler())
-	api.Handle(httpapi.SessionRoute, func(w http.ResponseWriter, r *http.Request) error {
-		who := session.CallerOf(r.Context())
-		return httpapi.WriteJSON(w, sessionInfo{User: who.Name, Role: who.Role, Version: thisBuild().version})
-	})
-	s := &http.Server{Handler: api, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute, BaseContext: func(net.Listener) context.Context { return requests }}
-	fmt.Fprintf(f.std.err, "rainsql answers at http://%s/ until Ctrl-C: open it in a browser, or send queries to /query\n", l.Addr())
-	if access.IsOwner == nil {
-		fmt.Fprintln(f.std.err, "warning: every user of this machine can run queries as you; --token-file FILE prevents that")
-	}
-	postgresEnded, flightEnded := make(chan error, 1), make(chan error, 1)
-	go func() { postgresEnded <- pgwire.Serve(requests, port.Postgres, access, nil) }()
-	go func() { flightEnded <- flightsql.Serve(requests, port.GRPC, access) }()
-	defer context.AfterFunc(ctx, func() {
-		endRequests() // queries that never end would be waited for
-		_ = s.Shutdown(context.WithoutCancel(ctx))
-	})()
-	err = s.Serve(port.HTTP)
-	if errors.Is(err, http.ErrServerClosed) {
-		err = nil
-	}
-	endRequests()
-	return errors.Join(err, <-postgresEnded, <-flightEnded, access.Engine.Close())
-}
-
-// newAccess decides who may connect to the server at an address.
-func (f *serveFlags) newAccess(at netip.AddrPort) (access *session.LocalAccess, err error) {
-	access = &session.LocalAccess{}
+	cfg := server.LocalConfig{Store: f.storeConfig(), Memory: memory, Version: thisBuild().version}
 	if f.tokenFile != "" {
-		if access.Token, err = readOrCreateToken(f.tokenFile); err != nil {
-			return nil, fmt.Errorf("--token-file: %w", err)
+		if cfg.Token, err = readOrCreateToken(f.tokenFile); err != nil {
+			return errors.Join(fmt.Errorf("--token-file: %w", err), l.Close())
 		}
 	}
-	switch {
-	case peeruser.Check(at) == nil:
-		access.IsOwner = func(c session.Credentials) bool {
-			client, err := netip.ParseAddrPort(c.RemoteAddr)
-			return err == nil && peeruser.IsSelf(client, at)
+	cfg.OnReady = func(admitsEveryone bool) {
+		fmt.Fprintf(f.std.err, "rainsql answers at http://%s/ until Ctrl-C: open it in a browser, or send queries to /query\n", l.Addr())
+		if admitsEveryone {
+			fmt.Fprintln(f.std.err, "warning: every user of this machine can run queries as you; --token-file FILE prevents that")
 		}
-	case access.Token != "":
-		access.IsOwner = func(session.Credentials) bool { return false }
 	}
-	return access, nil
+	return server.ServeLocal(ctx, l, at, cfg)
 }
 
 // minTokenLength keeps a token from being guessed: nothing slows down wrong attempts.
@@ -165,46 +96,4 @@ func readOrCreateToken(path string) (string, error) {
 		err = fmt.Errorf("the token in %s has fewer than %d characters; remove the file to have one generated", path, minTokenLength)
 	}
 	return token, err
-}
-
-// A query takes about startBytes within startTime for the buffers of its scans, which no account
-// covers. A server's slots limit how many start at once; here a semaphore does.
-const (
-	startBytes = 128 << 20
-	startTime  = 500 * time.Millisecond
-)
-
-// governedRunner runs graphs in this process, when the governor has room for them.
-func governedRunner(gov *governor.Governor, memory int64) engine.GraphRunner {
-	starting := semaphore.NewWeighted(max(2, memory/startBytes))
-	return func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
-		if gov == nil {
-			return task.RunGraph(ctx, g, rt, stats)
-		}
-		if starting.Acquire(ctx, 1) != nil {
-			return nil, context.Cause(ctx)
-		}
-		started := sync.OnceFunc(func() { starting.Release(1) })
-		defer started()
-		release, err := gov.Admit(ctx)
-		if err != nil {
-			return nil, err
-		}
-		defer release()
-		defer time.AfterFunc(startTime, started).Stop()
-		ctx, abort := context.WithCancelCause(ctx)
-		defer abort(nil)
-		defer gov.Track(func() int64 { return max(rt.Env.Memory.Used(), allocatedBytes(rt)) }, abort)()
-		return task.RunGraph(ctx, g, rt, stats)
-	}
-}
-
-// allocatedBytes returns what a query has taken from its buffer pool, accounted for or not.
-func allocatedBytes(rt *task.Runtime) int64 {
-	if limited, ok := rt.Env.Alloc.(*vec.Limited); ok {
-		if pool, ok := limited.Allocator.(*recycle.Pool); ok {
-			return pool.InUse()
-		}
-	}
-	return 0
 }

@@ -21,16 +21,13 @@ import (
 	"github.com/rainsql/rainsql/cluster/identity"
 	"github.com/rainsql/rainsql/cluster/logging"
 	"github.com/rainsql/rainsql/cluster/node"
-	"github.com/rainsql/rainsql/cluster/queryjobs"
-	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/exec/governor"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/processors"
 	"github.com/rainsql/rainsql/planner/analyze"
-	"github.com/rainsql/rainsql/planner/dag"
-	"github.com/rainsql/rainsql/sdfs"
-	"github.com/rainsql/rainsql/server/httpapi"
+	"github.com/rainsql/rainsql/server"
 )
 
 // serverFlags are the flags of `rainsql server`.
@@ -57,7 +54,7 @@ type serverFlags struct {
 	keepLogs   []string
 	logBacklog string // a size
 
-	onStarted func(*node.Node, *httpapi.API) // lets tests find the ports and routes; may be nil
+	onStarted func(*server.Server) // lets tests find the ports and routes; may be nil
 }
 
 func newServer(c *commonFlags) *cobra.Command {
@@ -213,11 +210,6 @@ func (f *serverFlags) run(ctx context.Context) (err error) {
 	if err := f.limitPlaces(); err != nil {
 		return err
 	}
-	ranges := connect.NewSplitRanges()
-	f.cfg.Opener = func(files *sdfs.Store, g *dag.Graph) queryjobs.Opener {
-		return places.NewWorkerOpener(files, g, f.programs).RememberRanges(ranges).Reach(f.external)
-	}
-	f.cfg.Streams, f.cfg.StreamFiles = f.runContinuousJob, filesOfJob
 	f.cfg.MinFreeBytes, f.cfg.RepairBytes = max(1, f.minFree<<20), f.repair<<20
 	f.cfg.Dir, f.cfg.Version = *f.data, thisBuild().version
 	f.cfg.Join = slices.DeleteFunc(f.cfg.Join, func(s string) bool { return s == "" })
@@ -257,21 +249,16 @@ func (f *serverFlags) run(ctx context.Context) (err error) {
 		os.Exit(exitFailed) // no wait for work under way: the disk may hang
 	}
 	processors.AddThreads()
-	door := newQueryDoor(f)
-	defer func() { err = errors.Join(err, door.close()) }()
-	api := door.newAPI()
-	f.cfg.Queries, f.cfg.ShareHTTPListen = api, door.share
-	n, err := node.Start(f.cfg)
+	n, err := server.Start(server.Config{Node: f.cfg, AllowPrograms: f.programs, External: f.external})
 	var wrong *node.ConfigError
 	if errors.As(err, &wrong) {
-		return usageError{err}
+		return errkind.Usage.Wrap(err)
 	}
 	if err != nil {
 		return err
 	}
-	door.node.Store(n)
 	if f.onStarted != nil {
-		f.onStarted(n, api)
+		f.onStarted(n)
 	}
 	var ended error
 	select {
@@ -289,7 +276,7 @@ func (f *serverFlags) limitMemory() (err error) {
 	if f.cfg.Memory, err = parseMemoryFlag("memory", f.memory, engine.MachineMemory()); err != nil {
 		return err
 	}
-	f.cfg.QueryMemory, err = parseMemoryFlag("query-memory", f.queryMemory, f.cfg.Memory/perCore)
+	f.cfg.QueryMemory, err = parseMemoryFlag("query-memory", f.queryMemory, f.cfg.Memory/server.SlotsPerCore)
 	return err
 }
 

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"context"
 	"crypto/tls"
+	"errors"
 	"net"
 	"net/http"
 	"path/filepath"
@@ -17,6 +19,9 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/rainsql/rainsql/cluster/identity"
+	flightserver "github.com/rainsql/rainsql/server/flightsql"
+	"github.com/rainsql/rainsql/server/mux"
+	"github.com/rainsql/rainsql/server/session"
 )
 
 // One port of a server answers HTTP and Flight SQL, both by TLS, and a token does in both what its role may.
@@ -29,8 +34,7 @@ func TestQueriesByFlightSQL(t *testing.T) {
 	if code != 0 {
 		t.Fatal(errs)
 	}
-	door := newQueryDoor(s.flags) // on a port of its own, which demands TLS as those beyond loopback do
-	door.node.Store(s.Node)
+	// A port of its own demands TLS, as those beyond loopback do.
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -39,10 +43,14 @@ func TestQueriesByFlightSQL(t *testing.T) {
 	conf.ClientAuth = tls.NoClientCert
 	site := &http.Server{Handler: http.NotFoundHandler(), ReadHeaderTimeout: time.Minute}
 	ended := make(chan error, 1)
-	web := door.share(l, conf, false)
-	go func() { ended <- site.Serve(web) }()
+	port := mux.Split(l, &session.TLS{Config: conf})
+	serving, stop := context.WithCancel(t.Context())
+	flightEnded := make(chan error, 1)
+	go func() { flightEnded <- flightserver.Serve(serving, port.GRPC, s.Access()) }()
+	go func() { ended <- site.Serve(port.HTTP) }()
 	defer func() {
-		if err := door.close(); err != nil {
+		stop()
+		if err := errors.Join(<-flightEnded, port.Close()); err != nil {
 			t.Error(err)
 		}
 		if err := <-ended; err == nil {

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"crypto/tls"
-	"errors"
 	"net"
 	"strings"
 	"testing"
@@ -28,8 +27,7 @@ func TestPostgresLogin(t *testing.T) {
 		}
 		tokens[role] = strings.TrimSpace(out)
 	}
-	door := newQueryDoor(s.flags) // on a port of its own, which demands TLS as those beyond loopback do
-	door.node.Store(s.Node)
+	// A port of its own demands TLS, as those beyond loopback do.
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -38,10 +36,10 @@ func TestPostgresLogin(t *testing.T) {
 	conf.ClientAuth = tls.NoClientCert
 	ctx, end := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	go func() { ended <- pgwire.Serve(ctx, l, door, &session.TLS{Config: conf}) }()
+	go func() { ended <- pgwire.Serve(ctx, l, s.Access(), &session.TLS{Config: conf}) }()
 	defer func() {
 		end()
-		if err := errors.Join(<-ended, door.close()); err != nil {
+		if err := <-ended; err != nil {
 			t.Error(err)
 		}
 	}()

@@ -24,15 +24,16 @@ import (
 	"google.golang.org/protobuf/types/known/emptypb"
 
 	"github.com/rainsql/rainsql/cluster/identity"
+	"github.com/rainsql/rainsql/server/commands"
 )
 
 // The lowest role that may do something. nobody is for what only servers may do.
 const (
-	anyone = identity.None
-	reader = identity.Read
-	writer = identity.Write
-	admin  = identity.Admin
-	nobody = identity.Node
+	anyone        = identity.None
+	reader        = identity.Read
+	writer        = identity.Write
+	administrator = identity.Admin
+	nobody        = identity.Node
 )
 
 // accessRule is one action on one endpoint. try returns whether it was refused for lack of rights, and
@@ -57,11 +58,11 @@ var statementRules = []struct {
 	{"CREATE OR REPLACE VIEW recent AS SELECT * FROM visits", writer},
 	{"CREATE OR REPLACE JOB feed AS FROM 'visits.csv' FOLLOW INTO 'fed.csv'", writer},
 	{"PAUSE JOB feed", writer},
-	{"SELECT 1 AS a INTO 'system/logs/forged.csv'", admin},
-	{"SELECT 'system' AS folder, 1 AS a INTO '{folder}/forged.csv'", admin},
-	{"FROM range(1) TRANSFORM USING EXEC 'cat'", admin},
-	{"CREATE OR REPLACE JOB runs AS FROM 'visits.csv' FOLLOW TRANSFORM USING EXEC 'cat' INTO 'ran.csv'", admin},
-	{"CREATE OR REPLACE JOB forges AS FROM 'visits.csv' FOLLOW INTO 'system/forged.csv'", admin},
+	{"SELECT 1 AS a INTO 'system/logs/forged.csv'", administrator},
+	{"SELECT 'system' AS folder, 1 AS a INTO '{folder}/forged.csv'", administrator},
+	{"FROM range(1) TRANSFORM USING EXEC 'cat'", administrator},
+	{"CREATE OR REPLACE JOB runs AS FROM 'visits.csv' FOLLOW TRANSFORM USING EXEC 'cat' INTO 'ran.csv'", administrator},
+	{"CREATE OR REPLACE JOB forges AS FROM 'visits.csv' FOLLOW INTO 'system/forged.csv'", administrator},
 }
 
 // TestRoles tries every action on every endpoint with every kind of token. It fails for an endpoint
@@ -93,8 +94,8 @@ func TestRoles(t *testing.T) {
 
 	flightRules, flightEndpoints := flightAccessRules(t, s, adminToken)
 	rules := slices.Concat(httpAccessRules(s), postgresAccessRules(t, s), flightRules, clusterAccessRules(t, s))
-	endpoints := slices.Concat(s.HTTPRoutes(), s.api.Routes(), s.GRPCMethods(), flightEndpoints)
-	for command := range maps.Keys(clusterCommands) {
+	endpoints := slices.Concat(s.HTTPRoutes(), s.GRPCMethods(), flightEndpoints)
+	for command := range maps.Keys(commands.ByPath()) {
 		endpoints = append(endpoints, "/cluster/"+command)
 	}
 	for _, endpoint := range endpoints {
@@ -128,9 +129,9 @@ func httpAccessRules(s *testServer) (rules []accessRule) {
 	add("GET /{$}", anyone, "GET", "/", "")
 	add("GET /assets/", anyone, "GET", "/assets/none.js", "")
 	add("GET /metrics", reader, "GET", "/metrics", "")
-	add("GET /debug/pprof/", admin, "GET", "/debug/pprof/goroutine", "")
-	add("GET /debug/pprof/profile", admin, "GET", "/debug/pprof/profile?seconds=1", "")
-	add("GET /debug/pprof/trace", admin, "GET", "/debug/pprof/trace?seconds=0.01", "")
+	add("GET /debug/pprof/", administrator, "GET", "/debug/pprof/goroutine", "")
+	add("GET /debug/pprof/profile", administrator, "GET", "/debug/pprof/profile?seconds=1", "")
+	add("GET /debug/pprof/trace", administrator, "GET", "/debug/pprof/trace?seconds=0.01", "")
 	add("GET /session", reader, "GET", "/session", "")
 	add("/query", reader, "GET", "/query?q=SELECT+1", "")
 	for _, st := range statementRules {
@@ -143,10 +144,10 @@ func httpAccessRules(s *testServer) (rules []accessRule) {
 	add("POST /format", reader, "POST", "/format", "select 1")
 	add("GET /files/{name...}", reader, "GET", "/files/visits.csv", "")
 	add("PUT /files/{name...}", writer, "PUT", "/files/put.csv?mode=replace", "a")
-	add("PUT /files/{name...}", admin, "PUT", "/files/system/jobs/1/frontier?mode=replace", "a")
-	add("PUT /files/{name...}", admin, "PUT", "/files/system/streams/other?mode=replace", "a")
+	add("PUT /files/{name...}", administrator, "PUT", "/files/system/jobs/1/frontier?mode=replace", "a")
+	add("PUT /files/{name...}", administrator, "PUT", "/files/system/streams/other?mode=replace", "a")
 	add("DELETE /files/{name...}", writer, "DELETE", "/files/doomed.csv", "")
-	add("DELETE /files/{name...}", admin, "DELETE", "/files/system/doomed.csv", "")
+	add("DELETE /files/{name...}", administrator, "DELETE", "/files/system/doomed.csv", "")
 	add("/cluster/{command...}", reader, "GET", "/cluster/none", "")
 	for _, c := range []struct {
 		least        identity.Role
@@ -157,10 +158,10 @@ func httpAccessRules(s *testServer) (rules []accessRule) {
 		{reader, "GET", "grep?arg=started"}, {reader, "GET", "logs"}, {reader, "GET", "settings"},
 		{writer, "POST", "job/cancel?arg=999999"}, {writer, "POST", "job/pause?arg=feed"},
 		{writer, "POST", "job/resume?arg=feed"}, {writer, "POST", "job/drop?arg=feed"},
-		{admin, "POST", "set?arg=user_slots&arg=7"}, {admin, "POST", "settings?arg=user_slots&arg=8"},
-		{admin, "POST", "task/kill?arg=999999.0.0"}, {admin, "POST", "lead?arg=n1"},
-		{admin, "POST", "cordon?arg=n1"}, {admin, "POST", "drain?arg=n1"}, {admin, "POST", "uncordon?arg=n1"},
-		{admin, "POST", "leave?arg=n1"}, // the last server cannot be cordoned or leave
+		{administrator, "POST", "set?arg=user_slots&arg=7"}, {administrator, "POST", "settings?arg=user_slots&arg=8"},
+		{administrator, "POST", "task/kill?arg=999999.0.0"}, {administrator, "POST", "lead?arg=n1"},
+		{administrator, "POST", "cordon?arg=n1"}, {administrator, "POST", "drain?arg=n1"}, {administrator, "POST", "uncordon?arg=n1"},
+		{administrator, "POST", "leave?arg=n1"}, // the last server cannot be cordoned or leave
 	} {
 		command, _, _ := strings.Cut(c.path, "?")
 		add("/cluster/"+command, c.least, c.method, "/cluster/"+c.path, "")
@@ -308,7 +309,7 @@ func clusterAccessRules(t *testing.T, s *testServer) (rules []accessRule) {
 		reader: `Coordinator/Propose Coordinator/Read Node/Status Jobs/Run Jobs/Show Jobs/Tasks Streams/List Logs/Grep Logs/Own Logs/Metrics
 			Files/Open Files/Pin Files/OpenMany Files/Whole Files/Read Files/Names Files/Locate Files/Usage Files/Held`,
 		writer: "Files/Stage Files/Ensure Files/Append Files/Merge Files/Check Jobs/Cancel Streams/Create Streams/Control",
-		admin:  "Coordinator/Lead Files/StageLocal Jobs/Kill",
+		administrator:  "Coordinator/Lead Files/StageLocal Jobs/Kill",
 		nobody: `Coordinator/Join Coordinator/CopyState Node/Meet Links/Carry
 			Blocks/Put Blocks/PutSmall Blocks/Get Blocks/Fetch Blocks/Have Blocks/MayFree Blocks/Usage Blocks/List Blocks/Check
 			Workers/Run Workers/RunUnlogged Workers/Jobs Workers/SlotUse Workers/Take Workers/Count Workers/Left Workers/Tasks Workers/Kill`,
@@ -331,13 +332,13 @@ func clusterAccessRules(t *testing.T, s *testServer) (rules []accessRule) {
 	command(reader, "fs", "ls")
 	command(writer, "fs", "append", "-", "appended.csv")
 	command(writer, "fs", "mv", "doomed.csv", "moved.csv")
-	command(admin, "fs", "append", "-", "system/doomed.csv")
-	command(admin, "fs", "merge", "system/doomed.csv")
-	command(admin, "fs", "mv", "doomed.csv", "system/moved.csv")
-	command(admin, "fs", "mv", "system/doomed.csv", "stolen.csv")
-	command(admin, "fs", "rm", "system/doomed.csv")
-	command(admin, "token", "ls")
-	command(admin, "token", "add", "another", "--role", "admin")
-	command(admin, "token", "rm", "another")
+	command(administrator, "fs", "append", "-", "system/doomed.csv")
+	command(administrator, "fs", "merge", "system/doomed.csv")
+	command(administrator, "fs", "mv", "doomed.csv", "system/moved.csv")
+	command(administrator, "fs", "mv", "system/doomed.csv", "stolen.csv")
+	command(administrator, "fs", "rm", "system/doomed.csv")
+	command(administrator, "token", "ls")
+	command(administrator, "token", "add", "another", "--role", "admin")
+	command(administrator, "token", "rm", "another")
 	return rules
 }

@@ -10,15 +10,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/rainsql/rainsql/cluster/node"
-	"github.com/rainsql/rainsql/server/httpapi"
+	"github.com/rainsql/rainsql/server"
 )
 
 // testServer is `rainsql server` in this process, assembled as the command does it.
 type testServer struct {
-	*node.Node
+	*server.Server
 	t     *testing.T
-	api   *httpapi.API
 	flags *serverFlags
 }
 
@@ -27,8 +25,8 @@ func startServer(t *testing.T, args ...string) *testServer {
 	dir := t.TempDir()
 	s := &testServer{t: t, flags: &serverFlags{std: streams{err: os.Stderr}, data: &dir}}
 	started, ended := make(chan struct{}), make(chan error, 1)
-	s.flags.onStarted = func(n *node.Node, api *httpapi.API) {
-		s.Node, s.api = n, api
+	s.flags.onStarted = func(running *server.Server) {
+		s.Server = running
 		close(started)
 	}
 	cmd := s.flags.command()

@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
 // plainWidth is how wide text is where there is no terminal.
@@ -13,10 +15,10 @@ const plainWidth = 79
 
 // textWidth is how wide text for reading is on standard output.
 func (s streams) textWidth() int {
-	if !isTerminal(s.out) {
+	if !stdio.IsTerminal(s.out) {
 		return plainWidth
 	}
-	columns, _ := screenSize(s.out)
+	columns, _ := stdio.ScreenSize(s.out)
 	return min(columns, maxTextWidth)
 }
 

@@ -116,6 +116,6 @@ func printVersion(std streams, all bool) error {
 		text, _, _ = strings.Cut(text, "\n")
 		text += "\n"
 	}
-	_, err := fmt.Fprint(standardOut{std.out}, text)
+	_, err := fmt.Fprint(std.printer(), text)
 	return err
 }

@@ -22,6 +22,7 @@ const Unknown Kind = ""
 
 // The statement or request is wrong.
 const (
+	Usage              Kind = "usage" // of a command and its flags
 	Syntax             Kind = "syntax"
 	UndefinedColumn    Kind = "undefined_column"
 	AmbiguousColumn    Kind = "ambiguous_column"
@@ -134,6 +135,14 @@ func (k Kind) New(message string) error { return &kindError{k, errors.New(messag
 // Errorf is fmt.Errorf for an error of this kind.
 func (k Kind) Errorf(format string, args ...any) error {
 	return &kindError{k, fmt.Errorf(format, args...)}
+}
+
+// Wrap returns err as an error of this kind, or nil for nil.
+func (k Kind) Wrap(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &kindError{k, err}
 }
 
 type kindError struct {

@@ -33,6 +33,7 @@ var codesByKind = [...]struct {
 	kind errkind.Kind
 	Codes
 }{
+	{errkind.Usage, Codes{"22023", http.StatusBadRequest, codes.InvalidArgument}},
 	{errkind.Syntax, Codes{"42601", http.StatusBadRequest, codes.InvalidArgument}},
 	{errkind.UndefinedColumn, Codes{"42703", http.StatusBadRequest, codes.InvalidArgument}},
 	{errkind.AmbiguousColumn, Codes{"42702", http.StatusBadRequest, codes.InvalidArgument}},

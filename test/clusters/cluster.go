@@ -26,10 +26,10 @@ import (
 	"github.com/rainsql/rainsql/cluster/node"
 	"github.com/rainsql/rainsql/cluster/queryjobs"
 	"github.com/rainsql/rainsql/cluster/wire"
-	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/internal/vfs"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
+	"github.com/rainsql/rainsql/server"
 	"github.com/rainsql/rainsql/test/clusters/memnet"
 	"github.com/rainsql/rainsql/test/disks"
 )
@@ -121,18 +121,22 @@ const queryTime = 30 * time.Minute
 func (s *Server) TryStart() error {
 	s.killed.Wait()
 	g := &gate{open: make(chan struct{})}
-	n, err := node.Start(node.Config{
+	cfg := server.Config{AllowPrograms: true, Node: node.Config{
 		Dir: "/" + s.Name, Name: s.Name, Listen: s.addr(), Join: s.join, Recover: s.recovers, Zone: s.zone, Insecure: true, Drain: time.Second, ReserveBytes: 1 << 12, MinFreeBytes: 1 << 15,
-		Alloc: s.alloc, Slots: 4, QueryTime: queryTime, Opener: func(f *sdfs.Store, g *dag.Graph) queryjobs.Opener {
-			return slowOpener{places.NewWorkerOpener(f, g, true), &s.scanDelay, &s.openDelay}
-		},
-		Now:     func() time.Time { return time.Now().Add(time.Duration(s.clockAhead.Load())) },
-		Streams: s.loop, FS: slowFS{s.disk, &s.syncDelay, &s.listDelay}, Net: network{s.Host.Process()}, OnFatal: s.fatal,
+		Alloc: s.alloc, Slots: 4, QueryTime: queryTime,
+		Now: func() time.Time { return time.Now().Add(time.Duration(s.clockAhead.Load())) },
+		FS:  slowFS{s.disk, &s.syncDelay, &s.listDelay}, Net: network{s.Host.Process()}, OnFatal: s.fatal,
 		PrivateFiles: true, // folders of tests are private
 		Stores: func() (coordinator.Stores, error) {
 			return coordinator.Stores{Log: gatedLog{s.log, g, s.logDisk, &s.cutsDeletions}, Stable: gatedStable{s.log, g}, Snapshots: s.snaps, Close: func() error { return nil }}, nil
 		},
-	})
+	}}.NodeConfig()
+	open := cfg.Opener
+	cfg.Opener = func(f *sdfs.Store, g *dag.Graph) queryjobs.Opener {
+		return slowOpener{open(f, g), &s.scanDelay, &s.openDelay}
+	}
+	cfg.Streams, cfg.StreamFiles = s.loop, nil // the tests' jobs are functions, and their texts mean nothing
+	n, err := node.Start(cfg)
 	if err != nil {
 		return err
 	}

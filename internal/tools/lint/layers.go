@@ -90,6 +90,7 @@ func layers() (*analysis.Analyzer, error) {
 			Files:    []string{"**/cluster/**", "!$test"},
 			Deny: map[string]string{
 				module + "/engine":          "imports point downward",
+				module + "/server":          "imports point downward",
 				module + "/parser":          "a cluster runs graphs, not texts",
 				module + "/planner/logical": "a cluster runs graphs",
 				module + "/planner/analyze": "a cluster runs graphs",
@@ -114,7 +115,7 @@ func layers() (*analysis.Analyzer, error) {
 		},
 		"terminal": {
 			ListMode: "lax",
-			Files:    []string{"!**/cmd/**", "!**/terminal/**", "!**/test/**", "!**/internal/**", "!$test"},
+			Files:    []string{"!**/cmd/**", "!**/terminal/**", "!**/server/commands/**", "!**/test/**", "!**/internal/**", "!$test"},
 			Deny: map[string]string{
 				module + "/terminal": "only the program itself talks to a person",
 			},
@@ -136,7 +137,7 @@ func layers() (*analysis.Analyzer, error) {
 		},
 		"flags": {
 			ListMode: "lax",
-			Files:    []string{"!**/cmd/**", "!$test", "!**/bench/**", "!**/difftest/**", "!**/internal/tools/**"},
+			Files:    []string{"!**/cmd/**", "!**/server/commands/**", "!$test", "!**/bench/**", "!**/difftest/**", "!**/internal/tools/**"},
 			Deny: map[string]string{
 				"flag":             "only cmd reads flags",
 				"github.com/spf13": "only cmd reads flags",

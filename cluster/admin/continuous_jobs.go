@@ -1,0 +1,214 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/rainsql/rainsql/cluster/api"
+	"github.com/rainsql/rainsql/cluster/client"
+	"github.com/rainsql/rainsql/cluster/queryclient"
+	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/human"
+	"github.com/rainsql/rainsql/internal/listing"
+)
+
+// PauseJob pauses a continuous job.
+func (a *Admin) PauseJob(ctx context.Context, name string) error {
+	return a.controlJob(ctx, name, "PAUSE", "is paused")
+}
+
+// ResumeJob resumes a continuous job.
+func (a *Admin) ResumeJob(ctx context.Context, name string) error {
+	return a.controlJob(ctx, name, "RESUME", "goes on")
+}
+
+func (a *Admin) controlJob(ctx context.Context, name, action, done string) error {
+	job, err := queryclient.ContinuousJobs{Client: a.Client}.ChangeState(ctx, action, name)
+	if err != nil {
+		return a.explainMissingJob(ctx, name, err)
+	}
+	a.Out.Noticef("job %s %s", job.GetName(), done)
+	return nil
+}
+
+// DropJob deletes a continuous job. With drain, the job first writes its pending results.
+func (a *Admin) DropJob(ctx context.Context, name string, drain bool) error {
+	if !drain {
+		return a.controlJob(ctx, name, "DROP", "was dropped")
+	}
+	jobs := queryclient.ContinuousJobs{Client: a.Client}
+	job, err := jobs.ChangeState(ctx, "DRAIN", name)
+	if err != nil {
+		return a.explainMissingJob(ctx, name, err)
+	}
+	if err := jobs.WaitDrained(ctx, job.GetId()); err != nil {
+		return err
+	}
+	a.Out.Noticef("job %s has written what it held, and was dropped", job.GetName())
+	return nil
+}
+
+// explainMissingJob also looks for a query of that number.
+func (a *Admin) explainMissingJob(ctx context.Context, name string, err error) error {
+	if !errors.Is(err, state.ErrNoJob) {
+		return err
+	}
+	if id, bad := jobID(name); bad == nil {
+		resp, err := a.Client.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{Id: id}}})
+		if err == nil && len(resp.GetJobs()) > 0 {
+			return fmt.Errorf("job %d is a query, no continuous job; 'rainsql job cancel %d' ends it", id, id)
+		}
+	}
+	return fmt.Errorf("no continuous job %q in the cluster; 'rainsql jobs' lists those that it has", name)
+}
+
+// addContinuous adds the continuous jobs to a list. silent are servers that did not tell how far theirs are.
+func addContinuous(ctx context.Context, c *client.Client, t *listing.Table) (silent error) {
+	resp, err := queryclient.ContinuousJobs{Client: c}.List(ctx)
+	if err != nil {
+		return err
+	}
+	for _, j := range resp.GetJobs() {
+		var epoch, lag, rows any
+		if p := j.GetProgress(); p != nil {
+			epoch, lag, rows = p.GetEpoch(), seconds(time.Duration(p.GetLagMicros())*time.Microsecond), p.GetUsed()
+		}
+		age := time.Duration(max(0, resp.GetNowMicros()-j.GetCreatedMicros())) * time.Microsecond
+		t.Add(
+			j.GetId(), j.GetName(), continuousStatus(j, resp.GetNowMicros()), j.GetUser(), time.UnixMicro(j.GetCreatedMicros()), seconds(age), nil, nil, nullIfEmpty(j.GetDriver()), rows,
+			epoch, lag, nullIfEmpty(j.GetReason()), nullIfEmpty(j.GetText()),
+		)
+	}
+	if list := resp.GetSilent(); len(list) > 0 {
+		return errors.New("no answer from " + strings.Join(list, ", ") + ": how far the continuous jobs are that they run is not in the list")
+	}
+	return nil
+}
+
+// continuousStatus is the status of a continuous job and, if it stands still by itself, until when.
+func continuousStatus(j *api.StreamInfo, now int64) string {
+	if j.GetRetryMicros() == 0 {
+		return j.GetStatus()
+	}
+	left := time.Duration(max(0, j.GetRetryMicros()-now)) * time.Microsecond
+	return fmt.Sprintf("%s: next try in %v", j.GetStatus(), left.Round(time.Second))
+}
+
+// showContinuous is `rainsql job show` of a continuous job.
+func (a *Admin) showContinuous(j *api.StreamInfo, resp *api.ListStreamsResponse) error {
+	var stale error
+	if resp.GetNote() != "" {
+		stale = errors.New(resp.GetNote())
+	}
+	if a.Format != "" {
+		return a.show(continuousTable(j), stale)
+	}
+	var sb strings.Builder
+	line := func(name, format string, args ...any) {
+		fmt.Fprintf(&sb, "%-10s %s\n", name, strings.ReplaceAll(strings.TrimSpace(fmt.Sprintf(format, args...)), "\n", "\n           "))
+	}
+	at := func(name string, micros int64) {
+		if micros != 0 {
+			line(name, "%s", formatMicros(micros))
+		}
+	}
+	line("job", "%s (%d)", j.GetName(), j.GetId())
+	line("status", "%s", continuousStatus(j, resp.GetNowMicros()))
+	if j.GetWait() != "" {
+		line("waits", "%s", j.GetWait())
+	}
+	line("user", "%s", j.GetUser())
+	at("created", j.GetCreatedMicros())
+	if j.GetDriver() != "" {
+		line("driver", "%s, since %s", j.GetDriver(), formatMicros(j.GetSinceMicros()))
+	}
+	if p := j.GetProgress(); p != nil {
+		line("epoch", "%d", p.GetEpoch())
+		line("lag", "%s, %s", human.Bytes(p.GetLagBytes()), human.Duration(time.Duration(p.GetLagMicros())*time.Microsecond))
+		if p.WatermarkMicros != nil {
+			line("watermark", "%s", formatMicros(p.GetWatermarkMicros()))
+		}
+		line("state", "%s", human.Bytes(p.GetStateBytes()))
+		line("files", "%d", p.GetFiles())
+		untimed := ""
+		if p.GetUntimed() > 0 {
+			untimed = fmt.Sprintf(" + %d without a time", p.GetUntimed())
+		}
+		line("rows", "%d read = %d used + %d filtered + %d late%s + %d skipped", p.GetRead(), p.GetUsed(), p.GetFiltered(), p.GetLate(), untimed, p.GetSkipped())
+		if p.GetAhead() > 0 {
+			line("ahead", "%s dated after the clock, up to %s: no window closes by them", human.Count(p.GetAhead(), "row"), formatMicros(p.GetFurthestMicros()))
+		}
+	}
+	if j.GetReason() != "" {
+		where := ""
+		if j.GetFailedDriver() != "" {
+			where = " on " + j.GetFailedDriver()
+		}
+		line("failed", "%s%s: %s", formatMicros(j.GetFailedMicros()), where, j.GetReason())
+	}
+	if j.GetFailures() > 0 {
+		line("failures", "%d in a row", j.GetFailures())
+	}
+	at("next try", j.GetRetryMicros())
+	line("query", "%s", j.GetText())
+	if err := a.writeText(sb.String()); err != nil {
+		return err
+	}
+	if list := resp.GetSilent(); len(list) > 0 {
+		a.Out.Noticef("how far it is only node %s knows, which does not answer", list[0])
+	}
+	return stale
+}
+
+func formatMicros(micros int64) string {
+	return time.UnixMicro(micros).UTC().Format("2006-01-02T15:04:05.999999Z")
+}
+
+// continuousTable has one row, with all that is known of a continuous job.
+func continuousTable(j *api.StreamInfo) listing.Table {
+	t := listing.NewTextTable("name", "status", "driver", "waits")
+	for _, name := range []string{"epoch", "lag_bytes"} {
+		t.Column(name, types.INT)
+	}
+	t.Column("lag_seconds", types.FLOAT)
+	t.Column("watermark", types.TIMESTAMP)
+	for _, name := range []string{"state_bytes", "files", "rows_read", "rows_used", "rows_filtered", "rows_late", "rows_skipped", "failures"} {
+		t.Column(name, types.INT)
+	}
+	t.Column("failed", types.TIMESTAMP)
+	t.Column("reason", types.STRING)
+	t.Column("next_try", types.TIMESTAMP)
+	t.Column("rows_untimed", types.INT)
+	t.Column("rows_ahead", types.INT)
+	at := func(micros int64) any {
+		if micros == 0 {
+			return nil
+		}
+		return time.UnixMicro(micros)
+	}
+	row := []any{j.GetName(), j.GetStatus(), nullIfEmpty(j.GetDriver()), nullIfEmpty(j.GetWait())}
+	if p := j.GetProgress(); p != nil {
+		var watermark any
+		if p.WatermarkMicros != nil {
+			watermark = time.UnixMicro(p.GetWatermarkMicros())
+		}
+		row = append(
+			row, p.GetEpoch(), p.GetLagBytes(), seconds(time.Duration(p.GetLagMicros())*time.Microsecond), watermark,
+			p.GetStateBytes(), p.GetFiles(), p.GetRead(), p.GetUsed(), p.GetFiltered(), p.GetLate(), p.GetSkipped(),
+		)
+	} else {
+		row = append(row, make([]any, 11)...)
+	}
+	row = append(row, j.GetFailures(), at(j.GetFailedMicros()), nullIfEmpty(j.GetReason()), at(j.GetRetryMicros()))
+	if p := j.GetProgress(); p != nil {
+		row = append(row, p.GetUntimed(), p.GetAhead())
+	} else {
+		row = append(row, nil, nil)
+	}
+	t.Add(row...)
+	return t
+}

@@ -1,0 +1,186 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/rainsql/rainsql/cluster/api"
+	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
+	"github.com/rainsql/rainsql/internal/listing"
+	"github.com/rainsql/rainsql/sdfs/ring"
+)
+
+// Nodes lists the nodes with their state in the Raft log and in gossip.
+func (a *Admin) Nodes(ctx context.Context) error {
+	return a.show(a.listNodes(ctx))
+}
+
+func (a *Admin) listNodes(ctx context.Context) (listing.Table, error) {
+	resp, stale, err := a.readNodes(ctx)
+	if err != nil {
+		return listing.Table{}, err
+	}
+	t := listing.NewTextTable("name", "id", "state", "alive", "role")
+	t.Column("incarnation", types.INT)
+	for _, name := range []string{"addr", "gossip", "http"} {
+		t.Column(name, types.STRING)
+	}
+	t.Column("since", types.TIMESTAMP)
+	t.Column("work", types.STRING)
+	t.Column("version", types.STRING)
+	t.Column("zone", types.STRING)
+	slices.SortStableFunc(resp.GetNodes(), func(a, b *api.NodeInfo) int { return cmp.Compare(a.GetName(), b.GetName()) })
+	for _, n := range resp.GetNodes() {
+		id := idText(n.GetId())
+		role := "non-voter"
+		switch {
+		case n.GetStatus() == state.Evicted.String():
+			role = ""
+		case id == resp.GetLeader():
+			role = "leader"
+		case n.GetVoter():
+			role = "voter"
+		}
+		alive := "no"
+		if n.GetAlive() {
+			alive = "yes"
+		}
+		t.Add(n.GetName(), id[:8], n.GetStatus(), alive, role, n.GetIncarnation(), n.GetAddr(), n.GetGossip(), n.GetHttp(), time.UnixMicro(n.GetSinceMicros()), workText(n), nullIfEmpty(n.GetVersion()), nullIfEmpty(n.GetZone()))
+	}
+	return t, stale
+}
+
+// workText tells whether a node gets work, and if not because of a cordon, which.
+func workText(n *api.NodeInfo) string {
+	switch {
+	case n.GetStatus() != state.Active.String():
+		return "no"
+	case n.GetCordon() != "":
+		return n.GetCordon()
+	}
+	return "yes"
+}
+
+// Suspects lists the nodes that are dead in gossip but not yet in the Raft log.
+func (a *Admin) Suspects(ctx context.Context) error {
+	resp, err := a.Client.Status(ctx)
+	if err != nil {
+		return err
+	}
+	t := listing.NewTextTable("name", "id", "seen_by")
+	t.Column("since", types.TIMESTAMP)
+	for _, s := range resp.GetSuspects() {
+		var since any
+		if s.GetSinceMicros() != 0 {
+			since = time.UnixMicro(s.GetSinceMicros())
+		}
+		t.Add(s.GetName(), idText(s.GetId())[:8], resp.GetName(), since)
+	}
+	return a.show(t, nil)
+}
+
+// Ring lists each node's share of the hash ring.
+func (a *Admin) Ring(ctx context.Context) error {
+	return a.show(a.listRing(ctx))
+}
+
+func (a *Admin) listRing(ctx context.Context) (listing.Table, error) {
+	resp, stale, err := a.readNodes(ctx)
+	if err != nil {
+		return listing.Table{}, err
+	}
+	var in [][16]byte
+	for _, n := range resp.GetNodes() {
+		if n.GetRing() {
+			in = append(in, [16]byte(n.GetId()))
+		}
+	}
+	shares := ring.NewRing(in).Shares()
+	t := listing.NewTextTable("name", "id", "state")
+	t.Column("positions", types.INT)
+	t.Column("share", types.FLOAT)
+	t.Column("epoch", types.INT)
+	for _, n := range resp.GetNodes() {
+		if n.GetRing() {
+			t.Add(n.GetName(), idText(n.GetId())[:8], n.GetStatus(), ring.Positions, fmt.Sprintf("%.4f", shares[[16]byte(n.GetId())]), resp.GetEpoch())
+		}
+	}
+	return t, stale
+}
+
+// Leave removes a node permanently; for "", the one node that the client is connected to.
+func (a *Admin) Leave(ctx context.Context, name string) error {
+	resp, err := a.Client.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}})
+	if err != nil {
+		return err
+	}
+	var id state.ID
+	if name == "" {
+		if len(a.Addrs) > 1 { // any of them may answer
+			return errkind.Usage.Errorf("several nodes are named by --connect or $RAINSQL_CONNECT: write 'rainsql leave NODE'")
+		}
+		who, err := a.Client.Status(ctx)
+		if err != nil {
+			return err
+		}
+		id = state.ID(who.GetId())
+	} else if id, err = FindNode(resp.GetNodes(), name, false); err != nil {
+		return err
+	}
+	if err := Propose(ctx, a.Client, state.Entry{Kind: state.Leave, Node: id}); err != nil {
+		return err
+	}
+	for _, n := range resp.GetNodes() { // its cordon would stay among the settings for good
+		if state.ID(n.GetId()) == id && n.GetCordon() != "" {
+			if err := Propose(ctx, a.Client, state.NoCordon.SettingEntry(id)); err != nil {
+				return err
+			}
+		}
+	}
+	a.Out.Noticef("node %s is leaving; its server ends by itself, if it runs", id.Short())
+	return nil
+}
+
+// FindNode returns the node with a name or id prefix. If several have the name, living prefers the
+// one that is not down.
+func FindNode(nodes []*api.NodeInfo, text string, living bool) (state.ID, error) {
+	var live, down []state.ID
+	gone := false
+	for _, n := range nodes {
+		if n.GetName() != text && (len(text) < 4 || !strings.HasPrefix(idText(n.GetId()), text)) {
+			continue
+		}
+		switch n.GetStatus() {
+		case state.Evicted.String():
+			gone = true
+		case state.Down.String():
+			down = append(down, state.ID(n.GetId()))
+		default:
+			live = append(live, state.ID(n.GetId()))
+		}
+	}
+	switch {
+	case len(live) == 1 && (living || len(down) == 0):
+		return live[0], nil
+	case len(live) == 0 && len(down) == 1:
+		return down[0], nil
+	case len(live)+len(down) == 0 && gone:
+		return state.ID{}, fmt.Errorf("%s has left already", text)
+	case len(live)+len(down) == 0:
+		return state.ID{}, fmt.Errorf("no node is called %q; 'rainsql nodes' lists them", text)
+	}
+	return state.ID{}, fmt.Errorf("several nodes are called %q; name one by its id, which 'rainsql nodes' tells", text)
+}
+
+func idText(b []byte) string {
+	if len(b) != len(state.ID{}) {
+		return state.ID{}.String()
+	}
+	return state.ID(b).String()
+}

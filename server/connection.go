@@ -1,0 +1,58 @@
+package server
+
+import (
+	"context"
+	"errors"
+
+	"github.com/rainsql/rainsql/cluster/admin"
+	"github.com/rainsql/rainsql/cluster/api"
+	"github.com/rainsql/rainsql/cluster/client"
+	"github.com/rainsql/rainsql/cluster/files"
+	"github.com/rainsql/rainsql/cluster/queryclient"
+	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/sdfs"
+)
+
+// SlotsPerCore is how many slots a server has for each core by default. Queries are planned for the
+// cores, so that this many run side by side.
+const SlotsPerCore = 4
+
+// newClusterEngine returns an engine that plans queries over a cluster's store, and has run execute
+// them on servers with that many slots in total.
+func newClusterEngine(cfg engine.Config, store *sdfs.Store, run engine.GraphRunner, slots int) *engine.Engine {
+	cfg.Files, cfg.Remote, cfg.Run = store, true, run
+	cfg.MaxTasks, cfg.Parallelism = state.MaxSlots, max(1, min(state.MaxSlots, slots/SlotsPerCore))
+	return engine.New(cfg)
+}
+
+// Connection is an engine whose queries run on a cluster, with the rights of one client.
+type Connection struct {
+	Engine *engine.Engine
+	client *client.Client
+	store  *files.ClusterStore
+}
+
+// Connect completes cfg for the cluster of a.Client. It takes over the client and the store, and
+// closes them if it fails.
+func Connect(ctx context.Context, a *admin.Admin, store *files.ClusterStore, cfg engine.Config) (*Connection, error) {
+	resp, err := a.Client.Read(ctx, &api.ReadRequest{Local: true, What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}})
+	if err != nil {
+		defer a.Client.Close()
+		return nil, errors.Join(err, store.Close())
+	}
+	slots := 0
+	for _, n := range resp.GetNodes() {
+		if n.GetStatus() == state.Active.String() {
+			slots += int(n.GetSlots())
+		}
+	}
+	cfg.Listings, cfg.Jobs = a.Listing, queryclient.ContinuousJobs{Client: a.Client}
+	return &Connection{newClusterEngine(cfg, store.Store, queryclient.NewRunner(a.Client), slots), a.Client, store}, nil
+}
+
+// Close closes the engine, the store and the client.
+func (c *Connection) Close() error {
+	defer c.client.Close()
+	return errors.Join(c.Engine.Close(), c.store.Close())
+}

@@ -1,0 +1,126 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"net/netip"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/semaphore"
+
+	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/exec/governor"
+	"github.com/rainsql/rainsql/exec/task"
+	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/expr/vec/recycle"
+	"github.com/rainsql/rainsql/internal/connlimit"
+	"github.com/rainsql/rainsql/internal/peeruser"
+	"github.com/rainsql/rainsql/planner/dag"
+	"github.com/rainsql/rainsql/sdfs"
+	"github.com/rainsql/rainsql/server/session"
+)
+
+// LocalConfig configures a server for the files of the user who runs it.
+type LocalConfig struct {
+	Store  sdfs.Config
+	Memory int64 // the limit of the process, in bytes
+	// Token admits other users of the machine; "" admits none, where the system can identify them.
+	Token   string
+	Version string
+	// OnReady is called once clients can connect.
+	OnReady func(admitsEveryone bool)
+}
+
+// maxPendingConnections is lower than a server's, since a request here may have a megabyte of URL.
+const maxPendingConnections = 64
+
+// ServeLocal serves a listener with the loopback address at until ctx ends, and closes it.
+func ServeLocal(ctx context.Context, l net.Listener, at netip.AddrPort, cfg LocalConfig) error {
+	gov := governor.Start(cfg.Memory)
+	defer gov.Close()
+	access := &session.LocalAccess{Token: cfg.Token, Budget: gov.Memory(), IsOwner: ownerCheck(at, cfg.Token)}
+	access.Engine = engine.New(engine.Config{
+		Store: cfg.Store, MemoryLimit: cfg.Memory, SharedMemory: gov.Memory(), Run: governedRunner(gov, cfg.Memory),
+	})
+	limits := connlimit.ForProcess(cfg.Memory)
+	limits.Pending = min(limits.Pending, maxPendingConnections)
+	p := startProtocols(connlimit.Wrap(l, limits), nil, access, sessionInfo{Version: cfg.Version})
+
+	requests, endRequests := context.WithCancel(context.Background())
+	defer endRequests()
+	web := &http.Server{
+		Handler: p.api, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute,
+		BaseContext: func(net.Listener) context.Context { return requests },
+	}
+	defer context.AfterFunc(ctx, func() {
+		endRequests() // or Shutdown would wait for queries that never end
+		p.cancel()
+		_ = web.Shutdown(context.WithoutCancel(ctx))
+	})()
+	cfg.OnReady(access.IsOwner == nil)
+	err := web.Serve(p.port.HTTP)
+	if errors.Is(err, http.ErrServerClosed) {
+		err = nil
+	}
+	endRequests()
+	return errors.Join(err, p.stop(), access.Engine.Close(), p.port.Close())
+}
+
+// ownerCheck returns session.LocalAccess.IsOwner for the server at an address.
+func ownerCheck(at netip.AddrPort, token string) func(session.Credentials) bool {
+	switch {
+	case peeruser.Check(at) == nil:
+		return func(c session.Credentials) bool {
+			client, err := netip.ParseAddrPort(c.RemoteAddr)
+			return err == nil && peeruser.IsSelf(client, at)
+		}
+	case token != "":
+		return func(session.Credentials) bool { return false }
+	}
+	return nil
+}
+
+// A query takes about startBytes within startTime for the buffers of its scans, which no account
+// covers. A server's slots limit how many start at once; here a semaphore does.
+const (
+	startBytes = 128 << 20
+	startTime  = 500 * time.Millisecond
+)
+
+// governedRunner runs graphs in this process, when the governor has room for them.
+func governedRunner(gov *governor.Governor, memory int64) engine.GraphRunner {
+	starting := semaphore.NewWeighted(max(2, memory/startBytes))
+	return func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
+		if gov == nil {
+			return task.RunGraph(ctx, g, rt, stats)
+		}
+		if starting.Acquire(ctx, 1) != nil {
+			return nil, context.Cause(ctx)
+		}
+		started := sync.OnceFunc(func() { starting.Release(1) })
+		defer started()
+		release, err := gov.Admit(ctx)
+		if err != nil {
+			return nil, err
+		}
+		defer release()
+		defer time.AfterFunc(startTime, started).Stop()
+		ctx, abort := context.WithCancelCause(ctx)
+		defer abort(nil)
+		defer gov.Track(func() int64 { return max(rt.Env.Memory.Used(), allocatedBytes(rt)) }, abort)()
+		return task.RunGraph(ctx, g, rt, stats)
+	}
+}
+
+// allocatedBytes returns what a query has taken from its buffer pool, accounted for or not.
+func allocatedBytes(rt *task.Runtime) int64 {
+	if limited, ok := rt.Env.Alloc.(*vec.Limited); ok {
+		if pool, ok := limited.Allocator.(*recycle.Pool); ok {
+			return pool.InUse()
+		}
+	}
+	return 0
+}

@@ -1,0 +1,119 @@
+package fsops
+
+import (
+	"context"
+	"strings"
+
+	"github.com/rainsql/rainsql/cluster/admin"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
+	"github.com/rainsql/rainsql/internal/human"
+	"github.com/rainsql/rainsql/internal/listing"
+	"github.com/rainsql/rainsql/sdfs"
+	"github.com/rainsql/rainsql/sdfs/namespace"
+)
+
+// faultTable returns the table of fs check.
+func faultTable() listing.Table {
+	t := listing.NewTextTable("file", "block", "node", "disk_file")
+	t.Column("offset", types.INT)
+	t.Column("fault", types.STRING)
+	t.Column("repaired", types.STRING)
+	return t
+}
+
+// Check reads all stored data. It returns admin.ErrProblems if it has listed damage.
+func (f *Ops) Check(ctx context.Context, _ []string) error {
+	switch {
+	case f.Cluster != nil:
+		return f.withCluster(ctx, f.checkCluster)
+	case f.Repair:
+		return errkind.Usage.Errorf("--repair gets copies from other nodes, and the embedded store has none: name a cluster with --connect")
+	}
+	return f.checkEmbedded(ctx)
+}
+
+// checkEmbedded reads the whole store, even one too damaged to be opened.
+func (f *Ops) checkEmbedded(ctx context.Context) error {
+	line := f.startTransferLine("check", -1)
+	report, err := sdfs.CheckDir(ctx, f.Embedded)
+	line.Close()
+	if err != nil {
+		return err
+	}
+	f.Out.Noticef("%s, %s, %s read; %s", human.Count(int64(report.Files), "file"), human.Count(report.Blocks, "block"),
+		human.Bytes(report.Bytes), human.Count(int64(len(report.Faults)), "fault"))
+	if len(report.Orphans) > 0 {
+		f.Out.Noticef("%s that nothing names; the next use of the store removes them", human.Count(int64(len(report.Orphans)), "disk file"))
+	}
+	if len(report.Faults) == 0 {
+		return nil
+	}
+	t := faultTable()
+	for _, fault := range report.Faults {
+		t.Add(fault.File, fault.Block, localNode, fault.Path, fault.Offset, fault.Reason, "no")
+	}
+	if err := f.show(t); err != nil {
+		return err
+	}
+	return admin.ErrProblems
+}
+
+// checkCluster has the nodes read all they hold.
+func (f *Ops) checkCluster(ctx context.Context, s *fileStore) error {
+	line := f.startTransferLine("check", -1)
+	faults, report, err := s.remote.Check(ctx, f.Repair, line.Set)
+	line.Close()
+	if err != nil {
+		return err
+	}
+	f.Out.Noticef("%s, %s, %s on %s, %s read; %s", human.Count(report.GetFiles(), "file"), human.Count(report.GetBlocks(), "block"),
+		human.Count(report.GetCopies(), "whole copy"), human.Count(report.GetServers(), "node"), human.Bytes(report.GetBytes()),
+		human.Count(int64(len(faults)), "fault"))
+	if down := report.GetDown(); len(down) > 0 {
+		f.Out.Noticef("not asked, because down: %s", strings.Join(down, ", "))
+	}
+	if full := report.GetFull(); len(full) > 0 {
+		f.Out.Noticef("no room for new blocks, so that others have them: %s; make room on the disk, or add a node", strings.Join(full, ", "))
+	}
+	if n := report.GetSurplus(); n > 0 {
+		f.Out.Noticef("%s where they do not belong, until their owners have them", human.Count(n, "copy"))
+	}
+	if n := report.GetOrphans(); n > 0 {
+		f.Out.Noticef("%s of blocks that no file names, or did not when the check began; the nodes remove what nobody can want", human.Count(n, "copy"))
+	}
+	if len(faults) == 0 {
+		return nil
+	}
+	t := faultTable()
+	left := 0
+	for _, fault := range faults {
+		repaired := "yes"
+		if !fault.GetRepaired() {
+			repaired = "no"
+			left++
+		}
+		var block, path, off any
+		if id := fault.GetBlock(); len(id) == len(namespace.BlockID{}) {
+			block = namespace.BlockID(id)
+		}
+		if fault.GetPath() != "" {
+			path, off = fault.GetPath(), fault.GetOffset()
+		}
+		t.Add(nullIfEmpty(fault.GetFile()), block, nullIfEmpty(fault.GetNode()), path, off, fault.GetReason(), repaired)
+	}
+	if err := f.show(t); err != nil {
+		return err
+	}
+	if f.Repair && left == 0 {
+		return nil
+	}
+	return admin.ErrProblems
+}
+
+func nullIfEmpty(s string) any {
+	if s == "" {
+		return nil
+	}
+	return s
+}
