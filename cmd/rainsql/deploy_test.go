@@ -18,7 +18,7 @@ import (
 
 // TestDeployedMetrics: a server has each metric that a file of deploy names. It has a certificate, a continuous job, and ships its logs.
 func TestDeployedMetrics(t *testing.T) {
-	files, err := filepath.Glob("../../deploy/*")
+	files, err := filepath.Glob("../../deploy/*.*")
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
 	}

@@ -296,6 +296,9 @@ func flightAccessRules(t *testing.T, s *testServer, adminToken string) (rules []
 		if st.least >= writer && !strings.HasPrefix(st.text, "FROM") { // an update returns no rows
 			rules = append(rules, grpcRule(t, service+"DoPut", st.text, st.least, func(ctx context.Context) error {
 				_, err := c.ExecuteUpdate(ctx, st.text)
+				if errors.Is(err, io.EOF) { // the server refused before the client had sent, and Arrow's client drops the status
+					err = emptyPut(ctx, c)
+				}
 				return err
 			}))
 		}
@@ -303,13 +306,24 @@ func flightAccessRules(t *testing.T, s *testServer, adminToken string) (rules []
 	return rules, endpoints
 }
 
+// emptyPut returns the status of a DoPut without messages.
+func emptyPut(ctx context.Context, c *flightsql.Client) error {
+	stream, err := c.Client.DoPut(ctx)
+	if err != nil {
+		return err
+	}
+	_ = stream.CloseSend() // Recv has the error
+	_, err = stream.Recv()
+	return err
+}
+
 func clusterAccessRules(t *testing.T, s *testServer) (rules []accessRule) {
 	conn := dialTLS(t, s.Addr())
 	for least, methods := range map[identity.Role]string{
 		reader: `Coordinator/Propose Coordinator/Read Node/Status Jobs/Run Jobs/Show Jobs/Tasks Streams/List Logs/Grep Logs/Own Logs/Metrics
 			Files/Open Files/Pin Files/OpenMany Files/Whole Files/Read Files/Names Files/Locate Files/Usage Files/Held`,
-		writer: "Files/Stage Files/Ensure Files/Append Files/Merge Files/Check Jobs/Cancel Streams/Create Streams/Control",
-		administrator:  "Coordinator/Lead Files/StageLocal Jobs/Kill",
+		writer:        "Files/Stage Files/Ensure Files/Append Files/Merge Files/Check Jobs/Cancel Streams/Create Streams/Control",
+		administrator: "Coordinator/Lead Files/StageLocal Jobs/Kill",
 		nobody: `Coordinator/Join Coordinator/CopyState Node/Meet Links/Carry
 			Blocks/Put Blocks/PutSmall Blocks/Get Blocks/Fetch Blocks/Have Blocks/MayFree Blocks/Usage Blocks/List Blocks/Check
 			Workers/Run Workers/RunUnlogged Workers/Jobs Workers/SlotUse Workers/Take Workers/Count Workers/Left Workers/Tasks Workers/Kill`,

@@ -54,6 +54,7 @@ const (
 	Canceled        Kind = "canceled"
 	TimeLimit       Kind = "time_limit"
 	MemoryLimit     Kind = "memory_limit"
+	SpillLimit      Kind = "spill_limit"
 )
 
 // The server or cluster is at fault.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -97,11 +98,13 @@ func (c Command) bindParams(params url.Values) (Action, error) {
 	run := c.Bind(fl)
 	for name, values := range params {
 		for _, value := range values {
-			if name == "arg" {
+			switch {
+			case name == "arg":
 				continue
-			}
-			if fl.Lookup(name) == nil {
-				return nil, errkind.Usage.Errorf("%s has no parameter %q", c.Name, name)
+			case slices.Contains([]string{"connect", "certs", "token", "data", "wait", "progress", "help"}, name):
+				return nil, errkind.Usage.Errorf("%q is not for requests", name)
+			case fl.Lookup(name) == nil:
+				return nil, errkind.Usage.Errorf("unknown flag: --%s", name)
 			}
 			if err := fl.Set(name, value); err != nil {
 				return nil, errkind.Usage.Wrap(err)

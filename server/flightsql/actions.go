@@ -109,7 +109,11 @@ func (s *server) cancel(c caller, body []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.remove(r, errCancelled)
+	if r.forget.Stop() {
+		s.remove(r, errCancelled)
+	} else {
+		s.cancelResult(r, errCancelled) // the call that fetches it closes it
+	}
 	return messages.Marshal(&messages.CancelResult{Status: messages.Cancelled}), nil
 }
 

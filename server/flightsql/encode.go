@@ -148,11 +148,3 @@ func schemaBytes(schema *arrow.Schema) []byte {
 	}
 	return b.Bytes()
 }
-
-// textColumn returns a column with one text.
-func textColumn(text string) arrow.Array {
-	b := array.NewStringBuilder(memory.DefaultAllocator)
-	defer b.Release()
-	b.Append(text)
-	return b.NewArray()
-}

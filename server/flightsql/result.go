@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"slices"
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -13,27 +12,20 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
-	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/exec/op"
-	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec/recycle"
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// result is the answer to a text. Its query runs on while the client takes the rows. It implements engine.StreamHandler.
+// result is a running request. The call that started it owns the cursor, and then whoever stops forget.
 type result struct {
+	*session.Cursor
 	handle  string
-	owner   session.Caller // the only identity that may take or cancel it
-	ctx     context.Context
-	stop    context.CancelCauseFunc
-	begun   chan struct{}      // closed when the schema is known, or the query has ended
-	schema  *arrow.Schema      // without fields: the text gives no rows
-	encoder encoder            // of the rows
-	rows    chan connect.Batch // closed when the query has ended
-	err     error              // of the query, once rows is closed
-	writes  int64              // rows that it has written into files
-	forget  *time.Timer        // ends a result that no client takes
+	owner   session.Caller // the only identity that may fetch or cancel it
+	schema  *arrow.Schema  // set by awaitSchema; without fields if the request returns no rows
+	encoder encoder
+	forget  *time.Timer // ends a result that no client fetches
 }
 
 // maxResults is how many results may be under way at a time.
@@ -41,34 +33,32 @@ const maxResults = 1000
 
 // start begins to run a text for a client.
 func (s *server) start(c caller, text string) (*result, error) {
-	r := &result{handle: rand.Text(), owner: c.identity, begun: make(chan struct{}), rows: make(chan connect.Batch, 1)}
+	r := &result{handle: rand.Text(), owner: c.identity}
 	memory := s.access.Memory().Reserve("request") // the text outlives the call
 	if err := memory.Grow(int64(len(text))); err != nil {
 		return nil, err
 	}
-	r.ctx, r.stop = context.WithCancelCause(context.WithoutCancel(c.call))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.results) == maxResults {
-		r.stop(nil)
 		memory.Release()
 		return nil, status.Errorf(codes.ResourceExhausted, "%d results are under way: take those that were asked for, or cancel them", maxResults)
 	}
 	s.results[r.handle] = r
-	s.queries.Go(func() {
-		defer close(r.rows)
+	s.queries.Add(1)
+	r.Cursor = session.StartCursor(context.WithoutCancel(c.call), session.CursorOptions{}, func(ctx context.Context, h engine.Handler) error {
+		defer s.queries.Done()
 		defer memory.Release()
-		defer context.AfterFunc(c.connected, func() { r.stop(context.Canceled) })()
-		r.err = s.run(r.ctx, c, text, r)
-		if r.schema == nil {
-			r.setSchema(arrow.NewSchema(nil, nil))
-		}
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		defer context.AfterFunc(c.connected, cancel)()
+		return s.run(ctx, c, text, h)
 	})
 	return r, nil
 }
 
 // run runs a text. If it gives no rows, its names and settings stay for later calls of the client.
-func (s *server) run(ctx context.Context, c caller, text string, r *result) error {
+func (s *server) run(ctx context.Context, c caller, text string, h engine.Handler) error {
 	var definitions *op.Reservation
 	defer func() { definitions.Release() }()
 	if bytes := session.DefinitionMemory(text); bytes > 0 {
@@ -77,18 +67,18 @@ func (s *server) run(ctx context.Context, c caller, text string, r *result) erro
 			return err
 		}
 	}
-	session, done, err := s.open(ctx, c)
+	opened, done, err := s.open(ctx, c)
 	if err != nil {
 		return err
 	}
-	if err := done(session.Run(ctx, "query", text, r)); err != nil {
+	if err := done(opened.Run(ctx, "query", text, h)); err != nil {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}
 		return err
 	}
-	if r.schema == nil {
-		c.keepState(session.State(), definitions)
+	if !session.HasResult(h) {
+		c.keepState(opened.State(), definitions)
 		definitions = nil
 	}
 	return nil
@@ -106,36 +96,32 @@ func (s *server) find(c caller, handle string, taken bool) (*result, error) {
 	return r, nil
 }
 
-// remove ends a result, and lets go of the rows that nothing takes any more.
+// remove ends a result whose cursor the caller owns.
 func (s *server) remove(r *result, why error) {
-	r.stop(why)
-	go func() { // until the query has ended
-		for b := range r.rows {
-			b.Release()
-		}
-	}()
+	s.cancelResult(r, why)
+	go r.Close(why) // the call need not wait for the query
+}
+
+func (s *server) cancelResult(r *result, why error) {
+	r.Cancel(why)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.results, r.handle)
 }
 
-// awaitSchema waits until the columns are known. An error means that the query has failed before, or that the client has gone.
+// awaitSchema waits until the columns are known. If it fails, it has removed the result.
 func (s *server) awaitSchema(ctx context.Context, r *result) error {
-	select {
-	case <-ctx.Done():
-		s.remove(r, errGone)
-		return errGone
-	case <-r.begun:
+	defer r.CancelWith(ctx)()
+	schema, hasRows, err := r.Schema()
+	if err != nil {
+		s.remove(r, err)
+		return err
 	}
-	if len(r.schema.Fields()) > 0 {
-		return nil
+	if r.schema = arrow.NewSchema(nil, nil); hasRows {
+		r.encoder = newEncoder(schema)
+		r.schema = r.encoder.schema
 	}
-	for range r.rows { // there are none: the query ends
-	}
-	if r.err != nil {
-		s.remove(r, r.err)
-	}
-	return r.err
+	return nil
 }
 
 // send sends the result to its client, and ends it. While a batch is on its way the next one is encoded, and the query finds others.
@@ -148,88 +134,13 @@ func (s *server) send(stream grpc.ServerStream, r *result) error {
 	if err := out.send(encodeSchema(r.schema)); err != nil {
 		return err
 	}
-	for {
-		select {
-		case <-stream.Context().Done():
-			return errGone
-		case b, more := <-r.rows:
-			if !more {
-				return cmp.Or(r.err, context.Cause(r.ctx), out.wait())
-			}
-			err := r.encoder.encode(b.Columns, b.Rows, out.send)
-			b.Release()
-			if err != nil {
-				return err
-			}
+	defer r.CancelWith(stream.Context())()
+	for ; ; r.Row = r.Batch.Rows {
+		if ok, err := r.Next(nil); !ok {
+			return cmp.Or(err, r.Canceled(), out.wait())
+		}
+		if err := r.encoder.encode(r.Batch.Columns, r.Batch.Rows, out.send); err != nil {
+			return err
 		}
 	}
 }
-
-func (r *result) setSchema(schema *arrow.Schema) {
-	r.schema = schema
-	close(r.begun)
-}
-
-// Rows implements engine.Handler.
-func (r *result) Rows(schema types.Schema) (connect.Sink, error) {
-	if r.schema != nil {
-		return nil, invalid("the text gives several results, and a client takes one: end each pipeline but the last with INTO")
-	}
-	r.encoder = newEncoder(schema)
-	r.setSchema(r.encoder.schema)
-	return &sink{r}, nil
-}
-
-// Stream implements engine.StreamHandler.
-func (r *result) Stream(schema types.Schema) (connect.Sink, error) { return r.Rows(schema) }
-
-// Table implements engine.StreamHandler: the rows that have changed go to Stream.
-func (*result) Table(types.Schema) (connect.Sink, error) { return nil, nil }
-
-// Text implements engine.Handler: a plan is a row.
-func (r *result) Text(text string) error {
-	to, err := r.Rows(types.Schema{{Name: engine.ExplainColumn, Type: types.STRING}})
-	if err != nil {
-		return err
-	}
-	col := textColumn(text)
-	defer col.Release()
-	return to.Write([]arrow.Array{col}, 1)
-}
-
-// Notice implements engine.Handler. Flight SQL has no place for notices.
-func (*result) Notice(string) {}
-
-// Done implements engine.Handler.
-func (r *result) Done(done engine.Summary) {
-	if r.schema == nil {
-		r.writes += done.RowsOut
-	}
-}
-
-// sink hands rows to the call that sends them. It implements connect.Sink.
-type sink struct{ result *result }
-
-// Write implements connect.Sink.
-func (s *sink) Write(cols []arrow.Array, rows int) error {
-	b := connect.Batch{Columns: slices.Clone(cols), Rows: rows}
-	for _, c := range cols {
-		c.Retain()
-	}
-	select {
-	case s.result.rows <- b:
-		return nil
-	case <-s.result.ctx.Done():
-		b.Release()
-		return context.Cause(s.result.ctx)
-	}
-}
-
-// Commit implements connect.Sink.
-func (*sink) Commit() error { return nil }
-
-// Abort implements connect.Sink.
-func (*sink) Abort() error { return nil }
-
-// Bytes implements connect.Sink. A result has no size on a disk.
-func (*sink) Bytes() int64 { return 0 }

@@ -93,14 +93,14 @@ func (s *server) update(c caller, stream grpc.ServerStream, text string) (int64,
 	if err != nil {
 		return 0, err
 	}
-	defer s.remove(r, errGone)
 	if err := s.awaitSchema(stream.Context(), r); err != nil {
 		return 0, err
 	}
+	defer s.remove(r, errGone)
 	if len(r.schema.Fields()) > 0 {
 		return 0, invalid("the text gives rows: run it as a query")
 	}
-	return r.writes, nil
+	return r.RowsWritten(), nil
 }
 
 // sentMessages reads the messages of a DoPut as a stream of Arrow. It implements ipc.MessageReader.

@@ -14,6 +14,7 @@ import (
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/server/session"
 )
 
@@ -69,10 +70,9 @@ func (q *copyIn) insert(ctx context.Context, name string) error {
 		into += " (" + q.source.columns + ")"
 	}
 	r := q.client.run(&engineText{sql: into + " SELECT * FROM '" + name + "'", sent: q.source.sent, from: q.source.at, replaced: true}, nil)
-	defer r.close()
-	defer r.until(ctx)()
-	<-r.ended
-	return r.failure()
+	defer r.Close(errCanceled)
+	defer r.CancelWith(ctx)()
+	return r.explain(r.Wait())
 }
 
 // maxCopyBatchBytes ends a batch of long rows. Parsed lists take up to twelve times their text.
@@ -174,7 +174,7 @@ func inCopy(err error, row int64) error {
 	}
 	if known == nil {
 		known = explain(err, nil)
-		if known.code == internalError {
+		if errkind.Of(err) == errkind.Unknown {
 			known.code = "22P04"
 		}
 	}

@@ -85,9 +85,9 @@ func TestIdleCursorUnderPressure(t *testing.T) {
 	if got := ask(t, c, "BEGIN; DECLARE k CURSOR FOR FROM range(100000) SORT value; FETCH 1 FROM k"); !strings.HasSuffix(got, "value\n0\nFETCH 1") {
 		t.Fatal(got)
 	}
-	for deadline := time.Now().Add(30 * time.Second); pgwire.PausedBytes() < 700_000; time.Sleep(10 * time.Millisecond) {
+	for deadline := time.Now().Add(30 * time.Second); session.SpilledBytes() < 700_000; time.Sleep(10 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("%d bytes are on disk", pgwire.PausedBytes())
+			t.Fatalf("%d bytes are on disk", session.SpilledBytes())
 		}
 	}
 	if got := ask(t, c, "MOVE 99998 IN k; FETCH 5 FROM k; COMMIT"); got != "MOVE 99998\nvalue\n99999\nFETCH 1\nCOMMIT" {

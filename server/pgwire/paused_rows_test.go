@@ -2,13 +2,15 @@ package pgwire_test
 
 import (
 	"testing"
+	"time"
 
-	"github.com/rainsql/rainsql/server/pgwire"
+	"github.com/rainsql/rainsql/server/session"
 )
 
 // Rows that a client lets wait are read from disk, in their order and with their types.
 func TestPausedRows(t *testing.T) {
-	defer pgwire.SetPatience(0)()
+	defer func(before time.Duration) { session.SpillAfter = before }(session.SpillAfter)
+	session.SpillAfter = 0
 	c := connect(t, serve(t), "options=-c%20TimeZone%3DEurope/Berlin")
 	ask(t, c, `BEGIN; DECLARE c CURSOR FOR SELECT value AS n, [value] AS list, TIMESTAMPTZ '2026-01-01 00:00:00Z' AS at, '{"a": 1}'::json AS doc, 'x'::bytea AS raw FROM range(30000)`)
 	const row = "n|list|at|doc|raw\n"

@@ -134,14 +134,12 @@ func (q *query) start(ctx context.Context) (types.Schema, bool, error) {
 	if q.result == nil {
 		q.result = q.client.run(q.text, q.params)
 	}
-	defer q.result.until(ctx)()
-	<-q.result.known
-	if !q.result.rows {
-		<-q.result.ended
-		return nil, false, q.result.failure()
+	defer q.result.CancelWith(ctx)()
+	columns, hasRows, err := q.result.Schema()
+	if hasRows {
+		q.result.Pause()
 	}
-	q.result.pause()
-	return q.result.columns, true, nil
+	return columns, hasRows, q.result.explain(err)
 }
 
 // execute implements action.
@@ -180,7 +178,7 @@ func (q *query) finish(rows int64) (string, bool, error) {
 		q.client.state = q.result.state
 	}
 	if !q.kind.rows {
-		rows = q.result.summary.RowsOut
+		rows = q.result.RowsWritten()
 	}
 	if q.kind.counted {
 		return fmt.Sprint(q.kind.tag, " ", rows), false, nil
@@ -191,7 +189,7 @@ func (q *query) finish(rows int64) (string, bool, error) {
 // close implements action.
 func (q *query) close() {
 	if q.result != nil {
-		q.result.close()
+		q.result.Close(errCanceled)
 	}
 }
 
@@ -275,24 +273,25 @@ func finishRow(dst []byte, start int) ([]byte, error) {
 
 // sendRows sends up to limit rows (0: all) of a result. more tells that the limit was reached.
 func (c *client) sendRows(ctx context.Context, r *result, limit int64, format rowFormat) (n int64, more bool, err error) {
-	defer r.until(ctx)()
-	r.resume()
-	defer r.pause()
+	defer r.CancelWith(ctx)()
+	r.Resume()
+	defer r.Pause()
+	schema, _, _ := r.Schema() // it is known
 	zone := c.zone()
 	for limit == 0 || n < limit {
-		ok, err := r.next(func() error {
+		ok, err := r.Next(func() error {
 			c.sendNotices(r)
 			return c.flush()
 		})
 		if !ok {
-			return n, false, err
+			return n, false, r.explain(err)
 		}
-		columns := make([]columnValues, len(r.now.columns))
-		for i, a := range r.now.columns {
-			columns[i] = newColumnValues(a, r.columns[i].Type, formatOf(format.formats, i), zone)
+		columns := make([]columnValues, len(r.Batch.Columns))
+		for i, a := range r.Batch.Columns {
+			columns[i] = newColumnValues(a, schema[i].Type, formatOf(format.formats, i), zone)
 		}
-		for ; r.at < r.now.rows && (limit == 0 || n < limit); r.at++ {
-			if c.out, err = format.write(c.out, columns, r.at); err != nil {
+		for ; r.Row < r.Batch.Rows && (limit == 0 || n < limit); r.Row++ {
+			if c.out, err = format.write(c.out, columns, r.Row); err != nil {
 				return n, false, err
 			}
 			n++
@@ -307,7 +306,7 @@ func (c *client) sendRows(ctx context.Context, r *result, limit int64, format ro
 }
 
 func (c *client) sendNotices(r *result) {
-	list := r.takeNotices()
+	list := r.TakeNotices()
 	if level, _ := c.setting("client_min_messages"); level == "warning" || level == "error" {
 		return
 	}

@@ -1,5 +1,5 @@
 // Package session has what the client protocols (HTTP, PostgreSQL, Flight SQL) share: authentication,
-// sessions and the memory budget.
+// sessions, cursors, error codes and the memory budget.
 //
 // A protocol authenticates every request before it reads the request's body, and charges what it
 // buffers for a client to the budget.

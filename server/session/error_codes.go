@@ -58,6 +58,7 @@ var codesByKind = [...]struct {
 	{errkind.Canceled, Codes{"57014", statusClientClosedRequest, codes.Canceled}},
 	{errkind.TimeLimit, Codes{"57014", http.StatusBadRequest, codes.DeadlineExceeded}},
 	{errkind.MemoryLimit, Codes{"53200", http.StatusBadRequest, codes.ResourceExhausted}},
+	{errkind.SpillLimit, Codes{"54000", http.StatusBadRequest, codes.ResourceExhausted}},
 	{errkind.OutOfMemory, Codes{"53200", http.StatusServiceUnavailable, codes.ResourceExhausted}},
 	{errkind.TooManyConnections, Codes{"53300", http.StatusServiceUnavailable, codes.ResourceExhausted}},
 	{errkind.DiskFull, Codes{"53100", http.StatusInsufficientStorage, codes.ResourceExhausted}},

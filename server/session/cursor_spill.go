@@ -1,0 +1,183 @@
+package session
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/apache/arrow-go/v18/arrow/memory"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/exec/spill"
+	"github.com/rainsql/rainsql/internal/errkind"
+)
+
+// SpillAfter is how long a paused cursor keeps its statement waiting. Only tests change it.
+var SpillAfter = time.Minute
+
+// pressureCheckInterval is how often a paused cursor checks whether the server is short of memory, and
+// so spills early. A client that fetches steadily does not pause this long.
+const pressureCheckInterval = time.Second
+
+// Limits on spilled rows: of one cursor, and of all in the process.
+const (
+	maxSpilledBytes      = 4 << 30
+	maxTotalSpilledBytes = 16 << 30
+)
+
+var totalSpilledBytes atomic.Int64
+
+// SpilledBytes returns the size on disk of the rows of all paused cursors.
+func SpilledBytes() int64 { return totalSpilledBytes.Load() }
+
+var errSpillLimit = errkind.SpillLimit.Wrap(&connect.Error{
+	Msg:  "the unfetched rows of a cursor take more than 4 GB on disk, or those of all cursors more than 16 GB",
+	Hint: "fetch the rows sooner, or select fewer",
+})
+
+// idleState is what a cursor does while its client fetches nothing.
+type idleState struct {
+	mu      sync.Mutex  // between Pause and Resume, it also guards the cursor's Batch
+	timer   *time.Timer // runs while the cursor is paused
+	since   time.Time
+	spilled *spilledRows // nil until the cursor spills
+}
+
+// Pause notes that the client may fetch nothing for a while. After SpillAfter, or sooner under memory
+// pressure, the remaining rows go to disk, so that the statement ends and frees its memory and slots.
+// Resume must come before the next call of Next.
+func (c *Cursor) Pause() {
+	c.idle.mu.Lock()
+	defer c.idle.mu.Unlock()
+	select {
+	case <-c.ended:
+		if c.Row >= c.Batch.Rows && len(c.batches) == 0 {
+			return
+		}
+	default:
+	}
+	if c.idle.spilled == nil && c.idle.timer == nil {
+		c.idle.since = time.Now()
+		c.idle.timer = time.AfterFunc(min(SpillAfter, pressureCheckInterval), c.spillIfDue)
+	}
+}
+
+// Resume ends a pause.
+func (c *Cursor) Resume() {
+	c.idle.mu.Lock()
+	defer c.idle.mu.Unlock()
+	if c.idle.timer != nil {
+		c.idle.timer.Stop()
+		c.idle.timer = nil
+	}
+}
+
+// spillIfDue takes the statement's rows in place of the client, until there are no more.
+func (c *Cursor) spillIfDue() {
+	s := c.beginSpill()
+	if s == nil {
+		return
+	}
+	for b := range c.batches {
+		if err := s.add(b); err != nil {
+			c.cancel(err)
+		}
+		b.Release()
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.isComplete = true
+	s.changed.Broadcast()
+}
+
+// beginSpill moves the current batch to a new file. It returns nil if it is not time to spill.
+func (c *Cursor) beginSpill() *spilledRows {
+	c.idle.mu.Lock()
+	defer c.idle.mu.Unlock()
+	if c.idle.timer == nil || c.idle.spilled != nil { // the client is back
+		return nil
+	}
+	if left := SpillAfter - time.Since(c.idle.since); left > 0 && !c.options.Memory.IsUnderPressure() {
+		c.idle.timer.Reset(min(left, pressureCheckInterval))
+		return nil
+	}
+	s := &spilledRows{}
+	s.changed = sync.NewCond(&s.mu)
+	s.file, s.err = spill.New()
+	c.idle.spilled = s
+	if c.Row < c.Batch.Rows {
+		_ = s.add(c.Batch) // the next read returns an error; Row now refers to the spilled copy
+	} else {
+		c.Row = 0
+	}
+	c.releaseBatch()
+	return s
+}
+
+func (c *Cursor) nextSpilled(flush func() error) (ok bool, err error) {
+	if err := flush(); err != nil {
+		return false, err
+	}
+	if c.Batch, err = c.idle.spilled.read(); err != nil || c.Batch.Rows > 0 {
+		return err == nil, err
+	}
+	return false, c.Wait()
+}
+
+// spilledRows is a file of batches, which one goroutine reads while another appends to it.
+type spilledRows struct {
+	mu         sync.Mutex
+	changed    *sync.Cond // the file has grown or is complete
+	file       *spill.File
+	next       int64 // offset of the next batch to read
+	isComplete bool
+	err        error // why rows are missing
+}
+
+func (s *spilledRows) add(b connect.Batch) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case s.err != nil:
+	case s.file.Size()-s.next > maxSpilledBytes, totalSpilledBytes.Load() > maxTotalSpilledBytes:
+		s.err = errSpillLimit
+	default:
+		before := s.file.Size()
+		s.err = s.file.Append(memory.DefaultAllocator, spill.BatchTag{}, &op.Batch{Cols: b.Columns, Rows: b.Rows})
+		totalSpilledBytes.Add(s.file.Size() - before)
+	}
+	s.changed.Broadcast()
+	return s.err
+}
+
+// read waits for the next batch, which has no rows at the end.
+func (s *spilledRows) read() (connect.Batch, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for s.err == nil && !s.isComplete && s.next == s.file.Size() {
+		s.changed.Wait()
+	}
+	if s.err != nil || s.next == s.file.Size() {
+		return connect.Batch{}, s.err
+	}
+	_, b, next, err := s.file.Read(memory.DefaultAllocator, s.next)
+	if s.next = next; err != nil {
+		return connect.Batch{}, err
+	}
+	return connect.Batch{Columns: b.Cols, Rows: b.Rows}, nil
+}
+
+// close waits until the statement has ended, and removes the file.
+func (s *spilledRows) close() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for !s.isComplete {
+		s.changed.Wait()
+	}
+	if s.file != nil {
+		totalSpilledBytes.Add(-s.file.Size())
+		_ = s.file.Close() // its rows are not needed
+		s.file = nil
+	}
+}
