@@ -33,6 +33,33 @@ func (b *Batch) Len() int {
 	return b.Rows
 }
 
+// Row returns the position in the columns of the i-th selected row.
+func (b *Batch) Row(i int) int32 {
+	if b.Sel == nil {
+		return int32(i)
+	}
+	return b.Sel[i]
+}
+
+// DenseColumns returns the selected rows of the given columns. The caller releases the result.
+func (b *Batch) DenseColumns(mem memory.Allocator, columns []int) ([]arrow.Array, error) {
+	cols := make([]arrow.Array, 0, len(columns))
+	for _, c := range columns {
+		a := b.Cols[c]
+		if b.Sel == nil {
+			a.Retain()
+		} else {
+			var err error
+			if a, err = vec.Take(mem, a, b.Sel); err != nil {
+				vec.ReleaseAll(cols)
+				return nil, err
+			}
+		}
+		cols = append(cols, a)
+	}
+	return cols, nil
+}
+
 // Input is the batch as expressions see it.
 func (b *Batch) Input() expr.Input { return expr.Input{Cols: b.Cols, Rows: b.Rows} }
 

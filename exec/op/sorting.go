@@ -5,3 +5,17 @@ import "sync/atomic"
 // SortProgress is the progress of a query's sorts: of Rows, Done are done. A row counts when it is put in order, and
 // again when it goes on. Both only grow.
 type SortProgress struct{ Rows, Done atomic.Int64 }
+
+// Start adds n rows to the total and returns a function that records how many of them are done.
+// A nil SortProgress records nothing.
+func (p *SortProgress) Start(n int) (done func(rows int)) {
+	if p == nil {
+		return func(int) {}
+	}
+	p.Rows.Add(int64(n))
+	before := 0
+	return func(rows int) {
+		p.Done.Add(int64(rows - before))
+		before = rows
+	}
+}

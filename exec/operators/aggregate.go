@@ -6,6 +6,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
 
+	"github.com/rainsql/rainsql/exec/internal/hashtable"
+	"github.com/rainsql/rainsql/exec/internal/rowstore"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/aggregates"
@@ -24,16 +26,16 @@ type Aggregate struct {
 	keys    evaluators
 	calls   []*aggregateState
 	inputs  sharedInputs
-	table   *groupTable
+	table   *hashtable.Table
 	groups  []uint32
 	account *op.Account
-	rest    *spilledPartitions // rows of groups that are not in the table; nil: there are none
-	evicted *evictedGroups     // groups that were moved from the table to disk; nil: there are none
-	frozen  int64              // bytes held when the table took the last group
-	level   int                // how often the rows were divided before they came here
-	rows    int                // since the table was emptied, of a first step
-	passes  bool               // a first step that finds hardly any rows with the same key, and passes each on by itself
-	counts  bool               // nothing is asked of the rows but how many there are: a batch may have more than memory
+	rest    *rowstore.Partitions // rows of groups that are not in the table; nil: there are none
+	evicted *evictedGroups       // groups that were moved from the table to disk; nil: there are none
+	frozen  int64                // bytes held when the table took the last group
+	level   int                  // how often the rows were divided before they came here
+	rows    int                  // since the table was emptied, of a first step
+	passes  bool                 // a first step that finds hardly any rows with the same key, and passes each on by itself
+	counts  bool                 // nothing is asked of the rows but how many there are: a batch may have more than memory
 }
 
 // aggregateState is one aggregate and what it needs of a batch.
@@ -60,7 +62,7 @@ func (a *Aggregate) Open(_ context.Context, env *op.Env) (err error) {
 	if a.keys, err = newEvaluators(keys, env); err != nil {
 		return err
 	}
-	a.table = newGroupTable(env.Alloc, arrowTypes(keyTypes))
+	a.table = hashtable.New(env.Alloc, arrowTypes(keyTypes))
 	for _, agg := range a.spec.Aggs {
 		c := &aggregateState{call: agg.AggCall}
 		a.calls = append(a.calls, c)
@@ -99,15 +101,15 @@ func (a *Aggregate) Push(ctx context.Context, _ int, b *op.Batch, out op.Output)
 	if err != nil {
 		return op.Enough, err
 	}
-	a.groups = resizeSlice(a.groups, b.Len())
+	a.groups = vec.Scratch(a.groups, b.Len())
 	if a.passes {
 		return a.emitRowsAsGroups(ctx, b, keys, out)
 	}
 	if a.evicted != nil {
 		defer vec.ReleaseAll(keys)
-		return op.More, a.rest.add(b, keys, everyRow)
+		return op.More, a.rest.Add(b, keys, everyRow)
 	}
-	if err = a.table.group(keys, b.Len(), a.groups); err == nil && a.rest != nil {
+	if err = a.table.Insert(keys, b.Len(), a.groups); err == nil && a.rest != nil {
 		b, err = a.spillNewGroups(b, keys)
 	}
 	vec.ReleaseAll(keys)
@@ -119,8 +121,8 @@ func (a *Aggregate) Push(ctx context.Context, _ int, b *op.Batch, out op.Output)
 	}
 	if a.spec.Mode == dag.Partial {
 		a.rows += b.Len()
-		if a.table.len() >= maxPartialGroups || accountAndCheckSpill(a.env, a.account, a.groupBytes()+a.scratchBytes()) {
-			a.passes = a.table.len() > a.rows/4*3
+		if a.table.Len() >= maxPartialGroups || rowstore.AccountAndCheckSpill(a.env, a.account, a.groupBytes()+a.scratchBytes()) {
+			a.passes = a.table.Len() > a.rows/4*3
 			a.rows = 0
 			return op.More, a.flush(ctx, out)
 		}
@@ -132,7 +134,7 @@ func (a *Aggregate) Push(ctx context.Context, _ int, b *op.Batch, out op.Output)
 // countRows adds rows to the one group that there is, at once: what a step before this one would have counted is a number, too.
 func (a *Aggregate) countRows(rows int) error {
 	group := []uint32{0}
-	if err := a.table.group(nil, 1, group); err != nil {
+	if err := a.table.Insert(nil, 1, group); err != nil {
 		return err
 	}
 	n := vec.NewFixedBuilder[int64](a.env.Alloc, types.INT.Arrow(), 1)
@@ -154,7 +156,7 @@ const maxPartialGroups = 1 << 17
 
 // groupBytes is what the groups take.
 func (a *Aggregate) groupBytes() int64 {
-	n := a.table.bytes()
+	n := a.table.Bytes()
 	for _, c := range a.calls {
 		n += c.acc.Bytes()
 	}
@@ -171,11 +173,11 @@ func (a *Aggregate) scratchBytes() (n int64) {
 
 func (a *Aggregate) updateGroups(b *op.Batch) error {
 	if !a.spec.Mode.ReadsStates() {
-		return a.addRows(b, a.table.len())
+		return a.addRows(b, a.table.Len())
 	}
 	at := len(a.spec.Keys)
 	for _, c := range a.calls {
-		c.acc.Resize(a.table.len())
+		c.acc.Resize(a.table.Len())
 		n := len(c.call.StateTypes())
 		if err := a.mergeStates(c, b, at, n); err != nil {
 			return err
@@ -185,7 +187,7 @@ func (a *Aggregate) updateGroups(b *op.Batch) error {
 	return nil
 }
 
-// addRows adds rows to their groups, of which there are so many.
+// AddRows adds rows to their groups, of which there are so many.
 func (a *Aggregate) addRows(b *op.Batch, groups int) error {
 	defer a.inputs.releaseBatch()
 	if err := a.inputs.setBatch(b); err != nil {
@@ -206,7 +208,7 @@ func (a *Aggregate) mergeStates(c *aggregateState, b *op.Batch, at, n int) error
 	for i := range columns {
 		columns[i] = at + i
 	}
-	states, err := denseColumns(a.env, b, columns)
+	states, err := b.DenseColumns(a.env.Alloc, columns)
 	if err != nil {
 		return err
 	}
@@ -260,9 +262,9 @@ func groupsOfRows(groups []uint32, all, sel []int32) []uint32 {
 
 // Finish implements op.Operator.
 func (a *Aggregate) Finish(ctx context.Context, _ int, out op.Output) error {
-	if len(a.spec.Keys) == 0 && a.table.len() == 0 {
+	if len(a.spec.Keys) == 0 && a.table.Len() == 0 {
 		// Without keys there is one group, even of no rows.
-		if err := a.table.group(nil, 1, make([]uint32, 1)); err != nil {
+		if err := a.table.Insert(nil, 1, make([]uint32, 1)); err != nil {
 			return err
 		}
 		for _, c := range a.calls {
@@ -277,12 +279,12 @@ func (a *Aggregate) Finish(ctx context.Context, _ int, out op.Output) error {
 
 // flush yields all groups and forgets them.
 func (a *Aggregate) flush(ctx context.Context, out op.Output) error {
-	n := a.table.len()
+	n := a.table.Len()
 	if n == 0 {
 		return nil
 	}
 	_ = a.account.Set(a.groupBytes()) // frees the scratch reservation, which the results now request
-	if err := a.table.keys.concatenateKept(a.env.Alloc); err != nil {
+	if err := a.table.PrepareKeys(); err != nil {
 		return err
 	}
 	values, err := a.aggregateColumns()
@@ -291,9 +293,9 @@ func (a *Aggregate) flush(ctx context.Context, out op.Output) error {
 	}
 	defer vec.ReleaseAll(values)
 	if a.spec.Mode == dag.Partial {
-		defer a.table.clear()
+		defer a.table.Reset()
 	} else {
-		defer a.table.release()
+		defer a.table.Release()
 	}
 	for _, c := range a.calls {
 		c.acc.Release()
@@ -302,7 +304,7 @@ func (a *Aggregate) flush(ctx context.Context, out op.Output) error {
 		}
 	}
 	return a.emitInBatches(ctx, n, out, func(from, to int) []arrow.Array {
-		return append(a.table.keyRange(from, to), slicesOf(values, from, to)...)
+		return append(a.table.Keys(from, to), slicesOf(values, from, to)...)
 	})
 }
 
@@ -365,10 +367,10 @@ func (a *Aggregate) Close() error {
 		}
 	}
 	if a.table != nil {
-		a.table.release()
+		a.table.Release()
 	}
 	a.account.Close()
-	err := a.rest.close()
+	err := a.rest.Close()
 	a.rest = nil
 	return err
 }

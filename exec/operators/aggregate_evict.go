@@ -2,7 +2,9 @@ package operators
 
 import (
 	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/memory"
 
+	"github.com/rainsql/rainsql/exec/internal/rowstore"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/aggregates"
@@ -14,13 +16,13 @@ import (
 // later. A partition's groups are restored before its rows are read, so every aggregate still sees
 // the rows of a group in input order.
 type evictedGroups struct {
-	keys  *spilledPartitions // one row per group; its position in the partition is the group's new number
+	keys  *rowstore.Partitions // one row per group; its position in the partition is the group's new number
 	calls []evictedAggregate
 }
 
 // evictedAggregate is the content of one accumulator. The first column is the group's new number.
 type evictedAggregate struct {
-	data     *spilledPartitions
+	data     *rowstore.Partitions
 	isStates bool // the other columns are states; otherwise they are input rows
 }
 
@@ -39,11 +41,11 @@ func everyRow(int) bool { return true }
 func (a *Aggregate) evictGroups() (err error) {
 	e := &evictedGroups{calls: make([]evictedAggregate, len(a.calls))}
 	var placement groupPlacement
-	e.keys, err = a.rest.writeSibling(func(to *spilledPartitions) error { return a.evictKeys(to, &placement) })
+	e.keys, err = a.rest.WriteSibling(func(to *rowstore.Partitions) error { return a.evictKeys(to, &placement) })
 	if err != nil {
 		return err
 	}
-	a.table.release()
+	a.table.Release()
 	for i, c := range a.calls {
 		if e.calls[i], err = a.evictAccumulator(c.acc, &placement); err != nil {
 			return err
@@ -57,23 +59,23 @@ func (a *Aggregate) evictGroups() (err error) {
 	return a.account.Set(0)
 }
 
-func (a *Aggregate) evictKeys(to *spilledPartitions, placement *groupPlacement) error {
-	if err := a.table.keys.concatenateKept(a.env.Alloc); err != nil {
+func (a *Aggregate) evictKeys(to *rowstore.Partitions, placement *groupPlacement) error {
+	if err := a.table.PrepareKeys(); err != nil {
 		return err
 	}
-	n := a.table.len()
+	n := a.table.Len()
 	placement.hashes, placement.numbers = make([]uint64, 0, n), make([]uint32, 0, n)
-	var counts [partitionCount]uint32
-	for from, step := 0, evictionStep(n, a.table.bytes()); from < n; from += step {
+	var counts [rowstore.PartitionCount]uint32
+	for from, step := 0, evictionStep(n, a.table.Bytes()); from < n; from += step {
 		end := min(from+step, n)
-		keys := &op.Batch{Cols: a.table.keyRange(from, end), Rows: end - from, Split: -1}
-		err := to.add(keys, keys.Cols, everyRow)
+		keys := &op.Batch{Cols: a.table.Keys(from, end), Rows: end - from, Split: -1}
+		err := to.Add(keys, keys.Cols, everyRow)
 		keys.Release()
 		if err != nil {
 			return err
 		}
-		for _, hash := range to.hashes {
-			count := &counts[to.partitionOf(hash)]
+		for _, hash := range to.Hashes() {
+			count := &counts[to.PartitionOf(hash)]
 			placement.hashes, placement.numbers = append(placement.hashes, hash), append(placement.numbers, *count)
 			*count++
 		}
@@ -95,9 +97,9 @@ func (a *Aggregate) evictAccumulator(acc expr.Accumulator, placement *groupPlace
 		}
 		runs = []aggregates.Rows{{Groups: groups, Args: states}}
 	}
-	e.data, err = a.rest.writeSibling(func(to *spilledPartitions) error {
+	e.data, err = a.rest.WriteSibling(func(to *rowstore.Partitions) error {
 		for _, run := range runs {
-			if err := placement.write(to, run); err != nil {
+			if err := placement.write(a.env.Alloc, to, run); err != nil {
 				return err
 			}
 		}
@@ -107,22 +109,23 @@ func (a *Aggregate) evictAccumulator(acc expr.Accumulator, placement *groupPlace
 }
 
 // write adds each row to the partition of its group.
-func (p *groupPlacement) write(to *spilledPartitions, run aggregates.Rows) error {
+func (p *groupPlacement) write(mem memory.Allocator, to *rowstore.Partitions, run aggregates.Rows) error {
 	var bytes int64
 	for _, c := range run.Args {
 		bytes += vec.Bytes(c)
 	}
+	var hashes []uint64
 	n := len(run.Groups)
 	for from, step := 0, evictionStep(n, bytes); from < n; from += step {
 		groups := run.Groups[from:min(from+step, n)]
-		numbers := vec.NewFixedBuilder[int64](to.env.Alloc, types.INT.Arrow(), len(groups))
-		to.hashes = resizeSlice(to.hashes, len(groups))
+		numbers := vec.NewFixedBuilder[int64](mem, types.INT.Arrow(), len(groups))
+		hashes = vec.Scratch(hashes, len(groups))
 		for i, g := range groups {
-			numbers.Values[i], to.hashes[i] = int64(p.numbers[g]), p.hashes[g]
+			numbers.Values[i], hashes[i] = int64(p.numbers[g]), p.hashes[g]
 		}
 		cols := append([]arrow.Array{numbers.Finish()}, slicesOf(run.Args, from, from+len(groups))...)
 		b := &op.Batch{Cols: cols, Rows: len(groups), Split: -1}
-		err := to.addHashed(b, to.hashes, everyRow)
+		err := to.AddHashed(b, hashes, everyRow)
 		b.Release()
 		if err != nil {
 			return err
@@ -139,21 +142,21 @@ func evictionStep(rows int, bytes int64) int {
 // restoreGroups loads one partition into an empty table. It does not spill: the partition is a
 // subset of groups that were all in memory at once.
 func (a *Aggregate) restoreGroups(e *evictedGroups, partition int) error {
-	err := e.keys.eachBatch(partition, func(b *op.Batch) (op.Flow, error) {
-		a.groups = resizeSlice(a.groups, b.Rows)
-		return op.More, a.table.group(b.Cols, b.Rows, a.groups)
+	err := e.keys.EachBatch(partition, func(b *op.Batch) (op.Flow, error) {
+		a.groups = vec.Scratch(a.groups, b.Rows)
+		return op.More, a.table.Insert(b.Cols, b.Rows, a.groups)
 	})
 	if err != nil {
 		return err
 	}
 	for i, c := range a.calls {
-		c.acc.Resize(a.table.len())
+		c.acc.Resize(a.table.Len())
 		add := c.acc.Update
 		if e.calls[i].isStates {
 			add = c.acc.Merge
 		}
-		err := e.calls[i].data.eachBatch(partition, func(b *op.Batch) (op.Flow, error) {
-			a.groups = resizeSlice(a.groups, b.Rows)
+		err := e.calls[i].data.EachBatch(partition, func(b *op.Batch) (op.Flow, error) {
+			a.groups = vec.Scratch(a.groups, b.Rows)
 			for row, g := range vec.Values[int64](b.Cols[0]) {
 				a.groups[row] = uint32(g)
 			}

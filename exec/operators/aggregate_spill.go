@@ -6,6 +6,8 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 
+	"github.com/rainsql/rainsql/exec/internal/hashtable"
+	"github.com/rainsql/rainsql/exec/internal/rowstore"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/planner/dag"
@@ -16,26 +18,27 @@ import (
 // values), they are evicted. The query fails only if a group that is alone in the table is too large.
 func (a *Aggregate) spillIfShort() (err error) {
 	bytes := a.groupBytes()
-	divisible := a.canPartition() && a.table.len() > 1
+	divisible := a.canPartition() && a.table.Len() > 1
 	reserved := bytes
 	if divisible { // only then can spilling make room for the results
 		reserved += a.scratchBytes()
 	}
 	switch {
 	case a.rest == nil && a.canPartition():
-		if accountAndCheckSpill(a.env, a.account, reserved) {
-			a.frozen, a.table.full = bytes, true
-			a.rest, err = newPartitions(a.env, a.account, a.level)
+		if rowstore.AccountAndCheckSpill(a.env, a.account, reserved) {
+			a.frozen = bytes
+			a.table.Freeze()
+			a.rest, err = rowstore.NewPartitions(a.env, a.account, a.level)
 		}
 		return err
 	case divisible:
-		if accountAndCheckSpill(a.env, a.account, reserved) && bytes > a.frozen+a.frozen/8 {
+		if rowstore.AccountAndCheckSpill(a.env, a.account, reserved) && bytes > a.frozen+a.frozen/8 {
 			return a.evictGroups()
 		}
 		return nil
 	}
 	err = a.account.Set(bytes)
-	if bytes <= a.frozen+a.frozen/2+minMemoryBeforeSpill(a.env) { // other operators have taken the memory
+	if bytes <= a.frozen+a.frozen/2+rowstore.MinBytesBeforeSpill(a.env) { // other operators have taken the memory
 		return nil
 	}
 	return err
@@ -44,7 +47,7 @@ func (a *Aggregate) spillIfShort() (err error) {
 // canPartition tells whether rows can be divided by their keys, which are computed again when they come back.
 func (a *Aggregate) canPartition() bool {
 	volatile := func(k dag.Expr) bool { return expr.Volatile(k.Expr) }
-	return len(a.spec.Keys) > 0 && a.level <= maxPartitionLevel && !slices.ContainsFunc(a.spec.Keys, volatile)
+	return len(a.spec.Keys) > 0 && a.level <= rowstore.MaxLevel && !slices.ContainsFunc(a.spec.Keys, volatile)
 }
 
 // spillNewGroups writes the rows to disk whose group is missing, and returns the others, to which a.groups then belongs.
@@ -53,19 +56,16 @@ func (a *Aggregate) spillNewGroups(b *op.Batch, keys []arrow.Array) (*op.Batch, 
 	known.Sel = make([]int32, 0, b.Len())
 	groups := make([]uint32, 0, b.Len())
 	for i, g := range a.groups {
-		if g == missingGroup {
+		if g == hashtable.Rejected {
 			continue
 		}
-		row := int32(i)
-		if b.Sel != nil {
-			row = b.Sel[i]
-		}
+		row := b.Row(i)
 		known.Sel, groups = append(known.Sel, row), append(groups, g)
 	}
 	if len(groups) == len(a.groups) {
 		return b, nil
 	}
-	err := a.rest.add(b, keys, func(i int) bool { return a.groups[i] == missingGroup })
+	err := a.rest.Add(b, keys, func(i int) bool { return a.groups[i] == hashtable.Rejected })
 	a.groups = groups
 	return &known, err
 }
@@ -73,8 +73,8 @@ func (a *Aggregate) spillNewGroups(b *op.Batch, keys []arrow.Array) (*op.Batch, 
 // aggregateSpilled aggregates the rows on disk, part by part.
 func (a *Aggregate) aggregateSpilled(ctx context.Context, out op.Output) error {
 	_ = a.account.Set(0) // the table is empty
-	to := &enoughTracker{Output: out}
-	for i := range a.rest.parts {
+	to := &op.FlowTracker{Output: out}
+	for i := range rowstore.PartitionCount {
 		part := NewAggregate(a.spec)
 		part.level = a.level + 1
 		err := part.Open(ctx, a.env)
@@ -82,30 +82,17 @@ func (a *Aggregate) aggregateSpilled(ctx context.Context, out op.Output) error {
 			err = part.restoreGroups(a.evicted, i)
 		}
 		if err == nil {
-			err = a.rest.eachBatch(i, func(b *op.Batch) (op.Flow, error) { return part.Push(ctx, 0, b, to) })
+			err = a.rest.EachBatch(i, func(b *op.Batch) (op.Flow, error) { return part.Push(ctx, 0, b, to) })
 		}
-		if err == nil && (part.table.len() > 0 || part.evicted != nil) {
+		if err == nil && (part.table.Len() > 0 || part.evicted != nil) {
 			err = part.Finish(ctx, 0, to)
 		}
 		if closed := part.Close(); err == nil {
 			err = closed
 		}
-		if err != nil || to.enough {
+		if err != nil || to.Enough {
 			return err
 		}
 	}
 	return nil
-}
-
-// enoughTracker notes that no more rows are wanted.
-type enoughTracker struct {
-	op.Output
-	enough bool
-}
-
-// Push implements op.Output.
-func (a *enoughTracker) Push(ctx context.Context, b *op.Batch) (op.Flow, error) {
-	flow, err := a.Output.Push(ctx, b)
-	a.enough = a.enough || flow == op.Enough
-	return flow, err
 }

@@ -54,10 +54,7 @@ func (a *Assert) assertionError(b *op.Batch, passing []int32) error {
 	var lines []string
 	first := -1
 	for i := range b.Len() {
-		row := int32(i)
-		if b.Sel != nil {
-			row = b.Sel[i]
-		}
+		row := b.Row(i)
 		if _, found := slices.BinarySearch(passing, row); found {
 			continue
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/exec/operators"
+	"github.com/rainsql/rainsql/exec/operators/join"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/dag"
@@ -48,7 +49,7 @@ func TestOperatorsStopAtEnough(t *testing.T) {
 	}
 	all := []types.Type{types.INT, types.STRING, types.STRING, types.STRING}
 	join := func(kind dag.JoinKind) op.Operator {
-		return operators.NewJoin(&dag.Join{Kind: kind, ProbeTypes: all, BuildTypes: all, Probe: []int{0}, Build: []int{0}, NullSafe: []bool{false}, Out: []int{0, 4}}, true)
+		return join.New(&dag.Join{Kind: kind, ProbeTypes: all, BuildTypes: all, Probe: []int{0}, Build: []int{0}, NullSafe: []bool{false}, Out: []int{0, 4}}, true)
 	}
 	check("a join with many partners", join(dag.InnerJoin), 0, equal, equal)
 	check("a join with many rows without a partner", join(dag.RightJoin), 0, &op.Batch{}, many)

@@ -11,6 +11,8 @@ import (
 
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/exec/operators"
+	"github.com/rainsql/rainsql/exec/operators/join"
+	"github.com/rainsql/rainsql/exec/operators/window"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
@@ -83,7 +85,7 @@ func TestKeysOfEqualHashes(t *testing.T) {
 			t.Fatal(err)
 		}
 		both, all := []int{0, 1}, []types.Type{c.t, types.INT}
-		join := &dag.Join{ProbeTypes: all, BuildTypes: all, Probe: both, Build: both, NullSafe: make([]bool, 2), Out: both}
+		joinSpec := &dag.Join{ProbeTypes: all, BuildTypes: all, Probe: both, Build: both, NullSafe: make([]bool, 2), Out: both}
 		for _, o := range []struct {
 			name string
 			op.Operator
@@ -93,10 +95,10 @@ func TestKeysOfEqualHashes(t *testing.T) {
 		}{
 			{"aggregate", operators.NewAggregate(&dag.Aggregate{Mode: dag.Whole, Keys: []dag.Expr{{Expr: columns[0]}, {Expr: columns[1]}}, Aggs: []dag.Agg{{AggCall: count}}}), []*op.Batch{b}, keys, 2},
 			{"limit by", operators.NewLimitBy(both, 1, 0), []*op.Batch{b}, keys, 0},
-			{"join", operators.NewJoin(join, false), []*op.Batch{b, half}, keys, 0},
+			{"join", join.New(joinSpec, false), []*op.Batch{b, half}, keys, 0},
 			{"except", operators.NewSetOp(true, false), []*op.Batch{b, half}, keys - keys/2, 0},
 			{"intersect", operators.NewSetOp(false, false), []*op.Batch{b, half}, keys / 2, 0},
-			{"window", operators.NewWindow(&dag.Window{Partition: both, Items: []dag.WindowItem{{Name: "n", Agg: &dag.Agg{AggCall: count}, Type: types.INT, Frame: dag.Frame{Unit: "rows",
+			{"window", window.New(&dag.Window{Partition: both, Items: []dag.WindowItem{{Name: "n", Agg: &dag.Agg{AggCall: count}, Type: types.INT, Frame: dag.Frame{Unit: "rows",
 				Start: dag.Bound{Kind: dag.UnboundedPreceding}, End: dag.Bound{Kind: dag.UnboundedFollowing}}}}}), []*op.Batch{b}, 2 * keys, 2},
 		} {
 			out := &collect{}

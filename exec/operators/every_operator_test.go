@@ -14,6 +14,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/exec/operators"
+	"github.com/rainsql/rainsql/exec/operators/join"
+	"github.com/rainsql/rainsql/exec/operators/window"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/dag"
@@ -117,22 +119,22 @@ func everyOperator(t *testing.T, d domain, change func(expr.Expr) expr.Expr) (li
 			if residual != nil {
 				spec.Residual = &dag.Expr{Expr: use(residual)}
 			}
-			add(dag.Describe(spec), 2, func() op.Operator { return operators.NewJoin(spec, true) })
-			add("ordered "+dag.Describe(spec), 2, func() op.Operator { return operators.NewJoin(spec, false) })
+			add(dag.Describe(spec), 2, func() op.Operator { return join.New(spec, true) })
+			add("ordered "+dag.Describe(spec), 2, func() op.Operator { return join.New(spec, false) })
 		}
 	}
 	in := &dag.Join{Kind: dag.MarkJoin, ProbeTypes: all, BuildTypes: all, Probe: []int{1, 2}, Build: []int{1, 2}, NullSafe: []bool{false, true}, In: true, Out: []int{0, 1, 2, 3}}
-	add("ordered IN", 2, func() op.Operator { return operators.NewJoin(in, true) })
+	add("ordered IN", 2, func() op.Operator { return join.New(in, true) })
 	rest := allOf(t, []expr.Expr{less(2, 6), use(less(3, 7))})
 	ranges := &dag.Join{Kind: dag.InnerJoin, ProbeTypes: all, BuildTypes: all, Out: []int{0, 4}, Residual: &dag.Expr{Expr: rest}}
-	add("join by a range and more", 2, func() op.Operator { return operators.NewJoin(ranges, true) })
+	add("join by a range and more", 2, func() op.Operator { return join.New(ranges, true) })
 	program := &dag.Exec{Columns: []int{2, 0}}
 	add("exec", 1, func() op.Operator {
 		return operators.NewExec(program, func(context.Context, *connect.Program, memory.Allocator) (connect.Process, error) { return echo{}, nil })
 	})
 	window := func(items ...dag.WindowItem) {
 		spec := &dag.Window{Partition: []int{0}, Order: keys[:1], Items: items}
-		add(strings.TrimSpace("window "+items[0].Name), 1, func() op.Operator { return operators.NewWindow(spec) })
+		add(strings.TrimSpace("window "+items[0].Name), 1, func() op.Operator { return window.New(spec) })
 	}
 	window(dag.WindowItem{Fn: "row_number", Type: types.INT}, dag.WindowItem{Fn: "lag", Type: types.STRING, Args: []dag.Expr{{Expr: use(text(col(2)))}}})
 	window(dag.WindowItem{Fn: "lead", Type: types.STRING, Args: []dag.Expr{{Expr: use(text(col(2)))}, {Expr: use(col(0))}, {Expr: use(text(col(3)))}}})

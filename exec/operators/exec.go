@@ -48,7 +48,7 @@ func emitTo(ctx context.Context, out op.Output) func(*connect.Batch) error {
 
 // Push implements op.Operator.
 func (e *Exec) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (op.Flow, error) {
-	cols, err := denseColumns(e.env, b, e.spec.Columns)
+	cols, err := b.DenseColumns(e.env.Alloc, e.spec.Columns)
 	if err != nil {
 		return op.Enough, err
 	}

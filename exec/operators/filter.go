@@ -6,6 +6,7 @@ import (
 
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/vec"
 )
 
 // Filter keeps the rows for which a condition is true, by selecting them.
@@ -26,7 +27,7 @@ func (f *Filter) Open(_ context.Context, env *op.Env) (err error) {
 
 // Push implements op.Operator.
 func (f *Filter) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (op.Flow, error) {
-	sel, err := f.eval.Filter(b.Input(), b.Sel, resizeSlice(f.rows, b.Len())[:0])
+	sel, err := f.eval.Filter(b.Input(), b.Sel, vec.Scratch(f.rows, b.Len())[:0])
 	if err != nil {
 		return op.Enough, b.Locate(err)
 	}

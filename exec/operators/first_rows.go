@@ -4,6 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"github.com/rainsql/rainsql/exec/internal/hashtable"
+	"github.com/rainsql/rainsql/exec/internal/rowstore"
+	"github.com/rainsql/rainsql/exec/internal/sorter"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/planner/dag"
@@ -36,7 +39,7 @@ type firstRowsFilter struct {
 	most    int
 	env     *op.Env
 	account *op.Account
-	table   *groupTable
+	table   *hashtable.Table
 	best    vec.ZeroedSlice[uint64] // for each key a heap of its first rows so far, inverted, so that 0 is none; the last of them comes first
 	seen    int
 	passed  int
@@ -70,7 +73,7 @@ func (f *firstRowsOperator) Close() error {
 }
 
 func (f *firstRowsFilter) open(env *op.Env) {
-	f.env, f.account, f.table = env, env.Memory.Account("first rows"), newGroupTable(env.Alloc, nil)
+	f.env, f.account, f.table = env, env.Memory.Account("first rows"), hashtable.New(env.Alloc, nil)
 }
 
 // sampledRowsOfFilter is after how many rows there is a look at whether this is of use.
@@ -82,22 +85,22 @@ func (f *firstRowsFilter) filterBatch(b *op.Batch) (*op.Batch, error) {
 	if f.off || b.Len() == 0 {
 		return b, nil
 	}
-	keys, err := denseColumns(f.env, b, f.By)
+	keys, err := b.DenseColumns(f.env.Alloc, f.By)
 	if err != nil {
 		return nil, err
 	}
 	groups := make([]uint32, b.Len())
-	err = f.table.group(keys, b.Len(), groups)
+	err = f.table.Insert(keys, b.Len(), groups)
 	vec.ReleaseAll(keys)
 	if err != nil {
 		return nil, err
 	}
-	f.best.Resize(f.env.Alloc, f.table.len()*f.most)
-	prefix := sortPrefixes(b.Cols[f.sort.Column], vec.SortOrder{Desc: f.sort.Desc, NullsFirst: f.sort.NullsFirst})
+	f.best.Resize(f.env.Alloc, f.table.Len()*f.most)
+	prefix := sorter.Prefixes(b.Cols[f.sort.Column], vec.SortOrder{Desc: f.sort.Desc, NullsFirst: f.sort.NullsFirst})
 	some := *b
 	some.Sel = make([]int32, 0, len(groups)/4)
 	for i, g := range groups {
-		row := selectedRow(b.Sel, i)
+		row := b.Row(i)
 		place, heap := ^prefix(row), f.best.V[int(g)*f.most:][:f.most]
 		if place < heap[0] {
 			continue
@@ -112,7 +115,7 @@ func (f *firstRowsFilter) filterBatch(b *op.Batch) (*op.Batch, error) {
 	if f.seen > sampledRowsOfFilter {
 		f.seen, f.passed = 0, 0
 	}
-	if useless || accountAndCheckSpill(f.env, f.account, f.table.bytes()+f.best.Bytes()) {
+	if useless || rowstore.AccountAndCheckSpill(f.env, f.account, f.table.Bytes()+f.best.Bytes()) {
 		f.off = true
 		f.close()
 	}
@@ -138,7 +141,7 @@ func replaceHeapMinimum(heap []uint64, v uint64) {
 
 func (f *firstRowsFilter) close() {
 	if f.table != nil {
-		f.table.release()
+		f.table.Release()
 		f.best.Release(f.env.Alloc)
 		f.account.Close()
 	}

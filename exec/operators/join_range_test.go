@@ -14,7 +14,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/exec/op"
-	"github.com/rainsql/rainsql/exec/operators"
+	"github.com/rainsql/rainsql/exec/operators/join"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
@@ -94,7 +94,7 @@ func inDictionary(mem memory.Allocator, a arrow.Array) arrow.Array {
 // runJoin joins the sides, in batches of a few rows, and on disk if more than spillAt bytes are held; 0: in memory.
 func runJoin(t *testing.T, mem memory.Allocator, spec *dag.Join, sides [2]*op.Batch, spillAt int64) [][]any {
 	t.Helper()
-	ctx, j, out := context.Background(), operators.NewJoin(spec, spillAt > 0), &collect{}
+	ctx, j, out := context.Background(), join.New(spec, spillAt > 0), &collect{}
 	if err := j.Open(ctx, &op.Env{Alloc: mem, Memory: op.NewMemory(0), SpillAt: spillAt}); err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/exec/operators"
+	"github.com/rainsql/rainsql/exec/operators/join"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
@@ -148,7 +149,7 @@ func TestKeysOfEveryLayout(t *testing.T) {
 
 			// The last batch has partners in the first, whose keys are not NULL.
 			all := []types.Type{c.t, c.t}
-			join := &dag.Join{Kind: dag.InnerJoin, ProbeTypes: all, BuildTypes: all, Probe: []int{0, 1}[:keys], Build: []int{0, 1}[:keys], NullSafe: make([]bool, keys), Out: []int{0, 1, 2, 3}}
+			joinSpec := &dag.Join{Kind: dag.InnerJoin, ProbeTypes: all, BuildTypes: all, Probe: []int{0, 1}[:keys], Build: []int{0, 1}[:keys], NullSafe: make([]bool, keys), Out: []int{0, 1, 2, 3}}
 			probe, build := numbers[2], numbers[0]
 			want = nil
 			for i := range probe[0] {
@@ -158,7 +159,7 @@ func TestKeysOfEveryLayout(t *testing.T) {
 					}
 				}
 			}
-			if got := push(operators.NewJoin(join, true), batches[2:], batches[:1]); !slices.Equal(got, inOrder(want)) {
+			if got := push(join.New(joinSpec, true), batches[2:], batches[:1]); !slices.Equal(got, inOrder(want)) {
 				t.Errorf("%s: a join by %d keys has %d rows, want %d", c.name, keys, len(got), len(want))
 			}
 		}

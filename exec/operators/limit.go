@@ -37,25 +37,13 @@ func (l *Limit) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (op
 	}
 	next := *b
 	if from > 0 || to < n {
-		next.Sel = selectRange(b, int(from), int(to))
+		next.Sel = b.Slice(int(from), int(to)).Sel
 	}
 	flow, err := out.Push(ctx, &next)
 	if l.count == 0 {
 		flow = op.Enough
 	}
 	return flow, err
-}
-
-// selectRange selects the rows from to to of those that count.
-func selectRange(b *op.Batch, from, to int) []int32 {
-	if b.Sel != nil {
-		return b.Sel[from:to]
-	}
-	sel := make([]int32, to-from)
-	for i := range sel {
-		sel[i] = int32(from + i)
-	}
-	return sel
 }
 
 // Finish implements op.Operator.

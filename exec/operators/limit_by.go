@@ -6,6 +6,9 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 
+	"github.com/rainsql/rainsql/exec/internal/hashtable"
+	"github.com/rainsql/rainsql/exec/internal/rowstore"
+	"github.com/rainsql/rainsql/exec/internal/sorter"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/planner/dag"
@@ -18,7 +21,7 @@ type LimitBy struct {
 	most, skip int64
 
 	env     *op.Env
-	table   *groupTable
+	table   *hashtable.Table
 	groups  []int32 // of the rows at hand
 	seen    []int64 // rows of each key
 	account *op.Account
@@ -34,25 +37,25 @@ func NewLimitBy(keys []int, most, skip int64) *LimitBy {
 // Open implements op.Operator.
 func (l *LimitBy) Open(_ context.Context, env *op.Env) error {
 	l.env, l.account = env, env.Memory.Account("distinct")
-	l.table = newGroupTable(env.Alloc, nil)
+	l.table = hashtable.New(env.Alloc, nil)
 	return nil
 }
 
 // Push implements op.Operator.
 func (l *LimitBy) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (op.Flow, error) {
-	keys, err := denseColumns(l.env, b, l.keys)
+	keys, err := b.DenseColumns(l.env.Alloc, l.keys)
 	if err != nil {
 		return op.Enough, err
 	}
 	defer func() { vec.ReleaseAll(keys) }()
-	l.groups = resizeSlice(l.groups, b.Len())
+	l.groups = vec.Scratch(l.groups, b.Len())
 	if l.spilled != nil {
 		return op.More, l.spill(b, keys)
 	}
-	if err := l.table.findOrKeep(keys, b.Len(), l.groups); err != nil {
+	if err := l.table.FindOrInsert(keys, b.Len(), l.groups); err != nil {
 		return op.Enough, err
 	}
-	l.seen = append(l.seen, make([]int64, l.table.len()-len(l.seen))...)
+	l.seen = append(l.seen, make([]int64, l.table.Len()-len(l.seen))...)
 	rows := l.rowsWithinLimit(b)
 	if err := l.spillIfShort(len(b.Cols)); err != nil || len(rows) == 0 {
 		return op.More, err
@@ -65,13 +68,13 @@ func (l *LimitBy) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (
 // rowsWithinLimit counts the rows of b whose keys are in the table, and returns those that pass.
 func (l *LimitBy) rowsWithinLimit(b *op.Batch) (rows []int32) {
 	for i, g := range l.groups[:b.Len()] {
-		if g == noGroup {
+		if g == hashtable.NotFound {
 			continue
 		}
 		n := l.seen[g]
 		l.seen[g]++
 		if n >= l.skip && n-l.skip < l.most {
-			rows = append(rows, selectedRow(b.Sel, i))
+			rows = append(rows, b.Row(i))
 		}
 	}
 	return rows
@@ -79,14 +82,14 @@ func (l *LimitBy) rowsWithinLimit(b *op.Batch) (rows []int32) {
 
 // spillIfShort is called after each batch. Where memory is short the table takes no more keys.
 func (l *LimitBy) spillIfShort(columns int) (err error) {
-	bytes := l.table.bytes() + 8*int64(cap(l.seen))
-	if len(l.keys) == 0 || l.level > maxPartitionLevel { // there is nothing left to divide the rows by
+	bytes := l.table.Bytes() + 8*int64(cap(l.seen))
+	if len(l.keys) == 0 || l.level > rowstore.MaxLevel { // there is nothing left to divide the rows by
 		return l.account.Set(bytes)
 	}
-	if !accountAndCheckSpill(l.env, l.account, bytes) {
+	if !rowstore.AccountAndCheckSpill(l.env, l.account, bytes) {
 		return nil
 	}
-	waiting, err := newPartitions(l.env, l.account, l.level)
+	waiting, err := rowstore.NewPartitions(l.env, l.account, l.level)
 	if err != nil {
 		return err
 	}
@@ -94,16 +97,16 @@ func (l *LimitBy) spillIfShort(columns int) (err error) {
 		columns-- // the rows have their position
 	}
 	l.spilled = &spilledLimit{waiting: waiting, position: columns}
-	l.spilled.passed = rowBuffer{mem: l.env.Alloc}
-	l.spilled.results = sortedRuns{env: l.env, keys: []dag.SortKey{{Column: columns}}, account: l.account}
+	l.spilled.passed = rowstore.NewBuffer(l.env.Alloc)
+	l.spilled.results = sorter.NewRuns(l.env, l.account, []dag.SortKey{{Column: columns}})
 	return nil
 }
 
 // spilledLimit has the rows that came when the table was full. They have their position as a last column, by which the results are merged.
 type spilledLimit struct {
-	waiting  *spilledPartitions // rows whose keys are not in the table
-	passed   rowBuffer          // rows that pass, whose keys are
-	results  sortedRuns
+	waiting  *rowstore.Partitions // rows whose keys are not in the table
+	passed   rowstore.Buffer      // rows that pass, whose keys are
+	results  sorter.Runs
 	position int // the column
 	next     int64
 }
@@ -112,43 +115,43 @@ func (s *spilledLimit) close() error {
 	if s == nil {
 		return nil
 	}
-	s.passed.release()
-	return errors.Join(s.waiting.close(), s.results.close())
+	s.passed.Release()
+	return errors.Join(s.waiting.Close(), s.results.Close())
 }
 
 // spill takes rows when the table is full.
 func (l *LimitBy) spill(b *op.Batch, keys []arrow.Array) error {
 	s := l.spilled
 	if l.level == 0 {
-		position := rowNumbers(l.env.Alloc, s.next, b.Rows)
+		position := vec.Sequence(l.env.Alloc, s.next, b.Rows)
 		defer position.Release()
 		s.next += int64(b.Rows)
 		numbered := *b
 		numbered.Cols = append(append([]arrow.Array(nil), b.Cols...), position)
 		b = &numbered
 	}
-	l.table.findGroups(keys, b.Len(), l.groups)
+	l.table.Find(keys, b.Len(), l.groups)
 	if rows := l.rowsWithinLimit(b); len(rows) > 0 {
-		if err := s.passed.addRows(b, rows); err != nil {
+		if err := s.passed.AddRows(b, rows); err != nil {
 			return err
 		}
-		if s.passed.bytes >= partitionBatchRows {
+		if s.passed.Bytes() >= rowstore.WriteBytes {
 			if err := s.flush(); err != nil {
 				return err
 			}
 		}
 	}
-	return s.waiting.add(b, keys, func(i int) bool { return l.groups[i] == noGroup })
+	return s.waiting.Add(b, keys, func(i int) bool { return l.groups[i] == hashtable.NotFound })
 }
 
 // flush writes the rows that pass to disk.
 func (s *spilledLimit) flush() error {
-	cols, err := s.passed.merge()
+	cols, err := s.passed.Merge()
 	if err != nil || cols == nil {
 		return err
 	}
-	err = s.results.add(cols, firstIntegers(s.passed.rows), s.passed.bytes)
-	s.passed.release()
+	err = s.results.Add(cols, vec.RowIndexes(s.passed.Len()), s.passed.Bytes())
+	s.passed.Release()
 	return err
 }
 
@@ -163,18 +166,18 @@ func (l *LimitBy) Finish(ctx context.Context, _ int, out op.Output) error {
 	}
 	l.releaseTable()
 	_ = l.account.Set(0) // less than before never fails
-	for i := range partitionCount {
-		if s.waiting.isEmpty(i) {
+	for i := range rowstore.PartitionCount {
+		if s.waiting.IsEmpty(i) {
 			continue
 		}
-		if err := s.results.writeRun(func(put func(*op.Batch) error) error { return l.finishPartition(ctx, i, put) }); err != nil {
+		if err := s.results.Write(func(put func(*op.Batch) error) error { return l.finishPartition(ctx, i, put) }); err != nil {
 			return err
 		}
 	}
 	if l.level == 0 {
-		out = &columnDropper{out, s.position}
+		out = op.DropColumn(out, s.position)
 	}
-	return s.results.emitMerged(ctx, out)
+	return s.results.EmitMerged(ctx, out)
 }
 
 // finishPartition yields what passes of the waiting rows of a partition, in order.
@@ -185,7 +188,7 @@ func (l *LimitBy) finishPartition(ctx context.Context, i int, put func(*op.Batch
 	if err := part.Open(ctx, l.env); err != nil {
 		return err
 	}
-	to := outputFunc(func(b *op.Batch) error {
+	to := op.OutputFunc(func(b *op.Batch) error {
 		if b.Sel == nil {
 			return put(b)
 		}
@@ -196,7 +199,7 @@ func (l *LimitBy) finishPartition(ctx context.Context, i int, put func(*op.Batch
 		defer rows.Release()
 		return put(rows)
 	})
-	if err := l.spilled.waiting.eachBatch(i, func(b *op.Batch) (op.Flow, error) { return part.Push(ctx, 0, b, to) }); err != nil {
+	if err := l.spilled.waiting.EachBatch(i, func(b *op.Batch) (op.Flow, error) { return part.Push(ctx, 0, b, to) }); err != nil {
 		return err
 	}
 	return part.Finish(ctx, 0, to)
@@ -214,7 +217,7 @@ func (l *LimitBy) Close() error {
 // releaseTable frees the table.
 func (l *LimitBy) releaseTable() {
 	if l.table != nil {
-		l.table.release()
+		l.table.Release()
 	}
 	l.table, l.seen = nil, nil
 }

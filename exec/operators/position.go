@@ -4,10 +4,8 @@ import (
 	"context"
 
 	"github.com/apache/arrow-go/v18/arrow"
-	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/exec/op"
-	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
@@ -36,21 +34,12 @@ func (p *Position) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) 
 	if b.Split != p.split {
 		p.split, p.row = b.Split, 0
 	}
-	col := rowNumbers(p.env.Alloc, int64(b.Split)<<rowBits|p.row, b.Rows)
+	col := vec.Sequence(p.env.Alloc, int64(b.Split)<<rowBits|p.row, b.Rows)
 	defer col.Release()
 	p.row += int64(b.Rows)
 	next := *b
 	next.Cols = append(append([]arrow.Array(nil), b.Cols...), col)
 	return out.Push(ctx, &next)
-}
-
-// rowNumbers is a column of n numbers that rise from first.
-func rowNumbers(mem memory.Allocator, first int64, n int) arrow.Array {
-	f := vec.NewFixedBuilder[int64](mem, types.INT.Arrow(), n)
-	for i := range f.Values {
-		f.Values[i] = first + int64(i)
-	}
-	return f.Finish()
 }
 
 // Finish implements op.Operator.

@@ -20,12 +20,9 @@ type Project struct {
 	rows  int // most of a batch; 0: as many as come
 }
 
-// Rows that functions make wide are passed on in batches of about targetBatchBytes, and of maxBatchBytes at most unless it is one row. Batches on their way to
+// Rows that functions make wide are passed on in batches of about targetBatchBytes, and of vec.MaxBatchBytes at most unless it is one row. Batches on their way to
 // other tasks count towards no budget.
-const (
-	targetBatchBytes = 1 << 20
-	maxBatchBytes    = 4 << 20
-)
+const targetBatchBytes = 1 << 20
 
 // NewProject returns an operator whose columns are the values of exprs.
 func NewProject(exprs []expr.Expr) *Project { return &Project{exprs: exprs} }
@@ -89,7 +86,7 @@ func (p *Project) compute(b *op.Batch) ([]arrow.Array, error) {
 // shrinkBatches checks the memory that so many rows took, and reports whether they are to be computed again, fewer at a time.
 func (p *Project) shrinkBatches(rows int) bool {
 	made := p.evals.allocatedBytes()
-	if rows > 1 && made > maxBatchBytes {
+	if rows > 1 && made > vec.MaxBatchBytes {
 		p.rows = int(min(int64(rows/2), max(1, int64(rows)*targetBatchBytes/max(made, 1))))
 		return true
 	}

@@ -33,7 +33,7 @@ func (r *ResultSink) Open(_ context.Context, env *op.Env) error {
 
 // Push implements op.Operator.
 func (r *ResultSink) Push(ctx context.Context, _ int, b *op.Batch, _ op.Output) (op.Flow, error) {
-	cols, err := denseColumns(r.env, b, r.columns)
+	cols, err := b.DenseColumns(r.env.Alloc, r.columns)
 	if err != nil {
 		return op.Enough, err
 	}

@@ -5,6 +5,8 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 
+	"github.com/rainsql/rainsql/exec/internal/hashtable"
+	"github.com/rainsql/rainsql/exec/internal/rowstore"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/expr/vec"
 )
@@ -16,13 +18,13 @@ import (
 type SetOp struct {
 	except, all bool
 	env         *op.Env
-	table       *groupTable
+	table       *hashtable.Table
 	groups      []int32 // of the rows at hand
 	counts      []int64 // of each key of the second input; after use, what is left of them
 	account     *op.Account
-	aside       *spilledSides // rows whose key is not in the table; nil: there are none
-	level       int           // how often the rows were divided before they came here
-	enough      bool          // no more rows are wanted
+	aside       *rowstore.Sides // rows whose key is not in the table; nil: there are none
+	level       int             // how often the rows were divided before they came here
+	enough      bool            // no more rows are wanted
 }
 
 // NewSetOp returns the operator.
@@ -31,7 +33,7 @@ func NewSetOp(except, all bool) *SetOp { return &SetOp{except: except, all: all}
 // Open implements op.Operator.
 func (s *SetOp) Open(_ context.Context, env *op.Env) error {
 	s.env, s.account = env, env.Memory.Account("set operation")
-	s.table = newGroupTable(env.Alloc, nil)
+	s.table = hashtable.New(env.Alloc, nil)
 	return nil
 }
 
@@ -41,7 +43,7 @@ func (s *SetOp) Push(ctx context.Context, input int, b *op.Batch, out op.Output)
 	for i := range columns {
 		columns[i] = i
 	}
-	keys, err := denseColumns(s.env, b, columns)
+	keys, err := b.DenseColumns(s.env.Alloc, columns)
 	if err != nil {
 		return op.Enough, err
 	}
@@ -57,7 +59,7 @@ func (s *SetOp) Push(ctx context.Context, input int, b *op.Batch, out op.Output)
 	}
 	if input == 1 {
 		for _, g := range s.groups {
-			if g != noGroup {
+			if g != hashtable.NotFound {
 				s.counts[g]++
 			}
 		}
@@ -66,7 +68,7 @@ func (s *SetOp) Push(ctx context.Context, input int, b *op.Batch, out op.Output)
 	var sel []int32
 	for i, g := range s.groups {
 		if s.passesRow(g) {
-			sel = append(sel, selectedRow(b.Sel, i))
+			sel = append(sel, b.Row(i))
 		}
 	}
 	if err := s.spillIfShort(add, len(keys)); err != nil || len(sel) == 0 {
@@ -80,23 +82,23 @@ func (s *SetOp) Push(ctx context.Context, input int, b *op.Batch, out op.Output)
 	return flow, err
 }
 
-// findGroups finds the groups of n rows. With add the table takes keys that it has not met.
+// Find finds the groups of n rows. With add the table takes keys that it has not met.
 func (s *SetOp) findGroups(keys []arrow.Array, n int, add bool) error {
-	s.groups = resizeSlice(s.groups, n)
+	s.groups = vec.Scratch(s.groups, n)
 	if !add {
-		s.table.findGroups(keys, n, s.groups)
+		s.table.Find(keys, n, s.groups)
 		return nil
 	}
-	if err := s.table.findOrKeep(keys, n, s.groups); err != nil {
+	if err := s.table.FindOrInsert(keys, n, s.groups); err != nil {
 		return err
 	}
-	s.counts = append(s.counts, make([]int64, s.table.len()-len(s.counts))...)
+	s.counts = append(s.counts, make([]int64, s.table.Len()-len(s.counts))...)
 	return nil
 }
 
 // passesRow decides one row of the first input. A count of -1 marks a key given out.
 func (s *SetOp) passesRow(g int32) bool {
-	if g == noGroup { // the second input does not have it, or the row is on disk
+	if g == hashtable.NotFound { // the second input does not have it, or the row is on disk
 		return s.except && s.aside == nil
 	}
 	n := s.counts[g]
@@ -125,7 +127,7 @@ func (s *SetOp) Finish(ctx context.Context, input int, out op.Output) error {
 func (s *SetOp) Close() error {
 	s.releaseTable()
 	s.account.Close()
-	err := s.aside.close()
+	err := s.aside.Close()
 	s.aside = nil
 	return err
 }
@@ -133,7 +135,7 @@ func (s *SetOp) Close() error {
 // releaseTable frees the table.
 func (s *SetOp) releaseTable() {
 	if s.table != nil {
-		s.table.release()
+		s.table.Release()
 	}
 	s.table, s.counts = nil, nil
 }

@@ -6,6 +6,8 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 
+	"github.com/rainsql/rainsql/exec/internal/hashtable"
+	"github.com/rainsql/rainsql/exec/internal/rowstore"
 	"github.com/rainsql/rainsql/exec/op"
 )
 
@@ -14,45 +16,45 @@ func (s *SetOp) spillIfShort(grown bool, columns int) (err error) {
 	if !grown {
 		return nil
 	}
-	bytes := s.table.bytes() + int64(cap(s.counts))*8
-	if columns == 0 || s.level > maxPartitionLevel { // there is nothing left to divide the rows by
-		if err := s.account.Set(bytes); bytes > minMemoryBeforeSpill(s.env) {
+	bytes := s.table.Bytes() + int64(cap(s.counts))*8
+	if columns == 0 || s.level > rowstore.MaxLevel { // there is nothing left to divide the rows by
+		if err := s.account.Set(bytes); bytes > rowstore.MinBytesBeforeSpill(s.env) {
 			return err
 		}
 		return nil // others have taken the memory
 	}
-	if accountAndCheckSpill(s.env, s.account, bytes) {
-		s.aside, err = newSpilledSides(s.env, s.account, s.level)
+	if rowstore.AccountAndCheckSpill(s.env, s.account, bytes) {
+		s.aside, err = rowstore.NewSides(s.env, s.account, s.level)
 	}
 	return err
 }
 
 // spillUnknownKeys writes the rows of an input to disk whose key is not in the table.
 func (s *SetOp) spillUnknownKeys(input int, b *op.Batch, keys []arrow.Array) error {
-	to := s.aside.probe
+	to := s.aside.Probe
 	if input == 1 {
-		to = s.aside.build
+		to = s.aside.Build
 	}
-	return to.add(b, keys, func(i int) bool { return s.groups[i] == noGroup })
+	return to.Add(b, keys, func(i int) bool { return s.groups[i] == hashtable.NotFound })
 }
 
 // finishSpilled goes through the rows on disk, part by part.
 func (s *SetOp) finishSpilled(ctx context.Context, out op.Output) error {
 	s.releaseTable()
 	_ = s.account.Set(0) // less than before never fails
-	to := &enoughTracker{Output: out}
-	for i := range partitionCount {
-		if s.aside.probe.isEmpty(i) || !s.except && s.aside.build.isEmpty(i) {
+	to := &op.FlowTracker{Output: out}
+	for i := range rowstore.PartitionCount {
+		if s.aside.Probe.IsEmpty(i) || !s.except && s.aside.Build.IsEmpty(i) {
 			continue
 		}
-		if err := s.finishPartition(ctx, i, to); err != nil || to.enough {
+		if err := s.finishPartition(ctx, i, to); err != nil || to.Enough {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s *SetOp) finishPartition(ctx context.Context, i int, out *enoughTracker) (err error) {
+func (s *SetOp) finishPartition(ctx context.Context, i int, out *op.FlowTracker) (err error) {
 	part := NewSetOp(s.except, s.all)
 	part.level = s.level + 1
 	defer func() { err = errors.Join(err, part.Close()) }()
@@ -62,10 +64,10 @@ func (s *SetOp) finishPartition(ctx context.Context, i int, out *enoughTracker) 
 	push := func(input int) func(b *op.Batch) (op.Flow, error) {
 		return func(b *op.Batch) (op.Flow, error) { return part.Push(ctx, input, b, out) }
 	}
-	if err := s.aside.build.eachBatch(i, push(1)); err != nil {
+	if err := s.aside.Build.EachBatch(i, push(1)); err != nil {
 		return err
 	}
-	if err := s.aside.probe.eachBatch(i, push(0)); err != nil {
+	if err := s.aside.Probe.EachBatch(i, push(0)); err != nil {
 		return err
 	}
 	return part.Finish(ctx, 0, out)

@@ -35,7 +35,7 @@ func (s *JointTargetSink) Push(_ context.Context, _ int, b *op.Batch, _ op.Outpu
 	if b.Len() == 0 {
 		return op.More, nil
 	}
-	cols, err := denseColumns(s.env, b, s.columns)
+	cols, err := b.DenseColumns(s.env.Alloc, s.columns)
 	if err != nil {
 		return op.Enough, err
 	}

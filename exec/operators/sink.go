@@ -52,7 +52,7 @@ func (s *Sink) Open(_ context.Context, env *op.Env) (err error) {
 
 // Push implements op.Operator.
 func (s *Sink) Push(_ context.Context, _ int, b *op.Batch, _ op.Output) (op.Flow, error) {
-	cols, err := denseColumns(s.env, b, s.columns)
+	cols, err := b.DenseColumns(s.env.Alloc, s.columns)
 	if err != nil {
 		return op.Enough, err
 	}
@@ -60,25 +60,6 @@ func (s *Sink) Push(_ context.Context, _ int, b *op.Batch, _ op.Output) (op.Flow
 	s.form.setTimeZone(cols)
 	s.rows += int64(b.Len())
 	return op.More, s.sink.Write(cols, b.Len())
-}
-
-// denseColumns returns columns of b, dense; the caller releases them.
-func denseColumns(env *op.Env, b *op.Batch, columns []int) ([]arrow.Array, error) {
-	cols := make([]arrow.Array, 0, len(columns))
-	for _, c := range columns {
-		a := b.Cols[c]
-		if b.Sel == nil {
-			a.Retain()
-		} else {
-			var err error
-			if a, err = vec.Take(env.Alloc, a, b.Sel); err != nil {
-				vec.ReleaseAll(cols)
-				return nil, err
-			}
-		}
-		cols = append(cols, a)
-	}
-	return cols, nil
 }
 
 // Finish implements op.Operator.

@@ -5,6 +5,8 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 
+	"github.com/rainsql/rainsql/exec/internal/rowstore"
+	"github.com/rainsql/rainsql/exec/internal/sorter"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/planner/dag"
 )
@@ -15,8 +17,8 @@ import (
 type Sort struct {
 	keys    []dag.SortKey
 	env     *op.Env
-	buffer  rowBuffer
-	runs    sortedRuns
+	buffer  rowstore.Buffer
+	runs    sorter.Runs
 	account *op.Account
 }
 
@@ -25,23 +27,23 @@ func NewSort(keys []dag.SortKey) *Sort { return &Sort{keys: keys} }
 
 // Open implements op.Operator.
 func (s *Sort) Open(_ context.Context, env *op.Env) error {
-	s.env, s.buffer.mem, s.account = env, env.Alloc, env.Memory.Account("sort")
-	s.runs = sortedRuns{env: env, keys: s.keys, account: s.account}
+	s.env, s.buffer, s.account = env, rowstore.NewBuffer(env.Alloc), env.Memory.Account("sort")
+	s.runs = sorter.NewRuns(env, s.account, s.keys)
 	return nil
 }
 
 // memoryNeeded is the memory that it takes to sort the rows: all columns twice, one at a time, and the order.
 func (s *Sort) memoryNeeded() int64 {
 	const perRow = 16 + 4
-	return 2*s.buffer.bytes + int64(s.buffer.rows)*perRow
+	return 2*s.buffer.Bytes() + int64(s.buffer.Len())*perRow
 }
 
 // Push implements op.Operator.
 func (s *Sort) Push(ctx context.Context, _ int, b *op.Batch, _ op.Output) (op.Flow, error) {
-	if err := s.buffer.add(b); err != nil {
+	if err := s.buffer.Add(b); err != nil {
 		return op.Enough, err
 	}
-	if accountAndCheckSpill(s.env, s.account, s.memoryNeeded()) {
+	if rowstore.AccountAndCheckSpill(s.env, s.account, s.memoryNeeded()) {
 		return op.More, s.spill(ctx)
 	}
 	return op.More, nil
@@ -49,11 +51,11 @@ func (s *Sort) Push(ctx context.Context, _ int, b *op.Batch, _ op.Output) (op.Fl
 
 // sortedRows returns the rows as columns, and their order.
 func (s *Sort) sortedRows(ctx context.Context) ([]arrow.Array, []int32, error) {
-	cols, err := s.buffer.merge()
+	cols, err := s.buffer.Merge()
 	if err != nil || cols == nil {
 		return nil, nil, err
 	}
-	rows, err := sortedOrder(ctx, s.env.Sorts, cols, s.buffer.rows, s.keys)
+	rows, err := sorter.Order(ctx, s.env.Sorts, cols, s.buffer.Len(), s.keys)
 	return cols, rows, err
 }
 
@@ -63,33 +65,53 @@ func (s *Sort) spill(ctx context.Context) error {
 	if err != nil || cols == nil {
 		return err
 	}
-	if err := s.runs.add(cols, rows, s.buffer.bytes); err != nil {
+	if err := s.runs.Add(cols, rows, s.buffer.Bytes()); err != nil {
 		return err
 	}
-	s.buffer.release()
+	s.buffer.Release()
 	return s.account.Set(0)
 }
 
 // Finish implements op.Operator.
 func (s *Sort) Finish(ctx context.Context, _ int, out op.Output) error {
-	if s.runs.file != nil {
+	if !s.runs.IsEmpty() {
 		if err := s.spill(ctx); err != nil {
 			return err
 		}
-		return s.runs.emitMerged(ctx, out)
+		return s.runs.EmitMerged(ctx, out)
 	}
-	gone := startProgress(s.env.Sorts, s.buffer.rows)
-	defer gone(s.buffer.rows)
+	gone := s.env.Sorts.Start(s.buffer.Len())
+	defer gone(s.buffer.Len())
 	cols, rows, err := s.sortedRows(ctx)
 	if err != nil || cols == nil {
 		return err
 	}
-	return emitRowsWithProgress(ctx, s.env, cols, rows, out, gone)
+	return emitRows(ctx, s.env, cols, rows, out, gone)
 }
 
 // Close implements op.Operator.
 func (s *Sort) Close() error {
-	s.buffer.release()
+	s.buffer.Release()
 	s.account.Close()
-	return s.runs.close()
+	return s.runs.Close()
+}
+
+// emitRows pushes the given rows of cols in batches, and reports the count so far to emitted.
+func emitRows(ctx context.Context, env *op.Env, cols []arrow.Array, rows []int32, out op.Output, emitted func(rows int)) error {
+	step := rowstore.RowsPerBatch(env, cols)
+	for from := 0; from < len(rows); from += step {
+		part := rows[from:min(from+step, len(rows))]
+		src := &op.Batch{Cols: cols, Split: -1}
+		b, err := src.Take(env.Alloc, part)
+		if err != nil {
+			return err
+		}
+		flow, err := out.Push(ctx, b)
+		b.Release()
+		if err != nil || flow == op.Enough {
+			return err
+		}
+		emitted(from + len(part))
+	}
+	return nil
 }

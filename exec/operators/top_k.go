@@ -6,6 +6,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/exec/internal/rowstore"
+	"github.com/rainsql/rainsql/exec/internal/sorter"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/planner/dag"
@@ -17,7 +19,7 @@ type TopK struct {
 	keys    []dag.SortKey
 	count   int
 	env     *op.Env
-	buffer  rowBuffer
+	buffer  rowstore.Buffer
 	bound   []arrow.Array // the keys held when last trimmed, the worst at their end; nil before
 	account *op.Account
 	scan    *connect.Bound // tells the scan below which rows come too late; nil: it does not ask
@@ -30,7 +32,7 @@ func NewTopK(keys []dag.SortKey, count int64, scan *connect.Bound) *TopK {
 
 // Open implements op.Operator.
 func (t *TopK) Open(_ context.Context, env *op.Env) error {
-	t.env, t.buffer.mem, t.account = env, env.Alloc, env.Memory.Account("top-k")
+	t.env, t.buffer, t.account = env, rowstore.NewBuffer(env.Alloc), env.Memory.Account("top-k")
 	return nil
 }
 
@@ -43,28 +45,28 @@ func (t *TopK) Push(ctx context.Context, _ int, b *op.Batch, _ op.Output) (op.Fl
 	if len(rows) == 0 {
 		return op.More, nil
 	}
-	if err := t.buffer.addRows(b, rows); err != nil {
+	if err := t.buffer.AddRows(b, rows); err != nil {
 		return op.Enough, err
 	}
-	if t.buffer.rows >= 2*t.count+maxInsertionRows {
+	if t.buffer.Len() >= 2*t.count+sorter.MaxInsertionRows {
 		if err := t.keepBestRows(ctx); err != nil {
 			return op.Enough, err
 		}
 	}
-	return op.More, t.account.Set(t.buffer.bytes)
+	return op.More, t.account.Set(t.buffer.Bytes())
 }
 
 // candidates are the rows that come before the bound. Of equals the earlier wins.
 func (t *TopK) candidates(b *op.Batch) []int32 {
 	rows := b.Sel
 	if rows == nil {
-		rows = firstIntegers(b.Rows)
+		rows = vec.RowIndexes(b.Rows)
 	}
 	rows = rowsWithinBound(rows, b.Cols[t.keys[0].Column], t.scan)
 	if t.bound == nil || len(rows) == 0 {
 		return rows
 	}
-	cols, orders := keyColumns(b.Cols, t.keys)
+	cols, orders := sorter.KeyColumns(b.Cols, t.keys)
 	compare := vec.NewComparator(cols, t.bound, orders)
 	last := t.bound[0].Len() - 1
 	kept := make([]int32, 0, 64)
@@ -120,20 +122,20 @@ func keepRows(rows []int32, keep func(row int) bool) []int32 {
 
 // keepBestRows keeps the best rows only, in order.
 func (t *TopK) keepBestRows(ctx context.Context) error {
-	cols, err := t.buffer.merge()
+	cols, err := t.buffer.Merge()
 	if err != nil || cols == nil {
 		return err
 	}
-	order, err := sortedOrder(ctx, nil, cols, t.buffer.rows, t.keys)
+	order, err := sorter.Order(ctx, nil, cols, t.buffer.Len(), t.keys)
 	if err != nil {
 		return err
 	}
 	full := len(order) >= t.count
-	if err := t.buffer.keepRows(order[:min(t.count, len(order))]); err != nil {
+	if err := t.buffer.Keep(order[:min(t.count, len(order))]); err != nil {
 		return err
 	}
 	if full {
-		bound, _ := keyColumns(t.buffer.chunks[0], t.keys)
+		bound, _ := sorter.KeyColumns(t.buffer.Chunks()[0], t.keys)
 		for _, a := range bound {
 			a.Retain()
 		}
@@ -180,15 +182,15 @@ func nilIfNaN(f float64) any {
 
 // Finish implements op.Operator.
 func (t *TopK) Finish(ctx context.Context, _ int, out op.Output) error {
-	if err := t.keepBestRows(ctx); err != nil || t.buffer.rows == 0 {
+	if err := t.keepBestRows(ctx); err != nil || t.buffer.Len() == 0 {
 		return err
 	}
-	return emitRows(ctx, t.env, t.buffer.chunks[0], firstIntegers(t.buffer.rows), out)
+	return emitRows(ctx, t.env, t.buffer.Chunks()[0], vec.RowIndexes(t.buffer.Len()), out, func(int) {})
 }
 
 // Close implements op.Operator.
 func (t *TopK) Close() error {
-	t.buffer.release()
+	t.buffer.Release()
 	vec.ReleaseAll(t.bound)
 	t.bound = nil
 	t.account.Close()

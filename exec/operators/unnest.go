@@ -49,7 +49,7 @@ func (u *Unnest) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (o
 		}
 		from, to := list.ValueOffsets(i)
 		for e := from; e < to; e++ {
-			rows, elems = append(rows, selectedRow(b.Sel, i)), append(elems, int32(e))
+			rows, elems = append(rows, b.Row(i)), append(elems, int32(e))
 			if len(rows) < u.env.BatchRows() {
 				continue
 			}

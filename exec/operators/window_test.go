@@ -13,7 +13,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/exec/op"
-	"github.com/rainsql/rainsql/exec/operators"
+	"github.com/rainsql/rainsql/exec/operators/window"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
@@ -95,7 +95,7 @@ func batch(t *testing.T, mem memory.Allocator, rows []row) *op.Batch {
 
 func runWindow(ctx context.Context, t *testing.T, mem memory.Allocator, limit int64, spec *dag.Window, rows []row) ([][]any, error) {
 	t.Helper()
-	w := operators.NewWindow(spec)
+	w := window.New(spec)
 	defer func() {
 		if err := w.Close(); err != nil {
 			t.Error(err)

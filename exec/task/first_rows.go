@@ -6,6 +6,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/exec/operators"
+	"github.com/rainsql/rainsql/exec/operators/window"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/planner/dag"
 )
@@ -101,24 +102,24 @@ func (r *execution) newSort(st *dag.Stage, at int, s *dag.Sort) op.Operator {
 
 // newWindow makes the operator of a window. Where only the first rows of each partition are wanted, by their number or rank, it need not hold the others.
 func (r *execution) newWindow(st *dag.Stage, at int, s *dag.Window) op.Operator {
-	window := operators.NewWindow(s)
+	w := window.New(s)
 	if slices.ContainsFunc(s.Items, func(it dag.WindowItem) bool { return it.Fn != "row_number" && it.Fn != "rank" }) {
-		return window
+		return w
 	}
 	next, ok := r.nextButProjections(st, at)
 	if !ok {
-		return window
+		return w
 	}
 	f, ok := next.stage.Ops[next.at].Spec.(*dag.Filter)
 	if !ok {
-		return window
+		return w
 	}
 	for _, e := range conjuncts(f.Cond.Expr) {
 		if column, most := upperLimitOf(e); column != nil {
-			return operators.KeepFirstRows(window, operators.FirstRowsSpec{By: s.Partition, Keys: s.Order, Most: most, Added: next.columnOf(column)})
+			return operators.KeepFirstRows(w, operators.FirstRowsSpec{By: s.Partition, Keys: s.Order, Most: most, Added: next.columnOf(column)})
 		}
 	}
-	return window
+	return w
 }
 
 // upperLimitOf returns the column that a condition compares with a whole number, and the most that it lets through; nil: it does something else.

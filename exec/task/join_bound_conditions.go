@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/exec/operators"
+	"github.com/rainsql/rainsql/exec/operators/join"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/dag"
@@ -72,7 +72,7 @@ func (r *execution) joinKeyConditions(a downstreamOperator, j *dag.Join, s *dag.
 		if t := s.Stored[index].Type; !t.IsInt() && !t.IsTemporal() {
 			continue
 		}
-		b := &operators.KeyBounds{Key: i, Least: &connect.Bound{Greatest: true}, Most: &connect.Bound{}}
+		b := &join.KeyBounds{Key: i, Least: &connect.Bound{Greatest: true}, Most: &connect.Bound{}}
 		r.keys[at] = append(r.keys[at], b)
 		where = append(where, connect.Condition{Index: index, Op: connect.GreaterEqual, Value: b.Least}, connect.Condition{Index: index, Op: connect.LessEqual, Value: b.Most})
 	}

@@ -3,7 +3,7 @@ package task
 import (
 	"slices"
 
-	"github.com/rainsql/rainsql/exec/operators"
+	"github.com/rainsql/rainsql/exec/operators/join"
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
@@ -11,17 +11,17 @@ import (
 type operatorID struct{ stage, op int }
 
 // newJoin makes the operator of a join. Where every task gets the whole build side, those of this process share it, in memory; a retry has its own.
-func (r *execution) newJoin(st *dag.Stage, op int, s *dag.Join, isRetry bool) *operators.Join {
+func (r *execution) newJoin(st *dag.Stage, op int, s *dag.Join, isRetry bool) *join.Join {
 	at := operatorID{st.ID, op}
 	together := !isRetry && !s.In && !s.Kind.KeepsBuild() && s.ParseRange() == nil && r.receivesBroadcast(st, st.Ops[op].Inputs[1])
-	j := operators.NewJoin(s, !together && r.isHashPartitioned(st, st.Ops[op].Inputs[0]))
+	j := join.New(s, !together && r.isHashPartitioned(st, st.Ops[op].Inputs[0]))
 	if !isRetry {
 		j.SetKeyBounds(r.keys[at])
 	}
 	if together {
 		shared, made := r.builds[at]
 		if !made {
-			shared = operators.NewSharedBuild()
+			shared = join.NewSharedBuild()
 			r.builds[at] = shared
 		}
 		j.ShareBuild(shared, !made)

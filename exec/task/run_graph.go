@@ -10,6 +10,7 @@ import (
 	"github.com/rainsql/rainsql/exec/exchange"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/exec/operators"
+	"github.com/rainsql/rainsql/exec/operators/join"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/dag"
 )
@@ -67,9 +68,9 @@ type execution struct {
 	stats  *Stats
 	sinks  []fileOperator
 	joints map[int]*jointTarget // by stage
-	builds map[operatorID]*operators.SharedBuild
-	bounds map[operatorID]*connect.Bound         // of each top-k over a scan
-	keys   map[operatorID][]*operators.KeyBounds // of each join whose probe side is a scan
+	builds map[operatorID]*join.SharedBuild
+	bounds map[operatorID]*connect.Bound    // of each top-k over a scan
+	keys   map[operatorID][]*join.KeyBounds // of each join whose probe side is a scan
 }
 
 // RunGraph runs a graph to its end. On an error, or when ctx ends, every task is

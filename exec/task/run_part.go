@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/exec/exchange"
 	"github.com/rainsql/rainsql/exec/op"
-	"github.com/rainsql/rainsql/exec/operators"
+	"github.com/rainsql/rainsql/exec/operators/join"
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
@@ -72,8 +72,8 @@ func Start(ctx context.Context, g *dag.Graph, part Part, rt *Runtime, stats *Sta
 	}
 	r := &execution{
 		rt: rt, part: part, graph: g, widths: widths, env: rt.Env, stats: stats,
-		edges: map[int]*exchange.Edge{}, joints: map[int]*jointTarget{}, builds: map[operatorID]*operators.SharedBuild{},
-		bounds: map[operatorID]*connect.Bound{}, keys: map[operatorID][]*operators.KeyBounds{},
+		edges: map[int]*exchange.Edge{}, joints: map[int]*jointTarget{}, builds: map[operatorID]*join.SharedBuild{},
+		bounds: map[operatorID]*connect.Bound{}, keys: map[operatorID][]*join.KeyBounds{},
 	}
 	if rt.Measure {
 		r.meters = NewReport(g)

@@ -9,7 +9,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/exec/op"
-	"github.com/rainsql/rainsql/exec/operators"
+	"github.com/rainsql/rainsql/exec/operators/join"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/dag"
@@ -28,7 +28,7 @@ func chain(specs ...dag.Spec) *dag.Stage {
 func TestBoundsOfStoredColumns(t *testing.T) {
 	scan := &dag.Scan{Stored: one, Columns: []connect.Column{{Index: 0}, {Index: -1, Pseudo: connect.PseudoLine}}}
 	top := func(column int) dag.Spec { return &dag.TopK{Keys: []dag.SortKey{{Column: column}}, Count: 1} }
-	join := func(column int) dag.Spec {
+	joinOn := func(column int) dag.Spec {
 		return &dag.Join{Kind: dag.InnerJoin, Probe: []int{column}, NullSafe: []bool{false}}
 	}
 	first := &dag.Project{Exprs: []dag.Expr{{Expr: &expr.Column{T: types.INT}}}}
@@ -39,11 +39,11 @@ func TestBoundsOfStoredColumns(t *testing.T) {
 		"a top-k":             {chain(scan, &dag.Position{}, top(0)), 1},
 		"by the position":     {chain(scan, &dag.Position{}, top(2)), 0},
 		"behind a projection": {chain(scan, first, &dag.Position{}, top(1)), 0},
-		"a join":              {chain(scan, &dag.Position{}, join(0)), 2},
-		"on the line":         {chain(scan, join(1)), 0},
-		"on the position":     {chain(scan, &dag.Position{}, join(2)), 0},
+		"a join":              {chain(scan, &dag.Position{}, joinOn(0)), 2},
+		"on the line":         {chain(scan, joinOn(1)), 0},
+		"on the position":     {chain(scan, &dag.Position{}, joinOn(2)), 0},
 	} {
-		r := &execution{bounds: map[operatorID]*connect.Bound{}, keys: map[operatorID][]*operators.KeyBounds{}}
+		r := &execution{bounds: map[operatorID]*connect.Bound{}, keys: map[operatorID][]*join.KeyBounds{}}
 		if where, _ := r.boundConditions(tc.stage, 0, scan); len(where) != tc.conditions {
 			t.Errorf("%s: %+v", name, where)
 		}

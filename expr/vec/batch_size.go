@@ -17,3 +17,6 @@ func RowsPerBatch(valuesPerRow int) int {
 	rows := min(MaxBatchRows, max(minEfficientRows, targetBatchValues/valuesPerRow))
 	return max(1, min(rows, maxBatchValues/valuesPerRow))
 }
+
+// MaxBatchBytes is the size above which a batch of several wide rows must be split.
+const MaxBatchBytes = 4 << 20

@@ -8,6 +8,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/array"
 	"github.com/apache/arrow-go/v18/arrow/bitutil"
 	"github.com/apache/arrow-go/v18/arrow/memory"
+
+	"github.com/rainsql/rainsql/expr/types"
 )
 
 // Nulls gathers the NULLs of a column being built. The bitmap is allocated
@@ -365,4 +367,13 @@ func finishDict(dict arrow.Array, n, nulls int, valid, codes *memory.Buffer) arr
 	}
 	codes.Release()
 	return array.NewDictionaryData(d)
+}
+
+// Sequence returns an INT column of n consecutive numbers, starting at first.
+func Sequence(mem memory.Allocator, first int64, n int) arrow.Array {
+	f := NewFixedBuilder[int64](mem, types.INT.Arrow(), n)
+	for i := range f.Values {
+		f.Values[i] = first + int64(i)
+	}
+	return f.Finish()
 }

@@ -115,11 +115,11 @@ func hashValues(a arrow.Array, out []uint64) {
 		hashInts(Values[int64](a), out)
 	case arrow.FLOAT32:
 		for i, x := range Values[float32](a) {
-			out[i] = hashFloat(float64(x))
+			out[i] = mixBits(FloatBits(float64(x)))
 		}
 	case arrow.FLOAT64:
 		for i, x := range Values[float64](a) {
-			out[i] = hashFloat(x)
+			out[i] = mixBits(FloatBits(x))
 		}
 	case arrow.DECIMAL128:
 		scale := a.DataType().(*arrow.Decimal128Type).Scale
@@ -155,14 +155,15 @@ func hashInts[T int8 | int16 | int32 | int64](v []T, out []uint64) {
 
 var nanBits = math.Float64bits(math.NaN())
 
-func hashFloat(x float64) uint64 {
+// FloatBits returns the bits of x, with one representation for both zeros and one for all NaNs.
+func FloatBits(x float64) uint64 {
 	switch {
 	case x == 0:
-		return mixBits(0)
+		return 0
 	case x != x:
-		return mixBits(nanBits)
+		return nanBits
 	}
-	return mixBits(math.Float64bits(x))
+	return math.Float64bits(x)
 }
 
 func hashDecimal(x decimal128.Num, scale int32) uint64 {

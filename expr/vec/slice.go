@@ -47,3 +47,11 @@ func (s *ZeroedSlice[T]) Release(mem memory.Allocator) {
 	}
 	*s = ZeroedSlice[T]{}
 }
+
+// Scratch returns a slice of length n with undefined contents, reusing s if it is large enough.
+func Scratch[T any](s []T, n int) []T {
+	if cap(s) < n {
+		return make([]T, n, n+n/4)
+	}
+	return s[:n]
+}

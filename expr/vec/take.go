@@ -260,3 +260,22 @@ func ReleaseAll(arrays []arrow.Array) {
 		}
 	}
 }
+
+// TakeCopy is like Take, but the result shares no buffers with a.
+func TakeCopy(mem memory.Allocator, a arrow.Array, rows []int32) (arrow.Array, error) {
+	taken, err := Take(mem, a, rows)
+	if err != nil {
+		return nil, err
+	}
+	defer taken.Release()
+	return Compact(mem, taken)
+}
+
+// RowIndexes returns the row indexes 0 to n-1.
+func RowIndexes(n int) []int32 {
+	out := make([]int32, n)
+	for i := range out {
+		out[i] = int32(i)
+	}
+	return out
+}

@@ -1,0 +1,221 @@
+package hashtable
+
+import (
+	"math"
+
+	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/memory"
+
+	"github.com/rainsql/rainsql/expr/vec"
+)
+
+// denseKeyTable finds the groups of one integer key in an array by its value, where the values lie close together, as numbers of rows, days and places do.
+// No key is hashed or compared, and the array is a fraction of a hash table.
+type denseKeyTable struct {
+	on     bool
+	off    bool                    // the values lie too far apart
+	able   bool                    // the key is one integer
+	sparse sparseKeys              // of a finished table whose values lie too far apart
+	low    int64                   // the least value that the array has
+	groups vec.ZeroedSlice[uint32] // group + 1 of NULL, then of each value; 0: there is none
+	rows   int                     // seen so far
+	from   int64                   // the least and greatest value seen so far
+	to     int64
+}
+
+// maxTableSize limits the array: a larger one would take longer to clear than the rows to hash, or more memory than a hash table.
+func (d *denseKeyTable) maxTableSize(groups int) uint64 {
+	const least, some = 1 << 10, 1 << 18
+	return uint64(max(least, min(8*d.rows, max(some, 16*groups))))
+}
+
+func (d *denseKeyTable) bytes() int64 { return d.groups.Bytes() + d.sparse.bytes() }
+
+func (d *denseKeyTable) release(mem memory.Allocator) {
+	d.groups.Release(mem)
+	d.sparse.release(mem)
+	*d = denseKeyTable{}
+}
+
+// addKeys notes the keys of a batch, and tells whether their groups are found by value from now on.
+func (d *denseKeyTable) addKeys(t *Table, keys []arrow.Array, n int) bool {
+	if d.off || len(keys) != 1 || t.full && !d.on {
+		return false
+	}
+	if t.full {
+		return true
+	}
+	from, to, ok := IntegerBounds(keys[0])
+	if d.able = ok; !ok {
+		d.off = true
+		return false
+	}
+	if d.rows > 0 {
+		from, to = min(from, d.from), max(to, d.to)
+	}
+	d.from, d.to, d.rows = from, to, d.rows+n
+	switch fits := uint64(to)-uint64(from) < d.maxTableSize(t.Len()); {
+	case from > to: // only NULLs so far
+		return false
+	case !d.on && !fits:
+		return false // there may be many rows still
+	case !fits:
+		d.on, d.off = false, true // the slots are made from the rows
+		d.groups.Release(t.mem)
+		return false
+	case !d.on:
+		d.fillFromTable(t)
+	case from < d.low || uint64(to)-uint64(d.low) >= uint64(len(d.groups.V)-1):
+		d.growRange(t.mem)
+	}
+	return true
+}
+
+// fillFromTable moves the groups of a table into the array.
+func (d *denseKeyTable) fillFromTable(t *Table) {
+	d.on, d.low = true, d.from
+	d.growRange(t.mem)
+	for g := range uint32(t.Len()) {
+		row := t.rows.row(g)
+		at := uint64(0)
+		if row[1] != 0 || row[0] == vec.HashInt(0) {
+			at = row[1] - uint64(d.low) + 1
+		}
+		d.groups.V[at] = g + 1
+	}
+	t.slots.Release(t.mem)
+}
+
+// growRange makes room for all values seen so far, and for half as many more on the side where they grow.
+func (d *denseKeyTable) growRange(mem memory.Allocator) {
+	had := d.groups
+	low := min(d.from, d.low)
+	size := int64(uint64(d.to)-uint64(low)) + 1
+	spare := size / 2
+	if low < d.low && low > math.MinInt64+spare {
+		low -= spare
+	}
+	d.groups = vec.ZeroedSlice[uint32]{}
+	d.groups.Resize(mem, int(1+size+spare))
+	if len(had.V) > 0 {
+		d.groups.V[0] = had.V[0]
+		copy(d.groups.V[1+uint64(d.low)-uint64(low):], had.V[1:])
+		had.Release(mem)
+	}
+	d.low = low
+}
+
+// IntegerBounds returns the minimum and maximum of an integer column; from > to if all values are
+// NULL. ok is false for other types.
+func IntegerBounds(a arrow.Array) (from, to int64, ok bool) {
+	null := vec.ValidityOf(a)
+	switch a.DataType().ID() {
+	case arrow.INT8:
+		from, to = boundsOf(vec.Values[int8](a), null)
+	case arrow.INT16:
+		from, to = boundsOf(vec.Values[int16](a), null)
+	case arrow.INT32, arrow.DATE32:
+		from, to = boundsOf(vec.Values[int32](a), null)
+	case arrow.INT64, arrow.TIMESTAMP:
+		from, to = boundsOf(vec.Values[int64](a), null)
+	default:
+		return 0, 0, false
+	}
+	return from, to, true
+}
+
+func boundsOf[T int8 | int16 | int32 | int64](v []T, null vec.Validity) (from, to int64) {
+	from, to = math.MaxInt64, math.MinInt64
+	if !null.None() {
+		for i, x := range v {
+			if null.Valid(i) {
+				from, to = min(from, int64(x)), max(to, int64(x))
+			}
+		}
+		return from, to
+	}
+	if len(v) == 0 {
+		return from, to
+	}
+	least, most := v[0], v[0]
+	for _, x := range v {
+		least, most = min(least, x), max(most, x)
+	}
+	return int64(least), int64(most)
+}
+
+// groupDense finds the groups of rows in the array, and begins those that are new.
+func (t *Table) groupDense(a arrow.Array, n int, out []uint32) {
+	switch a.DataType().ID() {
+	case arrow.INT8:
+		groupDense(t, vec.Values[int8](a), vec.ValidityOf(a), out[:n])
+	case arrow.INT16:
+		groupDense(t, vec.Values[int16](a), vec.ValidityOf(a), out[:n])
+	case arrow.INT32, arrow.DATE32:
+		groupDense(t, vec.Values[int32](a), vec.ValidityOf(a), out[:n])
+	default:
+		groupDense(t, vec.Values[int64](a), vec.ValidityOf(a), out[:n])
+	}
+}
+
+func groupDense[T int8 | int16 | int32 | int64](t *Table, v []T, null vec.Validity, out []uint32) {
+	if t.full {
+		findDense(&t.dense, v, null, out)
+		return
+	}
+	groups, low, none := t.dense.groups.V, t.dense.low-1, null.None()
+	for i := range out {
+		at := uint64(int64(v[i]) - low)
+		if !none && null.Null(i) {
+			at = 0
+		}
+		if groups[at] == 0 {
+			t.addDense(i, at)
+		}
+		out[i] = groups[at] - 1
+	}
+}
+
+// addDense begins the group of a row at its place in the array.
+func (t *Table) addDense(row int, at uint64) {
+	word, hash := uint64(0), vec.HashNull
+	if at > 0 {
+		word = at - 1 + uint64(t.dense.low)
+		hash = vec.HashInt(int64(word))
+	}
+	t.rows.add(hash, []uint64{word})
+	t.dense.groups.V[at] = uint32(t.Len())
+	t.fresh = append(t.fresh, int32(row))
+}
+
+// find writes the groups of rows to out, or NotFound.
+func (d *denseKeyTable) find(a arrow.Array, out []int32) {
+	switch a.DataType().ID() {
+	case arrow.INT8:
+		findDense(d, vec.Values[int8](a), vec.ValidityOf(a), out)
+	case arrow.INT16:
+		findDense(d, vec.Values[int16](a), vec.ValidityOf(a), out)
+	case arrow.INT32, arrow.DATE32:
+		findDense(d, vec.Values[int32](a), vec.ValidityOf(a), out)
+	default:
+		findDense(d, vec.Values[int64](a), vec.ValidityOf(a), out)
+	}
+}
+
+// findDense writes the group of each row, where there is none NotFound or, which is the same in 32 bits, missing.
+func findDense[T int8 | int16 | int32 | int64, G int32 | uint32](d *denseKeyTable, v []T, null vec.Validity, out []G) {
+	if d.sparse.isEnabled() {
+		findSparse(&d.sparse, v, null, out)
+		return
+	}
+	groups, low, none := d.groups.V[1:], uint64(d.low), null.None()
+	for i := range out {
+		g := uint32(0)
+		if !none && null.Null(i) {
+			g = d.groups.V[0]
+		} else if at := uint64(int64(v[i])) - low; at < uint64(len(groups)) {
+			g = groups[at]
+		}
+		out[i] = G(g - 1)
+	}
+}

@@ -1,0 +1,71 @@
+package hashtable
+
+import "github.com/apache/arrow-go/v18/arrow"
+
+// NotFound is the group that Find reports for a key that is not in the table.
+const NotFound = -1
+
+// FindOrInsert is Insert with results in the form of Find: NotFound replaces Rejected.
+func (t *Table) FindOrInsert(keys []arrow.Array, n int, out []int32) error {
+	groups := make([]uint32, n)
+	if err := t.Insert(keys, n, groups); err != nil {
+		return err
+	}
+	for i, g := range groups {
+		out[i] = int32(g)
+	}
+	return nil
+}
+
+// Find writes the group of each of n rows to out, or NotFound. It adds no groups.
+func (t *Table) Find(keys []arrow.Array, n int, out []int32) {
+	if t.Len() == 0 || n == 0 {
+		for i := range out[:n] {
+			out[i] = NotFound
+		}
+		return
+	}
+	if len(keys) == 0 {
+		clear(out[:n])
+		return
+	}
+	if t.dense.on || t.dense.sparse.isEnabled() {
+		t.dense.find(keys[0], out[:n])
+		return
+	}
+	hashes := t.hash(keys, n)
+	t.keyWords.setColumns(keys)
+	for from := 0; from < n; {
+		to := t.writeWords(from, n)
+		t.findHashed(hashes[from:to], out[from:to])
+		from = to
+	}
+}
+
+// findHashed finds the groups of the rows written last, as probe does.
+func (t *Table) findHashed(hashes []uint64, out []int32) {
+	slots := t.slots.V
+	mask := uint64(len(slots) - 1)
+	var seen [prefetchedSlots]groupSlot
+	for from := 0; from < len(hashes); from += prefetchedSlots {
+		some := hashes[from:min(from+prefetchedSlots, len(hashes))]
+		t.prefetchSlots(some, &seen)
+		for i, h := range some {
+			key := t.words[(from+i)*t.width:][:t.width]
+			s, at := seen[i], h>>32&mask
+			for s != 0 && !(s.mayHaveHash(h) && t.isSameKey(t.rows.row(s.group()), key, h)) {
+				at = (at + 1) & mask
+				s = slots[at]
+			}
+			out[from+i] = int32(uint32(s)) - 1 // NotFound where the slot is free
+		}
+	}
+}
+
+// View returns a read-only view of t with its own scratch buffers, so that another goroutine can
+// call Find. t must not change while the view is in use, and the view must not be released.
+func (t *Table) View() *Table {
+	view := *t
+	view.lookupBuffers, view.codes = lookupBuffers{}, codeGroups{}
+	return &view
+}

@@ -1,0 +1,174 @@
+package hashtable
+
+import (
+	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/decimal128"
+
+	"github.com/rainsql/rainsql/expr/vec"
+)
+
+// A key is compared as words: one or two for each of its columns. Equal values have the same words. NULL has zeros, and is told apart by the
+// hash of the key. Texts are as vec.StringReader.Words has them, and values of nested types are texts of what nested.go writes.
+
+// keyWords turns the key columns of a batch into words.
+type keyWords struct {
+	columns []wordColumn
+	width   int  // words of a key
+	long    bool // the rows written last have a long text
+	words   []uint64
+}
+
+// wordColumn is one column of a batch.
+type wordColumn struct {
+	at    int // its first word in the key
+	width int
+	null  vec.Validity
+	write func(dst []uint64, stride, from, to int) // nil: texts or nested values
+	text  vec.StringReader
+	rows  *encodedNestedRows
+}
+
+// isText tells whether the words are those of a text.
+func (c *wordColumn) isText() bool { return c.write == nil }
+
+// value is the text of a row.
+func (c *wordColumn) value(row int) []byte {
+	if c.rows != nil {
+		return c.rows.at(row)
+	}
+	return c.text.At(row)
+}
+
+// setColumns has it read other columns.
+func (w *keyWords) setColumns(keys []arrow.Array) {
+	w.columns, w.width = w.columns[:0], 0
+	for _, k := range keys {
+		c := wordColumn{at: w.width, width: 1, null: vec.ValidityOf(k)}
+		switch id := k.DataType().ID(); id {
+		case arrow.DECIMAL128, arrow.INTERVAL_MONTH_DAY_NANO:
+			c.width, c.write = 2, fixedWidthWords(k)
+		case arrow.LIST, arrow.STRUCT:
+			c.width, c.rows = 2, encodeNested(k)
+		default:
+			if c.write = fixedWidthWords(k); c.write == nil {
+				c.width, c.text = 2, vec.Strings(k)
+			}
+		}
+		w.width += c.width
+		w.columns = append(w.columns, c)
+	}
+}
+
+const (
+	// wordRows is how many keys are written at once, which then are in the processor's cache.
+	wordRows = 1024
+	// maxEncodedBytes is how many bytes of nested values are written at once: rows may share a long one, of which each gets a copy.
+	maxEncodedBytes = 4 << 20
+)
+
+// writeWords writes the words of some rows from one on, of n, and returns where it stopped.
+func (w *keyWords) writeWords(from, n int) (to int) {
+	to = min(from+wordRows, n)
+	for i := range w.columns {
+		if c := &w.columns[i]; c.rows != nil {
+			to = c.rows.encode(from, to, c.null)
+		}
+	}
+	w.words = vec.Scratch(w.words, (to-from)*w.width)
+	w.long = false
+	for i := range w.columns {
+		c := &w.columns[i]
+		dst := w.words[c.at:]
+		switch {
+		case c.write != nil:
+			c.write(dst, w.width, from, to)
+		case c.rows != nil:
+			w.long = c.rows.words(dst, w.width, from, to) || w.long
+		default:
+			w.long = c.text.Words(dst, w.width, from, to) || w.long
+		}
+		if !c.null.None() {
+			for r := from; r < to; r++ {
+				if c.null.Null(r) {
+					clear(dst[(r-from)*w.width:][:c.width])
+				}
+			}
+		}
+	}
+	return to
+}
+
+// fixedWidthWords returns what writes the words of a column with values of fixed width; nil: it has others.
+func fixedWidthWords(a arrow.Array) func(dst []uint64, stride, from, to int) {
+	switch a.DataType().ID() {
+	case arrow.BOOL:
+		b := vec.BoolsOf(a)
+		return eachWord(func(i int) uint64 {
+			if b.At(i) {
+				return 1
+			}
+			return 0
+		})
+	case arrow.INT8:
+		return integerWords(vec.Values[int8](a))
+	case arrow.INT16:
+		return integerWords(vec.Values[int16](a))
+	case arrow.INT32, arrow.DATE32:
+		return integerWords(vec.Values[int32](a))
+	case arrow.INT64, arrow.TIMESTAMP:
+		return integerWords(vec.Values[int64](a))
+	case arrow.FLOAT32:
+		v := vec.Values[float32](a)
+		return eachWord(func(i int) uint64 { return vec.FloatBits(float64(v[i])) })
+	case arrow.FLOAT64:
+		v := vec.Values[float64](a)
+		return eachWord(func(i int) uint64 { return vec.FloatBits(v[i]) })
+	case arrow.DECIMAL128:
+		v := vec.Values[decimal128.Num](a)
+		return eachPair(func(i int) (uint64, uint64) { return uint64(v[i].HighBits()), v[i].LowBits() })
+	case arrow.INTERVAL_MONTH_DAY_NANO:
+		v := vec.Values[arrow.MonthDayNanoInterval](a)
+		return eachPair(func(i int) (uint64, uint64) { return intervalKey(v[i]) })
+	case arrow.NULL:
+		return eachWord(func(int) uint64 { return 0 })
+	}
+	return nil
+}
+
+func integerWords[T int8 | int16 | int32 | int64](v []T) func(dst []uint64, stride, from, to int) {
+	return func(dst []uint64, stride, from, to int) {
+		for i, x := range v[from:to] {
+			dst[i*stride] = uint64(int64(x))
+		}
+	}
+}
+
+func eachWord(f func(i int) uint64) func(dst []uint64, stride, from, to int) {
+	return func(dst []uint64, stride, from, to int) {
+		for i := from; i < to; i++ {
+			dst[(i-from)*stride] = f(i)
+		}
+	}
+}
+
+func eachPair(f func(i int) (uint64, uint64)) func(dst []uint64, stride, from, to int) {
+	return func(dst []uint64, stride, from, to int) {
+		for i := from; i < to; i++ {
+			at := (i - from) * stride
+			dst[at], dst[at+1] = f(i)
+		}
+	}
+}
+
+// intervalKey makes intervals alike that compare as equal: a month is 30 days,
+// a day 24 hours.
+func intervalKey(v arrow.MonthDayNanoInterval) (days, nanos uint64) {
+	const day = 24 * 60 * 60 * 1_000_000_000
+	d := int64(v.Months)*30 + int64(v.Days) + v.Nanoseconds/day
+	n := v.Nanoseconds % day
+	if n < 0 {
+		n += day
+		d--
+	}
+	return uint64(d), uint64(n)
+}

@@ -1,0 +1,194 @@
+package rowstore
+
+import (
+	"errors"
+
+	"github.com/apache/arrow-go/v18/arrow"
+
+	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/exec/spill"
+	"github.com/rainsql/rainsql/expr/vec"
+)
+
+// Partitions stores rows on disk, partitioned by the hash of their keys so that each partition can
+// be processed on its own. Rows keep their order within a partition.
+type Partitions struct {
+	env     *op.Env
+	account *op.Account
+	level   int // of how many partitions these are a part
+	file    *spill.File
+	parts   [PartitionCount]spilledPartition
+	hashes  []uint64
+}
+
+type spilledPartition struct {
+	rows   Buffer  // those that wait for more
+	places []int64 // of batches in the file
+}
+
+const (
+	partitionBits = 4
+	// PartitionCount is the number of partitions at each level.
+	PartitionCount = 1 << partitionBits
+	// WriteBytes is how much a partition buffers before it writes a batch.
+	WriteBytes = 128 << 10
+	// MaxLevel is the deepest level of partitioning. Rows that are still together share a hash.
+	MaxLevel = 5
+)
+
+// NewPartitions creates the temporary file. level is how often the rows have been partitioned
+// before, at most MaxLevel; each level uses different bits of the hash.
+func NewPartitions(env *op.Env, account *op.Account, level int) (*Partitions, error) {
+	f, err := spill.New()
+	if err != nil {
+		return nil, err
+	}
+	return partitionsIn(f, env, account, level), nil
+}
+
+func partitionsIn(f *spill.File, env *op.Env, account *op.Account, level int) *Partitions {
+	p := &Partitions{env: env, account: account, level: level, file: f}
+	for i := range p.parts {
+		p.parts[i].rows.mem = env.Alloc
+	}
+	return p
+}
+
+// WriteSibling returns partitions for rows of another schema, which fill adds. They share the file
+// of p and hold no memory afterwards, so they need not be closed.
+func (p *Partitions) WriteSibling(fill func(*Partitions) error) (*Partitions, error) {
+	s := partitionsIn(p.file, p.env, p.account, p.level)
+	err := fill(s)
+	for i := range s.parts {
+		if err == nil {
+			err = s.write(&s.parts[i])
+		}
+		s.parts[i].rows.Release()
+	}
+	s.hashes = nil
+	return s, err
+}
+
+// PartitionOf returns the partition of a hash. It uses the lower half, because exchanges and hash
+// tables use the upper half.
+func (p *Partitions) PartitionOf(hash uint64) int {
+	return int(hash>>(28-partitionBits*p.level)) & (PartitionCount - 1)
+}
+
+// Add stores the selected rows of b for which wanted is true. keys and the argument of wanted are
+// indexed by selected row.
+func (p *Partitions) Add(b *op.Batch, keys []arrow.Array, wanted func(i int) bool) error {
+	p.hashes = vec.Scratch(p.hashes, b.Len())
+	for i, k := range keys {
+		vec.Hash(k, p.hashes, i > 0)
+	}
+	return p.AddHashed(b, p.hashes, wanted)
+}
+
+// Hashes returns the key hashes that the last Add computed. They are valid until the next Add.
+func (p *Partitions) Hashes() []uint64 { return p.hashes }
+
+// AddHashed is Add for rows whose keys are already hashed.
+func (p *Partitions) AddHashed(b *op.Batch, hashes []uint64, wanted func(i int) bool) error {
+	var rows [PartitionCount][]int32
+	for i, h := range hashes {
+		if !wanted(i) {
+			continue
+		}
+		row := b.Row(i)
+		at := p.PartitionOf(h)
+		rows[at] = append(rows[at], row)
+	}
+	for i, r := range rows {
+		if len(r) == 0 {
+			continue
+		}
+		part := &p.parts[i]
+		if err := part.rows.AddRows(b, r); err != nil {
+			return err
+		}
+		if part.rows.bytes >= WriteBytes {
+			if err := p.write(part); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// write moves the waiting rows of a partition to the file.
+func (p *Partitions) write(part *spilledPartition) error {
+	cols, err := part.rows.Merge()
+	if err != nil || cols == nil {
+		return err
+	}
+	at := p.file.Size()
+	if err := p.file.Append(p.env.Alloc, spill.BatchTag{}, &op.Batch{Cols: cols, Rows: part.rows.rows}); err != nil {
+		return err
+	}
+	p.account.Spill(p.file.Size() - at)
+	part.places = append(part.places, at)
+	part.rows.Release()
+	return nil
+}
+
+// IsEmpty reports whether partition i has no rows.
+func (p *Partitions) IsEmpty(i int) bool {
+	return len(p.parts[i].places) == 0 && p.parts[i].rows.rows == 0
+}
+
+// EachBatch lends each batch of partition i to f, until f returns Enough or an error.
+func (p *Partitions) EachBatch(i int, f func(*op.Batch) (op.Flow, error)) error {
+	part := &p.parts[i]
+	if err := p.write(part); err != nil {
+		return err
+	}
+	for _, at := range part.places {
+		_, b, _, err := p.file.Read(p.env.Alloc, at)
+		if err != nil {
+			return err
+		}
+		flow, err := f(b)
+		b.Release()
+		if err != nil || flow == op.Enough {
+			return err
+		}
+	}
+	return nil
+}
+
+// Close frees the buffers and deletes the file. p may be nil.
+func (p *Partitions) Close() error {
+	if p == nil {
+		return nil
+	}
+	for i := range p.parts {
+		p.parts[i].rows.Release()
+	}
+	return p.file.Close()
+}
+
+// Sides holds the spilled rows of a two-input operator. Equal keys have the same partition number
+// on both sides.
+type Sides struct{ Build, Probe *Partitions }
+
+// NewSides creates the partitions of both sides; see NewPartitions.
+func NewSides(env *op.Env, account *op.Account, level int) (*Sides, error) {
+	build, err := NewPartitions(env, account, level)
+	if err != nil {
+		return nil, err
+	}
+	probe, err := NewPartitions(env, account, level)
+	if err != nil {
+		return nil, errors.Join(err, build.Close())
+	}
+	return &Sides{build, probe}, nil
+}
+
+// Close closes both sides. r may be nil.
+func (r *Sides) Close() error {
+	if r == nil {
+		return nil
+	}
+	return errors.Join(r.Build.Close(), r.Probe.Close())
+}

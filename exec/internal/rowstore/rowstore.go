@@ -1,0 +1,27 @@
+// Package rowstore holds the rows that an operator must keep: in memory (Buffer) or
+// hash-partitioned on disk (Partitions). AccountAndCheckSpill decides when to move from one to the
+// other. None of the types is safe for concurrent use.
+package rowstore
+
+import "github.com/rainsql/rainsql/exec/op"
+
+// MinBytesBeforeSpill returns how much an operator may hold even when others have used up the
+// budget. Without this minimum it would spill after every batch.
+func MinBytesBeforeSpill(env *op.Env) int64 {
+	const least, most = 64 << 10, 4 << 20
+	return max(least, min(most, env.Memory.Limit()/32))
+}
+
+// AccountAndCheckSpill records that an operator holds bytes, and reports whether it should spill.
+// It does so before the limit is reached, to leave room for operators that cannot spill.
+func AccountAndCheckSpill(env *op.Env, a *op.Account, bytes int64) bool {
+	err := a.Set(bytes)
+	if env.SpillAt > 0 {
+		return bytes >= env.SpillAt
+	}
+	if bytes < MinBytesBeforeSpill(env) {
+		return false
+	}
+	limit := env.Memory.Limit()
+	return err != nil || env.Memory.IsUnderPressure() || limit > 0 && env.Memory.Used() > limit-limit/4
+}

@@ -1,0 +1,183 @@
+// Package sorter sorts rows in memory (Sorter) and merges sorted runs from disk (Runs). The
+// in-memory sort is a radix sort on a 64-bit prefix of the first key; it compares full keys only
+// where prefixes are equal.
+package sorter
+
+import (
+	"cmp"
+	"context"
+	"math/bits"
+	"slices"
+
+	"github.com/apache/arrow-go/v18/arrow"
+
+	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/planner/dag"
+)
+
+// Order returns the indexes of the n rows of cols, sorted stably by keys. progress may be nil.
+func Order(ctx context.Context, progress *op.SortProgress, cols []arrow.Array, n int, keys []dag.SortKey) ([]int32, error) {
+	rows := vec.RowIndexes(n)
+	New(ctx, progress, cols, keys).Sort(rows)
+	return rows, context.Cause(ctx)
+}
+
+// Sorter sorts row indexes. It can be reused for several sets of rows of the same columns.
+type Sorter struct {
+	prefix   func(row int32) uint64 // a smaller one sorts before, equal ones decide nothing
+	compare  func(i, j int) int
+	rank     []prefixedRow
+	spare    []prefixedRow
+	stop     <-chan struct{}  // closed when the order is no longer needed; nil: never
+	progress *op.SortProgress // may be nil
+	stopped  bool
+	done     func(rows int)
+}
+
+// prefixedRow is a row with its prefix.
+type prefixedRow struct {
+	prefix uint64
+	row    int32
+}
+
+// New returns a Sorter for cols. progress may be nil. Once ctx is canceled, Sort returns early and
+// leaves the rows in an undefined order, so the caller must check ctx.
+func New(ctx context.Context, progress *op.SortProgress, cols []arrow.Array, keys []dag.SortKey) *Sorter {
+	keyCols, orders := KeyColumns(cols, keys)
+	return &Sorter{
+		prefix:   sortPrefixesAfter(commonPrefixLength(keyCols[0]), keyCols[0], orders[0]),
+		compare:  vec.NewComparator(keyCols, keyCols, orders),
+		stop:     ctx.Done(),
+		progress: progress,
+	}
+}
+
+// Sort sorts rows in place. They must be ascending, which makes the sort stable.
+func (s *Sorter) Sort(rows []int32) {
+	s.rank, s.spare = vec.Scratch(s.rank, len(rows)), vec.Scratch(s.spare, len(rows))
+	for i, r := range rows {
+		s.rank[i] = prefixedRow{prefix: s.prefix(r), row: r}
+	}
+	s.done = func(int) {}
+	if len(rows) >= rowsPerCheck { // of fewer there is nothing to see, and there may be a million such sorts
+		s.done = s.progress.Start(len(rows))
+	}
+	s.sortByPrefix(s.rank, s.spare, len(rows))
+	s.done(len(rows))
+	for i, r := range s.rank {
+		rows[i] = r.row
+	}
+}
+
+const (
+	// rowsPerCheck is how many rows are sorted between two looks at stop.
+	rowsPerCheck = 1 << 16
+	// MaxInsertionRows is the size up to which insertion sort beats radix sort.
+	MaxInsertionRows = 24
+)
+
+// sortByPrefix orders a part of the rows, behind which there are left-len(part) more. spare is as long as part.
+func (s *Sorter) sortByPrefix(part, spare []prefixedRow, left int) {
+	if len(part) <= MaxInsertionRows {
+		s.insertionSort(part)
+		return
+	}
+	differs := uint64(0)
+	for _, r := range part {
+		differs |= r.prefix ^ part[0].prefix
+	}
+	if differs == 0 {
+		s.sortByKeys(part)
+		return
+	}
+	width, ends := 8, make([]int32, 1<<8)
+	if len(part) >= rowsPerCheck {
+		width, ends = 11, make([]int32, 1<<11)
+		s.done(len(s.rank) - left)
+		s.checkStopped()
+	}
+	if s.stopped {
+		return
+	}
+	shift, mask := max(bits.Len64(differs)-width, 0), uint64(len(ends)-1)
+	for _, r := range part {
+		ends[r.prefix>>shift&mask]++
+	}
+	at := int32(0)
+	for d := range ends {
+		n := ends[d]
+		ends[d] = at
+		at += n
+	}
+	for _, r := range part {
+		d := r.prefix >> shift & mask
+		spare[ends[d]] = r
+		ends[d]++
+	}
+	copy(part, spare)
+	from := int32(0)
+	for _, to := range ends {
+		if to-from > 1 {
+			s.sortByPrefix(part[from:to], spare[from:to], left-int(from))
+		}
+		from = to
+	}
+}
+
+// checkStopped notes whether the order is still wanted.
+func (s *Sorter) checkStopped() {
+	select {
+	case <-s.stop:
+		s.stopped = true
+	default:
+	}
+}
+
+// insertionSort orders a few rows.
+func (s *Sorter) insertionSort(part []prefixedRow) {
+	for i := 1; i < len(part); i++ {
+		r, at := part[i], i
+		for at > 0 && s.isBefore(r, part[at-1]) {
+			part[at] = part[at-1]
+			at--
+		}
+		part[at] = r
+	}
+}
+
+// isBefore compares a row with one that came before it.
+func (s *Sorter) isBefore(a, b prefixedRow) bool {
+	if a.prefix != b.prefix {
+		return a.prefix < b.prefix
+	}
+	return s.compare(int(a.row), int(b.row)) < 0
+}
+
+// sortByKeys orders rows whose prefixes are equal.
+func (s *Sorter) sortByKeys(part []prefixedRow) {
+	compared := 0
+	slices.SortFunc(part, func(a, b prefixedRow) int {
+		if compared++; compared%rowsPerCheck == 0 {
+			s.checkStopped()
+		}
+		if s.stopped {
+			return 0
+		}
+		if c := s.compare(int(a.row), int(b.row)); c != 0 {
+			return c
+		}
+		return cmp.Compare(a.row, b.row)
+	})
+}
+
+// KeyColumns returns the columns that keys refer to, and the sort order of each.
+func KeyColumns(cols []arrow.Array, keys []dag.SortKey) ([]arrow.Array, []vec.SortOrder) {
+	out := make([]arrow.Array, len(keys))
+	orders := make([]vec.SortOrder, len(keys))
+	for i, k := range keys {
+		out[i] = cols[k.Column]
+		orders[i] = vec.SortOrder{Desc: k.Desc, NullsFirst: k.NullsFirst}
+	}
+	return out, orders
+}

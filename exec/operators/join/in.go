@@ -1,0 +1,55 @@
+package join
+
+import (
+	"github.com/apache/arrow-go/v18/arrow"
+
+	"github.com/rainsql/rainsql/exec/internal/hashtable"
+	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/expr/vec"
+)
+
+// inListKeys knows what x IN (…) needs beyond whether x was found: per value of
+// the other keys, whether the list has rows, and whether one of them is NULL.
+type inListKeys struct {
+	table   *hashtable.Table
+	hasNull []bool
+}
+
+func (k *inListKeys) open(env *op.Env) { k.table = hashtable.New(env.Alloc, nil) }
+
+// add notes rows of the list; the first key is the one compared with x.
+func (k *inListKeys) add(keys []arrow.Array, n int) error {
+	groups := make([]uint32, n)
+	if err := k.table.Insert(keys[1:], n, groups); err != nil {
+		return err
+	}
+	for len(k.hasNull) < k.table.Len() {
+		k.hasNull = append(k.hasNull, false)
+	}
+	null := vec.ValidityOf(keys[0])
+	for i, g := range groups {
+		if null.Null(i) {
+			k.hasNull[g] = true
+		}
+	}
+	return nil
+}
+
+// nullResults tells the rows for which x IN (…) is NULL if x was not found: x is
+// NULL, or the list has a NULL, and the list is not empty.
+func (k *inListKeys) nullResults(keys []arrow.Array, n int) []bool {
+	groups := make([]int32, n)
+	k.table.Find(keys[1:], n, groups)
+	null := vec.ValidityOf(keys[0])
+	out := make([]bool, n)
+	for i, g := range groups {
+		out[i] = g != hashtable.NotFound && (null.Null(i) || k.hasNull[g])
+	}
+	return out
+}
+
+func (k *inListKeys) close() {
+	if k.table != nil {
+		k.table.Release()
+	}
+}

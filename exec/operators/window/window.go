@@ -1,0 +1,304 @@
+// Package window implements functions with OVER. The operator holds the partitions of its task,
+// sorts them once and finds each row's frame.
+//
+// The algorithm (aggregate.go) depends only on the function and the frame, so rounding does not
+// depend on parallelism: differences of running sums where they are exact, a queue for minimum and
+// maximum, a Fenwick tree for quantiles, and otherwise a tree of merged states. list, string_agg,
+// mode and DISTINCT over FLOAT read every row of each sliding frame.
+//
+// Partitions are distributed by hash. Each row carries its position in the source, which orders
+// peers and is used to merge the rows back (planner/dag/build_window.go). Event-time windows are
+// not operators: they are planned as arithmetic, UNNEST and, for sessions, window functions
+// (planner/analyze/event_window.go).
+package window
+
+import (
+	"context"
+	"slices"
+
+	"github.com/apache/arrow-go/v18/arrow"
+	"github.com/apache/arrow-go/v18/arrow/array"
+
+	"github.com/rainsql/rainsql/exec/internal/hashtable"
+	"github.com/rainsql/rainsql/exec/internal/rowstore"
+	"github.com/rainsql/rainsql/exec/internal/sorter"
+	"github.com/rainsql/rainsql/exec/op"
+	"github.com/rainsql/rainsql/exec/turns"
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/planner/dag"
+)
+
+// Window holds all rows until its input ends, then appends to each what
+// functions make of the rows around it. Rows come out as they came in, or in the
+// order of their position.
+type Window struct {
+	spec    *dag.Window
+	env     *op.Env
+	buffer  rowstore.Buffer
+	aside   *spilledWindow // nil: all rows are in the buffer
+	level   int            // how often the rows were divided before they came here
+	account *op.Account
+}
+
+// New returns the operator that spec describes.
+func New(spec *dag.Window) *Window { return &Window{spec: spec} }
+
+// Open implements op.Operator.
+func (w *Window) Open(_ context.Context, env *op.Env) error {
+	w.env, w.buffer, w.account = env, rowstore.NewBuffer(env.Alloc), env.Memory.Account("window")
+	return nil
+}
+
+// Push implements op.Operator.
+func (w *Window) Push(_ context.Context, _ int, b *op.Batch, _ op.Output) (op.Flow, error) {
+	if b.Len() == 0 {
+		return op.More, nil
+	}
+	if w.aside != nil {
+		dense, err := b.Compact(w.env.Alloc)
+		if err != nil {
+			return op.Enough, err
+		}
+		defer dense.Release()
+		return op.More, w.spillRows(dense)
+	}
+	if err := w.buffer.Add(b); err != nil {
+		return op.Enough, err
+	}
+	return op.More, w.spillIfShort()
+}
+
+// Finish implements op.Operator.
+func (w *Window) Finish(ctx context.Context, _ int, out op.Output) error {
+	if w.aside != nil {
+		return w.finishSpilled(ctx, out)
+	}
+	if err := w.account.Set(w.memoryNeeded()); err != nil && w.buffer.Bytes() > rowstore.MinBytesBeforeSpill(w.env) {
+		return err
+	}
+	cols, err := w.buffer.Merge()
+	if err != nil || cols == nil {
+		return err
+	}
+	_ = w.account.Set(w.buffer.Bytes() + int64(w.buffer.Len())*resultBytesPerRow) // less than before never fails
+	rows, err := newWindowRows(ctx, w, cols)
+	if err != nil {
+		return err
+	}
+	results := make([]arrow.Array, 0, len(w.spec.Items))
+	defer func() { vec.ReleaseAll(results) }()
+	for i := range w.spec.Items {
+		col, err := rows.compute(&w.spec.Items[i])
+		if err != nil {
+			return err
+		}
+		results = append(results, col)
+		if err := w.account.Add(vec.Bytes(col)); err != nil && w.buffer.Bytes() > rowstore.MinBytesBeforeSpill(w.env) {
+			return err
+		}
+	}
+	return w.emitResults(ctx, rows, results, out)
+}
+
+// emitResults pushes the rows with their results, which are in the order of the
+// windows.
+func (w *Window) emitResults(ctx context.Context, rows *windowRows, results []arrow.Array, out op.Output) error {
+	rank := make([]int32, rows.n) // of each row: where its results are
+	for at, row := range rows.order {
+		rank[row] = int32(at)
+	}
+	var order []int32
+	if w.spec.Position != nil {
+		var err error
+		if order, err = sorter.Order(ctx, w.env.Sorts, rows.cols, rows.n, []dag.SortKey{{Column: *w.spec.Position}}); err != nil {
+			return err
+		}
+	}
+	step := rowstore.RowsPerBatch(w.env, slices.Concat(rows.cols, results))
+	at := make([]int32, 0, step)
+	for from := 0; from < rows.n; from += step {
+		to := min(from+step, rows.n)
+		b := &op.Batch{Rows: to - from, Split: -1}
+		at = at[:0]
+		if order == nil {
+			for _, c := range rows.cols {
+				b.Cols = append(b.Cols, array.NewSlice(c, int64(from), int64(to)))
+			}
+			at = append(at, rank[from:to]...)
+		} else {
+			taken, err := (&op.Batch{Cols: rows.cols, Split: -1}).Take(w.env.Alloc, order[from:to])
+			if err != nil {
+				return err
+			}
+			b.Cols = taken.Cols
+			for _, row := range order[from:to] {
+				at = append(at, rank[row])
+			}
+		}
+		flow, err := w.emitBatchWithResults(ctx, b, results, at, out)
+		if err != nil || flow == op.Enough {
+			return err
+		}
+	}
+	return nil
+}
+
+// emitBatchWithResults adds results to a batch, which it releases, and hands it on.
+func (w *Window) emitBatchWithResults(ctx context.Context, b *op.Batch, results []arrow.Array, at []int32, out op.Output) (op.Flow, error) {
+	defer b.Release()
+	for _, r := range results {
+		col, err := vec.Take(w.env.Alloc, r, at)
+		if err != nil {
+			return op.Enough, err
+		}
+		b.Cols = append(b.Cols, col)
+	}
+	turns.Of(ctx).Yield(ctx)
+	if ctx.Err() != nil {
+		return op.Enough, context.Cause(ctx)
+	}
+	return out.Push(ctx, b)
+}
+
+// Close implements op.Operator.
+func (w *Window) Close() error {
+	w.buffer.Release()
+	w.account.Close()
+	err := w.aside.close()
+	w.aside = nil
+	return err
+}
+
+// windowRows is all rows of a task, ordered by partition and within it. What
+// follows counts rows in that order.
+type windowRows struct {
+	ctx   context.Context
+	w     *Window
+	cols  []arrow.Array
+	n     int
+	order []int32 // the rows of cols, in order
+	parts []int32 // where partitions begin, and n
+	peers []int32 // where peers begin, and n; peers are rows of a partition with equal keys
+	part  []int32 // of each row: its partition
+	peer  []int32 // of each row: its peers
+	known map[string]*rowFrames
+}
+
+// newWindowRows finds the partitions by their hash, and sorts within each.
+func newWindowRows(ctx context.Context, w *Window, cols []arrow.Array) (*windowRows, error) {
+	r := &windowRows{ctx: ctx, w: w, cols: cols, n: w.buffer.Len(), known: map[string]*rowFrames{}}
+	groups, err := r.groupByPartition()
+	if err != nil {
+		return nil, err
+	}
+	if keys := append(w.spec.Order[:len(w.spec.Order):len(w.spec.Order)], positionKey(w.spec)...); len(keys) > 0 {
+		s := sorter.New(ctx, w.env.Sorts, cols, keys)
+		for p := range len(r.parts) - 1 {
+			turns.Of(ctx).Yield(ctx)
+			if ctx.Err() != nil {
+				return nil, context.Cause(ctx)
+			}
+			s.Sort(r.order[r.parts[p]:r.parts[p+1]])
+		}
+		if ctx.Err() != nil { // the last may have stopped half-way
+			return nil, context.Cause(ctx)
+		}
+	}
+	peerCols, peerOrders := sorter.KeyColumns(cols, w.spec.Order)
+	samePeer := vec.NewComparator(peerCols, peerCols, peerOrders)
+	r.part, r.peer = make([]int32, r.n), make([]int32, r.n)
+	for at, row := range r.order {
+		r.part[at] = int32(groups[row])
+		if at == int(r.parts[groups[row]]) || samePeer(int(r.order[at-1]), int(row)) != 0 {
+			r.peers = append(r.peers, int32(at))
+		}
+		r.peer[at] = int32(len(r.peers) - 1)
+	}
+	r.peers = append(r.peers, int32(r.n))
+	return r, nil
+}
+
+// groupByPartition numbers the partitions in the order in which they appear, and puts
+// the rows of each together.
+func (r *windowRows) groupByPartition() ([]uint32, error) {
+	keys := make([]arrow.Array, len(r.w.spec.Partition))
+	for i, c := range r.w.spec.Partition {
+		keys[i] = r.cols[c]
+	}
+	table := hashtable.New(r.w.env.Alloc, nil)
+	defer table.Release()
+	groups := make([]uint32, r.n)
+	if err := table.Insert(keys, r.n, groups); err != nil {
+		return nil, err
+	}
+	r.parts = make([]int32, table.Len()+1)
+	for _, g := range groups {
+		r.parts[g+1]++
+	}
+	for g := range table.Len() {
+		r.parts[g+1] += r.parts[g]
+	}
+	next := slices.Clone(r.parts)
+	r.order = make([]int32, r.n)
+	for row, g := range groups {
+		r.order[next[g]] = int32(row)
+		next[g]++
+	}
+	return groups, nil
+}
+
+func positionKey(spec *dag.Window) []dag.SortKey {
+	if spec.Position == nil {
+		return nil
+	}
+	return []dag.SortKey{{Column: *spec.Position}}
+}
+
+// eval computes an expression over all rows, in order. The caller releases it.
+func (r *windowRows) eval(e expr.Expr) (arrow.Array, error) {
+	ev, err := expr.NewEvaluator(e, r.w.env.Alloc, r.w.env.Eval)
+	if err != nil {
+		return nil, err
+	}
+	defer ev.Close()
+	in := &op.Batch{Cols: r.cols, Rows: r.n, Split: -1}
+	col, err := ev.Eval(in.Input(), nil)
+	if err != nil {
+		return nil, in.Locate(err)
+	}
+	defer col.Release()
+	return vec.Take(r.w.env.Alloc, col, r.order)
+}
+
+// evalAll is eval of several.
+func (r *windowRows) evalAll(list []expr.Expr) ([]arrow.Array, error) {
+	out := make([]arrow.Array, 0, len(list))
+	for _, e := range list {
+		col, err := r.eval(e)
+		if err != nil {
+			vec.ReleaseAll(out)
+			return nil, err
+		}
+		out = append(out, col)
+	}
+	return out, nil
+}
+
+// checkStopped reports, now and then, that the query is to end.
+func (r *windowRows) checkStopped(at int) error {
+	if at&0xffff != 0 {
+		return nil
+	}
+	turns.Of(r.ctx).Yield(r.ctx)
+	if r.ctx.Err() != nil {
+		return context.Cause(r.ctx)
+	}
+	return nil
+}
+
+// partitionBounds are where the partition of a row begins and ends.
+func (r *windowRows) partitionBounds(at int) (from, to int) {
+	p := r.part[at]
+	return int(r.parts[p]), int(r.parts[p+1])
+}
