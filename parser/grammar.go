@@ -14,17 +14,19 @@ import (
 // rule is the participle parser of one verb or statement, built when it is
 // first needed: a query pays only for the grammar that it uses.
 func rule[G any]() func(*lexer.PeekingLexer) (*G, error) {
-	build := sync.OnceValue(func() *participle.Parser[G] {
-		return participle.MustBuild[G](
-			participle.Lexer(lex.Definition{}),
-			participle.Elide("Comment"),
-			participle.CaseInsensitive("Ident"),
-			participle.UseLookahead(0), // so that an error is at the first token that fits nowhere
-			participle.ParseTypeWith(ast.Productions.Expr),
-		)
-	})
+	build := sync.OnceValue(func() *participle.Parser[G] { return participle.MustBuild[G](grammarOptions()...) })
 	return func(l *lexer.PeekingLexer) (*G, error) {
 		return build().ParseFromLexer(l, participle.AllowTrailing(true))
+	}
+}
+
+func grammarOptions() []participle.Option {
+	return []participle.Option{
+		participle.Lexer(lex.Definition{}),
+		participle.Elide("Comment"),
+		participle.CaseInsensitive("Ident"),
+		participle.UseLookahead(0), // so that an error is at the first token that fits nowhere
+		participle.ParseTypeWith(ast.Productions.Expr),
 	}
 }
 
@@ -41,12 +43,20 @@ func init() {
 		verbs[word] = setOpRule
 	}
 	verbs["OFFSET"], softVerbs["FETCH"], softVerbs["NATURAL"] = offsetRule, fetchRule, naturalRule
+	for _, v := range ast.SoftVerbs {
+		if v.Grammar != nil {
+			build := sync.OnceValue(func() verbParser { return v.Grammar(grammarOptions()...) })
+			softVerbs[v.Word] = func(l *lexer.PeekingLexer) (ast.Verb, error) { return build()(l) }
+		}
+	}
 }
+
+type verbParser = func(*lexer.PeekingLexer) (ast.Verb, error)
 
 func verbRule[G any, P interface {
 	*G
 	ast.Verb
-}]() func(*lexer.PeekingLexer) (ast.Verb, error) {
+}]() verbParser {
 	parse := rule[G]()
 	return func(l *lexer.PeekingLexer) (ast.Verb, error) {
 		g, err := parse(l)
@@ -60,7 +70,7 @@ func verbRule[G any, P interface {
 func bracketed[G any, P interface {
 	*G
 	ast.Verb
-}](parse func(*lexer.PeekingLexer) (*G, error), span func(P) *ast.Span, words ...string) func(*lexer.PeekingLexer) (ast.Verb, error) {
+}](parse func(*lexer.PeekingLexer) (*G, error), span func(P) *ast.Span, words ...string) verbParser {
 	return func(l *lexer.PeekingLexer) (ast.Verb, error) {
 		c := &cursor{lex: l}
 		first := *c.next()
@@ -109,8 +119,6 @@ var (
 	distinctRule  = verbRule[ast.Distinct]()
 	sortRule      = verbRule[ast.Sort]()
 	limitRule     = verbRule[ast.Limit]()
-	parseRule     = verbRule[ast.Parse]()
-	assertRule    = verbRule[ast.Assert]()
 	pivotRule     = bracketed(rule[ast.Pivot](), func(v *ast.Pivot) *ast.Span { return &v.Span })
 	unpivotRule   = bracketed(rule[ast.Unpivot](), func(v *ast.Unpivot) *ast.Span { return &v.Span })
 	sampleRule    = bracketed(rule[ast.Sample](), func(v *ast.Sample) *ast.Span { return &v.Span }, "BERNOULLI", "SYSTEM", "RESERVOIR")
@@ -134,7 +142,7 @@ var (
 )
 
 // verbs maps the word that begins a verb to its rule.
-var verbs = map[string]func(*lexer.PeekingLexer) (ast.Verb, error){
+var verbs = map[string]verbParser{
 	"FILTER": filterRule, "WHERE": filterRule, "TRANSFORM": transformRule, "SELECT": transformRule,
 	"EXTEND": extendRule, "SET": setRule, "DROP": dropRule, "RENAME": renameRule, "AGGREGATE": aggregateRule,
 	"GROUP": aggregateRule, "INNER": joinRule, "LEFT": joinRule, "RIGHT": joinRule, "FULL": joinRule,
@@ -145,13 +153,14 @@ var verbs = map[string]func(*lexer.PeekingLexer) (ast.Verb, error){
 
 // softVerbs are the verbs whose words are no reserved ones: they are verbs only
 // where one begins, and free as names everywhere else.
-var softVerbs = map[string]func(*lexer.PeekingLexer) (ast.Verb, error){
-	"PARSE": parseRule, "ASSERT": assertRule, "PIVOT": pivotRule, "UNPIVOT": unpivotRule, "SAMPLE": sampleRule, "TABLESAMPLE": sampleRule, "ASOF": joinRule, "EVENT": eventRule, "HAVING": filterRule, "QUALIFY": filterRule,
+var softVerbs = map[string]verbParser{
+	"PIVOT": pivotRule, "UNPIVOT": unpivotRule, "SAMPLE": sampleRule, "TABLESAMPLE": sampleRule,
+	"ASOF": joinRule, "EVENT": eventRule, "HAVING": filterRule, "QUALIFY": filterRule,
 }
 
 // verbAt returns the word of the verb that t begins, of which ahead is the next
 // token, and its rule; nil if t begins none.
-func verbAt(t, ahead lexer.Token) (string, func(*lexer.PeekingLexer) (ast.Verb, error)) {
+func verbAt(t, ahead lexer.Token) (string, verbParser) {
 	if word := lex.WordOf(t); word != "" {
 		return word, verbs[word]
 	}
@@ -178,12 +187,15 @@ func verbAt(t, ahead lexer.Token) (string, func(*lexer.PeekingLexer) (ast.Verb, 
 
 // Verbs lists the words that begin a verb, for completion and suggestions.
 func Verbs() []string {
-	return []string{
+	words := []string{
 		"FROM", "FILTER", "WHERE", "TRANSFORM", "SELECT", "EXTEND", "SET", "DROP", "RENAME", "AGGREGATE", "GROUP BY",
 		"JOIN", "LEFT JOIN", "RIGHT JOIN", "FULL JOIN", "SEMI JOIN", "ANTI JOIN", "CROSS JOIN", "DISTINCT", "SORT",
 		"ORDER BY", "LIMIT", "UNION", "INTERSECT", "EXCEPT", "UNNEST", "TEE INTO", "AS", "INTO",
-		"PARSE", "PIVOT", "UNPIVOT", "SAMPLE", "ASSERT", "ASOF JOIN", "EVENT TIME",
 	}
+	for _, v := range ast.SoftVerbs {
+		words = append(words, v.Word)
+	}
+	return append(words, "ASOF JOIN", "EVENT TIME")
 }
 
 // setOpRule reads a set operation as a verb.

@@ -1,6 +1,9 @@
 package ast
 
-import "github.com/alecthomas/participle/v2/lexer"
+import (
+	"github.com/alecthomas/participle/v2"
+	"github.com/alecthomas/participle/v2/lexer"
+)
 
 // Productions are the parts of the grammar that package parser writes by hand.
 // It sets them once, before anything is parsed.
@@ -27,3 +30,29 @@ func (t *Text) Parse(l *lexer.PeekingLexer) error { return Productions.Text(l, t
 
 // Parse implements participle.Parseable.
 func (e *EventTime) Parse(l *lexer.PeekingLexer) error { return Productions.Event(l, e) }
+
+// SoftVerb is an entry of SoftVerbs.
+type SoftVerb struct {
+	Word    string // in upper case
+	Summary string // shown by completion
+	// Grammar builds a parser from the verb's struct tags. It is nil if package parser has the rule.
+	Grammar func(...participle.Option) func(*lexer.PeekingLexer) (Verb, error)
+}
+
+// SimpleVerb is a verb that is formatted on one line.
+type SimpleVerb interface {
+	Verb
+	// Parts returns the canonical form as a list of strings and Exprs.
+	Parts() []any
+}
+
+func grammar[G any, P interface {
+	*G
+	SimpleVerb
+}](options ...participle.Option) func(*lexer.PeekingLexer) (Verb, error) {
+	p := participle.MustBuild[G](options...)
+	return func(l *lexer.PeekingLexer) (Verb, error) {
+		v, err := p.ParseFromLexer(l, participle.AllowTrailing(true))
+		return P(v), err
+	}
+}

@@ -1,5 +1,15 @@
 package ast
 
+// SoftVerbs lists the verbs that start with one word that is not reserved, followed by an expression.
+// The parser, the formatter and completion all read this list.
+var SoftVerbs = []SoftVerb{
+	{"PARSE", "takes text apart by a regular expression", grammar[Parse]},
+	{"PIVOT", "a column for each value", nil},
+	{"UNPIVOT", "a row for each column", nil},
+	{"SAMPLE", "rows by chance", nil},
+	{"ASSERT", "stops the query where a condition is not true", grammar[Assert]},
+}
+
 // Source is the source of FROM, JOIN and CREATE SOURCE. Exactly one of Path, Stdin, Sub
 // and Name is set; Stdin is the word stdin, which a LET may have as its name, too; Call belongs to a Name that is called. Of system.nodes, Name
 // is all, "system.nodes", and Schema its first part; otherwise Schema is nil.
@@ -233,11 +243,22 @@ type Parse struct {
 	Pattern *Text `parser:"'WITH' @@"`
 }
 
+// Parts implements SimpleVerb.
+func (v *Parse) Parts() []any { return []any{"PARSE ", v.Expr, " WITH ", v.Pattern.Value} }
+
 // Assert is ASSERT e [, 'message']: it stops the query where e is not true.
 type Assert struct {
 	Span
 	Cond    Expr  `parser:"'ASSERT' @@"`
 	Message *Text `parser:"( ',' @@ )?"`
+}
+
+// Parts implements SimpleVerb.
+func (v *Assert) Parts() []any {
+	if v.Message == nil {
+		return []any{"ASSERT ", v.Cond}
+	}
+	return []any{"ASSERT ", v.Cond, ", ", v.Message.Value}
 }
 
 // Pivot is PIVOT aggregates FOR c [IN (v AS name, …)]. The grammar has the part

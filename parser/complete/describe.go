@@ -5,6 +5,9 @@ func Describe(w Word) string {
 	if !w.Verb {
 		return ""
 	}
+	if v := softVerb(w.Text); v != nil {
+		return v.Summary
+	}
 	return descriptions[w.Text]
 }
 
@@ -21,9 +24,8 @@ var descriptions = map[string]string{
 	"SEMI JOIN": "rows of the left that have a match", "ANTI JOIN": "rows of the left that have none", "CROSS JOIN": "every row with every row",
 	"DISTINCT": "each row once", "SORT": "orders the rows", "ORDER BY": "orders the rows", "LIMIT": "the first rows",
 	"UNION": "rows of either", "INTERSECT": "rows of both", "EXCEPT": "rows that the other does not have",
-	"PARSE": "takes text apart by a regular expression", "PIVOT": "a column for each value", "UNPIVOT": "a row for each column",
-	"SAMPLE": "rows by chance", "ASSERT": "stops the query where a condition is not true", "ASOF JOIN": "with the latest row of another source",
-	"UNNEST": "a row for each element of a list", "TEE INTO": "writes the rows, and passes them on",
+	"ASOF JOIN": "with the latest row of another source",
+	"UNNEST":    "a row for each element of a list", "TEE INTO": "writes the rows, and passes them on",
 	"EVENT TIME": "names the time of the rows, by which windows close",
 	"AS":         "names the table so far", "INTO": "writes the rows",
 }

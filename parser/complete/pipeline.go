@@ -6,17 +6,26 @@ import (
 
 	"github.com/alecthomas/participle/v2/lexer"
 
+	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// verbs are the verbs that may follow in a pipeline, in the order in which they are offered.
-var verbs = []Word{
-	{Text: "FILTER"}, {Text: "TRANSFORM"}, {Text: "EXTEND"}, {Text: "SET"}, {Text: "DROP"}, {Text: "RENAME"},
-	{Text: "AGGREGATE"}, {Text: "JOIN"}, {Text: "LEFT JOIN"}, {Text: "RIGHT JOIN"}, {Text: "FULL JOIN"},
-	{Text: "SEMI JOIN"}, {Text: "ANTI JOIN"}, {Text: "CROSS JOIN"}, {Text: "DISTINCT"}, {Text: "SORT"}, {Text: "LIMIT"},
-	{Text: "UNION"}, {Text: "INTERSECT"}, {Text: "EXCEPT"}, {Text: "UNNEST"}, {Text: "PARSE"}, {Text: "PIVOT"}, {Text: "UNPIVOT"}, {Text: "SAMPLE"}, {Text: "ASSERT"}, {Text: "ASOF JOIN"}, {Text: "TEE INTO"}, {Text: "AS"}, {Text: "INTO"}, {Text: "EVENT TIME", Rarely: true},
-	{Text: "WHERE", Rarely: true}, {Text: "SELECT", Rarely: true}, {Text: "GROUP BY", Rarely: true},
-	{Text: "ORDER BY", Rarely: true}, {Text: "INNER JOIN", Rarely: true},
+// verbs returns the verbs that may follow in a pipeline, in the order in which they are offered.
+func verbs() []Word {
+	var list []Word
+	add := func(rarely bool, words ...string) {
+		for _, word := range words {
+			list = append(list, Word{Text: word, Verb: true, Rarely: rarely})
+		}
+	}
+	add(false, "FILTER", "TRANSFORM", "EXTEND", "SET", "DROP", "RENAME", "AGGREGATE", "JOIN", "LEFT JOIN", "RIGHT JOIN",
+		"FULL JOIN", "SEMI JOIN", "ANTI JOIN", "CROSS JOIN", "DISTINCT", "SORT", "LIMIT", "UNION", "INTERSECT", "EXCEPT", "UNNEST")
+	for _, v := range ast.SoftVerbs {
+		add(false, v.Word)
+	}
+	add(false, "ASOF JOIN", "TEE INTO", "AS", "INTO")
+	add(true, "EVENT TIME", "WHERE", "SELECT", "GROUP BY", "ORDER BY", "INNER JOIN")
+	return list
 }
 
 // beginners are the words that begin a verb.
@@ -27,12 +36,17 @@ var beginners = map[string]bool{
 	"LIMIT": true, "UNION": true, "INTERSECT": true, "EXCEPT": true, "UNNEST": true, "TEE": true, "AS": true, "INTO": true,
 }
 
-// softBeginners are the words that begin a verb, and are free as names elsewhere.
-var softBeginners = map[string]bool{"PARSE": true, "PIVOT": true, "UNPIVOT": true, "SAMPLE": true, "ASSERT": true, "TABLESAMPLE": true, "ASOF": true, "EVENT": true}
+// softVerb returns the entry of ast.SoftVerbs for a word, or nil.
+func softVerb(word string) *ast.SoftVerb {
+	if i := slices.IndexFunc(ast.SoftVerbs, func(v ast.SoftVerb) bool { return v.Word == word }); i >= 0 {
+		return &ast.SoftVerbs[i]
+	}
+	return nil
+}
 
 // verbOf is the word of the verb that a token begins where one must begin.
 func verbOf(t lexer.Token) string {
-	if word := wordOf(t); softBeginners[word] {
+	if word := wordOf(t); softVerb(word) != nil || word == "TABLESAMPLE" || word == "ASOF" || word == "EVENT" {
 		return word
 	}
 	return lex.WordOf(t)
@@ -99,12 +113,10 @@ func (w *walker) offerVerbs(use pipelineUse) {
 	if w.last == "INTO" { // which ends a pipeline
 		return
 	}
-	for _, v := range verbs {
-		if v.Text == "INTO" && !use.top {
-			continue
+	for _, v := range verbs() {
+		if v.Text != "INTO" || use.top {
+			w.want.Words = append(w.want.Words, v)
 		}
-		v.Verb = true
-		w.want.Words = append(w.want.Words, v)
 	}
 }
 

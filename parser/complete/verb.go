@@ -129,8 +129,11 @@ func (w *walker) verb(p *Pipeline) {
 	case "AS":
 		w.name(0)
 	default:
-		w.at--
-		w.fail()
+		if softVerb(word) == nil {
+			w.at--
+			w.fail()
+		}
+		w.within(ofRows, func() { w.list(w.expr) })
 	}
 	w.last = word
 }

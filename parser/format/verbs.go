@@ -65,8 +65,6 @@ func (b *builder) verb(v ast.Verb) *doc {
 			kids = append(kids, text(" BY "), joined(b.exprs(v.Keys)))
 		}
 		return cat(kids...)
-	case *ast.Parse:
-		return cat(text("PARSE "), b.expr(v.Expr), text(" WITH "), b.expr(v.Pattern.Value))
 	case *ast.Pivot:
 		kids := []*doc{text("PIVOT "), joined(b.items(v.Items)), text(" FOR " + name(v.Key))}
 		if len(v.Values) > 0 {
@@ -103,10 +101,14 @@ func (b *builder) verb(v ast.Verb) *doc {
 		return cat(text("UNNEST "), b.expr(v.Expr), text(alias(v.Alias)))
 	case *ast.EventTime:
 		return b.eventTime(v)
-	case *ast.Assert:
-		kids := []*doc{text("ASSERT "), b.expr(v.Cond)}
-		if v.Message != nil {
-			kids = append(kids, text(", "), b.expr(v.Message.Value))
+	case ast.SimpleVerb:
+		var kids []*doc
+		for _, part := range v.Parts() {
+			if s, ok := part.(string); ok {
+				kids = append(kids, text(s))
+			} else {
+				kids = append(kids, b.expr(part.(ast.Expr)))
+			}
 		}
 		return cat(kids...)
 	case *ast.Tee:

@@ -1,6 +1,8 @@
 package analyze
 
 import (
+	"strings"
+
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/expr"
@@ -88,12 +90,16 @@ func (d *decorrelator) pushOuterValues(n logical.Node) (logical.Node, map[int]lo
 		return nil, nil, "TEE"
 	case *logical.Exec:
 		return nil, nil, "USING EXEC"
+	case *logical.Filter, *logical.Project, *logical.Extend, *logical.Sort, *logical.Unnest, *logical.Assert,
+		*logical.Clock, *logical.Window, *logical.Distinct:
+	default: // another node might mix the rows of different values of D
+		if len(n.Inputs()) == 0 {
+			return nil, nil, "this source"
+		}
+		name, _, _ := strings.Cut(logical.Describe(n), " ")
+		return nil, nil, strings.ToUpper(name)
 	}
-	in := n.Inputs()
-	if len(in) != 1 {
-		return nil, nil, "this source"
-	}
-	below, by, refused := d.pushOuterValues(in[0])
+	below, by, refused := d.pushOuterValues(n.Inputs()[0])
 	if refused != "" {
 		return nil, nil, refused
 	}

@@ -80,8 +80,12 @@ func (a *Analyzer) checkStreamVerb(t *boundTable, v ast.Verb) bool {
 	case *ast.Transform, *ast.Extend, *ast.Set, *ast.Drop, *ast.Rename, *ast.As, *ast.Into, *ast.Insert, *ast.Tee, *ast.Parse, *ast.Assert, *ast.EventTime:
 		return true
 	case *ast.Filter, *ast.SetOp:
-	default:
+	case *ast.Select, *ast.Values, *ast.Aggregate, *ast.Distinct, *ast.Sort, *ast.Limit, *ast.Join, *ast.Unnest,
+		*ast.Pivot, *ast.Unpivot, *ast.Sample, *ast.Exec:
 		a.countRows(t, true) // further on a row may become several, or none
+	default: // it would silently restart in each epoch
+		a.report(errkind.Unsupported, v, "", "this verb cannot run on a stream")
+		return false
 	}
 	switch v := v.(type) {
 	case *ast.Limit:

@@ -246,3 +246,80 @@ func (b *builder) sortStages() {
 	}
 	b.graph.Stages = order
 }
+
+// buildNode makes the operators of a node of the logical plan, and of those below it.
+func (b *builder) buildNode(n logical.Node) *stageOutput {
+	return b.noteExpectedRows(n, b.buildOperator(n))
+}
+
+// noteExpectedRows notes how many rows a node is estimated to give, at its last operator.
+func (b *builder) noteExpectedRows(n logical.Node, s *stageOutput) *stageOutput {
+	if b.cfg.Expect && b.err == nil {
+		s.stage.Ops[s.op].Expected = max(1, b.sizes.Rows(n))
+	}
+	return s
+}
+
+func (b *builder) buildLeaf(spec Spec, cols []logical.Column) *stageOutput {
+	s := &stageOutput{stage: b.newStage(1), cols: cols}
+	return s.addOperator(spec)
+}
+
+// keepColumns leaves exactly the given columns, in their order.
+func (b *builder) keepColumns(s *stageOutput, cols []logical.Column) *stageOutput {
+	at := b.positions(s, cols)
+	if !slices.Equal(at, firstIntegers(len(s.cols))) {
+		s.addOperator(projectPositions(cols, at))
+	}
+	s.cols = cols
+	return s
+}
+
+func firstIntegers(n int) []int {
+	out := make([]int, n)
+	for i := range out {
+		out[i] = i
+	}
+	return out
+}
+
+// addProject adds a projection. A position column stays last.
+func (b *builder) addProject(s *stageOutput, n *logical.Project) *stageOutput {
+	cols, exprs := n.Columns(), []Expr{}
+	for _, it := range n.Items {
+		exprs = append(exprs, b.bindColumns(s, it.Expr))
+	}
+	if last := len(s.cols) - 1; s.placed {
+		cols, exprs = append(cols, s.cols[last]), append(exprs, columnAt(last, s.cols[last]))
+	}
+	s.cols = cols
+	return s.addOperator(&Project{Exprs: exprs, Names: namesOf(cols)})
+}
+
+// columnAt returns the expression that reads c from a position.
+func columnAt(at int, c logical.Column) Expr {
+	return Expr{&expr.Column{ID: at, Name: c.Name, T: c.Type}}
+}
+
+// projectPositions returns the projection that reads each of cols from its position in at.
+func projectPositions(cols []logical.Column, at []int) *Project {
+	p := &Project{Exprs: []Expr{}, Names: namesOf(cols)}
+	for i, c := range cols {
+		p.Exprs = append(p.Exprs, columnAt(at[i], c))
+	}
+	return p
+}
+
+func identityProject(cols []logical.Column) *Project {
+	return projectPositions(cols, firstIntegers(len(cols)))
+}
+
+// addMultiInput adds a stage that starts with an operator over several inputs, each through an edge like e.
+func (b *builder) addMultiInput(spec Spec, tasks int, e Edge, inputs ...*stageOutput) *stageOutput {
+	next, op := b.newStage(tasks), Op{Spec: spec}
+	for _, in := range inputs {
+		op.Inputs = append(op.Inputs, b.addEdge(in, next, e).op)
+	}
+	next.Ops = append(next.Ops, op)
+	return &stageOutput{stage: next, op: len(next.Ops) - 1, cols: inputs[0].cols}
+}

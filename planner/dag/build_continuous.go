@@ -49,14 +49,7 @@ func (b *builder) unionKeptStates(r *logical.Resume, s *stageOutput, tasks int, 
 	for i := range schema {
 		scan.Columns = append(scan.Columns, connect.Column{Index: i})
 	}
-	old := b.buildLeaf(scan, s.cols)
-	next := b.newStage(tasks)
-	op := Op{Spec: &Union{InOrder: tasks == 1}}
-	for _, part := range []*stageOutput{old, s} {
-		op.Inputs = append(op.Inputs, b.addEdge(part, next, e).op)
-	}
-	next.Ops = append(next.Ops, op)
-	return &stageOutput{stage: next, op: len(next.Ops) - 1, cols: s.cols}
+	return b.addMultiInput(&Union{InOrder: tasks == 1}, tasks, e, b.buildLeaf(scan, s.cols), s)
 }
 
 // keptSchema gives columns names of their own: those of a query need not be distinct.

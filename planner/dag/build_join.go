@@ -126,10 +126,7 @@ func (b *builder) computeColumns(s *stageOutput, exprs []expr.Expr) []int {
 	if len(computed) == 0 {
 		return out
 	}
-	p := &Project{Names: namesOf(s.cols)}
-	for i, c := range s.cols {
-		p.Exprs = append(p.Exprs, Expr{&expr.Column{ID: i, Name: c.Name, T: c.Type}})
-	}
+	p := identityProject(s.cols)
 	p.Exprs = append(p.Exprs, computed...)
 	cols := slices.Clone(s.cols)
 	for i, at := range out {

@@ -52,3 +52,10 @@ func isLight(n logical.Node) bool {
 	}
 	return true
 }
+
+func (b *builder) buildNexmark(n *logical.Nexmark) *stageOutput {
+	blocks := (n.Table.Rows() + NexmarkBlock - 1) / NexmarkBlock
+	tasks := int(max(1, min(int64(b.cfg.Parallelism), blocks)))
+	s := &stageOutput{stage: b.newStage(tasks), cols: n.Out, inFile: tasks > 1}
+	return s.addOperator(&Nexmark{Table: n.Table, Chosen: n.Chosen, Names: namesOf(n.Out)})
+}

@@ -29,22 +29,7 @@ func (b *builder) buildInFileOrder(n logical.Node) *stageOutput {
 	case *logical.Extend:
 		return b.buildWithPosition(n.Project())
 	case *logical.Project:
-		s := b.buildWithPosition(n.Input)
-		p := &Project{Exprs: []Expr{}, Names: []string{}}
-		for _, it := range n.Items {
-			p.Exprs = append(p.Exprs, b.bindColumns(s, it.Expr))
-			p.Names = append(p.Names, it.Name)
-		}
-		cols := n.Columns()
-		if s.placed {
-			last := len(s.cols) - 1
-			p.Exprs = append(p.Exprs, Expr{&expr.Column{ID: last, Name: s.cols[last].Name, T: types.INT}})
-			p.Names = append(p.Names, s.cols[last].Name)
-			cols = append(slices.Clone(cols), s.cols[last])
-		}
-		s.addOperator(p)
-		s.cols = cols
-		return s
+		return b.addProject(b.buildWithPosition(n.Input), n)
 	}
 	return b.buildNode(n)
 }
@@ -129,14 +114,11 @@ func (s *stageOutput) hasGroupsInOneTask(cols []logical.Column) bool {
 
 // keepPositions leaves exactly the columns of the stream at these positions.
 func (s *stageOutput) keepPositions(at []int) {
-	p := &Project{Exprs: []Expr{}, Names: []string{}}
 	cols := make([]logical.Column, len(at))
 	for i, from := range at {
-		c := s.cols[from]
-		p.Exprs, p.Names = append(p.Exprs, Expr{&expr.Column{ID: from, Name: c.Name, T: c.Type}}), append(p.Names, c.Name)
-		cols[i] = c
+		cols[i] = s.cols[from]
 	}
-	s.addOperator(p)
+	s.addOperator(projectPositions(cols, at))
 	s.cols = cols
 }
 
@@ -155,17 +137,5 @@ func (b *builder) dropPosition(s *stageOutput) *stageOutput {
 	}
 	s.keepPositions(firstIntegers(len(s.cols) - 1))
 	s.placed = false
-	return s
-}
-
-// aggregateInput is the input of an aggregate, in order if that matters to it.
-func (b *builder) aggregateInput(n *logical.Aggregate) *stageOutput {
-	if !slices.ContainsFunc(n.Aggs, func(a logical.AggItem) bool { return a.Call.Ordered() }) {
-		return b.buildNode(n.Input)
-	}
-	s := b.buildWithPosition(n.Input)
-	if s.placed {
-		s = b.gatherInOneTask(s)
-	}
 	return s
 }

@@ -3,7 +3,6 @@ package dag
 import (
 	"fmt"
 
-	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/prefix"
@@ -77,6 +76,8 @@ type edgeEnd struct {
 type graphChecker struct {
 	joined   prefix.Buffer[types.Type]
 	g        *Graph
+	stage    *Stage         // of the operator being checked
+	inputs   [][]types.Type // the column types of each of its inputs
 	visit    func(stage int, columns []types.Type)
 	edges    map[int]edgeEnd
 	arriving map[int][]types.Type
@@ -193,138 +194,7 @@ func checkSortKeys(keys []SortKey, available []types.Type) error {
 	return nil
 }
 
-// inputCount is how many inputs an operator takes; -1 is one or more.
-func inputCount(s Spec) int {
-	switch s.(type) {
-	case *Scan, *Range, *Nexmark, *Listing, *Values, *Receive:
-		return 0
-	case *Union:
-		return -1
-	case *SetOp, *Join:
-		return 2
-	}
-	return 1
-}
-
-// allowsMixedInputs is an operator whose inputs need not have the same columns.
-func allowsMixedInputs(s Spec) bool { _, ok := s.(*Join); return ok }
-
-func (c *graphChecker) checkOperator(st *Stage, s Spec, in [][]types.Type) ([]types.Type, error) {
-	if s == nil {
-		return nil, fmt.Errorf("it is missing")
-	}
-	if n := inputCount(s); n >= 0 && len(in) != n || n < 0 && len(in) == 0 {
-		return nil, fmt.Errorf("%s with %d inputs", Name(s), len(in))
-	}
-	for i := 1; i < len(in) && !allowsMixedInputs(s); i++ {
-		if err := checkSameTypes(in[0], in[i]); err != nil {
-			return nil, fmt.Errorf("input %d: %w", i, err)
-		}
-	}
-	switch s := s.(type) {
-	case *Scan:
-		return c.checkScan(s)
-	case *Range:
-		if s.Step == 0 || s.Columns < 0 || s.Columns > 1 || st.Tasks != 1 {
-			return nil, fmt.Errorf("range by %d with %d columns in %d tasks", s.Step, s.Columns, st.Tasks)
-		}
-		return []types.Type{types.INT}[:s.Columns], nil
-	case *Nexmark:
-		return s.checkedTypes()
-	case *Listing:
-		if st.Tasks != 1 {
-			return nil, fmt.Errorf("listing in %d tasks", st.Tasks)
-		}
-		return s.checkedTypes()
-	case *Values:
-		if s.Rows < 0 || st.Tasks != 1 || s.Rows > 0 && len(s.Types) > 0 {
-			return nil, fmt.Errorf("values of %d rows", s.Rows)
-		}
-		return s.Types, nil
-	case *Receive:
-		return c.checkReceive(st, s)
-	case *Filter:
-		return in[0], c.checkCondition(&s.Cond, in[0])
-	case *Assert:
-		if len(s.Names) != len(s.Columns) {
-			return nil, fmt.Errorf("%d names for %d columns", len(s.Names), len(s.Columns))
-		}
-		if err := checkPositions(s.Columns, len(in[0])); err != nil {
-			return nil, err
-		}
-		return in[0], c.checkCondition(&s.Cond, in[0])
-	case *Project:
-		if len(s.Names) != len(s.Exprs) {
-			return nil, fmt.Errorf("%d names for %d columns", len(s.Names), len(s.Exprs))
-		}
-		return c.checkExprs(s.Exprs, in[0])
-	case *Aggregate:
-		return c.checkAggregate(s, in[0])
-	case *Distinct:
-		if s.Most < 0 || s.Skip < 0 {
-			return nil, fmt.Errorf("%d rows of each key after %d", s.Most, s.Skip)
-		}
-		return in[0], checkPositions(s.Keys, len(in[0]))
-	case *Position:
-		return append(append([]types.Type(nil), in[0]...), types.INT), nil
-	case *Sort:
-		if len(s.Keys) == 0 {
-			return nil, fmt.Errorf("a sort without keys")
-		}
-		return in[0], checkSortKeys(s.Keys, in[0])
-	case *TopK:
-		if s.Count < 0 || len(s.Keys) == 0 {
-			return nil, fmt.Errorf("top %d by %d keys", s.Count, len(s.Keys))
-		}
-		return in[0], checkSortKeys(s.Keys, in[0])
-	case *Limit:
-		if s.Offset < 0 {
-			return nil, fmt.Errorf("offset %d", s.Offset)
-		}
-		return in[0], nil
-	case *Union, *SetOp:
-		return in[0], nil
-	case *Join:
-		return c.checkJoin(s, in[0], in[1])
-	case *Window:
-		return s.check(in[0])
-	case *Exec:
-		if s.Path == "" || len(s.Out) == 0 || s.Timeout < 0 {
-			return nil, fmt.Errorf("exec of %q for %d columns", s.Path, len(s.Out))
-		}
-		out := make([]types.Type, len(s.Out))
-		for i, f := range s.Out {
-			out[i] = f.Type
-		}
-		return out, c.checkOutputColumns(s.Columns, s.In, in[0])
-	case *Unnest:
-		if s.List.Expr == nil || s.List.Type().Kind != types.List {
-			return nil, fmt.Errorf("unnest of no list")
-		}
-		if err := checkPositions(s.Columns, len(in[0])); err != nil {
-			return nil, err
-		}
-		out := make([]types.Type, 0, len(s.Columns)+1)
-		for _, at := range s.Columns {
-			out = append(out, in[0][at])
-		}
-		return append(out, *s.List.Type().Elem), checkExpr(s.List.Expr, in[0])
-	case *Sink:
-		if err := s.checkSharing(st.Tasks); err != nil {
-			return nil, err
-		}
-		return nil, c.checkOutputColumns(s.Columns, s.Schema, in[0])
-	case *Result:
-		c.results++
-		if st.Tasks != 1 {
-			return nil, fmt.Errorf("a result in %d tasks", st.Tasks)
-		}
-		return nil, c.checkOutputColumns(s.Columns, c.g.Schema, in[0])
-	}
-	return nil, fmt.Errorf("unknown operator %T", s)
-}
-
-func (c *graphChecker) checkOutputColumns(cols []int, schema types.Schema, in []types.Type) error {
+func checkOutputColumns(cols []int, schema types.Schema, in []types.Type) error {
 	if err := checkPositions(cols, len(in)); err != nil {
 		return err
 	}
@@ -351,40 +221,7 @@ func checkSameTypes(a, b []types.Type) error {
 	return nil
 }
 
-func (c *graphChecker) checkScan(s *Scan) ([]types.Type, error) {
-	out := make([]types.Type, 0, len(s.Columns))
-	if len(s.Names) != len(s.Columns) {
-		return nil, fmt.Errorf("%d names for %d columns", len(s.Names), len(s.Columns))
-	}
-	pseudo := connect.Pseudos()
-	for _, col := range s.Columns {
-		t, stored := col.TypeIn(s.Stored)
-		switch i, known, _ := pseudo.Index(string(col.Pseudo)); {
-		case col.Index == -1 && known && pseudo[i].Name == string(col.Pseudo) && col.Path == nil && col.Type == nil:
-			out = append(out, pseudo[i].Type)
-		case col.Pseudo == "" && stored:
-			out = append(out, t)
-		default:
-			return nil, fmt.Errorf("scan of column %d %q", col.Index, col.Pseudo)
-		}
-	}
-	if s.Filter != nil {
-		return out, c.checkCondition(s.Filter, out)
-	}
-	return out, nil
-}
-
-func (c *graphChecker) checkReceive(st *Stage, r *Receive) ([]types.Type, error) {
-	e, ok := c.edges[r.Edge]
-	if !ok || e.to != st.ID || e.received {
-		return nil, fmt.Errorf("edge %d does not arrive here", r.Edge)
-	}
-	e.received = true
-	c.edges[r.Edge] = e
-	return r.Types, checkSameTypes(c.arriving[r.Edge], r.Types)
-}
-
-func (c *graphChecker) checkCondition(e *Expr, in []types.Type) error {
+func checkCondition(e *Expr, in []types.Type) error {
 	if e.Expr == nil {
 		return fmt.Errorf("a condition is missing")
 	}
@@ -394,7 +231,7 @@ func (c *graphChecker) checkCondition(e *Expr, in []types.Type) error {
 	return checkExpr(e.Expr, in)
 }
 
-func (c *graphChecker) checkExprs(list []Expr, in []types.Type) ([]types.Type, error) {
+func checkExprs(list []Expr, in []types.Type) ([]types.Type, error) {
 	out := make([]types.Type, len(list))
 	for i, e := range list {
 		if e.Expr == nil {
@@ -426,48 +263,20 @@ func checkExpr(e expr.Expr, in []types.Type) (err error) {
 	return err
 }
 
-func (c *graphChecker) checkAggregate(s *Aggregate, in []types.Type) ([]types.Type, error) {
-	if len(s.Names) != len(s.Keys)+len(s.Aggs) {
-		return nil, fmt.Errorf("%d names for %d columns", len(s.Names), len(s.Keys)+len(s.Aggs))
+func (c *graphChecker) checkOperator(st *Stage, s Spec, in [][]types.Type) ([]types.Type, error) {
+	if s == nil {
+		return nil, fmt.Errorf("it is missing")
 	}
-	out, err := c.checkExprs(s.Keys, in)
-	if err != nil {
-		return nil, err
+	t := typeOf(s)
+	if t == nil {
+		return nil, fmt.Errorf("unknown operator %T", s)
 	}
-	at := len(s.Keys)
-	for _, a := range s.Aggs {
-		if a.AggCall == nil {
-			return nil, fmt.Errorf("an aggregate is missing")
-		}
-		states := a.StateTypes()
-		if s.Mode.ReadsStates() {
-			if at+len(states) > len(in) {
-				return nil, fmt.Errorf("the states of %s are missing", a.Fn)
-			}
-			if err := checkSameTypes(states, in[at:at+len(states)]); err != nil {
-				return nil, err
-			}
-			at += len(states)
-		}
-		if s.Mode.GivesStates() {
-			out = append(out, states...)
-		} else {
-			out = append(out, a.T)
-		}
-		if s.Mode.ReadsStates() {
-			continue
-		}
-		for _, e := range a.Exprs() {
-			if err := checkExpr(e, in); err != nil {
-				return nil, err
-			}
-		}
+	if len(in) != t.inputs && (t.inputs != oneOrMore || len(in) == 0) {
+		return nil, fmt.Errorf("%s with %d inputs", t.name, len(in))
 	}
-	if s.Mode.ReadsStates() && at != len(in) {
-		return nil, fmt.Errorf("%d columns beside the states", len(in)-at)
+	c.stage, c.inputs = st, in
+	if len(in) == 0 {
+		return s.check(c, nil)
 	}
-	if s.Mode != Whole && !s.Mode.ReadsStates() && !s.Mode.GivesStates() {
-		return nil, fmt.Errorf("unknown mode %q", s.Mode)
-	}
-	return out, nil
+	return s.check(c, in[0])
 }

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"reflect"
+	"slices"
 
 	"github.com/rainsql/rainsql/expr"
 )
@@ -14,82 +16,29 @@ const Version = 1
 // MaxWireBytes bounds what Decode reads.
 const MaxWireBytes = 64 << 20
 
-// specs makes an empty spec by its name on the wire.
-var specs = map[string]func() Spec{
-	"scan":      func() Spec { return &Scan{} },
-	"range":     func() Spec { return &Range{} },
-	"nexmark":   func() Spec { return &Nexmark{} },
-	"listing":   func() Spec { return &Listing{} },
-	"values":    func() Spec { return &Values{} },
-	"receive":   func() Spec { return &Receive{} },
-	"filter":    func() Spec { return &Filter{} },
-	"project":   func() Spec { return &Project{} },
-	"aggregate": func() Spec { return &Aggregate{} },
-	"distinct":  func() Spec { return &Distinct{} },
-	"position":  func() Spec { return &Position{} },
-	"sort":      func() Spec { return &Sort{} },
-	"topk":      func() Spec { return &TopK{} },
-	"limit":     func() Spec { return &Limit{} },
-	"union":     func() Spec { return &Union{} },
-	"setop":     func() Spec { return &SetOp{} },
-	"join":      func() Spec { return &Join{} },
-	"unnest":    func() Spec { return &Unnest{} },
-	"assert":    func() Spec { return &Assert{} },
-	"exec":      func() Spec { return &Exec{} },
-	"window":    func() Spec { return &Window{} },
-	"sink":      func() Spec { return &Sink{} },
-	"result":    func() Spec { return &Result{} },
+// operatorType is an entry of operatorTypes.
+type operatorType struct {
+	name   string // on the wire; it must never change
+	inputs int
+	spec   Spec // a nil pointer of the type
+}
+
+const oneOrMore = -1 // inputs
+
+// typeOf returns the entry for s, or nil.
+func typeOf(s Spec) *operatorType {
+	for i := range operatorTypes {
+		if reflect.TypeOf(operatorTypes[i].spec) == reflect.TypeOf(s) {
+			return &operatorTypes[i]
+		}
+	}
+	return nil
 }
 
 // Name returns the name of a spec on the wire and in EXPLAIN.
 func Name(s Spec) string {
-	switch s.(type) {
-	case *Scan:
-		return "scan"
-	case *Range:
-		return "range"
-	case *Nexmark:
-		return "nexmark"
-	case *Listing:
-		return "listing"
-	case *Values:
-		return "values"
-	case *Receive:
-		return "receive"
-	case *Filter:
-		return "filter"
-	case *Project:
-		return "project"
-	case *Aggregate:
-		return "aggregate"
-	case *Distinct:
-		return "distinct"
-	case *Position:
-		return "position"
-	case *Sort:
-		return "sort"
-	case *TopK:
-		return "topk"
-	case *Limit:
-		return "limit"
-	case *Union:
-		return "union"
-	case *SetOp:
-		return "setop"
-	case *Join:
-		return "join"
-	case *Assert:
-		return "assert"
-	case *Unnest:
-		return "unnest"
-	case *Exec:
-		return "exec"
-	case *Window:
-		return "window"
-	case *Sink:
-		return "sink"
-	case *Result:
-		return "result"
+	if t := typeOf(s); t != nil {
+		return t.name
 	}
 	return fmt.Sprintf("%T", s)
 }
@@ -159,11 +108,11 @@ func (o *Op) UnmarshalJSON(b []byte) error {
 	if err := decodeStrictly(b, &w); err != nil {
 		return err
 	}
-	make, ok := specs[w.Op]
-	if !ok {
+	i := slices.IndexFunc(operatorTypes, func(t operatorType) bool { return t.name == w.Op })
+	if i < 0 {
 		return fmt.Errorf("unknown operator %q", w.Op)
 	}
-	o.Spec, o.Inputs = make(), w.Inputs
+	o.Spec, o.Inputs = reflect.New(reflect.TypeOf(operatorTypes[i].spec).Elem()).Interface().(Spec), w.Inputs
 	if len(w.Spec) == 0 {
 		return fmt.Errorf("operator %q without its spec", w.Op)
 	}

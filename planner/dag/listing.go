@@ -2,12 +2,23 @@ package dag
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// checkedTypes checks s and returns the types of its columns.
-func (s *Listing) checkedTypes() ([]types.Type, error) {
+// Listing yields the columns at Chosen of rows that travel with the graph, as texts; nil is NULL.
+type Listing struct {
+	Name   string       `json:"name"`
+	Schema types.Schema `json:"schema"`
+	Cells  [][]*string  `json:"cells"`
+	Chosen []int        `json:"chosen"`
+}
+
+func (s *Listing) check(c *graphChecker, _ []types.Type) ([]types.Type, error) {
+	if c.stage.Tasks != 1 {
+		return nil, fmt.Errorf("listing in %d tasks", c.stage.Tasks)
+	}
 	if err := checkPositions(s.Chosen, len(s.Schema)); err != nil {
 		return nil, err
 	}
@@ -34,8 +45,11 @@ func (s *Listing) checkedTypes() ([]types.Type, error) {
 	return out, nil
 }
 
-// names are those of its columns, once it has been checked.
-func (s *Listing) names() []string {
+func (s *Listing) describe(in inputNames) string {
+	return fmt.Sprintf("%s, %d rows [%s]", s.Name, len(s.Cells), strings.Join(s.columnNames(in), ", "))
+}
+
+func (s *Listing) columnNames(inputNames) []string {
 	out := make([]string, len(s.Chosen))
 	for i, c := range s.Chosen {
 		if c >= 0 && c < len(s.Schema) {

@@ -2,12 +2,23 @@ package dag
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/gen/nexmark"
 )
 
-// checkedTypes checks s and returns the types of its columns.
-func (s *Nexmark) checkedTypes() ([]types.Type, error) {
+// Nexmark yields the columns at Chosen of generated events. Its tasks take blocks of rows in turn.
+type Nexmark struct {
+	Table  nexmark.Table `json:"table"`
+	Chosen []int         `json:"chosen"`
+	Names  []string      `json:"names"`
+}
+
+// NexmarkBlock is how many rows a block has, which is a split of their order.
+const NexmarkBlock = 64 << 10
+
+func (s *Nexmark) check(_ *graphChecker, _ []types.Type) ([]types.Type, error) {
 	if err := s.Table.Check(); err != nil {
 		return nil, err
 	}
@@ -24,3 +35,9 @@ func (s *Nexmark) checkedTypes() ([]types.Type, error) {
 	}
 	return out, nil
 }
+
+func (s *Nexmark) describe(inputNames) string {
+	return fmt.Sprintf("nexmark %s [%s]", s.Table, strings.Join(s.Names, ", "))
+}
+
+func (s *Nexmark) columnNames(inputNames) []string { return s.Names }

@@ -58,7 +58,57 @@ const (
 	UnboundedFollowing BoundKind = "unbounded following"
 )
 
-func (*Window) spec() {}
+func (s *Window) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
+	if err := checkPositions(s.Partition, len(in)); err != nil {
+		return nil, err
+	}
+	if err := checkSortKeys(s.Order, in); err != nil {
+		return nil, err
+	}
+	if s.Position != nil && (checkPositions([]int{*s.Position}, len(in)) != nil || in[*s.Position].Kind != types.Int64) {
+		return nil, fmt.Errorf("position %d is no column of INT", *s.Position)
+	}
+	out := slices.Clone(in)
+	for _, it := range s.Items {
+		if err := it.check(in, s.Order); err != nil {
+			return nil, fmt.Errorf("%s: %w", it.Name, err)
+		}
+		out = append(out, it.Type)
+	}
+	return out, nil
+}
+
+func (s *Window) describe(in inputNames) string {
+	items := make([]string, len(s.Items))
+	for i, it := range s.Items {
+		items[i] = it.text()
+		if items[i] != it.Name {
+			items[i] += " AS " + it.Name
+		}
+		if f := it.Frame; f.Unit != "" && !(f.Unit == "range" && f.Start.Kind == UnboundedPreceding && f.End.Kind == CurrentRow) {
+			items[i] += " over " + f.text()
+		}
+	}
+	text := "window " + strings.Join(items, ", ")
+	if len(s.Partition) > 0 {
+		text += " partition by " + positions(s.Partition, in.first)
+	}
+	if len(s.Order) > 0 {
+		text += " order by " + sortText(s.Order, in.first)
+	}
+	if s.Position != nil {
+		text += fmt.Sprintf(" position #%d", *s.Position)
+	}
+	return text
+}
+
+func (s *Window) columnNames(in inputNames) []string {
+	names := slices.Clip(in.first)
+	for _, it := range s.Items {
+		names = append(names, it.Name)
+	}
+	return names
+}
 
 // windowFunctions are the functions that are no aggregates: how many arguments
 // they take, and whether they look at the frame.
@@ -69,27 +119,6 @@ var windowFunctions = map[string]struct {
 	"row_number": {}, "rank": {}, "dense_rank": {}, "percent_rank": {}, "cume_dist": {}, "ntile": {least: 1, most: 1},
 	"lag": {least: 1, most: 3}, "lead": {least: 1, most: 3},
 	"first_value": {1, 1, true}, "last_value": {1, 1, true}, "nth_value": {2, 2, true},
-}
-
-// check reports whether the operator can run over columns of these types.
-func (w *Window) check(in []types.Type) ([]types.Type, error) {
-	if err := checkPositions(w.Partition, len(in)); err != nil {
-		return nil, err
-	}
-	if err := checkSortKeys(w.Order, in); err != nil {
-		return nil, err
-	}
-	if w.Position != nil && (checkPositions([]int{*w.Position}, len(in)) != nil || in[*w.Position].Kind != types.Int64) {
-		return nil, fmt.Errorf("position %d is no column of INT", *w.Position)
-	}
-	out := slices.Clone(in)
-	for _, it := range w.Items {
-		if err := it.check(in, w.Order); err != nil {
-			return nil, fmt.Errorf("%s: %w", it.Name, err)
-		}
-		out = append(out, it.Type)
-	}
-	return out, nil
 }
 
 func (it WindowItem) check(in []types.Type, order []SortKey) error {
@@ -183,31 +212,6 @@ func (f Frame) check(in []types.Type, order []SortKey) error {
 		}
 	}
 	return nil
-}
-
-// describeWindow is the operator on one line.
-func describeWindow(w *Window, names []string) string {
-	items := make([]string, len(w.Items))
-	for i, it := range w.Items {
-		items[i] = it.text()
-		if items[i] != it.Name {
-			items[i] += " AS " + it.Name
-		}
-		if f := it.Frame; f.Unit != "" && !(f.Unit == "range" && f.Start.Kind == UnboundedPreceding && f.End.Kind == CurrentRow) {
-			items[i] += " over " + f.text()
-		}
-	}
-	s := "window " + strings.Join(items, ", ")
-	if len(w.Partition) > 0 {
-		s += " partition by " + positions(w.Partition, names)
-	}
-	if len(w.Order) > 0 {
-		s += " order by " + sortText(w.Order, names)
-	}
-	if w.Position != nil {
-		s += fmt.Sprintf(" position #%d", *w.Position)
-	}
-	return s
 }
 
 func (it WindowItem) text() string {

@@ -1,44 +1,36 @@
 package logical
 
-import (
-	"slices"
+import "fmt"
 
-	"github.com/rainsql/rainsql/expr"
-)
-
-// SameValues reports whether two aggregates are over the same values, each of them once, or both over all rows.
-func SameValues(a, b *expr.AggCall) bool {
-	if !a.Distinct || !b.Distinct {
-		return a.Distinct == b.Distinct
-	}
-	return slices.EqualFunc(a.Args, b.Args, expr.Equal) && expr.Equal(a.Filter, b.Filter)
+// Distinct keeps one row of those that agree in On: the first in order where
+// Ordered. With Most, which needs that, it is so many, after the first Skip.
+type Distinct struct {
+	Input      Node
+	On         []Column
+	Ordered    bool
+	Most, Skip int64
 }
 
-// DistinctBranches has one aggregate of each set that is over the same values.
-func (n *Aggregate) DistinctBranches() []*expr.AggCall { return n.FirstDistinctBranches(len(n.Aggs)) }
-
-// FirstDistinctBranches returns at most limit of the DistinctBranches; finding all is quadratic.
-func (n *Aggregate) FirstDistinctBranches(limit int) []*expr.AggCall {
-	var out []*expr.AggCall
-	for _, a := range n.Aggs {
-		if len(out) == limit {
-			break
-		}
-		if !slices.ContainsFunc(out, func(b *expr.AggCall) bool { return SameValues(a.Call, b) }) {
-			out = append(out, a.Call)
-		}
+// Columns implements Node.
+func (n *Distinct) Columns() []Column {
+	if n.Ordered {
+		return n.Input.Columns()
 	}
-	return out
+	return n.On
 }
 
-// WithoutDistinct is the aggregate over values that each come once.
-func (n *Aggregate) WithoutDistinct() *Aggregate {
-	out := *n
-	out.Aggs = slices.Clone(n.Aggs)
-	for i, a := range n.Aggs {
-		call := *a.Call
-		call.Distinct = false
-		out.Aggs[i].Call = &call
+// Inputs implements Node.
+func (n *Distinct) Inputs() []Node { return []Node{n.Input} }
+
+// With implements Node.
+func (n *Distinct) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
+
+func (n *Distinct) describe() string {
+	if n.Most > 0 {
+		return fmt.Sprintf("limit %d%s of each %s", n.Most, offsetText(n.Skip), columnNames(n.On))
 	}
-	return &out
+	if n.Ordered {
+		return "distinct: the first of each " + columnNames(n.On)
+	}
+	return "distinct " + columnNames(n.On)
 }

@@ -119,11 +119,6 @@ type Resume struct {
 	Until int64
 }
 
-// HasMergeableStates reports whether the aggregate can be computed in steps: the first makes states, and later ones put states together.
-func (n *Aggregate) HasMergeableStates() bool {
-	return !slices.ContainsFunc(n.Aggs, func(a AggItem) bool { return !a.Call.HasMergeableStates() || a.Call.Ordered() })
-}
-
 func (r *Resume) describe() string {
 	switch {
 	case r == nil:
@@ -132,4 +127,24 @@ func (r *Resume) describe() string {
 		return ", kept up to date"
 	}
 	return ", each window once it has closed"
+}
+
+// Reads implements PassThrough.
+func (n *Clock) Reads() []Column {
+	cols := slices.Clone(n.Cols)
+	for _, c := range []*Column{n.Time, n.File} {
+		if c != nil {
+			cols = append(cols, *c)
+		}
+	}
+	return cols
+}
+
+func (n *Clock) mapExprs(f func(expr.Expr) expr.Expr) Node {
+	if n.Late == nil {
+		return n
+	}
+	c := *n
+	c.Late = f(n.Late)
+	return &c
 }

@@ -1,6 +1,11 @@
 package logical
 
-import "github.com/rainsql/rainsql/connect"
+import (
+	"fmt"
+	"strings"
+
+	"github.com/rainsql/rainsql/connect"
+)
 
 // Exec sends the columns Cols of its input through an external program, and
 // yields its output. The program decides how many rows it makes of how many.
@@ -19,3 +24,7 @@ func (n *Exec) Inputs() []Node { return []Node{n.Input} }
 
 // With implements Node.
 func (n *Exec) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
+
+func (n *Exec) describe() string {
+	return fmt.Sprintf("exec '%s' %q (%s) [%s] -> [%s]", n.Program.Path, n.Program.Args, n.Program.Options.Format, strings.Join(n.Program.In.Names(), ", "), columnNames(n.Out))
+}

@@ -1,5 +1,7 @@
 package logical
 
+import "github.com/rainsql/rainsql/expr"
+
 // Extend yields the columns of its input and then Items, which are all computed. Unlike a Project it
 // does not list the input's columns, so a chain of steps that each add a column takes linear space.
 // Column pruning replaces it with a Project of the columns that are read.
@@ -52,3 +54,9 @@ func appendColumnsOf(out []Column, n Node) []Column {
 	}
 	return append(out, n.Columns()...)
 }
+
+func (n *Extend) mapExprs(f func(expr.Expr) expr.Expr) Node {
+	return &Extend{Input: n.Input, Items: mapItems(n.Items, f)}
+}
+
+func (n *Extend) describe() string { return "extend " + itemList(n.Items) }

@@ -149,70 +149,32 @@ func (n *Join) Inputs() []Node { return []Node{n.Left, n.Right} }
 // With implements Node.
 func (n *Join) With(in []Node) Node { c := *n; c.Left, c.Right = in[0], in[1]; return &c }
 
-// Unnest yields a row for each element of List, a LIST, of each row: its
-// columns, then the element. A row whose list is empty or NULL yields none.
-type Unnest struct {
-	Input   Node
-	List    expr.Expr
-	Element Column
-	Out     []Column // of the input's, those that it yields; nil: all
-}
-
-// Columns implements Node.
-func (n *Unnest) Columns() []Column { return append(n.KeptColumns(), n.Element) }
-
-// KeptColumns are the columns of the input that it yields.
-func (n *Unnest) KeptColumns() []Column {
-	if n.Out != nil {
-		return slices.Clone(n.Out)
-	}
-	return slices.Clone(n.Input.Columns())
-}
-
-// Inputs implements Node.
-func (n *Unnest) Inputs() []Node { return []Node{n.Input} }
-
-// With implements Node.
-func (n *Unnest) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
-
-// Shared is a table that a plan computes once and reads in several places: a
-// LET, or a table that a correlated subquery looks back at.
-type Shared struct {
-	ID    int
-	Name  string
-	Input Node
-}
-
-// SharedColumn is a column of a SharedScan, and the ID of the shared table's column.
-type SharedColumn struct {
-	Column
-	From int
-}
-
-// SharedScan reads a Shared, under column identities of its own. One that asks
-// reads the table around a subquery to know for which values the subquery is
-// computed: it needs only those of rows that some other place reads.
-type SharedScan struct {
-	ID   int // of the Shared
-	Name string
-	Out  []SharedColumn
-	Asks bool
-}
-
-// Columns implements Node.
-func (n *SharedScan) Columns() []Column {
-	out := make([]Column, len(n.Out))
-	for i, c := range n.Out {
-		out[i] = c.Column
-	}
-	return out
-}
-
-// Inputs implements Node.
-func (n *SharedScan) Inputs() []Node { return nil }
-
-// With implements Node.
-func (n *SharedScan) With([]Node) Node { return n }
-
 // NewMark returns the column of a mark.
 func NewMark(id int) *Column { return &Column{ID: id, Name: "mark", Type: types.BOOL} }
+
+func (n *Join) mapExprs(f func(expr.Expr) expr.Expr) Node {
+	c := *n
+	c.Keys = make([]JoinKey, len(n.Keys))
+	for i, k := range n.Keys {
+		c.Keys[i] = JoinKey{Left: f(k.Left), Right: f(k.Right), NullSafe: k.NullSafe}
+	}
+	if n.Residual != nil {
+		c.Residual = f(n.Residual)
+	}
+	return &c
+}
+
+func (n *Join) describe() string {
+	s := string(n.Kind) + " join"
+	for i, k := range n.Keys {
+		op := " = "
+		if k.NullSafe {
+			op = " IS NOT DISTINCT FROM "
+		}
+		s += map[bool]string{true: " on ", false: ", "}[i == 0] + expr.String(k.Left) + op + expr.String(k.Right)
+	}
+	if n.Residual != nil {
+		s += " where " + expr.String(n.Residual)
+	}
+	return s
+}

@@ -40,10 +40,8 @@ func NodeBytes(n Node) int64 {
 		columns = len(n.Items)
 	case *Distinct:
 		columns = len(n.On)
-	case *Assert:
-		columns = len(n.Cols)
-	case *Tee:
-		columns = len(n.Cols)
+	case PassThrough:
+		columns = len(n.Reads())
 	}
 	return nodeBytes + int64(columns)*ColumnBytes
 }
@@ -68,7 +66,7 @@ func Width(n Node, ofInput func(Node) int) int {
 		return ofInput(n.Input) + len(n.Items)
 	case *Unnest:
 		return ofInput(n.Input) + 1
-	case *Filter, *Sort, *TopK, *Limit, *Tee, *Assert, *Clock:
+	case PassThrough:
 		return ofInput(n.Inputs()[0])
 	case *Distinct:
 		if n.Ordered {

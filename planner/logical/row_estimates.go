@@ -71,8 +71,6 @@ func (s *Sizes) estimateRows(n Node) float64 {
 		return float64(n.Rows)
 	case *Empty:
 		return 0
-	case *Assert:
-		return s.Rows(n.Input)
 	case *Filter:
 		return s.Rows(n.Input) * s.Selectivity(n.Cond)
 	case *Aggregate:

@@ -105,24 +105,6 @@ func (n *Window) mapExprs(f func(expr.Expr) expr.Expr) Node {
 	return &c
 }
 
-func windowLine(n *Window) string {
-	items := make([]string, len(n.Items))
-	for i, it := range n.Items {
-		items[i] = withAlias(it.Text(), it.Name)
-		if f := it.Frame; f.Unit != "" && !(f.Unit == "range" && f.Start.Kind == UnboundedPreceding && f.End.Kind == CurrentRow) {
-			items[i] += " over " + f.String()
-		}
-	}
-	s := "window " + strings.Join(items, ", ")
-	if len(n.Partition) > 0 {
-		s += " partition by " + columnNames(n.Partition)
-	}
-	if len(n.Order) > 0 {
-		s += " order by " + keyList(n.Order)
-	}
-	return s
-}
-
 // Text is the function without its window.
 func (it WindowItem) Text() string {
 	if it.Agg != nil {
@@ -152,4 +134,22 @@ func (b Bound) String() string {
 		return b.Limit.Name
 	}
 	return fmt.Sprintf("%d %s", b.Offset, b.Kind)
+}
+
+func (n *Window) describe() string {
+	items := make([]string, len(n.Items))
+	for i, it := range n.Items {
+		items[i] = withAlias(it.Text(), it.Name)
+		if f := it.Frame; f.Unit != "" && !(f.Unit == "range" && f.Start.Kind == UnboundedPreceding && f.End.Kind == CurrentRow) {
+			items[i] += " over " + f.String()
+		}
+	}
+	s := "window " + strings.Join(items, ", ")
+	if len(n.Partition) > 0 {
+		s += " partition by " + columnNames(n.Partition)
+	}
+	if len(n.Order) > 0 {
+		s += " order by " + keyList(n.Order)
+	}
+	return s
 }

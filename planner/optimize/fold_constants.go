@@ -54,20 +54,21 @@ type constantFolder struct {
 	added  int64 // bytes by which constants have grown
 }
 
-// writtenTables knows which tables are written somewhere as they are read: such are
-// read whatever becomes of their rows.
+// writtenTables finds subplans that may have side effects. They run even if their rows are unused.
 type writtenTables struct{ shared map[int]bool }
 
 func (w writtenTables) hasWriter(n logical.Node) bool {
 	found := false
 	logical.Walk(n, func(n logical.Node) {
 		switch n := n.(type) {
-		case *logical.Tee, *logical.Assert, *logical.Clock:
-			found = true
+		case *logical.Filter, *logical.Project, *logical.Extend, *logical.Distinct, *logical.Sort, *logical.TopK,
+			*logical.Limit, *logical.SetOp, *logical.Join, *logical.Window, *logical.Unnest, *logical.Exec:
 		case *logical.Aggregate:
 			found = found || n.Resume != nil
 		case *logical.SharedScan:
 			found = found || w.shared[n.ID]
+		default: // such as TEE and ASSERT; a source has no effects
+			found = found || len(n.Inputs()) > 0
 		}
 	})
 	return found

@@ -214,24 +214,11 @@ func (u columnUses) addNode(n logical.Node) {
 		for _, c := range n.Out {
 			u.of(c.From).merge(u.of(c.ID))
 		}
-	case *logical.Scan, *logical.Filter, *logical.Limit, *logical.Aggregate, *logical.Join:
-	case *logical.Sort:
-		u.addKeys(n.Keys)
-	case *logical.TopK:
-		u.addKeys(n.Keys)
+	case *logical.Scan, *logical.Aggregate, *logical.Join:
+	case logical.PassThrough:
+		u.addWhole(n.Reads())
 	case *logical.Distinct:
 		u.addWhole(n.On)
-	case *logical.Tee:
-		u.addWhole(n.Cols)
-	case *logical.Assert:
-		u.addWhole(n.Cols)
-	case *logical.Clock:
-		u.addWhole(n.Cols)
-		for _, c := range []*logical.Column{n.Time, n.File} {
-			if c != nil {
-				u.addWhole([]logical.Column{*c})
-			}
-		}
 	case *logical.Window:
 		u.addWhole(n.Partition)
 		u.addKeys(n.Order)

@@ -1,6 +1,9 @@
 // Package optimize rewrites logical plans into equivalent ones that cost less.
 // It is an ordered list of small named rules, one a file; each keeps the rule
 // of the language that an optimiser may remove an error but never add one.
+//
+// A rule rewrites only the node types that it names. Any other node is a barrier: nothing moves
+// across it, it keeps all its input columns, and it is never removed.
 package optimize
 
 import (

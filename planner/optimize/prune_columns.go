@@ -119,8 +119,6 @@ func (p *columnPruner) prune(n logical.Node, needed columnSet) logical.Node {
 		return &out
 	case *logical.Empty:
 		return &logical.Empty{Out: needed.filter(n.Out)}
-	case *logical.Filter:
-		return withInput(n, p.prune(n.Input, needed.with(func(s columnSet) { s.addColumnsOf(n.Cond) })))
 	case *logical.Project:
 		return p.pruneProject(n, needed)
 	case *logical.Extend:
@@ -134,29 +132,6 @@ func (p *columnPruner) prune(n logical.Node, needed columnSet) logical.Node {
 		}
 		below.addColumns(n.On)
 		return withInput(n, p.prune(n.Input, below))
-	case *logical.Sort:
-		return withInput(n, p.prune(n.Input, needed.with(func(s columnSet) { s.addKeys(n.Keys) })))
-	case *logical.TopK:
-		return withInput(n, p.prune(n.Input, needed.with(func(s columnSet) { s.addKeys(n.Keys) })))
-	case *logical.Limit:
-		return withInput(n, p.prune(n.Input, needed))
-	case *logical.Tee:
-		return withInput(n, p.prune(n.Input, needed.with(func(s columnSet) { s.addColumns(n.Cols) })))
-	case *logical.Assert:
-		return withInput(n, p.prune(n.Input, needed.with(func(s columnSet) {
-			s.addColumnsOf(n.Cond)
-			s.addColumns(n.Cols)
-		})))
-	case *logical.Clock:
-		return withInput(n, p.prune(n.Input, needed.with(func(s columnSet) {
-			s.addColumns(n.Cols)
-			for _, c := range []*logical.Column{n.Time, n.File} {
-				if c != nil {
-					s[c.ID] = true
-				}
-			}
-			s.addColumnsOf(n.Late)
-		})))
 	case *logical.SetOp:
 		return p.pruneSetOp(n, needed)
 	case *logical.Join:
@@ -174,8 +149,23 @@ func (p *columnPruner) prune(n logical.Node, needed columnSet) logical.Node {
 		return withInput(n, p.prune(n.Input, below))
 	case *logical.SharedScan:
 		return p.pruneShared(n, needed)
+	case logical.PassThrough:
+		return withInput(n, p.prune(n.Inputs()[0], needed.with(func(s columnSet) {
+			s.addColumns(n.Reads())
+			for _, e := range logical.Exprs(n) {
+				s.addColumnsOf(e)
+			}
+		})))
 	}
-	return n
+	// Any other node may read all columns of its inputs. They must still be visited, because
+	// shared tables keep only the columns that some reader asks for.
+	var inputs []logical.Node
+	for _, in := range n.Inputs() {
+		all := columnSet{}
+		all.addColumns(in.Columns())
+		inputs = append(inputs, p.prune(in, all))
+	}
+	return n.With(inputs)
 }
 
 func withInput(n, input logical.Node) logical.Node { return n.With([]logical.Node{input}) }

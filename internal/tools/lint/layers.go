@@ -67,7 +67,7 @@ func layers() (*analysis.Analyzer, error) {
 		},
 		"dag": {
 			ListMode: "lax",
-			Files:    []string{"**/planner/dag/**", "!**/planner/dag/build*.go", "!**/planner/dag/nodes.go", "!$test"},
+			Files:    []string{"**/planner/dag/**", "!**/planner/dag/build*.go", "!**/planner/dag/operators.go", "!$test"},
 			Deny: map[string]string{
 				module + "/parser":          "a graph is plain data",
 				module + "/planner/logical": "a graph is plain data; only its builder knows the logical plan",

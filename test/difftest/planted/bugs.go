@@ -15,7 +15,7 @@ var bugs = []bug{
 	{"LIMIT forgets its OFFSET in later batches", "exec/operators/limit.go", "to = from + min(n-from, l.count)", "to = min(n, l.count)", ""},
 	{"top-k gives one row too few", "exec/operators/top_k.go", "order[:min(t.count, len(order))]", "order[:min(max(t.count-1, 0), len(order))]", ""},
 	{"EXCEPT ALL takes all equal rows away", "exec/operators/set_op.go", "\tcase s.all && n > 0:\n\t\ts.counts[g]--", "\tcase s.all && n > 0:", ""},
-	{"DISTINCT with FILTER takes the values of all rows", "planner/dag/build_distinct.go", "if one.Filter != nil {", "if one.Filter != nil && len(n.Keys) == 0 {", ""},
+	{"DISTINCT with FILTER takes the values of all rows", "planner/dag/build_aggregate.go", "if one.Filter != nil {", "if one.Filter != nil && len(n.Keys) == 0 {", ""},
 	{"filters behind DISTINCT ON go below it", "planner/optimize/push_filters.go", "\t\tif !n.Ordered {\n", "\t\tif n.Ordered || !n.Ordered {\n", ""},
 	{"variance of partial aggregates forgets the distance of means", "expr/aggregates/moments.go", "m.m2 += o.m2 + d*d*float64(m.n)*float64(o.n)/float64(n)", "m.m2 += o.m2", ""},
 	{"sample variance divides by n", "expr/aggregates/moments.go", "m.m2 / float64(m.n-1)", "m.m2 / float64(m.n)", ""},

@@ -1,0 +1,122 @@
+package dag
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
+)
+
+// Mode is which half of an aggregation an Aggregate does.
+type Mode string
+
+// The modes. Partial yields keys and states; Final reads them; Combine does both.
+const (
+	Whole   Mode = "whole"
+	Partial Mode = "partial"
+	Final   Mode = "final"
+	Combine Mode = "combine"
+)
+
+// ReadsStates reports whether the input has the states of a first step.
+func (m Mode) ReadsStates() bool { return m == Final || m == Combine }
+
+// GivesStates tells whether a further step follows.
+func (m Mode) GivesStates() bool { return m == Partial || m == Combine }
+
+// Aggregate groups rows. In Final and Combine mode the first len(Keys) input columns are
+// the keys and the rest the states, aggregate by aggregate; Keys are then
+// references to them.
+type Aggregate struct {
+	Mode  Mode     `json:"mode"`
+	Keys  []Expr   `json:"keys"`
+	Aggs  []Agg    `json:"aggs"`
+	Names []string `json:"names"` // of keys, then aggregates
+}
+
+// OnlyCountsRows tells whether how many rows there are is all that the aggregate wants of its input.
+func (a *Aggregate) OnlyCountsRows() bool {
+	for _, agg := range a.Aggs {
+		if agg.Fn != "count" || agg.Distinct || len(agg.Inputs()) > 0 || agg.Filter != nil {
+			return false
+		}
+	}
+	return len(a.Keys) == 0 && !a.Mode.ReadsStates()
+}
+
+func (s *Aggregate) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
+	if len(s.Names) != len(s.Keys)+len(s.Aggs) {
+		return nil, fmt.Errorf("%d names for %d columns", len(s.Names), len(s.Keys)+len(s.Aggs))
+	}
+	out, err := checkExprs(s.Keys, in)
+	if err != nil {
+		return nil, err
+	}
+	at := len(s.Keys)
+	for _, a := range s.Aggs {
+		if a.AggCall == nil {
+			return nil, fmt.Errorf("an aggregate is missing")
+		}
+		states := a.StateTypes()
+		if s.Mode.ReadsStates() {
+			if at+len(states) > len(in) {
+				return nil, fmt.Errorf("the states of %s are missing", a.Fn)
+			}
+			if err := checkSameTypes(states, in[at:at+len(states)]); err != nil {
+				return nil, err
+			}
+			at += len(states)
+		}
+		if s.Mode.GivesStates() {
+			out = append(out, states...)
+		} else {
+			out = append(out, a.T)
+		}
+		if s.Mode.ReadsStates() {
+			continue
+		}
+		for _, e := range a.Exprs() {
+			if err := checkExpr(e, in); err != nil {
+				return nil, err
+			}
+		}
+	}
+	if s.Mode.ReadsStates() && at != len(in) {
+		return nil, fmt.Errorf("%d columns beside the states", len(in)-at)
+	}
+	if s.Mode != Whole && !s.Mode.ReadsStates() && !s.Mode.GivesStates() {
+		return nil, fmt.Errorf("unknown mode %q", s.Mode)
+	}
+	return out, nil
+}
+
+func (s *Aggregate) describe(inputNames) string {
+	var sb strings.Builder
+	fmt.Fprintf(&sb, "aggregate (%s)", s.Mode)
+	for i, a := range s.Aggs {
+		if i > 0 {
+			sb.WriteByte(',')
+		}
+		text, name := expr.AggString(a.AggCall), s.Names[len(s.Keys)+i]
+		sb.WriteString(" " + text)
+		if text != name {
+			sb.WriteString(" AS " + name)
+		}
+	}
+	for i, k := range s.Keys {
+		sb.WriteString(map[bool]string{true: " by ", false: ", "}[i == 0])
+		sb.WriteString(expr.String(k.Expr))
+		if expr.String(k.Expr) != s.Names[i] {
+			sb.WriteString(" AS " + s.Names[i])
+		}
+	}
+	return sb.String()
+}
+
+func (s *Aggregate) columnNames(inputNames) []string {
+	if s.Mode.GivesStates() { // they follow the keys
+		return s.Names[:min(len(s.Keys), len(s.Names))]
+	}
+	return s.Names
+}

@@ -1,0 +1,207 @@
+package dag
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/planner/logical"
+)
+
+func (b *builder) buildAggregate(n *logical.Aggregate) *stageOutput {
+	if n.Resume != nil {
+		return b.buildResumedAggregate(n)
+	}
+	if n.ValuesFirst {
+		return b.aggregateDistinctValues(n)
+	}
+	return b.addAggregate(b.aggregateInput(n), n)
+}
+
+// addAggregate adds an aggregate to its input.
+func (b *builder) addAggregate(s *stageOutput, n *logical.Aggregate) *stageOutput {
+	spec := b.newAggregateSpec(s, n)
+	switch {
+	case s.stage.Tasks == 1:
+	case slices.ContainsFunc(n.Aggs, func(a logical.AggItem) bool { return a.Call.Ordered() }):
+		s = b.gatherInOneTask(s)
+	case n.Partial:
+		return b.aggregateInTwoSteps(s, n, spec)
+	case len(n.Keys) == 0:
+		s = b.gatherInOneTask(s)
+	default:
+		s = b.exchangeByKeys(s, spec)
+	}
+	s.inFile = false
+	s.addOperator(spec)
+	s.cols = n.Columns()
+	return s
+}
+
+// newAggregateSpec is an aggregate in one step.
+func (b *builder) newAggregateSpec(s *stageOutput, n *logical.Aggregate) *Aggregate {
+	spec := &Aggregate{Mode: Whole, Keys: []Expr{}, Aggs: []Agg{}, Names: namesOf(n.Columns())}
+	for _, k := range n.Keys {
+		spec.Keys = append(spec.Keys, b.bindColumns(s, k.Expr))
+	}
+	for _, a := range n.Aggs {
+		spec.Aggs = append(spec.Aggs, Agg{a.Call.Rewrite(func(e expr.Expr) expr.Expr { return b.bindColumns(s, e).Expr })})
+	}
+	return spec
+}
+
+// aggregateInTwoSteps aggregates where the rows are, and merges the groups behind an exchange.
+func (b *builder) aggregateInTwoSteps(s *stageOutput, n *logical.Aggregate, spec *Aggregate) *stageOutput {
+	s = b.aggregatePartially(s, n, spec)
+	if len(n.Keys) == 0 {
+		s = b.addExchange(s, 1, Edge{Kind: Gather})
+	} else {
+		s = b.addExchange(s, b.cfg.Parallelism, Edge{Kind: Hash, Keys: firstIntegers(len(n.Keys))})
+	}
+	s.addOperator(spec.forStates(n, Final))
+	s.cols = n.Columns()
+	return s
+}
+
+// aggregatePartially makes states of rows.
+func (b *builder) aggregatePartially(s *stageOutput, n *logical.Aggregate, spec *Aggregate) *stageOutput {
+	first := *spec
+	first.Mode = Partial
+	s.addOperator(&first)
+	s.inFile = false
+	s.cols = nil
+	for _, k := range n.Keys {
+		s.cols = append(s.cols, k.Column)
+	}
+	for _, a := range n.Aggs {
+		for i, t := range a.Call.StateTypes() {
+			s.cols = append(s.cols, logical.Column{ID: -1, Name: fmt.Sprintf("%s state %d", a.Name, i+1), Type: t})
+		}
+	}
+	return s
+}
+
+// forStates is the aggregate for the output of aggregatePartially.
+func (a *Aggregate) forStates(n *logical.Aggregate, mode Mode) *Aggregate {
+	next := *a
+	next.Mode, next.Keys = mode, []Expr{}
+	for i, k := range n.Keys {
+		next.Keys = append(next.Keys, Expr{&expr.Column{ID: i, Name: k.Name, T: k.Type}})
+	}
+	return &next
+}
+
+// exchangeByKeys brings rows with equal keys to one task; it computes keys that are no columns yet.
+func (b *builder) exchangeByKeys(s *stageOutput, spec *Aggregate) *stageOutput {
+	p := identityProject(s.cols)
+	keys := make([]int, len(spec.Keys))
+	computed := false
+	for i, k := range spec.Keys {
+		if c, ok := k.Expr.(*expr.Column); ok {
+			keys[i] = c.ID
+			continue
+		}
+		keys[i], computed = len(p.Exprs), true
+		name := spec.Names[i]
+		p.Exprs, p.Names = append(p.Exprs, k), append(p.Names, name)
+		s.cols = append(append([]logical.Column(nil), s.cols...), logical.Column{ID: -1, Name: name, Type: k.Type()})
+		spec.Keys[i] = Expr{&expr.Column{ID: keys[i], Name: name, T: k.Type()}}
+	}
+	if computed {
+		s.addOperator(p)
+	}
+	return b.addExchange(s, b.cfg.Parallelism, Edge{Kind: Hash, Keys: keys})
+}
+
+func (b *builder) buildDistinct(n *logical.Distinct) *stageOutput {
+	if n.Ordered {
+		s := b.gatherInOneTask(b.buildWithPosition(n.Input))
+		return s.addOperator(&Distinct{Keys: b.positions(s, n.On), Most: n.Most, Skip: n.Skip})
+	}
+	agg := &logical.Aggregate{Input: n.Input, Partial: true}
+	for _, c := range n.On {
+		agg.Keys = append(agg.Keys, logical.Item{Column: c, Expr: c.Ref()})
+	}
+	return b.buildAggregate(agg)
+}
+
+// aggregateInput is the input of an aggregate, in order if that matters to it.
+func (b *builder) aggregateInput(n *logical.Aggregate) *stageOutput {
+	if !slices.ContainsFunc(n.Aggs, func(a logical.AggItem) bool { return a.Call.Ordered() }) {
+		return b.buildNode(n.Input)
+	}
+	s := b.buildWithPosition(n.Input)
+	if s.placed {
+		s = b.gatherInOneTask(s)
+	}
+	return s
+}
+
+// aggregateDistinctValues computes an aggregate whose DISTINCT ones need not hold the values
+// of a group: rows are grouped by the keys and the value before, so that each comes
+// once. Every such value has a branch of its own, as have the other aggregates.
+// A branch gives states of all aggregates, empty ones of those that are not its own.
+func (b *builder) aggregateDistinctValues(n *logical.Aggregate) *stageOutput {
+	s := b.buildNode(n.Input)
+	last, parallel := b.newAggregateSpec(s, n.WithoutDistinct()), s.stage.Tasks > 1
+	tasks, edge := b.cfg.Parallelism, Edge{Kind: Hash, Keys: firstIntegers(len(n.Keys))}
+	switch {
+	case !parallel:
+		tasks, edge = 1, Edge{Kind: Forward, Spool: true}
+	case len(n.Keys) == 0:
+		tasks, edge = 1, Edge{Kind: Gather}
+	}
+	branches := n.DistinctBranches()
+	if len(branches) == 1 {
+		if s = b.distinctBranch(s, n, branches[0]); parallel {
+			s = b.addExchange(s, tasks, edge)
+		}
+	} else {
+		var parts []*stageOutput
+		for _, of := range branches {
+			parts = append(parts, b.distinctBranch(b.addEdge(s, b.newStage(s.stage.Tasks), Edge{Kind: Forward}), n, of))
+		}
+		s = b.addMultiInput(&Union{InOrder: !parallel}, tasks, edge, parts...) // groups of small files come out in one order
+	}
+	s.addOperator(last.forStates(n, Final))
+	s.cols = n.Columns()
+	return s
+}
+
+// distinctBranch makes the states of those aggregates that are as one of them is: over the same values, or without DISTINCT.
+func (b *builder) distinctBranch(s *stageOutput, n *logical.Aggregate, one *expr.AggCall) *stageOutput {
+	states := *n.WithoutDistinct()
+	if one.Distinct {
+		if one.Filter != nil {
+			s.addOperator(&Filter{Cond: b.bindColumns(s, one.Filter)})
+		}
+		value := logical.Item{Column: logical.Column{ID: -1, Name: expr.String(one.Args[0]), Type: one.Args[0].Type()}, Expr: one.Args[0]}
+		s = b.addAggregate(s, &logical.Aggregate{Keys: append(slices.Clone(n.Keys), value), Partial: true})
+		states.Keys = nil
+		for _, k := range n.Keys {
+			states.Keys = append(states.Keys, logical.Item{Column: k.Column, Expr: k.Ref()})
+		}
+		for i, a := range states.Aggs {
+			states.Aggs[i].Call = a.Call.Rewrite(func(expr.Expr) expr.Expr { return value.Ref() })
+			states.Aggs[i].Call.Filter = nil
+		}
+	}
+	for i, a := range n.Aggs {
+		if !logical.SameValues(a.Call, one) {
+			states.Aggs[i].Call = withoutRows(a.Call)
+		}
+	}
+	return b.aggregatePartially(s, &states, b.newAggregateSpec(s, &states))
+}
+
+// withoutRows is an aggregate that lets no row through.
+func withoutRows(c *expr.AggCall) *expr.AggCall {
+	out := c.Rewrite(func(e expr.Expr) expr.Expr {
+		if _, constant := e.(*expr.Literal); constant {
+			return e
+		}
+		return expr.Null(e.Type())
+	})
+	out.Distinct, out.Filter = false, expr.Constant(false)
+	return out
+}

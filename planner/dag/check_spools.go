@@ -1,0 +1,69 @@
+package dag
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// checkSpools refuses a graph that can come to a stop: where two roads lead
+// from one stage to an operator that leaves one input waiting for the other,
+// the stage must not be held up by the one that waits.
+//
+// Such roads part at a stage with several outputs, and that stage is held up only through an output
+// without a spool. Only these stages are tracked, so the check is linear for most graphs.
+func (g *Graph) checkSpools() error {
+	arriving := map[int]upstream{} // by edge
+	tracked := 0
+	for _, st := range g.Stages {
+		of := make([]upstream, len(st.Ops))
+		for j, op := range st.Ops {
+			if r, ok := op.Spec.(*Receive); ok {
+				of[j] = arriving[r.Edge]
+			}
+			order := op.InputOrder()
+			for i, in := range op.Inputs {
+				if order != nil {
+					in = op.Inputs[order[i]]
+					for id := range of[in].waiting {
+						if of[j].all[id] {
+							return fmt.Errorf("stage %d: operator %d waits for stage %d twice, without a spool", st.ID, j, id)
+						}
+					}
+				}
+				of[j].absorb(of[in])
+			}
+		}
+		out := of[len(of)-1]
+		if len(st.Outputs) > 1 && slices.ContainsFunc(st.Outputs, func(e Edge) bool { return !e.Spool }) {
+			out.absorb(upstream{all: map[int]bool{st.ID: true}, waiting: map[int]bool{st.ID: true}})
+		}
+		for _, e := range st.Outputs {
+			if tracked += len(out.all); tracked > maxPaths {
+				return fmt.Errorf("too many stages depend on each other (more than %d pairs); split the query into several statements", maxPaths)
+			}
+			sent := upstream{all: maps.Clone(out.all)}
+			if !e.Spool {
+				sent.waiting = maps.Clone(out.waiting)
+			}
+			arriving[e.ID] = sent
+		}
+	}
+	return nil
+}
+
+// upstream has the tracked stages whose rows reach an operator, and those that wait when it does.
+type upstream struct{ all, waiting map[int]bool }
+
+// absorb adds the stages of other, which must not be used afterwards.
+func (u *upstream) absorb(other upstream) {
+	u.all, u.waiting = mergeSets(u.all, other.all), mergeSets(u.waiting, other.waiting)
+}
+
+func mergeSets(a, b map[int]bool) map[int]bool {
+	if len(a) < len(b) {
+		a, b = b, a
+	}
+	maps.Copy(a, b)
+	return a
+}

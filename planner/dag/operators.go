@@ -1,0 +1,197 @@
+package dag
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
+	"github.com/rainsql/rainsql/planner/logical"
+)
+
+// operatorTypes lists every Spec. The small ones that keep their input's columns are defined below;
+// the others have their own files.
+var operatorTypes = []operatorType{
+	{"scan", 0, (*Scan)(nil)},
+	{"range", 0, (*Range)(nil)},
+	{"nexmark", 0, (*Nexmark)(nil)},
+	{"listing", 0, (*Listing)(nil)},
+	{"values", 0, (*Values)(nil)},
+	{"receive", 0, (*Receive)(nil)},
+	{"filter", 1, (*Filter)(nil)},
+	{"project", 1, (*Project)(nil)},
+	{"aggregate", 1, (*Aggregate)(nil)},
+	{"distinct", 1, (*Distinct)(nil)},
+	{"position", 1, (*Position)(nil)},
+	{"sort", 1, (*Sort)(nil)},
+	{"topk", 1, (*TopK)(nil)},
+	{"limit", 1, (*Limit)(nil)},
+	{"union", oneOrMore, (*Union)(nil)},
+	{"setop", 2, (*SetOp)(nil)},
+	{"join", 2, (*Join)(nil)},
+	{"unnest", 1, (*Unnest)(nil)},
+	{"assert", 1, (*Assert)(nil)},
+	{"exec", 1, (*Exec)(nil)},
+	{"window", 1, (*Window)(nil)},
+	{"sink", 1, (*Sink)(nil)},
+	{"result", 1, (*Result)(nil)},
+}
+
+// buildOperator is the one place where nodes of the logical plan become operators. buildNode
+// returns the input in as many tasks as it has; an operator that needs all rows in order starts
+// from gatherInOneTask(buildWithPosition(input)).
+func (b *builder) buildOperator(n logical.Node) *stageOutput {
+	if b.ctx.Err() != nil { // BuildContext discards the graph
+		return b.buildLeaf(&Values{}, n.Columns())
+	}
+	switch n := n.(type) {
+	case *logical.Scan:
+		return b.buildScan(n)
+	case *logical.Range:
+		return b.buildLeaf(&Range{From: n.From, To: n.To, Step: n.Step, Closed: n.Closed, Columns: len(n.Out)}, n.Out)
+	case *logical.Nexmark:
+		return b.buildNexmark(n)
+	case *logical.Listing:
+		return b.buildLeaf(&Listing{Name: n.Name, Schema: n.Schema, Cells: n.Cells, Chosen: n.Chosen}, n.Out)
+	case *logical.Values:
+		return b.buildLeaf(&Values{Rows: n.Rows}, nil)
+	case *logical.Empty:
+		return b.buildLeaf(&Values{Types: typesOf(n.Out)}, n.Out)
+	case *logical.Filter:
+		s := b.buildNode(n.Input)
+		return s.addOperator(&Filter{Cond: b.bindColumns(s, n.Cond)})
+	case *logical.Assert:
+		s := b.buildNode(n.Input)
+		return s.addOperator(&Assert{Cond: b.bindColumns(s, n.Cond), Message: n.Message, Columns: b.positions(s, n.Cols), Names: n.Names})
+	case *logical.Project:
+		return b.addProject(b.buildNode(n.Input), n)
+	case *logical.Extend:
+		return b.addProject(b.buildNode(n.Input), n.Project())
+	case *logical.Aggregate:
+		return b.buildAggregate(n)
+	case *logical.Distinct:
+		return b.buildDistinct(n)
+	case *logical.Sort:
+		return b.buildSort(b.buildWithPosition(n.Input), n.Keys, -1, 0)
+	case *logical.TopK:
+		return b.buildSort(b.buildWithPosition(n.Input), n.Keys, n.Count, n.Offset)
+	case *logical.Limit:
+		return b.buildLimit(n)
+	case *logical.SetOp:
+		return b.buildSetOp(n)
+	case *logical.Tee:
+		return b.buildTee(n)
+	case *logical.Clock:
+		return b.buildClock(n)
+	case *logical.Join:
+		return b.dropPosition(b.buildJoin(n))
+	case *logical.Window:
+		return b.dropPosition(b.buildWindow(n))
+	case *logical.Unnest:
+		s := b.buildNode(n.Input)
+		s.addOperator(&Unnest{List: b.bindColumns(s, n.List), Name: n.Element.Name, Columns: b.positions(s, n.KeptColumns())})
+		s.cols = n.Columns()
+		return s
+	case *logical.Exec:
+		s := b.buildNode(n.Input)
+		s.addOperator(&Exec{Program: n.Program, Columns: b.positions(s, n.Cols)})
+		s.cols, s.inFile = n.Out, false // each task has its own process, so only the order within a task remains
+		return s
+	case *logical.SharedScan:
+		return b.dropPosition(b.buildSharedScan(n))
+	}
+	b.err = errkind.Internal.Errorf("internal: no stage for %T", n)
+	return b.buildLeaf(&Values{}, n.Columns())
+}
+
+// Filter keeps rows for which Cond is true.
+type Filter struct {
+	Cond Expr `json:"cond"`
+}
+
+func (s *Filter) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
+	return in, checkCondition(&s.Cond, in)
+}
+
+func (s *Filter) describe(inputNames) string { return "filter " + expr.String(s.Cond.Expr) }
+
+// Assert ends the query with an error if there is a row for which Cond is not true. Columns of such rows, under Names, are in the error.
+type Assert struct {
+	Cond    Expr     `json:"cond"`
+	Message string   `json:"message"`
+	Columns []int    `json:"columns"`
+	Names   []string `json:"names"`
+}
+
+func (s *Assert) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
+	if len(s.Names) != len(s.Columns) {
+		return nil, fmt.Errorf("%d names for %d columns", len(s.Names), len(s.Columns))
+	}
+	if err := checkPositions(s.Columns, len(in)); err != nil {
+		return nil, err
+	}
+	return in, checkCondition(&s.Cond, in)
+}
+
+func (s *Assert) describe(inputNames) string { return "assert " + expr.String(s.Cond.Expr) }
+
+// Distinct keeps the first row of those that agree in the key columns, or so
+// many as Most says after the first Skip.
+type Distinct struct {
+	Keys []int `json:"keys"`
+	Most int64 `json:"most,omitempty"`
+	Skip int64 `json:"skip,omitempty"`
+}
+
+func (s *Distinct) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
+	if s.Most < 0 || s.Skip < 0 {
+		return nil, fmt.Errorf("%d rows of each key after %d", s.Most, s.Skip)
+	}
+	return in, checkPositions(s.Keys, len(in))
+}
+
+func (s *Distinct) describe(in inputNames) string {
+	if s.Most > 0 {
+		return fmt.Sprintf("limit: %d of each %s after %d", s.Most, positions(s.Keys, in.first), s.Skip)
+	}
+	return "distinct: the first of each " + positions(s.Keys, in.first)
+}
+
+// Position appends an INT column that orders rows as their source does: split,
+// then row within it.
+type Position struct{}
+
+func (s *Position) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
+	return append(append([]types.Type(nil), in...), types.INT), nil
+}
+
+func (s *Position) describe(inputNames) string { return "position" }
+
+func (s *Position) columnNames(in inputNames) []string {
+	return append(slices.Clip(in.first), "position")
+}
+
+// Limit passes Count rows after Offset; Count < 0 passes all.
+type Limit struct {
+	Count  int64 `json:"count"`
+	Offset int64 `json:"offset"`
+}
+
+func (s *Limit) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
+	if s.Offset < 0 {
+		return nil, fmt.Errorf("offset %d", s.Offset)
+	}
+	return in, nil
+}
+
+func (s *Limit) describe(inputNames) string {
+	text := fmt.Sprintf("limit %d", s.Count)
+	if s.Count < 0 {
+		text = "limit none"
+	}
+	if s.Offset > 0 {
+		text += fmt.Sprintf(" offset %d", s.Offset)
+	}
+	return text
+}

@@ -1,0 +1,60 @@
+package dag
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
+)
+
+// Scan reads the splits of a source, handed out to its tasks on demand. Filter,
+// over the columns read, is applied at once.
+type Scan struct {
+	Path    string           `json:"path"`
+	Options connect.Options  `json:"options"`
+	Stored  types.Schema     `json:"stored"` // the source's columns at planning
+	Columns []connect.Column `json:"columns"`
+	Names   []string         `json:"names"`
+	Filter  *Expr            `json:"filter,omitempty"`
+	All     bool             `json:"all,omitempty"`  // the query takes every column there is
+	Kept    bool             `json:"kept,omitempty"` // rows that the query itself has kept: they do not count as read
+}
+
+func (s *Scan) check(_ *graphChecker, _ []types.Type) ([]types.Type, error) {
+	out := make([]types.Type, 0, len(s.Columns))
+	if len(s.Names) != len(s.Columns) {
+		return nil, fmt.Errorf("%d names for %d columns", len(s.Names), len(s.Columns))
+	}
+	pseudo := connect.Pseudos()
+	for _, col := range s.Columns {
+		t, stored := col.TypeIn(s.Stored)
+		switch i, known, _ := pseudo.Index(string(col.Pseudo)); {
+		case col.Index == -1 && known && pseudo[i].Name == string(col.Pseudo) && col.Path == nil && col.Type == nil:
+			out = append(out, pseudo[i].Type)
+		case col.Pseudo == "" && stored:
+			out = append(out, t)
+		default:
+			return nil, fmt.Errorf("scan of column %d %q", col.Index, col.Pseudo)
+		}
+	}
+	if s.Filter != nil {
+		return out, checkCondition(s.Filter, out)
+	}
+	return out, nil
+}
+
+func (s *Scan) describe(inputNames) string {
+	cols := make([]string, len(s.Names))
+	for i, name := range s.Names {
+		cols[i] = s.Columns[i].Describe(name, s.Stored)
+	}
+	text := fmt.Sprintf("scan '%s' (%s) [%s]", s.Path, s.Options.Format, strings.Join(cols, ", "))
+	if s.Filter != nil {
+		text += " where " + expr.String(s.Filter.Expr)
+	}
+	return text
+}
+
+func (s *Scan) columnNames(inputNames) []string { return s.Names }

@@ -1,0 +1,33 @@
+package logical
+
+import "github.com/rainsql/rainsql/expr"
+
+// Assert ends the query with an error if there is a row for which Cond is not true. The error shows the columns Cols of such rows
+// under Names.
+type Assert struct {
+	Input   Node
+	Cond    expr.Expr
+	Message string
+	Cols    []Column
+	Names   []string
+}
+
+// Columns implements Node.
+func (n *Assert) Columns() []Column { return n.Input.Columns() }
+
+// Inputs implements Node.
+func (n *Assert) Inputs() []Node { return []Node{n.Input} }
+
+// With implements Node.
+func (n *Assert) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
+
+// Reads implements PassThrough.
+func (n *Assert) Reads() []Column { return n.Cols }
+
+func (n *Assert) mapExprs(f func(expr.Expr) expr.Expr) Node {
+	c := *n
+	c.Cond = f(n.Cond)
+	return &c
+}
+
+func (n *Assert) describe() string { return "assert " + expr.String(n.Cond) }

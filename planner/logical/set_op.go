@@ -1,0 +1,33 @@
+package logical
+
+// SetKind is the kind of a SetOp.
+type SetKind string
+
+// The set operations.
+const (
+	UnionAll     SetKind = "union all"
+	Intersect    SetKind = "intersect"
+	IntersectAll SetKind = "intersect all"
+	Except       SetKind = "except"
+	ExceptAll    SetKind = "except all"
+)
+
+// SetOp combines tables by position. Cols[i] are the columns of input i, in
+// order and of the types of Out.
+type SetOp struct {
+	Kind  SetKind
+	Parts []Node
+	Cols  [][]Column
+	Out   []Column
+}
+
+// Columns implements Node.
+func (n *SetOp) Columns() []Column { return n.Out }
+
+// Inputs implements Node.
+func (n *SetOp) Inputs() []Node { return n.Parts }
+
+// With implements Node.
+func (n *SetOp) With(in []Node) Node { c := *n; c.Parts = in; return &c }
+
+func (n *SetOp) describe() string { return string(n.Kind) + " [" + columnNames(n.Out) + "]" }
