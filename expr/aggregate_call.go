@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/expr/aggregates"
+	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 )
@@ -42,14 +44,14 @@ func NewAgg(name string, args []Expr, distinct bool, filter Expr, orderBy []Sort
 		}
 		return nil, &FuncError{Fn: name, Args: typesOf(args), Suggest: suggestFunction(name), Arg: -1}
 	}
-	if f.of.BoolAsInt && len(args) == 1 && args[0].Type().Kind == types.Bool {
+	if f.Impl.BoolAsInt && len(args) == 1 && args[0].Type().Kind == types.Bool {
 		cast, err := NewCast(args[0], types.INT, false)
 		if err != nil {
 			return nil, err
 		}
 		args = []Expr{cast}
 	}
-	e, err := f.call(name, args)
+	e, err := resolveCall(f, name, args)
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +60,7 @@ func NewAgg(name string, args []Expr, distinct bool, filter Expr, orderBy []Sort
 		return nil, errors.New("an aggregate was not resolved to a call")
 	}
 	c := &AggCall{Fn: f.Name, Args: call.Args, T: call.T}
-	if distinct && f.of.Distinct {
+	if distinct && f.Impl.Distinct {
 		if len(args) == 0 {
 			return nil, &FuncError{Fn: name, Arg: -1, Err: fmt.Errorf("DISTINCT needs something to tell apart: %s(DISTINCT x)", name)}
 		}
@@ -69,7 +71,7 @@ func NewAgg(name string, args []Expr, distinct bool, filter Expr, orderBy []Sort
 			return nil, err
 		}
 	}
-	if f.of.Ordered {
+	if f.Impl.Ordered {
 		c.OrderBy = orderBy
 	}
 	return c, nil
@@ -90,7 +92,7 @@ func (c *AggCall) Inputs() []Expr {
 // serve to spill and to checkpoint only.
 func (c *AggCall) HasMergeableStates() bool {
 	f, ok := aggEntries()[c.Fn]
-	return ok && f.of.Split && !c.Distinct && len(c.OrderBy) == 0
+	return ok && f.Impl.Split && !c.Distinct && len(c.OrderBy) == 0
 }
 
 // StateTypes is the types of the columns of Accumulator.State.
@@ -99,7 +101,7 @@ func (c *AggCall) StateTypes() []types.Type {
 	if !ok {
 		return nil
 	}
-	return f.of.StateTypes(c.types())
+	return f.Impl.StateTypes(c.types())
 }
 
 // types is the call with the types of its expressions in their place.
@@ -123,7 +125,7 @@ func NewAccumulator(c *AggCall, mem memory.Allocator) (Accumulator, error) {
 	if !ok {
 		return nil, &FuncError{Fn: c.Fn, Suggest: suggestFunction(c.Fn), Arg: -1}
 	}
-	return f.of.New(c.types(), mem)
+	return f.Impl.New(c.types(), mem)
 }
 
 // AggString writes c as RQL.
@@ -154,4 +156,105 @@ func AggString(c *AggCall) string {
 		p.write(")")
 	}
 	return p.b.String()
+}
+
+// bindListAggregate implements functions.ListAggregateBinder.
+func bindListAggregate(name string, elem types.Type, rest []functions.Arg) (types.Type, functions.ListAggregate, error) {
+	if name == "" {
+		s, ok := rest[0].Value.(string)
+		if !ok {
+			return types.Type{}, nil, errors.New("the name of the aggregate is a constant text")
+		}
+		if name, rest = s, rest[1:]; !IsAggregate(name) {
+			return types.Type{}, nil, fmt.Errorf("there is no aggregate function '%s'", name)
+		}
+	}
+	args := []Expr{&Column{ID: 0, Name: "element", T: elem}}
+	for _, a := range rest {
+		args = append(args, &Literal{Value: a.Value, T: a.T})
+	}
+	c, err := NewAgg(name, args, false, nil, nil)
+	if err != nil {
+		return types.Type{}, nil, err
+	}
+	return c.T, c.aggregateElements, nil
+}
+
+func (c *AggCall) aggregateElements(mem memory.Allocator, env *Env, elems arrow.Array, groups []uint32, n int) (arrow.Array, error) {
+	acc, err := NewAccumulator(c, mem)
+	if err != nil {
+		return nil, err
+	}
+	defer acc.Release()
+	acc.Resize(n)
+	var cols []arrow.Array
+	defer func() { vec.ReleaseAll(cols) }()
+	for _, e := range c.Inputs() {
+		ev, err := NewEvaluator(e, mem, env)
+		if err != nil {
+			return nil, err
+		}
+		col, err := ev.Eval(Input{Cols: []arrow.Array{elems}, Rows: len(groups)}, nil)
+		ev.Close()
+		if err != nil {
+			return nil, err
+		}
+		cols = append(cols, col)
+	}
+	if err := acc.Update(groups, cols); err != nil {
+		return nil, err
+	}
+	return acc.Result()
+}
+
+// Ordered reports whether the result depends on the order in which rows arrive,
+// as that of first and of string_agg without ORDER BY does.
+func (c *AggCall) Ordered() bool {
+	f, ok := aggEntries()[c.Fn]
+	return ok && !f.Impl.Split && !f.Impl.Free && len(c.OrderBy) == 0
+}
+
+// Exprs are all expressions of the call: inputs, then the filter if there is one.
+func (c *AggCall) Exprs() []Expr {
+	in := c.Inputs()
+	if c.Filter != nil {
+		in = append(in, c.Filter)
+	}
+	return in
+}
+
+// Rewrite returns the call with f applied to each of its expressions.
+func (c *AggCall) Rewrite(f func(Expr) Expr) *AggCall {
+	out := *c
+	out.Args = make([]Expr, len(c.Args))
+	for i, a := range c.Args {
+		out.Args[i] = f(a)
+	}
+	out.OrderBy = make([]SortKey, len(c.OrderBy))
+	for i, k := range c.OrderBy {
+		out.OrderBy[i] = SortKey{Expr: f(k.Expr), Desc: k.Desc, NullsFirst: k.NullsFirst}
+	}
+	if c.Filter != nil {
+		out.Filter = f(c.Filter)
+	}
+	return &out
+}
+
+// AggEqual reports whether two calls compute the same.
+func AggEqual(a, b *AggCall) bool {
+	x, y := a.Exprs(), b.Exprs()
+	if a.Fn != b.Fn || a.Distinct != b.Distinct || len(a.Args) != len(b.Args) || len(a.OrderBy) != len(b.OrderBy) || len(x) != len(y) {
+		return false
+	}
+	for i := range x {
+		if !Equal(x[i], y[i]) {
+			return false
+		}
+	}
+	for i, k := range a.OrderBy {
+		if k.Desc != b.OrderBy[i].Desc || k.NullsFirst != b.OrderBy[i].NullsFirst {
+			return false
+		}
+	}
+	return true
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
+	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
@@ -24,7 +25,7 @@ func NewCast(e Expr, t types.Type, try bool) (Expr, error) {
 	if from.Equal(t) {
 		return e, nil
 	}
-	if err := checkCastable(from, t); err != nil {
+	if err := functions.CheckCast(from, t); err != nil {
 		return nil, err
 	}
 	c := &Cast{Arg: e, T: t, Try: try}
@@ -53,7 +54,7 @@ func castLiteral(l *Literal, t types.Type, try bool) (*Literal, error) {
 		return nil, err
 	}
 	defer a.Release()
-	out, err := castArray(memory.DefaultAllocator, a, l.T, t, try)
+	out, err := functions.Cast(memory.DefaultAllocator, a, l.T, t, try, "")
 	if err != nil {
 		var row *RowError
 		if errors.As(err, &row) {
@@ -283,4 +284,22 @@ func MustAggregate(fn string, filter Expr, args ...Expr) *AggCall {
 		panic("internal: " + err.Error())
 	}
 	return call
+}
+
+// NewStruct builds the struct literal {names[i]: values[i], …}. It is a call of
+// struct_pack, whose error it returns.
+func NewStruct(names []string, values []Expr) (Expr, error) {
+	args := make([]Expr, 0, 2*len(names))
+	for i, n := range names {
+		args = append(args, Constant(n), values[i])
+	}
+	return NewCall("struct_pack", args...)
+}
+
+// HasFields reports whether x.name can be asked of a type: of a STRUCT, of JSON, and of lists of those.
+func HasFields(t types.Type) bool {
+	for t.Kind == types.List {
+		t = *t.Elem
+	}
+	return t.Kind == types.Struct || t.Kind == types.Json
 }

@@ -3,40 +3,16 @@ package expr
 import (
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
-	"github.com/apache/arrow-go/v18/arrow/memory"
 
+	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// kernelCall is the input of a kernel: its operands, each a column of n rows or a
-// constant, and the allocator of the result.
-type kernelCall struct {
-	mem  memory.Allocator
-	n    int
-	args []vector
-	t    types.Type // of the result
-	env  *Env
-	memo *callMemo
-	zone string // of the session, if the function goes by it
-}
-
-// callMemo is the state that one call of an expression keeps from row to row and batch to
-// batch: patterns, compiled.
-type callMemo struct {
-	pattern string
-	options string
-	re      *pattern
-	like    *likeMatcher
-	formats map[string]*timeFormat // of strptime and strftime
-	zone    cachedZone             // of the last row's time zone
-	path    *jsonPath              // of the JSON functions, read from pattern
-}
-
 // callNode applies a function.
 type callNode struct {
 	name     string
-	o        *overload
+	o        *functions.Overload
 	args     []node
 	t        types.Type
 	zone     string
@@ -46,7 +22,7 @@ type callNode struct {
 	// dict is the only argument that is not constant, if it is a column of text
 	// and the function may run on each value of a dictionary once; else -1.
 	dict int
-	memo callMemo
+	memo functions.Memo
 	last *dictionaryMask
 	// column is the name of the only argument that is not constant, if it is a
 	// column, for messages; else "".
@@ -75,7 +51,7 @@ func (c *callNode) eval(f *frame) (vector, error) {
 	args := make([]vector, 0, len(c.args))
 	defer func() {
 		for _, a := range args {
-			a.release()
+			a.Release()
 		}
 	}()
 	konst := !c.volatile
@@ -85,7 +61,7 @@ func (c *callNode) eval(f *frame) (vector, error) {
 			return vector{}, err
 		}
 		args = append(args, v)
-		konst = konst && v.isConstant
+		konst = konst && v.IsConstant
 	}
 	n := f.n
 	if konst {
@@ -94,24 +70,24 @@ func (c *callNode) eval(f *frame) (vector, error) {
 		}
 		n = 1
 	}
-	if !c.o.nulls {
+	if !c.o.SeesNulls {
 		for _, a := range args {
-			if a.isConstant && vec.ValidityOf(a.arr).Null(0) {
+			if a.IsConstant && vec.ValidityOf(a.Arr).Null(0) {
 				return nullVector(f, c.t)
 			}
 		}
 	}
 	if c.dict >= 0 {
-		if d, ok := args[c.dict].arr.(*array.Dictionary); ok && d.Dictionary().Len() <= n {
+		if d, ok := args[c.dict].Arr.(*array.Dictionary); ok && d.Dictionary().Len() <= n {
 			a, err := c.runOnDictionary(f, d, args)
-			return vector{arr: a}, err
+			return vector{Arr: a}, err
 		}
 	}
 	a, err := c.runKernel(f, args, n)
 	if err != nil {
 		return vector{}, addColumnToError(c.column, f.fail(err, konst))
 	}
-	return vector{arr: a, isConstant: konst}, nil
+	return vector{Arr: a, IsConstant: konst}, nil
 }
 
 func (c *callNode) evalArgument(f *frame, i int, a node) (vector, error) {
@@ -123,37 +99,18 @@ func (c *callNode) evalArgument(f *frame, i int, a node) (vector, error) {
 
 func (c *callNode) runKernel(f *frame, args []vector, n int) (arrow.Array, error) {
 	f.ev.mem.Function = c.name
-	if c.zone != "" {
-		for i, t := range c.o.params {
-			if t.kind != exactly || t.t.Kind == types.Timestamp {
-				c.setZone(args, i)
-			}
-		}
-	}
-	a, err := f.ev.checkMemory(c.o.run(&kernelCall{mem: f.ev.mem, n: n, args: args, t: c.t, env: f.ev.env, memo: &c.memo, zone: c.zone}))
-	if err == nil && f.ev.env.stopped() { // the function may have given up
+	a, err := f.ev.checkMemory(c.o.Run(f.ev.mem, f.ev.env, &c.memo, args, n, c.t, c.zone))
+	if err == nil && f.ev.env.IsStopped() { // the function may have given up
 		a.Release()
-		return nil, errStopped
+		return nil, functions.ErrStopped
 	}
 	return a, err
-}
-
-// setZone has an argument shown by the zone, if it is a TIMESTAMP; the last parameter may stand for several.
-func (c *callNode) setZone(args []vector, i int) {
-	for ; i < len(args); i++ {
-		if dt, ok := args[i].arr.DataType().(*arrow.TimestampType); ok && dt.TimeZone != "" {
-			args[i].zone = c.zone
-		}
-		if !c.o.variadic || i < len(c.o.params)-1 {
-			return
-		}
-	}
 }
 
 // runOnValues runs the function on the values of a dictionary.
 func (c *callNode) runOnValues(f *frame, dict arrow.Array, args []vector) (arrow.Array, error) {
 	with := append([]vector(nil), args...)
-	with[c.dict] = vector{arr: dict}
+	with[c.dict] = vector{Arr: dict}
 	return c.runKernel(f, with, dict.Len())
 }
 
@@ -235,9 +192,9 @@ func (c *callNode) dictionaryConditions(f *frame, dict arrow.Array) ([]bool, err
 		if err != nil {
 			return nil, err
 		}
-		defer v.release()
+		defer v.Release()
 		args[i] = v
-		if vec.ValidityOf(v.arr).Null(0) {
+		if vec.ValidityOf(v.Arr).Null(0) {
 			return make([]bool, dict.Len()), nil
 		}
 	}

@@ -26,14 +26,14 @@ func newPieces(f *frame) *columnAssembler {
 // add places v, computed for the rows in pos, taking it over.
 func (p *columnAssembler) add(v vector, pos []int32) {
 	for i, r := range pos {
-		if v.isConstant {
+		if v.IsConstant {
 			p.at[r] = p.size
 		} else {
 			p.at[r] = p.size + int32(i)
 		}
 	}
-	p.parts = append(p.parts, v.arr)
-	p.size += int32(v.arr.Len())
+	p.parts = append(p.parts, v.Arr)
+	p.size += int32(v.Arr.Len())
 }
 
 func (p *columnAssembler) release() { vec.ReleaseAll(p.parts) }
@@ -41,7 +41,7 @@ func (p *columnAssembler) release() { vec.ReleaseAll(p.parts) }
 func (p *columnAssembler) finish(t types.Type) (vector, error) {
 	if len(p.parts) == 0 {
 		a, err := vec.FromLiteral(p.f.ev.mem, nil, t, p.f.n)
-		return vector{arr: a}, err
+		return vector{Arr: a}, err
 	}
 	all, err := vec.Concat(p.f.ev.mem, p.parts)
 	if err != nil {
@@ -49,7 +49,7 @@ func (p *columnAssembler) finish(t types.Type) (vector, error) {
 	}
 	defer all.Release()
 	a, err := vec.Take(p.f.ev.mem, all, p.at)
-	return vector{arr: a}, err
+	return vector{Arr: a}, err
 }
 
 // caseNode is CASE: each branch on the rows that reach it.
@@ -70,7 +70,7 @@ func (c *caseNode) close() {
 func (c *caseNode) eval(f *frame) (vector, error) {
 	out := newPieces(f)
 	defer out.release()
-	left := positions(f.n)
+	left := vec.RowIndexes(f.n)
 	for i := range c.conditions {
 		if len(left) == 0 {
 			break
@@ -127,14 +127,6 @@ func filterRows(n node, f *frame, pos []int32) ([]int32, error) {
 	return hit, err
 }
 
-func positions(n int) []int32 {
-	p := make([]int32, n)
-	for i := range p {
-		p[i] = int32(i)
-	}
-	return p
-}
-
 // withoutPositions returns the positions of all that are not in some; both ascend, and
 // some is part of all.
 func withoutPositions(all, some []int32) []int32 {
@@ -171,15 +163,15 @@ func (c *coalesceNode) eval(f *frame) (vector, error) {
 	if err != nil {
 		return vector{}, err
 	}
-	valid := vec.ValidityOf(first.arr)
+	valid := vec.ValidityOf(first.Arr)
 	if valid.None() || f.n == 0 {
 		return first, nil
 	}
-	if first.isConstant {
+	if first.IsConstant {
 		if valid.Valid(0) {
 			return first, nil
 		}
-		first.release()
+		first.Release()
 		if len(c.args) == 1 {
 			return nullVector(f, c.t)
 		}
@@ -188,7 +180,7 @@ func (c *coalesceNode) eval(f *frame) (vector, error) {
 	out := newPieces(f)
 	defer out.release()
 	var left []int32
-	out.add(first, positions(f.n))
+	out.add(first, vec.RowIndexes(f.n))
 	for i := range f.n {
 		if valid.Null(i) {
 			left = append(left, int32(i))
@@ -213,14 +205,14 @@ func (c *coalesceNode) fill(a node, f *frame, left []int32, out *columnAssembler
 	if err != nil {
 		return nil, err
 	}
-	valid := vec.ValidityOf(v.arr)
+	valid := vec.ValidityOf(v.Arr)
 	out.add(v, left)
 	if valid.None() {
 		return nil, nil
 	}
 	var still []int32
 	for i, p := range left {
-		if v.isConstant {
+		if v.IsConstant {
 			i = 0
 		}
 		if valid.Null(i) {

@@ -8,52 +8,16 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/decimal128"
 
+	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 )
-
-type compareOp uint8
-
-const (
-	opEq compareOp = iota
-	opNe
-	opLt
-	opLe
-	opGt
-	opGe
-	opNull
-	opNotNull
-)
-
-var compareOps = map[string]compareOp{
-	"=": opEq, "<>": opNe, "<": opLt, "<=": opLe, ">": opGt, ">=": opGe, "is_null": opNull, "is_not_null": opNotNull,
-}
-
-// mirroredOps is the comparison with its sides exchanged.
-var mirroredOps = [...]compareOp{opEq: opEq, opNe: opNe, opLt: opGt, opLe: opGe, opGt: opLt, opGe: opLe}
-
-// holds reports whether the outcome of a three-way comparison satisfies op.
-func (op compareOp) holds(c int) bool {
-	switch op {
-	case opEq:
-		return c == 0
-	case opNe:
-		return c != 0
-	case opLt:
-		return c < 0
-	case opLe:
-		return c <= 0
-	case opGt:
-		return c > 0
-	}
-	return c >= 0
-}
 
 // columnFilter is a column compared with a constant: the condition that filters
 // are made of. As a filter it reads the input in place, under any selection.
 type columnFilter struct {
 	*callNode
-	op    compareOp
+	op    functions.CompareOp
 	col   *columnNode
 	konst arrow.Array // nil for IS NULL; owned by the call's constNode
 	value any
@@ -62,11 +26,11 @@ type columnFilter struct {
 // newColumnFilter recognises such a comparison, or returns nil. Integers and
 // floats that are widened for it are compared as they are.
 func newColumnFilter(name string, c *callNode, e *Call) node {
-	op, ok := compareOps[name]
+	op, ok := functions.CompareOps[name]
 	if !ok {
 		return nil
 	}
-	if op >= opNull {
+	if op >= functions.OpNull {
 		if col, ok := c.args[0].(*columnNode); ok {
 			return &columnFilter{callNode: c, op: op, col: col}
 		}
@@ -78,7 +42,7 @@ func newColumnFilter(name string, c *callNode, e *Call) node {
 		if k, ok = c.args[0].(*constNode); !ok {
 			return nil
 		}
-		left, right, op = 1, 0, mirroredOps[op]
+		left, right, op = 1, 0, op.Mirror()
 	}
 	arg := c.args[left]
 	if w, ok := arg.(*castNode); ok && (w.from.IsInt() && w.to.IsInt() || w.from.IsFloat() && w.to.IsFloat()) && w.from.Kind < w.to.Kind {
@@ -98,8 +62,8 @@ func (n *columnFilter) filter(f *frame, dst []int32) ([]int32, error) {
 	}
 	a := f.in.Cols[n.col.id]
 	valid := vec.ValidityOf(a)
-	if n.op >= opNull {
-		return filterNulls(f, valid, n.op == opNull, dst), nil
+	if n.op >= functions.OpNull {
+		return filterNulls(f, valid, n.op == functions.OpNull, dst), nil
 	}
 	if n.value == nil || f.n == 0 {
 		return dst, nil
@@ -145,7 +109,7 @@ func (n *columnFilter) pick(a arrow.Array, f *frame, out []int32) (found int, ok
 			return pickFloats(vec.Values[float32](a), f.sel, k, n.op, out), true
 		}
 	case decimal128.Num:
-		if k, ok := rescaledConstant(a, k, scaleOf(n.konst)); ok {
+		if k, ok := rescaledConstant(a, k, functions.ScaleOf(n.konst)); ok {
 			return pickDecimals(vec.Values[decimal128.Num](a), f.sel, k, n.op, out), true
 		}
 	case string:
@@ -172,10 +136,10 @@ func (n *columnFilter) pickText(a arrow.Array, f *frame, k []byte, out []int32) 
 		return 0, false
 	}
 	r := vec.Strings(a)
-	if n.op != opEq && n.op != opNe {
-		return pickIf(f, out, func(row int) bool { return n.op.holds(bytes.Compare(r.At(row), k)) }), true
+	if n.op != functions.OpEq && n.op != functions.OpNe {
+		return pickIf(f, out, func(row int) bool { return n.op.Holds(bytes.Compare(r.At(row), k)) }), true
 	}
-	eq, want := r.EqualTo(k), n.op == opEq
+	eq, want := r.EqualTo(k), n.op == functions.OpEq
 	j := 0
 	for i := range f.n {
 		out[j] = int32(i)
@@ -190,17 +154,17 @@ func (n *columnFilter) pickInt(a arrow.Array, f *frame, k int64, out []int32) (i
 	// Every comparison asks whether a value lies in one range, or outside it.
 	lo, hi, outside := int64(math.MinInt64), int64(math.MaxInt64), false
 	switch n.op {
-	case opEq:
+	case functions.OpEq:
 		lo, hi = k, k
-	case opNe:
+	case functions.OpNe:
 		lo, hi, outside = k, k, true
-	case opGe:
+	case functions.OpGe:
 		lo = k
-	case opLt:
+	case functions.OpLt:
 		lo, outside = k, true
-	case opLe:
+	case functions.OpLe:
 		hi = k
-	case opGt:
+	case functions.OpGt:
 		hi, outside = k, true
 	}
 	switch a.DataType().ID() {
@@ -249,23 +213,23 @@ func rescaledConstant(a arrow.Array, k decimal128.Num, scale int) (_ decimal128.
 	if a.DataType().ID() != arrow.DECIMAL128 {
 		return k, false
 	}
-	to := scaleOf(a)
-	out, ok := rescale(k, scale, to, types.MaxPrecision)
+	to := functions.ScaleOf(a)
+	out, ok := functions.Rescale(k, scale, to, types.MaxPrecision)
 	if !ok || to >= scale {
 		return out, ok
 	}
-	back, ok := rescale(out, to, scale, types.MaxPrecision)
+	back, ok := functions.Rescale(out, to, scale, types.MaxPrecision)
 	return out, ok && back == k
 }
 
 // pickDecimals subtracts without a branch to mispredict.
-func pickDecimals(vals []decimal128.Num, sel []int32, k decimal128.Num, op compareOp, out []int32) int {
+func pickDecimals(vals []decimal128.Num, sel []int32, k decimal128.Num, op functions.CompareOp, out []int32) int {
 	const sign = 1 << 63
-	equal, not := op == opEq || op == opNe, uint64(0)
-	if op == opLe || op == opGt { // below the next number
+	equal, not := op == functions.OpEq || op == functions.OpNe, uint64(0)
+	if op == functions.OpLe || op == functions.OpGt { // below the next number
 		k = k.Add(decimal128.FromU64(1))
 	}
-	if op == opNe || op == opGe || op == opGt {
+	if op == functions.OpNe || op == functions.OpGe || op == functions.OpGt {
 		not = 1
 	}
 	high, low := uint64(k.HighBits())^sign, k.LowBits()
@@ -289,7 +253,7 @@ func pickDecimals(vals []decimal128.Num, sel []int32, k decimal128.Num, op compa
 }
 
 // pickFloats orders NaN above all other numbers, equal to itself.
-func pickFloats[T float32 | float64](vals []T, sel []int32, k float64, op compareOp, out []int32) int {
+func pickFloats[T float32 | float64](vals []T, sel []int32, k float64, op functions.CompareOp, out []int32) int {
 	n := len(out)
 	at := func(i int) float64 {
 		if sel != nil {
@@ -302,20 +266,20 @@ func pickFloats[T float32 | float64](vals []T, sel []int32, k float64, op compar
 	case k != k:
 		for i := range n {
 			out[j] = int32(i)
-			if op.holds(vec.CompareFloats(at(i), k)) {
+			if op.Holds(vec.CompareFloats(at(i), k)) {
 				j++
 			}
 		}
-	case op == opLt || op == opGe:
-		not := op == opGe
+	case op == functions.OpLt || op == functions.OpGe:
+		not := op == functions.OpGe
 		for i := range n {
 			out[j] = int32(i)
 			if (at(i) < k) != not {
 				j++
 			}
 		}
-	case op == opLe || op == opGt:
-		not := op == opGt
+	case op == functions.OpLe || op == functions.OpGt:
+		not := op == functions.OpGt
 		for i := range n {
 			out[j] = int32(i)
 			if (at(i) <= k) != not {
@@ -323,7 +287,7 @@ func pickFloats[T float32 | float64](vals []T, sel []int32, k float64, op compar
 			}
 		}
 	default:
-		not := op == opNe
+		not := op == functions.OpNe
 		for i := range n {
 			out[j] = int32(i)
 			if (at(i) == k) != not {

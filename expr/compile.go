@@ -1,10 +1,12 @@
 package expr
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/apache/arrow-go/v18/arrow"
 
+	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 )
@@ -104,19 +106,19 @@ func (ev *Evaluator) compileCall(e *Call) (node, error) {
 		return nil, err
 	}
 	if exact {
-		return &callNode{name: f.Name, o: decimalQuotient, args: args, t: e.T, dict: -1}, nil
+		return &callNode{name: f.Name, o: functions.DecimalQuotient, args: args, t: e.T, dict: -1}, nil
 	}
-	if f.lazy {
+	if f.Lazy {
 		return lazyNode(f.Name, args, e.T), nil
 	}
 	c := &callNode{name: f.Name, o: o, args: args, t: e.T, zone: e.Zone, volatile: f.Volatile, dict: -1}
-	if o.sharesList && len(ev.lambdas) > 0 && isListFromOutside(e.Args[0]) {
+	if o.SharesList && len(ev.lambdas) > 0 && isListFromOutside(e.Args[0]) {
 		c.listShared = true
 		if once, ok := args[0].(oncePerList); ok {
 			args[0] = once.node
 		}
 	}
-	if i := onlyColumn(args); i >= 0 && !f.Volatile && !o.fails && !o.nulls {
+	if i := onlyColumn(args); i >= 0 && !f.Volatile && !o.CanFail && !o.SeesNulls {
 		if k := e.Args[i].Type().Kind; k == types.String || k == types.Bytes {
 			c.dict = i
 		}
@@ -159,7 +161,7 @@ func (c *columnNode) eval(f *frame) (vector, error) {
 		return vector{}, err
 	}
 	a, err := f.column(c.id)
-	return vector{arr: a}, err
+	return vector{Arr: a}, err
 }
 func (c *columnNode) close() {}
 
@@ -168,7 +170,7 @@ type constNode struct{ arr arrow.Array }
 
 func (c *constNode) eval(*frame) (vector, error) {
 	c.arr.Retain()
-	return vector{arr: c.arr, isConstant: true}, nil
+	return vector{Arr: c.arr, IsConstant: true}, nil
 }
 
 func (c *constNode) close() {
@@ -192,16 +194,16 @@ func (c *castNode) eval(f *frame) (vector, error) {
 	if err != nil {
 		return v, err
 	}
-	defer v.release()
-	if v.isConstant && f.n == 0 {
+	defer v.Release()
+	if v.IsConstant && f.n == 0 {
 		return emptyVector(f, c.to)
 	}
 	f.ev.mem.Function = "CAST"
-	a, err := f.ev.checkMemory(castInZone(f.ev.mem, v.arr, c.from, c.to, c.try, c.zone))
+	a, err := f.ev.checkMemory(functions.Cast(f.ev.mem, v.Arr, c.from, c.to, c.try, c.zone))
 	if err != nil {
-		return vector{}, addColumnToError(c.column, f.fail(err, v.isConstant))
+		return vector{}, addColumnToError(c.column, f.fail(err, v.IsConstant))
 	}
-	return vector{arr: a, isConstant: v.isConstant}, nil
+	return vector{Arr: a, IsConstant: v.IsConstant}, nil
 }
 func (c *castNode) close() { c.arg.close() }
 
@@ -209,11 +211,35 @@ func (c *castNode) close() { c.arg.close() }
 // failing one does not fail.
 func emptyVector(f *frame, t types.Type) (vector, error) {
 	a, err := vec.FromLiteral(f.ev.mem, nil, t, 0)
-	return vector{arr: a}, err
+	return vector{Arr: a}, err
 }
 
 // nullVector is the constant NULL.
 func nullVector(f *frame, t types.Type) (vector, error) {
 	a, err := vec.FromLiteral(f.ev.mem, nil, t, 1)
-	return vector{arr: a, isConstant: true}, err
+	return vector{Arr: a, IsConstant: true}, err
+}
+
+// nameOfOnlyColumn returns "" if e reads several columns, or none.
+func nameOfOnlyColumn(e Expr) (name string) {
+	id, several := -1, false
+	Walk(e, func(e Expr) bool {
+		if c, ok := e.(*Column); ok {
+			several = several || id >= 0 && c.ID != id
+			id, name = c.ID, c.Name
+		}
+		return true
+	})
+	if several {
+		return ""
+	}
+	return name
+}
+
+func addColumnToError(name string, err error) error {
+	var r *RowError
+	if name == "" || !errors.As(err, &r) {
+		return err
+	}
+	return &RowError{Row: r.Row, Err: fmt.Errorf("column %q: %w", name, r.Err)}
 }

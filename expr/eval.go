@@ -1,7 +1,6 @@
 package expr
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -9,15 +8,17 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
+	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/vec"
-	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// Env is the input of expressions beside their columns.
-type Env struct {
-	Now  time.Time       // when the query began: now(), current_date
-	Stop <-chan struct{} // closed when the query is to end; nil: never
-}
+// Env is the input of expressions apart from their columns.
+type Env = functions.Env
+
+// RowError is a failure on one row, such as an overflow. Row is a position in the input's columns.
+type RowError = functions.RowError
+
+type vector = functions.Vector
 
 // Input is a batch of rows: Cols[i] is what Column{ID: i} refers to. The
 // evaluator borrows it.
@@ -25,22 +26,6 @@ type Input struct {
 	Cols []arrow.Array
 	Rows int
 }
-
-// RowError is a failure on one row: overflow, a bad cast, a division by zero.
-// Row counts in the input's columns.
-type RowError struct {
-	Row int
-	Err error
-}
-
-// Error is the failure without the row, whose number means little to a user.
-func (e *RowError) Error() string { return e.Err.Error() }
-
-// ErrorKind implements errkind.Classified.
-func (e *RowError) ErrorKind() errkind.Kind { return cmp.Or(errkind.Of(e.Err), errkind.InvalidText) }
-
-// Unwrap returns the failure.
-func (e *RowError) Unwrap() error { return e.Err }
 
 // Evaluator runs one expression over batches. It is used by one goroutine at a
 // time; several evaluators of one expression may run at once.
@@ -102,7 +87,7 @@ func (ev *Evaluator) Eval(in Input, sel []int32) (arrow.Array, error) {
 	if err != nil {
 		return nil, err
 	}
-	return ev.checkMemory(v.expand(f))
+	return ev.checkMemory(f.expand(v))
 }
 
 // AllocatedBytes is how many bytes functions have asked for since the last batch came.
@@ -161,24 +146,13 @@ type filterNode interface {
 	filter(f *frame, dst []int32) ([]int32, error)
 }
 
-// vector is an operand: a column with a row for each row of its frame, or one
-// row that stands for all of them.
-type vector struct {
-	arr        arrow.Array
-	isConstant bool
-	rows       []int32 // the place in arr of each row's value, where oncePerList shares it; nil: the row's own
-	zone       string  // by which a TIMESTAMP is shown, and other things become one; "": UTC
-}
-
-func (v vector) release() { v.arr.Release() }
-
 // expand turns v into a column of f.n rows, taking v over.
-func (v vector) expand(f *frame) (arrow.Array, error) {
-	if !v.isConstant || f.n == 1 {
-		return v.arr, nil
+func (f *frame) expand(v vector) (arrow.Array, error) {
+	if !v.IsConstant || f.n == 1 {
+		return v.Arr, nil
 	}
-	defer v.release()
-	return vec.Take(f.ev.mem, v.arr, make([]int32, f.n))
+	defer v.Release()
+	return vec.Take(f.ev.mem, v.Arr, make([]int32, f.n))
 }
 
 // frame is the rows that are being computed: all of the input, those of a

@@ -4,36 +4,12 @@ import (
 	"context"
 	"math"
 
-	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/decimal128"
 
 	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 )
-
-// decimalQuotient is x / y of a DECIMAL and another DECIMAL, an INT or a constant. In the tree both are conversions to FLOAT, which servers of any version
-// know; the division takes the exact operands and rounds once.
-var decimalQuotient = &overload{run: func(c *kernelCall) (arrow.Array, error) {
-	x, y := decimalsOf(c.args[0]), decimalsOf(c.args[1])
-	sx, sy := exactScale(c.args[0]), exactScale(c.args[1])
-	return mapRows(c, floatOut(c), func(i int) (float64, error) { return vec.DecimalQuotient(x(i), sx, y(i), sy), nil })
-}}
-
-func decimalsOf(v vector) func(i int) decimal128.Num {
-	if v.arr.DataType().ID() == arrow.DECIMAL128 {
-		return fixedIn[decimal128.Num](v)
-	}
-	x := wideIn(v)
-	return func(i int) decimal128.Num { return decimal128.FromI64(x(i)) }
-}
-
-func exactScale(v vector) int {
-	if v.arr.DataType().ID() == arrow.DECIMAL128 {
-		return scaleOf(v.arr)
-	}
-	return 0
-}
 
 // exactOperands returns what the operands of a division were before they became FLOATs, if one of them was a DECIMAL and both are known exactly.
 func exactOperands(e *Call) ([]Expr, bool) {

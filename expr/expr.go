@@ -3,7 +3,8 @@
 //
 // An Expr is plain data with names and types bound. The function table (see
 // Functions) is the only list of what can be called: the planner resolves
-// against it, SHOW FUNCTIONS and the reference are printed from it.
+// against it, SHOW FUNCTIONS and the reference are printed from it. The
+// functions themselves are in expr/functions and expr/aggregates.
 package expr
 
 import "github.com/rainsql/rainsql/expr/types"

@@ -22,14 +22,14 @@ func filterByValue(n node, f *frame, dst []int32) ([]int32, error) {
 	if err != nil {
 		return dst, err
 	}
-	defer v.release()
-	if f.n == 0 || v.arr.DataType().ID() != arrow.BOOL {
+	defer v.Release()
+	if f.n == 0 || v.Arr.DataType().ID() != arrow.BOOL {
 		return dst, nil // no rows, or the constant NULL
 	}
-	bits, valid := vec.BoolsOf(v.arr), vec.ValidityOf(v.arr)
-	if v.isConstant {
+	bits, valid := vec.BoolsOf(v.Arr), vec.ValidityOf(v.Arr)
+	if v.IsConstant {
 		if valid.Valid(0) && bits.At(0) {
-			dst = append(dst, positions(f.n)...)
+			dst = append(dst, vec.RowIndexes(f.n)...)
 		}
 		return dst, nil
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
+	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 )
@@ -46,7 +47,7 @@ type foldBudget struct{}
 // Hold implements vec.Budget. Its error is not shown: the constant stays as it was.
 func (foldBudget) Hold(_ string, _, all int64) error {
 	if all > foldMemory {
-		return errStopped
+		return functions.ErrStopped
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 
+	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 )
@@ -89,9 +90,9 @@ func (n *inNode) eval(f *frame) (vector, error) {
 	if err != nil {
 		return v, err
 	}
-	defer v.release()
+	defer v.Release()
 	found := make([]bool, f.n)
-	valid, mask := vec.ValidityOf(v.arr), v.mask()
+	valid, mask := vec.ValidityOf(v.Arr), v.Mask()
 	n.lookUp(v, found)
 	unknown := make([]bool, f.n)
 	var left []int32
@@ -123,7 +124,7 @@ func (n *inNode) eval(f *frame) (vector, error) {
 			out.SetTrue(i)
 		}
 	}
-	return vector{arr: out.Finish()}, nil
+	return vector{Arr: out.Finish()}, nil
 }
 
 // fewInts is how many constants are quicker to compare one by one than to hash.
@@ -131,12 +132,12 @@ const fewInts = 8
 
 // lookUp marks the rows of v that are in a set.
 func (n *inNode) lookUp(v vector, found []bool) {
-	mask := v.mask()
-	if v.arr.Len() == 0 {
+	mask := v.Mask()
+	if v.Arr.Len() == 0 {
 		return
 	}
-	if n.texts != nil && vec.IsText(v.arr.DataType()) {
-		r := vec.Strings(v.arr)
+	if n.texts != nil && vec.IsText(v.Arr.DataType()) {
+		r := vec.Strings(v.Arr)
 		for i := range found {
 			_, found[i] = n.texts[r.Str(i&mask)]
 		}
@@ -147,12 +148,13 @@ func (n *inNode) lookUp(v vector, found []bool) {
 	var read func(i int) int64
 	switch n.kind {
 	case types.Int8, types.Int16, types.Int32, types.Int64:
-		read = wideIn(v)
+		read = functions.IntReader(v)
 	case types.Date:
-		x := fixedIn[int32](v)
-		read = func(i int) int64 { return int64(x(i)) }
+		days := vec.Values[int32](v.Arr)
+		read = func(i int) int64 { return int64(days[i&mask]) }
 	case types.Timestamp, types.Datetime:
-		read = fixedIn[int64](v)
+		micros := vec.Values[int64](v.Arr)
+		read = func(i int) int64 { return micros[i&mask] }
 	default:
 		return
 	}
@@ -179,12 +181,12 @@ func (n *inNode) compare(x node, v vector, f *frame, left []int32, found, unknow
 	if err != nil {
 		return nil, err
 	}
-	defer w.release()
-	if w.arr.Len() == 0 {
+	defer w.Release()
+	if w.Arr.Len() == 0 {
 		return left, nil
 	}
-	same, valid := vec.Comparer(v.arr, w.arr), vec.ValidityOf(w.arr)
-	mv, mw := v.mask(), w.mask()
+	same, valid := vec.Comparer(v.Arr, w.Arr), vec.ValidityOf(w.Arr)
+	mv, mw := v.Mask(), w.Mask()
 	still := make([]int32, 0, len(left))
 	for i, p := range left {
 		switch {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -38,31 +39,15 @@ func (*Element) node() {}
 // TakesLambda reports whether a function of this name has a lambda as its second argument.
 func TakesLambda(name string) bool {
 	e, ok := lambdaFunction(name)
-	return ok && e.lambda
+	return ok && e.TakesLambda
 }
 
 // lambdaFunction is lookup that also knows list_filter as filter, which the lists of functions leave to the verb.
-func lambdaFunction(name string) (*functionEntry, bool) {
+func lambdaFunction(name string) (*functions.Entry, bool) {
 	if strings.EqualFold(name, "filter") {
 		name = "list_filter"
 	}
 	return lookup(name)
-}
-
-// lambdaFunctions are the functions that NewLambda builds. They have no kernels.
-func lambdaFunctions() []*functionEntry {
-	list := []*functionEntry{
-		newEntry("list_transform", "the values of an expression for the elements, x -> …, or with their places (x, i) -> …", "list_transform([1, 2], x -> x * 10)", "[10,20]").
-			alias("array_transform", "list_apply", "array_apply", "apply"),
-		newEntry("list_filter", "the elements for which a condition is true, x -> …, or with their places (x, i) -> …", "list_filter([1, 5, 7], x -> x > 4)", "[5,7]").
-			alias("array_filter"),
-	}
-	list[0].Signatures = []string{"LIST<T>, lambda -> LIST"}
-	list[1].Signatures = []string{"LIST<T>, lambda -> LIST<T>"}
-	for _, e := range list {
-		e.lambda = true
-	}
-	return list
 }
 
 // ElementType returns the type of the elements that a lambda over list gets.

@@ -60,7 +60,7 @@ func TestLambdasOverRows(t *testing.T) {
 				}
 				rows := sel
 				if sel == nil {
-					rows = positions(in.Rows)
+					rows = vec.RowIndexes(in.Rows)
 				}
 				if len(got) != len(rows) {
 					t.Fatalf("%d rows of %d", len(got), len(rows))

@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
 
+	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 )
@@ -44,10 +45,10 @@ func (e *elementNode) eval(f *frame) (vector, error) {
 	}
 	if of.at == nil {
 		a.Retain()
-		return vector{arr: a}, nil
+		return vector{Arr: a}, nil
 	}
 	a, err := vec.Take(f.ev.mem, a, of.at)
-	return vector{arr: a}, err
+	return vector{Arr: a}, err
 }
 
 func (*elementNode) close() {}
@@ -71,16 +72,16 @@ func (l *lambdaNode) eval(f *frame) (vector, error) {
 	if err != nil {
 		return v, err
 	}
-	defer v.release()
-	n, konst := f.n, v.isConstant && l.alone
+	defer v.Release()
+	n, konst := f.n, v.IsConstant && l.alone
 	if konst {
 		if n == 0 {
 			return emptyVector(f, l.t)
 		}
 		n = 1
 	}
-	lists := listIn(v)
-	defer lists.release()
+	lists := functions.NewListReader(v)
+	defer lists.Release()
 	f.ev.mem.Function = l.fn
 	inner, offs, err := l.elementFrame(f, lists, n)
 	if err != nil {
@@ -96,21 +97,21 @@ func (l *lambdaNode) eval(f *frame) (vector, error) {
 	nulls := vec.NewNulls(f.ev.mem, n)
 	defer nulls.Release()
 	for i := range n {
-		if lists.null(i) {
+		if lists.IsNull(i) {
 			nulls.Set(i)
 		}
 	}
 	a, err := f.ev.checkMemory(vec.NewList(f.ev.mem, values, offs, &nulls), nil)
-	return vector{arr: a, isConstant: konst}, err
+	return vector{Arr: a, IsConstant: konst}, err
 }
 
 // elementFrame is the frame whose rows are the elements of the first n lists, and where the elements of each list begin and end.
-func (l *lambdaNode) elementFrame(f *frame, lists *listArg, n int) (*frame, []int32, error) {
+func (l *lambdaNode) elementFrame(f *frame, lists *functions.ListReader, n int) (*frame, []int32, error) {
 	offs, total := make([]int32, 1, n+1), 0
 	for i := range n {
-		from, to := lists.at(i)
-		if total += to - from; total > maxBatchElements {
-			return nil, nil, f.fail(&RowError{Row: i, Err: fmt.Errorf("the lists would have more than %d elements together", maxBatchElements)}, false)
+		from, to := lists.At(i)
+		if total += to - from; total > functions.MaxBatchElements {
+			return nil, nil, f.fail(&RowError{Row: i, Err: fmt.Errorf("the lists would have more than %d elements together", functions.MaxBatchElements)}, false)
 		}
 		offs = append(offs, int32(total))
 	}
@@ -119,9 +120,9 @@ func (l *lambdaNode) elementFrame(f *frame, lists *listArg, n int) (*frame, []in
 	}
 	inner := &frame{ev: f.ev, in: f.in, sel: make([]int32, 0, total), n: total}
 	rows, own := make([]int32, 0, total), make([]int32, 0, total)
-	inPlace := total == lists.elems.Len()
+	inPlace := total == lists.Elems.Len()
 	for i := range n {
-		from, to := lists.at(i)
+		from, to := lists.At(i)
 		inPlace = inPlace && (from == to || from == len(own))
 		for k := from; k < to; k++ {
 			inner.sel, rows, own = append(inner.sel, int32(f.row(i))), append(rows, int32(i)), append(own, int32(k))
@@ -130,12 +131,12 @@ func (l *lambdaNode) elementFrame(f *frame, lists *listArg, n int) (*frame, []in
 	for _, e := range f.elements {
 		inner.elements = append(inner.elements, e.of(rows))
 	}
-	e := lambdaElements{values: lists.elems}
+	e := lambdaElements{values: lists.Elems}
 	if inPlace {
 		e.values.Retain()
 	} else {
 		var err error
-		if e.values, err = vec.Take(f.ev.mem, lists.elems, own); err != nil {
+		if e.values, err = vec.Take(f.ev.mem, lists.Elems, own); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -177,7 +178,7 @@ func (l *lambdaNode) values(f *frame, offs []int32) (arrow.Array, error) {
 			if err != nil {
 				return err
 			}
-			a, err := v.expand(part)
+			a, err := part.expand(v)
 			if err == nil {
 				parts = append(parts, a)
 			}
@@ -222,8 +223,8 @@ func (f *frame) eachPart(do func(part *frame, from int) error) error {
 		return do(f, 0)
 	}
 	for from := 0; from < f.n; from += maxElementsAtOnce {
-		if f.ev.env.stopped() {
-			return errStopped
+		if f.ev.env.IsStopped() {
+			return functions.ErrStopped
 		}
 		made := f.ev.mem.Requested()
 		part := f.slice(from, min(from+maxElementsAtOnce, f.n))

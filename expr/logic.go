@@ -17,7 +17,7 @@ func (l *logicNode) eval(f *frame) (vector, error) {
 	out := vec.NewBools(f.ev.mem, f.n)
 	defer out.Release()
 	unknown := make([]bool, f.n) // met a NULL, not decided
-	left := positions(f.n)
+	left := vec.RowIndexes(f.n)
 	for _, a := range l.args {
 		if len(left) == 0 {
 			break
@@ -36,7 +36,7 @@ func (l *logicNode) eval(f *frame) (vector, error) {
 			out.SetTrue(int(p))
 		}
 	}
-	return vector{arr: out.Finish()}, nil
+	return vector{Arr: out.Finish()}, nil
 }
 
 // evalArgument computes one argument for the undecided rows and returns those that it leaves so: true under AND, false under OR, or NULL.
@@ -50,11 +50,11 @@ func (l *logicNode) evalArgument(a node, f *frame, left []int32, unknown []bool,
 	if err != nil {
 		return nil, err
 	}
-	defer v.release()
-	bits, valid := vec.BoolsOf(v.arr), vec.ValidityOf(v.arr)
+	defer v.Release()
+	bits, valid := vec.BoolsOf(v.Arr), vec.ValidityOf(v.Arr)
 	still := left[:0:0]
 	for i, p := range left {
-		if v.isConstant {
+		if v.IsConstant {
 			i = 0
 		}
 		switch {
@@ -92,7 +92,7 @@ func (l *logicNode) filter(f *frame, dst []int32) ([]int32, error) {
 }
 
 func (l *logicNode) filterAny(f *frame, dst []int32) ([]int32, error) {
-	left := positions(f.n)
+	left := vec.RowIndexes(f.n)
 	found := make([]bool, f.n)
 	for _, a := range l.args {
 		if len(left) == 0 {

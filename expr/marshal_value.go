@@ -10,6 +10,7 @@ import (
 
 	"github.com/apache/arrow-go/v18/arrow"
 
+	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -86,7 +87,7 @@ func readValue(v any, t types.Type) (any, error) {
 		if !ok {
 			break
 		}
-		d, ok := fromBig(b)
+		d, ok := functions.DecimalFromBig(b)
 		if !ok || !d.FitsInPrecision(int32(t.Precision)) {
 			break
 		}

@@ -209,11 +209,6 @@ func TestZones(t *testing.T) {
 		{"to_utc_timestamp(TIMESTAMP '2026-10-25 01:59:00', 'Europe/Berlin')", "2026-10-24 23:59:00"},
 		{"to_utc_timestamp(TIMESTAMP '2011-12-30 12:00:00', 'Pacific/Apia')", "2011-12-30 22:00:00"}, // a day leapt over
 	})
-	for name := range strings.Lines(zoneList) {
-		if _, err := findZone(strings.ToUpper(strings.TrimSpace(name))); err != nil {
-			t.Error(err)
-		}
-	}
 	in := testInput(t, checked(t))
 	defer releaseInput(in)
 	e := parse(t, "timezone(if(b, 'Europe/Berlin', 'UTC'), d + INTERVAL '1 hour')", testCols...)

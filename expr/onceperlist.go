@@ -46,12 +46,12 @@ func readsOwnElement(e Expr, depth int) bool {
 
 func (o oncePerList) eval(f *frame) (vector, error) {
 	v, err := evalOncePerList(o.node, f)
-	if err != nil || v.rows == nil {
+	if err != nil || v.Rows == nil {
 		return v, err
 	}
-	defer v.release()
-	a, err := vec.Take(f.ev.mem, v.arr, v.rows)
-	return vector{arr: a}, err
+	defer v.Release()
+	a, err := vec.Take(f.ev.mem, v.Arr, v.Rows)
+	return vector{Arr: a}, err
 }
 
 // evalOncePerList computes one value for the elements of each list, which share it.
@@ -69,8 +69,8 @@ func evalOncePerList(n node, f *frame) (vector, error) {
 	once := f.sub(first)
 	defer once.release()
 	v, err := n.eval(once)
-	if err == nil && !v.isConstant {
-		v.rows = list
+	if err == nil && !v.IsConstant {
+		v.Rows = list
 	}
 	return v, err
 }

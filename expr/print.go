@@ -142,7 +142,7 @@ func (p *printer) call(e *Call, b int) {
 			if i > 0 {
 				p.write(", ")
 			}
-			name, _ := constantText(e.Args[i])
+			name, _ := describeArgs(e.Args[i : i+1])[0].Value.(string)
 			p.write(quote(name) + ": ")
 			p.expr(e.Args[i+1], 0)
 		}

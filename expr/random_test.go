@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
+	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 )
@@ -52,18 +54,22 @@ func (g generator) leaf(t types.Type) Expr {
 
 var leafTypes = []types.Type{types.ListOf(types.INT), types.INT, types.INT32, types.FLOAT, types.STRING, types.DATE, types.TIMESTAMP, types.BOOL, types.DecimalOf(5, 2), types.INTERVAL, types.BYTES}
 
-func (g generator) arg(p param, t types.Type, depth int) Expr {
-	switch p.kind {
-	case exactly:
-		t = p.t
-	case anything:
+func (g generator) arg(param string, t types.Type, depth int) Expr {
+	switch param {
+	case "T":
+	case "any":
 		t = leafTypes[g.r.IntN(len(leafTypes))]
-	case anyDecimal:
+	case "DECIMAL":
 		t = types.DecimalOf(5, 2)
-	case listOfSame:
+	case "LIST<T>":
 		t = types.ListOf(t)
-	case anyStruct:
+	case "STRUCT":
 		t = types.StructOf(types.Field{Name: "a", Type: types.INT})
+	default:
+		var err error
+		if t, err = types.Parse(param); err != nil {
+			panic(err)
+		}
 	}
 	if depth > 0 && g.r.IntN(3) == 0 {
 		if e := g.expr(t, depth-1); e != nil {
@@ -92,14 +98,20 @@ func (g generator) expr(t types.Type, depth int) Expr {
 	return nil
 }
 
-func (g generator) call(f Function, o overload) (Expr, error) {
-	n := len(o.params)
-	if o.variadic {
+func (g generator) call(f Function, o functions.Overload) (Expr, error) {
+	left, _, _ := strings.Cut(o.Signature, "->")
+	left, variadic := strings.CutSuffix(strings.TrimSpace(left), "…")
+	var params []string
+	if left != "" {
+		params = strings.Split(left, ", ")
+	}
+	n := len(params)
+	if variadic {
 		n += g.r.IntN(3)
 	}
 	args, t := make([]Expr, n), leafTypes[g.r.IntN(len(leafTypes))]
 	for i := range args {
-		args[i] = g.arg(o.param(i), t, 1)
+		args[i] = g.arg(params[min(i, len(params)-1)], t, 1)
 	}
 	if f.Name == "struct_pack" {
 		return NewStruct([]string{"a", "b c"}, []Expr{args[0], g.leaf(t)})
@@ -124,7 +136,7 @@ func TestRandomCalls(t *testing.T) {
 			continue
 		}
 		e, _ := lookup(f.Name)
-		for _, o := range e.overloads {
+		for _, o := range e.Overloads {
 			for range 60 {
 				call, err := g.call(f, o)
 				if err != nil {

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -25,7 +26,7 @@ func TestImplicitConversions(t *testing.T) {
 			wider = append(wider, types.TIMESTAMP)
 		}
 		for _, to := range all {
-			if _, got := implicitCost(from, to); got != slices.ContainsFunc(wider, to.Equal) {
+			if _, got := functions.ConversionCost(functions.Arg{T: from}, to); got != slices.ContainsFunc(wider, to.Equal) {
 				t.Errorf("%s as %s: %t", from, to, got)
 			}
 		}

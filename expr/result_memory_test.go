@@ -1,32 +1,13 @@
 package expr
 
 import (
-	"encoding/json"
 	"strings"
 	"testing"
 
+	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/vec"
 )
-
-// TestTextSize: a text in JSON takes as many bytes as are asked for, or fewer where a sign has a short escape.
-func TestTextSize(t *testing.T) {
-	for _, s := range []string{"", "plain", `"quoted"`, `\\`, "\x01\x02", "é€", strings.Repeat("\x1f ", 50)} {
-		b, err := json.Marshal(s)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := textSize(s, 0); got != len(b) {
-			t.Errorf("%s takes %d bytes, and %d are asked for", b, len(b), got)
-		}
-		if got := textSize(s, len(s)+1); got < len(b) {
-			t.Errorf("%s takes %d bytes, and %d at most are asked for", b, len(b), got)
-		}
-	}
-	if got := textSize("a\nb", 0); got < len(`"a\nb"`) {
-		t.Errorf("%d bytes are asked for", got)
-	}
-}
 
 // TestPrintedSize: no value is longer as JSON than the memory that is asked for.
 func TestPrintedSize(t *testing.T) {
@@ -46,7 +27,7 @@ func TestPrintedSize(t *testing.T) {
 			t.Fatalf("%s: %v", src, err)
 		}
 		for row := range a.Len() {
-			size, long := printedSize(a, row), text.AppendJSON(nil, a, row)
+			size, long := functions.PrintedSize(a, row), text.AppendJSON(nil, a, row)
 			if len(long) > size || len(long) > 8<<10 && size > 2*len(long)+100 && !strings.Contains(src, "range") {
 				t.Errorf("%s in row %d: %d bytes, and %d are asked for", src, row, len(long), size)
 			}

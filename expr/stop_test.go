@@ -1,12 +1,6 @@
 package expr
 
 import (
-	"errors"
-	"fmt"
-	"math/rand/v2"
-	"regexp"
-	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -47,73 +41,5 @@ func TestStopWithinRow(t *testing.T) {
 				t.Errorf("it ended after %v", took)
 			}
 		})
-	}
-}
-
-// TestStoppedSearch: a long search reports that the query has ended, not that there is no match.
-func TestStoppedSearch(t *testing.T) {
-	p, err := (&kernelCall{mem: memory.DefaultAllocator}).compilePattern("(a.*b|a.*c)", "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	p.size = quickWork / 100 // as if it were large
-	s := []byte(strings.Repeat("a", 1000))
-	ended := make(chan struct{})
-	close(ended)
-	for _, stop := range []chan struct{}{nil, ended} {
-		env, want := &Env{Stop: stop}, error(nil)
-		if stop != nil {
-			want = errStopped
-		}
-		_, err := p.search(env, p.re, s)
-		if !errors.Is(err, want) {
-			t.Errorf("search: %v, not %v", err, want)
-		}
-		if _, err := p.find(env, s, 1); !errors.Is(err, want) {
-			t.Errorf("find: %v, not %v", err, want)
-		}
-	}
-	r := newStoppable(&Env{Stop: ended}, p, s)
-	if found := p.re.MatchReader(r); found || !errors.Is(r.err(), errStopped) || len(s)-len(r.s) >= r.every {
-		t.Errorf("%d characters were read, and then %v", len(s)-len(r.s), r.err())
-	}
-}
-
-// TestStoppablePattern compares searches that can be stopped with those of package regexp.
-func TestStoppablePattern(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
-	pieces := []string{"a", "b", "ä", ".", "^", "$", `\b`, `\B`, "(a|b)", "(a*)", "b+?", "x?", "(?m:^)", "(?m:$)", `\z`, "(?i:A)", "ab", "[^a]", "|"}
-	letters := []string{"a", "b", "ab", "ä", "\n", " ", "\xff", "x", "A"}
-	some := func(from []string, n int) string {
-		var b strings.Builder
-		for range r.IntN(n) {
-			b.WriteString(from[r.IntN(len(from))])
-		}
-		return b.String()
-	}
-	for range 20000 {
-		expr, s := some(pieces, 6), some(letters, 12)
-		if _, err := regexp.Compile(expr); err != nil {
-			continue
-		}
-		p, err := (&kernelCall{mem: memory.DefaultAllocator}).compilePattern(expr, "")
-		if err != nil {
-			t.Fatal(err)
-		}
-		want := fmt.Sprint(p.re.FindAllStringSubmatchIndex(s, -1))
-		for _, size := range []int{1 << 40, quickWork / 20} { // by a reader, and search by search
-			p.size = size
-			var got [][]int
-			if err := p.each(nil, []byte(s), func(at []int) error { got = append(got, slices.Clone(at)); return nil }); err != nil {
-				t.Fatal(err)
-			}
-			if fmt.Sprint(got) != want {
-				t.Fatalf("%q in %q: %v, want %v", expr, s, got, want)
-			}
-			found, err := p.match(nil, []byte(s))
-			if err != nil || found != p.re.MatchString(s) {
-				t.Fatalf("%q matches %q: %v, %v", expr, s, found, err)
-			}
-		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"math"
 
+	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -177,7 +178,7 @@ func readCall(o wireObject, depth int) (Expr, error) {
 		return nil, &FuncError{Fn: name, Suggest: suggestFunction(name), Arg: -1}
 	}
 	// Built anew it must come out the same: no conversion is missing.
-	e, err := f.call(name, args)
+	e, err := resolveCall(f, name, args)
 	if err != nil {
 		return nil, err
 	}
@@ -214,7 +215,7 @@ func readCast(o wireObject, depth int) (Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Cast{Arg: arg, T: t, Try: try, Zone: zone}, checkCastable(arg.Type(), t)
+	return &Cast{Arg: arg, T: t, Try: try, Zone: zone}, functions.CheckCast(arg.Type(), t)
 }
 
 func readCase(o wireObject, depth int) (Expr, error) {

@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/rainsql/rainsql/expr/functions"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -171,10 +172,10 @@ func CanFail(e Expr) bool {
 	Walk(e, func(e Expr) bool {
 		switch e := e.(type) {
 		case *Cast:
-			fails = fails || !e.Try && castCanFail(e.Arg.Type(), e.T)
+			fails = fails || !e.Try && functions.CastCanFail(e.Arg.Type(), e.T)
 		case *Call:
 			_, o, err := overloadOf(e)
-			fails = fails || err != nil || o.fails
+			fails = fails || err != nil || o.CanFail
 		}
 		return !fails
 	})
@@ -183,14 +184,14 @@ func CanFail(e Expr) bool {
 
 // Volatile reports that e may give different values for equal rows: it calls
 // random(). What is constant within a query, such as now(), is not volatile.
-func Volatile(e Expr) bool { return callsAny(e, func(f *functionEntry) bool { return f.Volatile }) }
+func Volatile(e Expr) bool { return callsAny(e, func(f *functions.Entry) bool { return f.Volatile }) }
 
 // ChangesBetweenQueries reports that e may give different values for equal rows in two queries: it calls random() or now(), say.
 func ChangesBetweenQueries(e Expr) bool {
-	return callsAny(e, func(f *functionEntry) bool { return f.Volatile || f.stable })
+	return callsAny(e, func(f *functions.Entry) bool { return f.Volatile || f.Stable })
 }
 
-func callsAny(e Expr, is func(*functionEntry) bool) bool {
+func callsAny(e Expr, is func(*functions.Entry) bool) bool {
 	found := false
 	Walk(e, func(e Expr) bool {
 		if c, ok := e.(*Call); ok {

@@ -33,6 +33,14 @@ func layers() (*analysis.Analyzer, error) {
 				module: "aggregates know types and columns, not expressions",
 			},
 		},
+		"functions": {
+			ListMode: "lax",
+			Files:    []string{"**/expr/functions/**", "!$test"},
+			Allow:    []string{module + "/expr/", module + "/internal/errkind", module + "/internal/suggest"},
+			Deny: map[string]string{
+				module: "functions know types and columns, not expressions",
+			},
+		},
 		"expr": {
 			ListMode: "lax",
 			Files:    []string{"**/expr/*.go", "!$test"},

@@ -32,5 +32,5 @@ var bugs = []bug{
 	{"a frame ends one row too early", "exec/operators/window/frame.go", "end(f.Start, 0), end(f.End, 1)", "end(f.Start, 0), end(f.End, 0)", "over"},
 	{"a frame reaches into the partition before", "exec/operators/window/frame.go", "return int32(min(max(at+k+behind, from), to))", "return int32(min(max(at+k+behind, 0), to))", "over"},
 	{"percent_rank divides by all rows", "exec/operators/window/rank.go", "float64(r.rank(at, from)-1) / float64(to-from-1)", "float64(r.rank(at, from)-1) / float64(to-from)", "over"},
-	{"substring counts bytes of what is no ASCII", "expr/text_functions.go", "func isASCII[T string | []byte](s T) bool {", "func isASCII[T string | []byte](s T) bool {\n\tif len(s) < 8 {\n\t\treturn true\n\t}", ""},
+	{"substring counts bytes of what is no ASCII", "expr/functions/text_functions.go", "func isASCII[T string | []byte](s T) bool {", "func isASCII[T string | []byte](s T) bool {\n\tif len(s) < 8 {\n\t\treturn true\n\t}", ""},
 }
