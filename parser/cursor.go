@@ -113,9 +113,11 @@ func (c *cursor) expectWord(word, where string) {
 }
 
 // fail ends the parse of this verb with an error at the next token.
-func (c *cursor) fail(format string, args ...any) {
+func (c *cursor) fail(format string, args ...any) { c.failExpecting(expectedOther, format, args...) }
+
+func (c *cursor) failExpecting(e expectation, format string, args ...any) {
 	t := *c.peek()
-	panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf(format, args...), "")})
+	panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf(format, args...), "").expecting(e)})
 }
 
 func (c *cursor) span(start lexer.Position) ast.Span { return ast.Span{Pos: start, EndPos: c.end} }
@@ -156,7 +158,7 @@ func (c *cursor) name(afterDot bool, what string) ast.Name {
 		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("%s is a reserved word, not %s", w, what),
 			fmt.Sprintf(`to use it as a name write "%s"`, t.Value))})
 	}
-	c.fail("expected %s, not %s", what, describe(t))
+	c.failExpecting(expectationOf(what), "expected %s, not %s", what, describe(t))
 	return ast.Name{}
 }
 

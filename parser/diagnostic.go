@@ -20,6 +20,30 @@ type Diagnostic struct {
 	Msg        string
 	Hint       string       // what to do; may be empty
 	Kind       errkind.Kind // a syntax error if unknown
+
+	expected expectation // selects the hints that depend on the preceding tokens
+}
+
+// expectation is what the parser expected where it found a syntax error.
+type expectation uint8
+
+const (
+	expectedOther     expectation = iota // a particular keyword or symbol, or nothing in particular
+	expectedVerbEnd                      // the verb is complete, but a word follows
+	expectedEquals                       // "=" in the grammar of a verb or statement
+	expectedName                         // a name, likewise
+	expectedExpr                         // an expression
+	expectedConstruct                    // any other construct, such as a type or a query
+)
+
+func (d *Diagnostic) expecting(e expectation) *Diagnostic {
+	d.expected = e
+	return d
+}
+
+// expectsConstruct reports whether something other than a particular token is missing.
+func (d *Diagnostic) expectsConstruct() bool {
+	return d.expected == expectedName || d.expected == expectedExpr || d.expected == expectedConstruct
 }
 
 // Error is "file:line:column: message", without the source line.

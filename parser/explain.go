@@ -34,7 +34,11 @@ func explainError(err error, word string) *Diagnostic {
 		if want == "" {
 			return diagAt(t.Pos, after(t), fmt.Sprintf("unexpected %s in %s", describe(t), word), hint)
 		}
-		return diagAt(t.Pos, after(t), fmt.Sprintf("expected %s in %s, not %s", want, word, describe(t)), hint)
+		d := diagAt(t.Pos, after(t), fmt.Sprintf("expected %s in %s, not %s", want, word, describe(t)), hint)
+		if want == aName {
+			return d.expecting(expectedName)
+		}
+		return d.expecting(expectationOf(want))
 	}
 	var perr participle.Error
 	if errors.As(err, &perr) {
@@ -88,6 +92,20 @@ func expected(grammar string, t lexer.Token) (want, hint string) {
 		want, hint = aName, reservedHint(t)
 	}
 	return want, hint
+}
+
+// expectationOf classifies the description of a grammar element. Constructs have an indefinite
+// article, keywords are in upper case, and symbols are quoted.
+func expectationOf(element string) expectation {
+	switch {
+	case element == `"="`:
+		return expectedEquals
+	case element == "an expression":
+		return expectedExpr
+	case strings.HasPrefix(element, "a "):
+		return expectedConstruct
+	}
+	return expectedOther
 }
 
 // choice puts a choice of words, ("A" | "B"), into words.

@@ -57,7 +57,7 @@ func startsExpr(t lexer.Token) bool {
 // operand parses an expression that must be there.
 func (c *cursor) operand(min int, where string) ast.Expr {
 	if !startsExpr(*c.peek()) && !c.callsFilter() {
-		c.fail("expected an expression %s, not %s", where, describe(*c.peek()))
+		c.failExpecting(expectedExpr, "expected an expression %s, not %s", where, describe(*c.peek()))
 	}
 	return c.expr(min)
 }
@@ -322,7 +322,7 @@ func (c *cursor) unary() ast.Expr {
 
 func (c *cursor) unaryOperand(op string) ast.Expr {
 	if !startsExpr(*c.peek()) || c.isWord("NOT") {
-		c.fail("expected an expression after %q, not %s", op, describe(*c.peek()))
+		c.failExpecting(expectedExpr, "expected an expression after %q, not %s", op, describe(*c.peek()))
 	}
 	return c.unary()
 }

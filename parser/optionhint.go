@@ -14,9 +14,9 @@ import (
 func addOptionHint(d *Diagnostic, toks []lexer.Token, i int) bool {
 	name := i
 	switch {
-	case strings.HasPrefix(d.Msg, "expected a name in") && lex.WordOf(toks[i]) == "NULL":
+	case d.expected == expectedName && lex.WordOf(toks[i]) == "NULL":
 		// null is a word of the language, and a name only before an =.
-	case strings.HasPrefix(d.Msg, `expected "=" in`) && i > 0 && toks[i-1].Type == lex.Ident:
+	case d.expected == expectedEquals && i > 0 && toks[i-1].Type == lex.Ident:
 		name = i - 1
 	default:
 		return false

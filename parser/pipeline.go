@@ -75,7 +75,7 @@ func (p *statementParser) pipeline(c *cursor, pipe *ast.Pipeline) bool {
 func parseSource(c *cursor) (*ast.Source, error) {
 	t := *c.peek()
 	if t.Type == lex.Op && t.Value != "(" || t.EOF() || t.Type == lex.Number || t.Type == lex.Unit || lex.WordOf(t) != "" {
-		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("expected %s after FROM, not %s", aSource, describe(t)), sourceHint(t))})
+		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("expected %s after FROM, not %s", aSource, describe(t)), sourceHint(t)).expecting(expectedConstruct)})
 	}
 	s, err := sourceRule(c.lex)
 	settleSource(s)
@@ -260,7 +260,7 @@ func misplacedVerbError(c *cursor, v ast.Verb, word string, first bool) error {
 	}
 	if t.Type == lex.Ident && t.Pos.Line == c.end.Line {
 		if up := strings.ToUpper(t.Value); up == "ASC" || up == "DESC" || suggest.Nearest(up, Verbs()) == "" {
-			panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("unexpected %s in %s", describe(t), word), strayHintAt(t, word))})
+			panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("unexpected %s in %s", describe(t), word), strayHintAt(t, word)).expecting(expectedVerbEnd)})
 		}
 	}
 	panic(syntaxPanic{unknownVerb(t, c.peek2(), word, false)})
@@ -357,7 +357,7 @@ func unknownVerb(t, ahead lexer.Token, verb string, piped bool) *Diagnostic {
 		case lex.WordOf(t) == "FROM":
 			hint = "end the statement before it with ;"
 		}
-		return diagAt(t.Pos, after(t), msg, hint)
+		return diagAt(t.Pos, after(t), msg, hint).expecting(expectedConstruct)
 	}
 	hint := ""
 	words := append(Verbs(), "ORDER", "GROUP")

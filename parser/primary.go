@@ -53,7 +53,7 @@ func (c *cursor) primary() ast.Expr {
 		c.next()
 		c.expectOp("(", "after EXISTS")
 		if !c.startsQuery() {
-			c.fail("expected a pipeline after EXISTS (, not %s", describe(*c.peek()))
+			c.failExpecting(expectedConstruct, "expected a pipeline after EXISTS (, not %s", describe(*c.peek()))
 		}
 		sub := c.pipeline()
 		c.expectOp(")", "to end EXISTS")
@@ -66,9 +66,9 @@ func (c *cursor) primary() ast.Expr {
 	}
 	if w := lex.WordOf(t); w != "" {
 		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("expected an expression, not %s", w),
-			fmt.Sprintf(`to use it as a name write "%s"`, t.Value))})
+			fmt.Sprintf(`to use it as a name write "%s"`, t.Value)).expecting(expectedExpr)})
 	}
-	c.fail("expected an expression, not %s", describe(t))
+	c.failExpecting(expectedExpr, "expected an expression, not %s", describe(t))
 	return nil
 }
 

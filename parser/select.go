@@ -220,7 +220,7 @@ func (c *cursor) selectItems(beforeVerbs bool) []*ast.Item {
 	var list []*ast.Item
 	for first := true; first || c.acceptOp(","); first = false {
 		if len(list) > 0 && c.isWord("FROM") { // a comma too many
-			c.fail("expected an expression after the comma, not FROM")
+			c.failExpecting(expectedExpr, "expected an expression after the comma, not FROM")
 		}
 		list = append(list, c.selectItem(beforeVerbs))
 	}

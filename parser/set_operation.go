@@ -49,7 +49,7 @@ func (c *cursor) setOperand() *ast.Pipeline {
 	if c.isOp("(") {
 		open := c.next().Pos
 		if !c.startsQuery() {
-			c.fail("expected a pipeline that begins with FROM, not %s", describe(*c.peek()))
+			c.failExpecting(expectedConstruct, "expected a pipeline that begins with FROM, not %s", describe(*c.peek()))
 		}
 		p := c.pipeline()
 		c.expectClose(")", "to end the query", open)
@@ -72,7 +72,7 @@ func (c *cursor) setOperand() *ast.Pipeline {
 		if isName(t) || t.Type == lex.String {
 			hint = "write (FROM " + t.Value + ")"
 		}
-		panic(syntaxPanic{diagAt(t.Pos, after(t), "expected a query, not "+describe(t), hint)})
+		panic(syntaxPanic{diagAt(t.Pos, after(t), "expected a query, not "+describe(t), hint).expecting(expectedConstruct)})
 	}
 	p.Span = c.span(start)
 	return p

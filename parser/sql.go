@@ -208,11 +208,11 @@ func addHintsFromTokens(diags []*Diagnostic, toks []lexer.Token) []*Diagnostic {
 			case file != nil:
 				diags[i] = file
 			case addOptionHint(d, toks, at):
-			case prev.Type == lex.Ident && t.Type == lex.Ident && strings.HasPrefix(d.Msg, "unexpected ") && mayBeName(d.Hint, prev, t):
+			case prev.Type == lex.Ident && t.Type == lex.Ident && d.expected == expectedVerbEnd && mayBeName(d.Hint, prev, t):
 				d.Hint += fmt.Sprintf(`; "%s %s" would be one name`, prev.Value, t.Value)
-			case prev.Type == lex.Op && prev.Value == "," && strings.HasPrefix(d.Msg, "expected a") && !startsExpr(t):
+			case prev.Type == lex.Op && prev.Value == "," && d.expectsConstruct() && !startsExpr(t):
 				d.Hint = "leave out the comma before it"
-			case t.Type == lex.Op && t.Value == ":" && strings.HasPrefix(d.Msg, "expected an expression"):
+			case t.Type == lex.Op && t.Value == ":" && d.expected == expectedExpr:
 				d.Hint = useParam
 			case t.Value == ">" && prev.Value == "<=" && after(prev) == t.Pos:
 				diags[i] = sqlConstruct{"<=>", "write x IS NOT DISTINCT FROM y"}.at(prev.Pos, after(t))

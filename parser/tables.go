@@ -90,7 +90,7 @@ func (c *cursor) tableName() ast.Name {
 // query parses a query that must be there, also in parentheses.
 func (c *cursor) query(where string) *ast.Pipeline {
 	if !c.startsBareQuery() && !c.startsNestedQuery(true) {
-		c.fail("expected a query %s, not %s", where, describe(*c.peek()))
+		c.failExpecting(expectedConstruct, "expected a query %s, not %s", where, describe(*c.peek()))
 	}
 	return c.pipeline()
 }
@@ -155,7 +155,7 @@ func (c *cursor) insert() *ast.Pipeline {
 	if t := *c.peek(); t.Type == lex.String || t.Type == lex.Param {
 		v.Path = &ast.Text{}
 		if err := parseText(c.lex, v.Path); err != nil {
-			c.fail("expected a table after INSERT INTO, not %s", describe(t))
+			c.failExpecting(expectedConstruct, "expected a table after INSERT INTO, not %s", describe(t))
 		}
 		c.end = after(t)
 	} else {

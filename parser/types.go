@@ -45,7 +45,7 @@ func (c *cursor) typeText() string {
 		c.next()
 		text = t.Value
 	default:
-		c.fail("expected a type, not %s", describe(t))
+		c.failExpecting(expectedConstruct, "expected a type, not %s", describe(t))
 	}
 	text = c.longTypeName(text)
 	switch {
@@ -119,7 +119,7 @@ func (c *cursor) longTypeName(first string) string {
 func (c *cursor) typeArg() string {
 	t := *c.peek()
 	if t.Type != lex.Number {
-		c.fail("expected a number, not %s", describe(t))
+		c.failExpecting(expectedConstruct, "expected a number, not %s", describe(t))
 	}
 	c.next()
 	return t.Value

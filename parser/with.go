@@ -27,7 +27,7 @@ func (c *cursor) commonTables() (list []*ast.CommonTable) {
 		open := c.peek().Pos
 		c.expectOp("(", "to begin the query of WITH")
 		if !c.startsQuery() {
-			c.fail("expected a query, not %s", describe(*c.peek()))
+			c.failExpecting(expectedConstruct, "expected a query, not %s", describe(*c.peek()))
 		}
 		t.Value = c.pipeline()
 		c.expectClose(")", "to end the query of WITH", open)
