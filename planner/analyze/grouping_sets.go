@@ -7,6 +7,7 @@ import (
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/planner/internal/decorrelate"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -61,7 +62,7 @@ func (a *Analyzer) addGrandTotals(agg *logical.Aggregate, g *selectGroups) logic
 	agg.Aggs = slices.Clone(agg.Aggs)
 	for i, it := range agg.Aggs {
 		value := expr.Expr(it.Ref())
-		if none := resultOfNoRows(it.Call); none != nil {
+		if none := decorrelate.ResultOfNoRows(it.Call); none != nil {
 			agg.Aggs[i].Column = a.newColumn(it.Name, it.Type)
 			value = expr.MustBuild(expr.NewCall("coalesce", agg.Aggs[i].Ref(), none))
 		}

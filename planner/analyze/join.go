@@ -8,6 +8,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/planner/internal/decorrelate"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -101,9 +102,8 @@ func (a *Analyzer) bindLateral(t *boundTable, v *ast.Join) (right *boundTable, u
 
 // correlate has a join bring the rows that its right side, which uses columns of the left one, gives for each row.
 func (a *Analyzer) correlate(at ast.Node, t *boundTable, j *logical.Join, used []logical.Column) bool {
-	d := a.newDecorrelator(t, used)
+	right, cols, refused := decorrelate.Subquery(planBuilder{a}, &t.node, used, j.Right)
 	j.Left = t.node
-	right, cols, refused := d.pushOuterValues(j.Right)
 	if refused != "" {
 		a.report(errkind.Unsupported, at, "compute it with a JOIN instead", "%s in a subquery that uses columns of the table around it is not supported", refused)
 		return false

@@ -1,6 +1,7 @@
 package analyze
 
 import (
+	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -140,3 +141,14 @@ func (a *Analyzer) renameColumns(t *boundTable, names []*ast.Name) {
 	out.entries, out.index = entries, nil
 	t.scope = out
 }
+
+// planBuilder implements decorrelate.Plan without adding exported methods to Analyzer.
+type planBuilder struct{ a *Analyzer }
+
+func (p planBuilder) NewColumn(name string, t types.Type) logical.Column {
+	return p.a.newColumn(name, t)
+}
+func (p planBuilder) NewShared(name string, n logical.Node) *logical.Shared {
+	return p.a.newShared(name, n)
+}
+func (p planBuilder) Shared(id int) *logical.Shared { return p.a.sharedTable(id) }

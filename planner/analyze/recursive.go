@@ -10,6 +10,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/planner/internal/decorrelate"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
@@ -193,7 +194,7 @@ func (a *Analyzer) queryRows(t *boundTable, at ast.Node, found *textRows) (rows 
 			defer func(input logical.Node) { sh.Input = input }(sh.Input)
 		}
 		around := a.outer[len(a.outer)-1].table
-		below, by, refused := a.newDecorrelator(around, found.outer).pushOuterValues(node)
+		below, by, refused := decorrelate.Subquery(planBuilder{a}, &around.node, found.outer, node)
 		if refused != "" {
 			a.report(errkind.Unsupported, at, "compute it with a JOIN instead", "%s in a recursion that uses columns of the table around it is not supported", refused)
 			return nil, false

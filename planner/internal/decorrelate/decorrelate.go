@@ -1,4 +1,8 @@
-package analyze
+// Package decorrelate turns correlated subqueries into joins, following Neumann and Kemper,
+// "Unnesting Arbitrary Queries" (BTW 2015). Instead of running for each outer row, the subquery
+// runs once for D, the distinct values of the outer columns that it uses, and carries those values
+// along. A join on them then finds the result for each outer row.
+package decorrelate
 
 import (
 	"strings"
@@ -6,16 +10,23 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/expr"
+	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// decorrelator takes the correlation out of a subquery, after Neumann and Kemper,
-// "Unnesting Arbitrary Queries" (BTW 2015): instead of running for each row of
-// the table around it, the subquery runs once for all distinct values D of the
-// columns it uses, which it carries along; a join then finds each row's result.
+// Plan is the plan under construction.
+type Plan interface {
+	// NewColumn returns a column with an unused ID.
+	NewColumn(name string, t types.Type) logical.Column
+	// NewShared adds a table that can be read in several places.
+	NewShared(name string, input logical.Node) *logical.Shared
+	// Shared returns a table that was added. Subquery may replace its input.
+	Shared(id int) *logical.Shared
+}
+
 type decorrelator struct {
-	a     *Analyzer
+	plan  Plan
 	outer *logical.Shared
 	used  []logical.Column
 	ids   map[int]bool // of used
@@ -24,27 +35,28 @@ type decorrelator struct {
 	known   map[int]bool // the shared tables that were looked at, and whether they are correlated
 }
 
-// newDecorrelator makes the table around a subquery one that can be read twice.
-func (a *Analyzer) newDecorrelator(t *boundTable, used []logical.Column) *decorrelator {
-	d := &decorrelator{a: a, used: used, ids: map[int]bool{}, carried: map[int]map[int]logical.Column{}, known: map[int]bool{}}
+// Subquery rewrites a subquery that refers to the columns used of *outer. The result has the rows
+// for every value of D, and values maps the ID of each used column to its column in the result.
+// Because D reads the outer table a second time, *outer is replaced with a scan of a shared table.
+// If the subquery cannot be rewritten, refused names the construct that prevents it.
+func Subquery(plan Plan, outer *logical.Node, used []logical.Column, subquery logical.Node) (
+	result logical.Node, values map[int]logical.Column, refused string,
+) {
+	d := &decorrelator{plan: plan, used: used, ids: map[int]bool{}, carried: map[int]map[int]logical.Column{}, known: map[int]bool{}}
 	for _, c := range used {
 		d.ids[c.ID] = true
 	}
-	if s, ok := t.node.(*logical.SharedScan); ok && readsAllRows(s) {
-		for _, sh := range a.shared {
-			if sh.ID == s.ID {
-				d.outer = sh
-				return d
-			}
-		}
+	if s, ok := (*outer).(*logical.SharedScan); ok && readsAllRows(s) {
+		d.outer = plan.Shared(s.ID)
+		return d.pushOuterValues(subquery)
 	}
-	d.outer = a.newShared("the table around a subquery", t.node)
+	d.outer = plan.NewShared("the table around a subquery", *outer)
 	back := &logical.SharedScan{ID: d.outer.ID, Name: d.outer.Name}
-	for _, c := range t.node.Columns() {
+	for _, c := range d.outer.Input.Columns() {
 		back.Out = append(back.Out, logical.SharedColumn{Column: c, From: c.ID})
 	}
-	t.node = back
-	return d
+	*outer = back
+	return d.pushOuterValues(subquery)
 }
 
 func readsAllRows(s *logical.SharedScan) bool {
@@ -61,7 +73,7 @@ func (d *decorrelator) outerValues() (logical.Node, map[int]logical.Column) {
 	scan := &logical.SharedScan{ID: d.outer.ID, Name: d.outer.Name, Asks: true}
 	by := map[int]logical.Column{}
 	for _, c := range d.used {
-		col := d.a.newColumn(c.Name, c.Type)
+		col := d.plan.NewColumn(c.Name, c.Type)
 		by[c.ID] = col
 		scan.Out = append(scan.Out, logical.SharedColumn{Column: col, From: c.ID})
 	}
@@ -148,7 +160,7 @@ func (d *decorrelator) isCorrelated(n logical.Node) bool {
 func (d *decorrelator) usesSharedTable(id int) bool {
 	uses, known := d.known[id]
 	if !known && id != d.outer.ID {
-		uses = d.isCorrelated(d.a.sharedTable(id).Input)
+		uses = d.isCorrelated(d.plan.Shared(id).Input)
 		d.known[id] = uses
 	}
 	return uses
@@ -159,7 +171,7 @@ func (d *decorrelator) usesSharedTable(id int) bool {
 func (d *decorrelator) pushIntoSharedScan(n *logical.SharedScan) (logical.Node, map[int]logical.Column, string) {
 	by := d.carried[n.ID]
 	if by == nil {
-		sh := d.a.sharedTable(n.ID)
+		sh := d.plan.Shared(n.ID)
 		input, found, refused := d.pushOuterValues(sh.Input)
 		if refused != "" {
 			return nil, nil, refused
@@ -171,7 +183,7 @@ func (d *decorrelator) pushIntoSharedScan(n *logical.SharedScan) (logical.Node, 
 	out.Out = append([]logical.SharedColumn(nil), n.Out...)
 	here := map[int]logical.Column{}
 	for _, c := range d.used {
-		col := d.a.newColumn(c.Name, c.Type)
+		col := d.plan.NewColumn(c.Name, c.Type)
 		here[c.ID] = col
 		out.Out = append(out.Out, logical.SharedColumn{Column: col, From: by[c.ID].ID})
 	}
@@ -200,7 +212,7 @@ func (d *decorrelator) pushIntoAggregate(n *logical.Aggregate) (logical.Node, ma
 	agg.Keys = append([]logical.Item(nil), agg.Keys...)
 	out := map[int]logical.Column{}
 	for _, c := range d.used {
-		key := d.a.newColumn(c.Name, c.Type)
+		key := d.plan.NewColumn(c.Name, c.Type)
 		out[c.ID] = key
 		agg.Keys = append(agg.Keys, logical.Item{Column: key, Expr: by[c.ID].Ref()})
 	}
@@ -216,9 +228,9 @@ func (d *decorrelator) pushIntoAggregate(n *logical.Aggregate) (logical.Node, ma
 	}
 	agg.Aggs = append([]logical.AggItem(nil), agg.Aggs...)
 	for i, it := range agg.Aggs {
-		agg.Aggs[i].Column = d.a.newColumn(it.Name, it.Type)
+		agg.Aggs[i].Column = d.plan.NewColumn(it.Name, it.Type)
 		value := expr.Expr(agg.Aggs[i].Ref())
-		if empty := resultOfNoRows(it.Call); empty != nil {
+		if empty := ResultOfNoRows(it.Call); empty != nil {
 			value = expr.MustCall("coalesce", value, empty)
 		}
 		p.Items = append(p.Items, logical.Item{Column: it.Column, Expr: value})
@@ -226,8 +238,8 @@ func (d *decorrelator) pushIntoAggregate(n *logical.Aggregate) (logical.Node, ma
 	return p, all, ""
 }
 
-// resultOfNoRows returns the result of an aggregate without rows, or nil if that is NULL.
-func resultOfNoRows(call *expr.AggCall) expr.Expr {
+// ResultOfNoRows returns the result of an aggregate without rows, or nil if that is NULL.
+func ResultOfNoRows(call *expr.AggCall) expr.Expr {
 	acc, err := expr.NewAccumulator(call, memory.DefaultAllocator)
 	if err != nil {
 		return nil
@@ -264,7 +276,7 @@ func (d *decorrelator) pushIntoSetOp(n *logical.SetOp) (logical.Node, map[int]lo
 	all := map[int]logical.Column{}
 	out.Out = append([]logical.Column(nil), n.Out...)
 	for _, c := range d.used {
-		all[c.ID] = d.a.newColumn(c.Name, c.Type)
+		all[c.ID] = d.plan.NewColumn(c.Name, c.Type)
 		out.Out = append(out.Out, all[c.ID])
 	}
 	return &out, all, ""
@@ -302,4 +314,58 @@ func (d *decorrelator) pushIntoJoin(n *logical.Join) (logical.Node, map[int]logi
 		}
 	}
 	return logical.MapExprs(&out, d.columnReplacer(by)), by, ""
+}
+
+// pushIntoLimit carries D through LIMIT: the rows of each value of D are numbered, in
+// the order of the SORT below if there is one.
+func (d *decorrelator) pushIntoLimit(n *logical.Limit) (logical.Node, map[int]logical.Column, string) {
+	if p, ok := n.Input.(*logical.Project); ok { // row by row: it may as well come after
+		return d.pushOuterValues(p.With([]logical.Node{n.With([]logical.Node{p.Input})}))
+	}
+	sort, sorted := n.Input.(*logical.Sort)
+	input := n.Input
+	if sorted {
+		input = sort.Input
+	}
+	below, by, refused := d.pushOuterValues(input)
+	if refused != "" {
+		return nil, nil, refused
+	}
+	number := d.plan.NewColumn("row_number()", types.INT)
+	w := &logical.Window{Input: below, Partition: d.outerColumns(by), Items: []logical.WindowItem{{Column: number, Fn: "row_number"}}}
+	if sorted {
+		w.Order = sort.Keys
+	}
+	var node logical.Node = w
+	bound := func(fn string, than int64) bool {
+		cond, err := expr.NewCall(fn, number.Ref(), expr.Constant(than))
+		if err == nil {
+			node = &logical.Filter{Input: node, Cond: cond}
+		}
+		return err == nil
+	}
+	if n.Offset > 0 && !bound(">", n.Offset) || n.Count >= 0 && !bound("<=", saturatingAdd(n.Count, n.Offset)) {
+		return nil, nil, "LIMIT"
+	}
+	if sorted {
+		node = sort.With([]logical.Node{node})
+	}
+	return node, by, ""
+}
+
+// saturatingAdd is a sum of numbers that are not negative, or the greatest INT.
+func saturatingAdd(a, b int64) int64 {
+	if s := a + b; s >= 0 {
+		return s
+	}
+	return 1<<63 - 1
+}
+
+// outerColumns are those of D.
+func (d *decorrelator) outerColumns(by map[int]logical.Column) []logical.Column {
+	out := make([]logical.Column, len(d.used))
+	for i, c := range d.used {
+		out[i] = by[c.ID]
+	}
+	return out
 }
