@@ -73,3 +73,15 @@ func (e *Env) WithBatchRows(rows int) *Env {
 type Committer interface {
 	Commit() error
 }
+
+// Base can be embedded by an operator that has nothing to do in some of Open, Finish and Close.
+type Base struct{}
+
+// Open implements Operator.
+func (Base) Open(context.Context, *Env) error { return nil }
+
+// Finish implements Operator.
+func (Base) Finish(context.Context, int, Output) error { return nil }
+
+// Close implements Operator.
+func (Base) Close() error { return nil }

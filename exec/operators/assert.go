@@ -15,6 +15,7 @@ import (
 
 // Assert passes all rows on, and ends the query if there is one for which a condition is not true.
 type Assert struct {
+	op.Base
 	spec   *dag.Assert
 	eval   *expr.Evaluator
 	enough bool // no more rows are wanted behind it
@@ -83,9 +84,6 @@ func (a *Assert) describeRow(b *op.Batch, row int) string {
 	}
 	return strings.Join(parts, ", ")
 }
-
-// Finish implements op.Operator.
-func (a *Assert) Finish(context.Context, int, op.Output) error { return nil }
 
 // Close implements op.Operator.
 func (a *Assert) Close() error {

@@ -11,6 +11,7 @@ import (
 
 // Filter keeps the rows for which a condition is true, by selecting them.
 type Filter struct {
+	op.Base
 	cond expr.Expr
 	eval *expr.Evaluator
 	rows []int32 // that were found last
@@ -41,9 +42,6 @@ func (f *Filter) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (o
 	}
 	return out.Push(ctx, &next)
 }
-
-// Finish implements op.Operator.
-func (f *Filter) Finish(context.Context, int, op.Output) error { return nil }
 
 // Close implements op.Operator.
 func (f *Filter) Close() error {

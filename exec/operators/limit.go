@@ -8,15 +8,13 @@ import (
 
 // Limit passes a number of rows after an offset, then says Enough.
 type Limit struct {
+	op.Base
 	count  int64 // left to pass; negative: all
 	offset int64 // left to skip
 }
 
 // NewLimit returns an operator that passes count rows (all if negative) after offset.
 func NewLimit(count, offset int64) *Limit { return &Limit{count: count, offset: offset} }
-
-// Open implements op.Operator.
-func (l *Limit) Open(context.Context, *op.Env) error { return nil }
 
 // Push implements op.Operator.
 func (l *Limit) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (op.Flow, error) {
@@ -45,9 +43,3 @@ func (l *Limit) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (op
 	}
 	return flow, err
 }
-
-// Finish implements op.Operator.
-func (l *Limit) Finish(context.Context, int, op.Output) error { return nil }
-
-// Close implements op.Operator.
-func (l *Limit) Close() error { return nil }

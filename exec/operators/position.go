@@ -13,6 +13,7 @@ import (
 // source: the split in the upper 24 bits, the row within it below. It makes a
 // sort in many tasks stable. A task reads the rows of a split one after another.
 type Position struct {
+	op.Base
 	env   *op.Env
 	split int
 	row   int64
@@ -41,9 +42,3 @@ func (p *Position) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) 
 	next.Cols = append(append([]arrow.Array(nil), b.Cols...), col)
 	return out.Push(ctx, &next)
 }
-
-// Finish implements op.Operator.
-func (p *Position) Finish(context.Context, int, op.Output) error { return nil }
-
-// Close implements op.Operator.
-func (p *Position) Close() error { return nil }

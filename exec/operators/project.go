@@ -13,6 +13,7 @@ import (
 
 // Project computes its columns from each batch.
 type Project struct {
+	op.Base
 	exprs []expr.Expr
 	evals evaluators
 	reads columnReads
@@ -104,9 +105,6 @@ func (p *Project) isPassThrough() bool {
 	}
 	return true
 }
-
-// Finish implements op.Operator.
-func (p *Project) Finish(context.Context, int, op.Output) error { return nil }
 
 // Close implements op.Operator.
 func (p *Project) Close() error {

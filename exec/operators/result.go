@@ -15,6 +15,7 @@ type RowReceiver func(ctx context.Context, cols []arrow.Array, rows int) (op.Flo
 
 // ResultSink hands chosen columns to the caller of the query.
 type ResultSink struct {
+	op.Base
 	columns []int
 	to      RowReceiver
 	env     *op.Env
@@ -40,9 +41,3 @@ func (r *ResultSink) Push(ctx context.Context, _ int, b *op.Batch, _ op.Output) 
 	defer vec.ReleaseAll(cols)
 	return r.to(ctx, cols, b.Len())
 }
-
-// Finish implements op.Operator.
-func (r *ResultSink) Finish(context.Context, int, op.Output) error { return nil }
-
-// Close implements op.Operator.
-func (r *ResultSink) Close() error { return nil }

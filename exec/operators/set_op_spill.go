@@ -2,7 +2,6 @@ package operators
 
 import (
 	"context"
-	"errors"
 
 	"github.com/apache/arrow-go/v18/arrow"
 
@@ -47,28 +46,11 @@ func (s *SetOp) finishSpilled(ctx context.Context, out op.Output) error {
 		if s.aside.Probe.IsEmpty(i) || !s.except && s.aside.Build.IsEmpty(i) {
 			continue
 		}
-		if err := s.finishPartition(ctx, i, to); err != nil || to.Enough {
+		part := NewSetOp(s.except, s.all)
+		part.level = s.level + 1
+		if err := s.aside.Replay(ctx, i, part, to); err != nil || to.Enough {
 			return err
 		}
 	}
 	return nil
-}
-
-func (s *SetOp) finishPartition(ctx context.Context, i int, out *op.FlowTracker) (err error) {
-	part := NewSetOp(s.except, s.all)
-	part.level = s.level + 1
-	defer func() { err = errors.Join(err, part.Close()) }()
-	if err := part.Open(ctx, s.env); err != nil {
-		return err
-	}
-	push := func(input int) func(b *op.Batch) (op.Flow, error) {
-		return func(b *op.Batch) (op.Flow, error) { return part.Push(ctx, input, b, out) }
-	}
-	if err := s.aside.Build.EachBatch(i, push(1)); err != nil {
-		return err
-	}
-	if err := s.aside.Probe.EachBatch(i, push(0)); err != nil {
-		return err
-	}
-	return part.Finish(ctx, 0, out)
 }

@@ -13,6 +13,7 @@ import (
 
 // Sink writes chosen columns to a file. Nothing is visible before Commit.
 type Sink struct {
+	op.Base
 	columns []int
 	form    TextForm
 	open    func() (connect.Sink, error)
@@ -61,9 +62,6 @@ func (s *Sink) Push(_ context.Context, _ int, b *op.Batch, _ op.Output) (op.Flow
 	s.rows += int64(b.Len())
 	return op.More, s.sink.Write(cols, b.Len())
 }
-
-// Finish implements op.Operator.
-func (s *Sink) Finish(context.Context, int, op.Output) error { return nil }
 
 // Commit implements op.Committer.
 func (s *Sink) Commit() error { return s.sink.Commit() }

@@ -15,6 +15,7 @@ import (
 
 // Unnest yields a row for each element of a list: some columns, then the element. NULL and empty lists have none.
 type Unnest struct {
+	op.Base
 	list expr.Expr
 	cols []int
 	env  *op.Env
@@ -90,9 +91,6 @@ func (u *Unnest) emit(ctx context.Context, b *op.Batch, values arrow.Array, rows
 	}
 	return out.Push(ctx, next)
 }
-
-// Finish implements op.Operator.
-func (*Unnest) Finish(context.Context, int, op.Output) error { return nil }
 
 // Close implements op.Operator.
 func (u *Unnest) Close() error {

@@ -1,6 +1,7 @@
 package rowstore
 
 import (
+	"context"
 	"errors"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -191,4 +192,26 @@ func (r *Sides) Close() error {
 		return nil
 	}
 	return errors.Join(r.Build.Close(), r.Probe.Close())
+}
+
+// Replay runs partition i through a new two-input operator, the build side (input 1) first, and
+// closes the operator.
+func (r *Sides) Replay(ctx context.Context, i int, o op.Operator, out *op.FlowTracker) (err error) {
+	defer func() { err = errors.Join(err, o.Close()) }()
+	if err := o.Open(ctx, r.Build.env); err != nil {
+		return err
+	}
+	push := func(input int) func(b *op.Batch) (op.Flow, error) {
+		return func(b *op.Batch) (op.Flow, error) { return o.Push(ctx, input, b, out) }
+	}
+	if err := r.Build.EachBatch(i, push(1)); err != nil {
+		return err
+	}
+	if err := o.Finish(ctx, 1, out); err != nil {
+		return err
+	}
+	if err := r.Probe.EachBatch(i, push(0)); err != nil || out.Enough {
+		return err
+	}
+	return o.Finish(ctx, 0, out)
 }

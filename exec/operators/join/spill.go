@@ -2,7 +2,6 @@ package join
 
 import (
 	"context"
-	"errors"
 
 	"github.com/apache/arrow-go/v18/arrow"
 
@@ -111,31 +110,11 @@ func (j *Join) joinSpilled(ctx context.Context, out op.Output) error {
 		if j.aside.Probe.IsEmpty(i) && !j.spec.Kind.KeepsBuild() {
 			continue
 		}
-		if err := j.joinPartition(ctx, i, to); err != nil || to.Enough {
+		part := New(j.spec, true)
+		part.level = j.level + 1
+		if err := j.aside.Replay(ctx, i, part, to); err != nil || to.Enough {
 			return err
 		}
 	}
 	return nil
-}
-
-func (j *Join) joinPartition(ctx context.Context, i int, out *op.FlowTracker) (err error) {
-	part := New(j.spec, true)
-	part.level = j.level + 1
-	defer func() { err = errors.Join(err, part.Close()) }()
-	if err := part.Open(ctx, j.env); err != nil {
-		return err
-	}
-	push := func(input int) func(b *op.Batch) (op.Flow, error) {
-		return func(b *op.Batch) (op.Flow, error) { return part.Push(ctx, input, b, out) }
-	}
-	if err := j.aside.Build.EachBatch(i, push(1)); err != nil {
-		return err
-	}
-	if err := part.Finish(ctx, 1, out); err != nil {
-		return err
-	}
-	if err := j.aside.Probe.EachBatch(i, push(0)); err != nil || out.Enough {
-		return err
-	}
-	return part.Finish(ctx, 0, out)
 }
