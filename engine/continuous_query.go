@@ -15,6 +15,7 @@ import (
 	"github.com/rainsql/rainsql/engine/tails"
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/logical"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 // continuousQuery is a continuous query that runs: a loop of epochs, each of them a bounded query over the rows that have come since the one before.
@@ -79,7 +80,7 @@ const (
 // epochInterval is how far apart the beginnings of epochs are at least.
 func (s *Session) epochInterval() time.Duration {
 	if v, ok := s.settings["checkpoint_interval"]; ok {
-		if d, err := analyze.ParseDuration(v); err == nil {
+		if d, err := setting.ParseDuration(v); err == nil {
 			return d
 		}
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/dag"
+	"github.com/rainsql/rainsql/planner/setting"
 	"github.com/rainsql/rainsql/sdfs"
 )
 
@@ -177,7 +178,7 @@ func (e *Engine) NewSession(params map[string]string) *Session {
 
 // Set changes a setting, as SET name = value does.
 func (s *Session) Set(name, value string) error {
-	if err := analyze.CheckSetting(name, value); err != nil {
+	if err := setting.Check(name, value); err != nil {
 		return err
 	}
 	s.settings[name] = value
@@ -253,7 +254,7 @@ func (s *Session) parallelism() int {
 
 func (s *Session) memoryLimit() int64 {
 	if v, ok := s.settings["memory_limit"]; ok {
-		if n, err := analyze.ParseSize(v); err == nil {
+		if n, err := setting.ParseSize(v); err == nil {
 			return n
 		}
 	}

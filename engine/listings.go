@@ -12,6 +12,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/listing"
 	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/setting"
 	"github.com/rainsql/rainsql/sdfs"
 )
 
@@ -39,7 +40,7 @@ func (s *Session) systemListing(ctx context.Context, what string) (listing.Table
 	switch what {
 	case "SETTINGS":
 		table := listing.NewTextTable("name", "value", "description")
-		for _, st := range analyze.Settings() {
+		for _, st := range setting.All() {
 			value := st.Default
 			if v, ok := s.settings[st.Name]; ok {
 				value = v

@@ -12,6 +12,7 @@ import (
 	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 const (
@@ -131,7 +132,7 @@ func (b *planningBudget) useSessionLimits() {
 func (b *planningBudget) applySetting(set *analyze.Setting) {
 	switch set.Name {
 	case "memory_limit":
-		if n, err := analyze.ParseSize(set.Value); err == nil {
+		if n, err := setting.ParseSize(set.Value); err == nil {
 			b.memoryLimit, b.exempt = n, freePlanningBytes+b.used
 		}
 	case "time_limit":

@@ -21,6 +21,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/planner/logical"
 	"github.com/rainsql/rainsql/planner/optimize"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 // planQuery takes a query from its meaning to its stages.
@@ -155,7 +156,7 @@ func (s *Session) runGraph(ctx context.Context, cat *catalog, g *dag.Graph, out 
 		Env:        &op.Env{Alloc: mem.Allocator(pool), Memory: mem, Sorts: &stats.Sorts, Eval: &expr.Env{Now: s.engine.cfg.Now(), Stop: ctx.Done()}},
 		SplitBytes: s.engine.cfg.SplitBytes,
 		Measure:    measure,
-		Text:       s.text, MemoryLimit: s.memoryLimit(), LowPriority: s.settings["priority"] == analyze.LowPriority,
+		Text:       s.text, MemoryLimit: s.memoryLimit(), LowPriority: s.settings["priority"] == setting.LowPriority,
 		Validate: cat.opener.Seen.Unvalidated(),
 		OnWaiting: func(waits bool) {
 			stats.Waiting.Store(waits)

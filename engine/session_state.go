@@ -7,6 +7,7 @@ import (
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 // SessionState has a session's settings, and the names that LET and CREATE FUNCTION have defined. A conversation can
@@ -38,7 +39,7 @@ func (s SessionState) WithSetting(name, value string) (SessionState, error) {
 	}
 	delete(changed, name)
 	if value != "" {
-		if err := analyze.CheckSetting(name, value); err != nil {
+		if err := setting.Check(name, value); err != nil {
 			return s, err
 		}
 		changed[name] = value

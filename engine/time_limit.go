@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/internal/errkind"
-	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 // timeLimit ends a query that has run longer than time_limit. A query that waits for its turn in a cluster does not run. nil is no limit.
@@ -28,7 +28,7 @@ func (s *Session) withTimeLimit(ctx context.Context) (context.Context, *timeLimi
 
 // withTimeLimitOf is withTimeLimit for a given value of the setting; "" is no limit.
 func withTimeLimitOf(ctx context.Context, v string) (context.Context, *timeLimit, context.CancelFunc) {
-	d, err := analyze.ParseDuration(v)
+	d, err := setting.ParseDuration(v)
 	if err != nil || d == 0 {
 		ctx, cancel := context.WithCancel(ctx)
 		return ctx, nil, cancel

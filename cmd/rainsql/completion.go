@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/setting"
 	"github.com/rainsql/rainsql/terminal/render"
 )
 
@@ -140,7 +140,7 @@ func argumentCompletion(cmd *cobra.Command, c *commonFlags) cobra.CompletionFunc
 // completeSetting offers key= of --set.
 func completeSetting(_ *cobra.Command, _ []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	var list []cobra.Completion
-	for _, s := range analyze.Settings() {
+	for _, s := range setting.All() {
 		if key := s.Name + "="; strings.HasPrefix(key, word) {
 			list = append(list, cobra.CompletionWithDesc(key, s.Description))
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/cluster/logs/ship"
-	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 // Defaults of --keep-logs, for each pattern and server.
@@ -18,7 +18,7 @@ const (
 // limitLogs reads the limits of shipped logs in the store, and of the backlog.
 func (f *serverFlags) limitLogs() error {
 	var err error
-	if f.cfg.LogBacklog, err = analyze.ParseSize(f.logBacklog); err != nil {
+	if f.cfg.LogBacklog, err = setting.ParseSize(f.logBacklog); err != nil {
 		return usagef("--log-backlog: %v", err)
 	}
 	if !f.cfg.ShipLogs && len(f.keepLogs) == 0 {
@@ -42,11 +42,11 @@ func (f *serverFlags) limitLogs() error {
 // parseRetention reads an age such as 7d or 12h, a size, or both. A missing one has no limit.
 func parseRetention(text string) (keep ship.Retention, err error) {
 	for part := range strings.SplitSeq(text, ",") {
-		if age, err := analyze.ParseDuration(part); err == nil {
+		if age, err := setting.ParseDuration(part); err == nil {
 			keep.Age = age
 			continue
 		}
-		if keep.Bytes, err = analyze.ParseSize(part); err != nil {
+		if keep.Bytes, err = setting.ParseSize(part); err != nil {
 			return keep, fmt.Errorf("%q is neither an age, such as 7d, nor a size, such as 10GB", part)
 		}
 	}

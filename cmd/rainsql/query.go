@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/human"
 	"github.com/rainsql/rainsql/internal/suggest"
-	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/setting"
 	"github.com/rainsql/rainsql/terminal/prompt"
 	"github.com/rainsql/rainsql/terminal/render"
 	"github.com/rainsql/rainsql/terminal/stdio"
@@ -112,7 +112,7 @@ func (q *queryFlags) session(cmd *cobra.Command) (s *engine.Session, done func(e
 		return nil, nil, err
 	}
 	for name, value := range settings { // before anything is connected to
-		if err := analyze.CheckSetting(name, value); err != nil {
+		if err := setting.Check(name, value); err != nil {
 			return nil, nil, errkind.Usage.Wrap(err)
 		}
 	}

@@ -26,7 +26,7 @@ import (
 	"github.com/rainsql/rainsql/exec/governor"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/processors"
-	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/setting"
 	"github.com/rainsql/rainsql/server"
 )
 
@@ -284,7 +284,7 @@ func parseMemoryFlag(flag, text string, byDefault int64) (int64, error) {
 	if text == "" {
 		return byDefault, nil
 	}
-	n, err := analyze.ParseSize(text)
+	n, err := setting.ParseSize(text)
 	if err == nil && n == 0 {
 		err = errors.New("must be greater than 0")
 	}

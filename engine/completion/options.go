@@ -11,6 +11,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/parser/complete"
 	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 // addSettings offers the names behind SET.
@@ -18,7 +19,7 @@ func (c *completer) addSettings() {
 	if !c.wants(complete.Settings) {
 		return
 	}
-	for _, st := range analyze.Settings() {
+	for _, st := range setting.All() {
 		if c.matchesTyped(st.Name) {
 			value := st.Default
 			if v, ok := c.Settings[st.Name]; ok {

@@ -10,6 +10,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 // bindExec binds TRANSFORM USING EXEC 'program' ARGS (…) (options). Without the
@@ -117,7 +118,7 @@ func (a *Analyzer) timeoutOption(o *ast.Options) time.Duration {
 		if !ok {
 			return 0
 		}
-		d, err := ParseDuration(text)
+		d, err := setting.ParseDuration(text)
 		if err != nil || d <= 0 {
 			a.errorf(opt, "write it as 30s or 5m", "timeout = %s is no duration", text)
 			return 0

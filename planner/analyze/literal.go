@@ -15,6 +15,7 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 func (b *exprBinder) bindLiteral(e ast.Expr) expr.Expr {
@@ -111,15 +112,15 @@ func (b *exprBinder) bindDecimal(e *ast.NumberLit, s string) expr.Expr {
 
 // bindUnitLiteral reads 10s, 5m, 64MB: an INTERVAL or, for a size, an INT of bytes.
 func (b *exprBinder) bindUnitLiteral(e *ast.UnitLit) expr.Expr {
-	if d, err := ParseDuration(e.Text); err == nil {
+	if d, err := setting.ParseDuration(e.Text); err == nil {
 		days := int32(0)
-		if _, unit := cutUnit(e.Text); strings.EqualFold(unit, "d") || strings.EqualFold(unit, "w") {
+		if _, unit := setting.CutUnit(e.Text); strings.EqualFold(unit, "d") || strings.EqualFold(unit, "w") {
 			days = int32(d / (24 * time.Hour))
 			d %= 24 * time.Hour
 		}
 		return &expr.Literal{Value: arrow.MonthDayNanoInterval{Days: days, Nanoseconds: int64(d)}, T: types.INTERVAL}
 	}
-	if n, err := ParseSize(e.Text); err == nil {
+	if n, err := setting.ParseSize(e.Text); err == nil {
 		return expr.Constant(n)
 	}
 	b.a.errorf(e, "durations are written 250ms, 10s, 5m, 1h, 7d; sizes 64MB", "%q is neither a duration nor a size", e.Text)

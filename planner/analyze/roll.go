@@ -10,6 +10,7 @@ import (
 	"github.com/rainsql/rainsql/connect/partition"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/parser/ast"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 // defaultRoll is for how long a continuous query gathers rows for one object of another system, if the option roll does not say.
@@ -17,10 +18,10 @@ const defaultRoll = "1m"
 
 // ParseRoll reads the option roll: how long rows are gathered for one file, or how many bytes.
 func ParseRoll(text string) (every time.Duration, size int64, err error) {
-	if every, err = ParseDuration(text); err == nil {
+	if every, err = setting.ParseDuration(text); err == nil {
 		return every, 0, nil
 	}
-	if size, err = ParseSize(text); err == nil && size > 0 {
+	if size, err = setting.ParseSize(text); err == nil && size > 0 {
 		return 0, size, nil
 	}
 	return 0, 0, fmt.Errorf("roll = '%s' is neither a time nor a size: write 10s, 1h or 128MB", text)

@@ -10,6 +10,7 @@ import (
 	"github.com/rainsql/rainsql/internal/suggest"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 // bindStatement binds one statement; nil where it has an error.
@@ -294,7 +295,7 @@ func (a *Analyzer) bindSetting(b *ast.Setting) Statement {
 		return nil
 	}
 	s := &Setting{Name: strings.ToLower(b.Name.Text), Value: v}
-	if err := CheckSetting(s.Name, v); err != nil {
+	if err := setting.Check(s.Name, v); err != nil {
 		a.errorf(b, "", "%s", err)
 		return nil
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 // A statement that follows a source runs for ever, in epochs. Each is bound and planned as a bounded query over the rows that have come since the one before.
@@ -138,7 +139,7 @@ func (a *Analyzer) bindDuration(e ast.Expr) time.Duration {
 	if !ok {
 		return 0
 	}
-	d, err := ParseDuration(text)
+	d, err := setting.ParseDuration(text)
 	if err != nil {
 		a.errorf(e, "", "%s", err)
 	}

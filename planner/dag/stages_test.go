@@ -13,6 +13,7 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/planner/optimize"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write down what the tests give now")
@@ -24,7 +25,7 @@ func (c sizedCatalog) Table(ctx context.Context, path string, o connect.Options)
 	t, err := c.catalog.Table(ctx, path, o)
 	name := strings.TrimPrefix(path, "./")
 	if size, _, ok := strings.Cut(name, "_"); ok {
-		if t.Size, err = analyze.ParseSize(size); err != nil {
+		if t.Size, err = setting.ParseSize(size); err != nil {
 			t.Size, err = -1, nil
 		}
 	}
@@ -50,11 +51,11 @@ func (thousandRows) DistinctTexts(int) (float64, bool)             { return 0, f
 
 // TestStages compares the stages of plans. A setting has fields of the configuration, as in tasks=4 split=1MB; kept says that states are there from an epoch before.
 func TestStages(t *testing.T) {
-	paragraphs.Compare(t, *rewrite, func(t *testing.T, setting, src string) string {
+	paragraphs.Compare(t, *rewrite, func(t *testing.T, config, src string) string {
 		cfg, epoch := dag.Config{Parallelism: 4, SplitBytes: 1e6}, analyze.Epoch{Watermark: analyze.NoWatermark}
-		for word := range strings.FieldsSeq(setting) {
+		for word := range strings.FieldsSeq(config) {
 			name, text, _ := strings.Cut(word, "=")
-			n, _ := analyze.ParseSize(text)
+			n, _ := setting.ParseSize(text)
 			switch name {
 			case "tasks":
 				cfg.Parallelism = int(n)

@@ -14,6 +14,7 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/logical"
 	"github.com/rainsql/rainsql/planner/optimize"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 var rewrite = flag.Bool("rewrite", false, "write down what the tests give now")
@@ -42,7 +43,7 @@ func (catalog) Table(_ context.Context, path string, o connect.Options) (*analyz
 		{Name: "i", Type: types.INT}, {Name: "f", Type: types.FLOAT}, {Name: "s", Type: types.STRING}, {Name: "d", Type: types.DATE}, {Name: "m", Type: types.DecimalOf(12, 2)},
 	}}
 	var err error
-	if t.Size, err = analyze.ParseSize(size); err != nil {
+	if t.Size, err = setting.ParseSize(size); err != nil {
 		t.Size = -1
 	}
 	if kind == "told" {

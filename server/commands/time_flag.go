@@ -6,7 +6,7 @@ import (
 
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/logline"
-	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 // timeFlag is a flag for a time: so long ago, as 10m, or by the clock, as 14:30. It implements pflag.Value.
@@ -25,7 +25,7 @@ func (m *timeFlag) Type() string { return "time" }
 func (m *timeFlag) Set(text string) error {
 	ago, err := time.ParseDuration(text)
 	if err != nil {
-		ago, err = analyze.ParseDuration(text) // 7d, too
+		ago, err = setting.ParseDuration(text) // 7d, too
 	}
 	at, ok := time.Now().Add(-ago), true
 	switch {

@@ -13,7 +13,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect/arrowipc"
 	"github.com/rainsql/rainsql/expr/types"
-	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/setting"
 	"github.com/rainsql/rainsql/server/flightsql/messages"
 )
 
@@ -154,7 +154,7 @@ func (s *server) setOptions(ctx context.Context, c caller, body []byte) ([]byte,
 		case o.Name == "catalog" && text != catalogName, o.Name == "schema" && text != schemaName:
 			fault = messages.InvalidValue
 		case o.Name == "catalog", o.Name == "schema":
-		case !slices.ContainsFunc(analyze.Settings(), func(s analyze.SettingInfo) bool { return s.Name == o.Name }):
+		case !slices.ContainsFunc(setting.All(), func(s setting.Info) bool { return s.Name == o.Name }):
 			fault = messages.InvalidName
 		case session.Set(o.Name, text) != nil:
 			fault = messages.InvalidValue

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/engine"
-	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 // sessionCommand returns the function that executes SET, RESET, DISCARD, DEALLOCATE, CLOSE, LISTEN, UNLISTEN or NOTIFY; nil for other statements.
@@ -211,7 +211,7 @@ func (c *client) setLocal(name, value string, reset bool) error {
 func (c *client) resetAll(tag string) func() (string, error) {
 	return func() (string, error) {
 		names := slices.Collect(maps.Keys(c.settings))
-		for _, s := range analyze.Settings() {
+		for _, s := range setting.All() {
 			names = append(names, s.Name)
 		}
 		for _, name := range names {
@@ -237,7 +237,7 @@ func (c *client) discard(what string) (string, error) {
 	c.definitions.Release()
 	settings := c.state
 	c.state = engine.SessionState{}
-	for _, s := range analyze.Settings() {
+	for _, s := range setting.All() {
 		var err error
 		if c.state, err = c.state.WithSetting(s.Name, settings.Setting(s.Name)); err != nil {
 			return "", err
@@ -250,7 +250,7 @@ func (c *client) discard(what string) (string, error) {
 func (c *client) allSettings() [][]string {
 	names := slices.Collect(maps.Keys(defaults()))
 	about := map[string]string{}
-	for _, s := range analyze.Settings() {
+	for _, s := range setting.All() {
 		names, about[s.Name] = append(names, s.Name), s.Description
 	}
 	slices.Sort(names)

@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/engine"
 	"github.com/rainsql/rainsql/engine/pgcatalog"
 	"github.com/rainsql/rainsql/expr"
-	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 // Version is the version of PostgreSQL whose catalogs and behaviour clients may expect.
@@ -56,7 +56,7 @@ type settings map[string]string
 
 // isEngineSetting tells whether a setting is one of the engine.
 func isEngineSetting(name string) bool {
-	return slices.ContainsFunc(analyze.Settings(), func(s analyze.SettingInfo) bool { return s.Name == name })
+	return slices.ContainsFunc(setting.All(), func(s setting.Info) bool { return s.Name == name })
 }
 
 // identity tells the catalogs who the client is, and its settings as they are now.
@@ -68,7 +68,7 @@ func (c *client) identity() *pgcatalog.Client {
 		for name := range now.settings {
 			all[name] = ""
 		}
-		for _, s := range analyze.Settings() {
+		for _, s := range setting.All() {
 			all[s.Name] = ""
 		}
 		for name := range all {
@@ -99,7 +99,7 @@ func (c *client) setting(name string) (value string, ok bool) {
 }
 
 func engineDefault(name string) string {
-	for _, s := range analyze.Settings() {
+	for _, s := range setting.All() {
 		if s.Name == name {
 			return s.Default
 		}

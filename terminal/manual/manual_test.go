@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/docs"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/parser"
-	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 // TestEverythingHasATopic walks the lists that the program itself works by.
@@ -19,7 +19,7 @@ func TestEverythingHasATopic(t *testing.T) {
 	for _, f := range expr.Functions() {
 		names = append(append(names, f.Name), f.Aliases...)
 	}
-	for _, s := range analyze.Settings() {
+	for _, s := range setting.All() {
 		names = append(names, s.Name)
 	}
 	for _, name := range names {

@@ -6,7 +6,7 @@ import (
 	"unicode"
 
 	"github.com/rainsql/rainsql/expr"
-	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/setting"
 )
 
 // FunctionCategory is a group of functions, as the reference shows them.
@@ -41,7 +41,7 @@ func Categories() []FunctionCategory {
 // settings is a topic for each setting.
 func settings() []Topic {
 	var list []Topic
-	for _, s := range analyze.Settings() {
+	for _, s := range setting.All() {
 		text := fmt.Sprintf("# %s\n\nA setting: %s. Without it: %s.\n\n```sh\nrainsql --set %s=…\n```\n```rql\nSET %s = …;\n```\n\n"+
 			"More under `SET`; `SHOW SETTINGS` lists all.\n", s.Name, s.Description, s.Default, s.Name, s.Name)
 		list = append(list, Topic{Name: s.Name, Title: s.Description, Kind: Setting, text: text})

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/setting"
 	"github.com/rainsql/rainsql/terminal/manual"
 	"github.com/rainsql/rainsql/terminal/prompt/editor"
 	"github.com/rainsql/rainsql/terminal/render"
@@ -56,7 +56,7 @@ func completeCommand(text string, at int) (from, to int, items []editor.Item) {
 	case `\h`:
 		names = manual.Names()
 	case `\set`:
-		for _, st := range analyze.Settings() {
+		for _, st := range setting.All() {
 			names = append(names, st.Name)
 		}
 		names = append(names, ownSettings...)

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/connect/formats"
-	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/setting"
 	"github.com/rainsql/rainsql/terminal/render"
 )
 
@@ -116,7 +116,7 @@ func (s *Shell) set(ctx context.Context, argument string) error {
 		return fmt.Errorf(`\set %s takes a value; \set alone lists all`, name)
 	}
 	err := s.cfg.Session.Set(name, value)
-	if err != nil && !slices.ContainsFunc(analyze.Settings(), func(st analyze.SettingInfo) bool { return st.Name == name }) {
+	if err != nil && !slices.ContainsFunc(setting.All(), func(st setting.Info) bool { return st.Name == name }) {
 		err = fmt.Errorf("%w; a parameter is given by \\set $%s %s", err, name, value)
 	}
 	return err

@@ -1,4 +1,5 @@
-package analyze
+// Package setting lists and validates session settings, and parses sizes and durations.
+package setting
 
 import (
 	"errors"
@@ -12,14 +13,14 @@ import (
 	"github.com/rainsql/rainsql/internal/suggest"
 )
 
-// SettingInfo describes a setting, for SHOW SETTINGS and help.
-type SettingInfo struct {
+// Info describes a setting, for SHOW SETTINGS and help.
+type Info struct {
 	Name, Default, Description string
 }
 
-// Settings lists what SET and --set take.
-func Settings() []SettingInfo {
-	return []SettingInfo{
+// All returns the settings that SET and --set accept.
+func All() []Info {
+	return []Info{
 		{"parallelism", "the number of cores", "tasks that a stage may run at once"},
 		{"memory_limit", "80% of the memory", "bytes that a query may hold, such as 512MB"},
 		{"time_limit", "none", "how long a query may run, such as 30s"},
@@ -33,8 +34,8 @@ func Settings() []SettingInfo {
 // LowPriority is the value of the setting priority for queries that others may delay.
 const LowPriority = "low"
 
-// CheckSetting reports whether value is one that the setting can have.
-func CheckSetting(name, value string) error {
+// Check returns an error if there is no such setting or the value is invalid for it.
+func Check(name, value string) error {
 	var err error
 	switch name {
 	case "parallelism":
@@ -57,7 +58,7 @@ func CheckSetting(name, value string) error {
 		}
 	default:
 		var names []string
-		for _, s := range Settings() {
+		for _, s := range All() {
 			names = append(names, s.Name)
 		}
 		if near := suggest.Nearest(name, names); near != "" {
@@ -76,9 +77,9 @@ var sizeUnits = map[string]float64{
 	"KIB": 1 << 10, "MIB": 1 << 20, "GIB": 1 << 30, "TIB": 1 << 40, "K": 1e3, "M": 1e6, "G": 1e9, "T": 1e12,
 }
 
-// ParseSize reads a size such as 64MB or 1.5GiB; units of 1000 and 1024 as their names say.
+// ParseSize parses a size such as 64MB or 1.5GiB. KB is 1000 bytes and KiB is 1024.
 func ParseSize(s string) (int64, error) {
-	num, unit := cutUnit(s)
+	num, unit := CutUnit(s)
 	f, err := strconv.ParseFloat(num, 64)
 	scale, ok := sizeUnits[strings.ToUpper(unit)]
 	if err != nil || !ok || f < 0 || f*scale > math.MaxInt64/2 {
@@ -92,9 +93,9 @@ var durationUnits = map[string]time.Duration{
 	"h": time.Hour, "d": 24 * time.Hour, "w": 7 * 24 * time.Hour,
 }
 
-// ParseDuration reads a duration such as 250ms, 10s, 5m, 1h or 7d.
+// ParseDuration parses a duration such as 250ms, 10s, 5m, 1h or 7d.
 func ParseDuration(s string) (time.Duration, error) {
-	num, unit := cutUnit(s)
+	num, unit := CutUnit(s)
 	f, err := strconv.ParseFloat(num, 64)
 	scale, ok := durationUnits[strings.ToLower(unit)]
 	if err != nil || !ok || f < 0 || f*float64(scale) > math.MaxInt64/2 {
@@ -103,7 +104,8 @@ func ParseDuration(s string) (time.Duration, error) {
 	return time.Duration(f * float64(scale)), nil
 }
 
-func cutUnit(s string) (number, unit string) {
+// CutUnit splits a quantity such as 64MB into its number and its unit.
+func CutUnit(s string) (number, unit string) {
 	s = strings.ReplaceAll(strings.TrimSpace(s), "_", "")
 	n := strings.IndexFunc(s, func(r rune) bool { return (r < '0' || r > '9') && r != '.' })
 	if n < 0 {

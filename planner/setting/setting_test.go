@@ -1,4 +1,4 @@
-package analyze
+package setting
 
 import (
 	"strings"
@@ -19,12 +19,12 @@ func TestSettingsAtTheirBounds(t *testing.T) {
 		"paralelism":          {"", "1"},
 	} {
 		for _, v := range strings.Fields(values.good) {
-			if err := CheckSetting(name, v); err != nil {
+			if err := Check(name, v); err != nil {
 				t.Error(err)
 			}
 		}
 		for _, v := range strings.Fields(values.bad) {
-			if CheckSetting(name, v) == nil {
+			if Check(name, v) == nil {
 				t.Errorf("%s = %s is taken", name, v)
 			}
 		}
