@@ -27,7 +27,7 @@ require (
 	github.com/hashicorp/go-hclog v1.6.3
 	github.com/hashicorp/go-immutable-radix/v2 v2.1.0 // behind internal/persistent: a sorted tree of which a snapshot is a pointer
 	github.com/hashicorp/go-sockaddr v1.0.7
-	github.com/hashicorp/golang-lru/v2 v2.0.7 // the store's cache: its simplelru under a bound in bytes
+	github.com/hashicorp/golang-lru/v2 v2.0.7 // its simplelru, which internal/lru bounds by cost
 	github.com/hashicorp/memberlist v0.7.0
 	github.com/hashicorp/raft v1.8.0 // the cluster's log: pre-vote, and years in Consul and Nomad; a log of our own would be one more thing to trust
 	github.com/hashicorp/raft-boltdb/v2 v2.3.0 // 2.3.1 imports go-metrics/compat, which go-metrics 0.7.0 no longer has: take the release after it. A replace would break go install

@@ -3,16 +3,14 @@ package connect
 import (
 	"encoding/json"
 	"math"
-	"sync"
 
-	"github.com/hashicorp/golang-lru/v2/simplelru"
+	"github.com/rainsql/rainsql/internal/lru"
 )
 
 // SampleCache keeps what the first rows of files have shown, so that a file is not sampled for each query. It relies on no time or size of a file: what it
 // has counts only for a file with the same bytes. Safe for concurrent use.
 type SampleCache struct {
-	mu  sync.Mutex
-	lru *simplelru.LRU[string, sampledHead]
+	lru *lru.Cache[string, sampledHead]
 }
 
 // maxCachedSamples bounds the files whose samples are kept. Each takes some kilobytes.
@@ -35,9 +33,7 @@ type HeadIdentifier interface {
 
 // NewSampleCache returns an empty cache.
 func NewSampleCache() *SampleCache {
-	c := &SampleCache{}
-	c.lru, _ = simplelru.NewLRU[string, sampledHead](maxCachedSamples, nil) // fails for sizes below 1 only
-	return c
+	return &SampleCache{lru.New[string, sampledHead](maxCachedSamples)}
 }
 
 // key returns that of a file which is read with options; "": its sample is not kept.
@@ -59,9 +55,7 @@ func (c *SampleCache) Find(in any, display string, o Options) (found any, ok boo
 	if !can || key == "" {
 		return nil, false
 	}
-	c.mu.Lock()
 	s, known := c.lru.Get(key)
-	c.mu.Unlock()
 	size := file.Size()
 	if !known || size < s.bytes || s.size >= 0 && size != s.size {
 		return nil, false
@@ -85,7 +79,5 @@ func (c *SampleCache) Add(in any, display string, o Options, bytes int64, found 
 	if s.head, ok = file.IdentifyHead(s.bytes); !ok {
 		return
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.lru.Add(key, s)
+	c.lru.Add(key, s, 1)
 }

@@ -1,18 +1,16 @@
 package connect
 
 import (
-	"math"
 	"sync"
 
-	"github.com/hashicorp/golang-lru/v2/simplelru"
+	"github.com/rainsql/rainsql/internal/lru"
 )
 
 // SplitRanges remembers between which values a column lies in the splits of stored text, so that a top-k over a log need not read all of it again. It is
 // keyed by a file's id and generation, within which bytes are only added at the end. Safe for concurrent use.
 type SplitRanges struct {
-	mu    sync.Mutex
-	lru   *simplelru.LRU[string, map[int64]splitRange]
-	total int // of all columns
+	mu  sync.Mutex // guards the maps
+	lru *lru.Cache[string, map[int64]splitRange]
 }
 
 // splitRange is between which values a column lies; least > most: it is NULL in each row.
@@ -23,9 +21,7 @@ const maxSplitRanges = 1 << 20
 
 // NewSplitRanges returns an empty memory.
 func NewSplitRanges() *SplitRanges {
-	r := &SplitRanges{}
-	r.lru, _ = simplelru.NewLRU(math.MaxInt, func(_ string, of map[int64]splitRange) { r.total -= len(of) }) // fails for sizes below 1 only
-	return r
+	return &SplitRanges{lru: lru.New[string, map[int64]splitRange](maxSplitRanges)}
 }
 
 // Find returns the range of a column in a split. key names the column of a file, and how it is read.
@@ -44,14 +40,9 @@ func (r *SplitRanges) Add(key string, s Split, least, most int64) {
 	of, ok := r.lru.Get(key)
 	if !ok {
 		of = map[int64]splitRange{}
-		r.lru.Add(key, of)
 	}
-	before := len(of)
 	of[s.Offset] = splitRange{s.Length, least, most}
-	r.total += len(of) - before
-	for r.total > maxSplitRanges {
-		r.lru.RemoveOldest()
-	}
+	r.lru.Add(key, of, int64(len(of)))
 }
 
 // RangedInput is a file whose ranges can be remembered. fileID is the same for the same bytes, to which others may have been added.

@@ -2,10 +2,8 @@ package blocks
 
 import (
 	"fmt"
-	"sync"
 
-	"github.com/hashicorp/golang-lru/v2/simplelru"
-
+	"github.com/rainsql/rainsql/internal/lru"
 	"github.com/rainsql/rainsql/sdfs/block"
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
@@ -17,42 +15,14 @@ type chunkKey struct {
 }
 
 // chunkCache keeps data from other servers, bounded in bytes. It is safe for concurrent use.
-type chunkCache struct {
-	mu       sync.Mutex
-	lru      *simplelru.LRU[chunkKey, []byte]
-	size     int64
-	capacity int64
-}
+type chunkCache struct{ *lru.Cache[chunkKey, []byte] }
 
 func newChunkCache(maxBytes int64) *chunkCache {
-	c := &chunkCache{capacity: maxBytes}
-	c.lru, _ = simplelru.NewLRU(1<<30, func(_ chunkKey, data []byte) { c.size -= int64(len(data)) }) // fails for sizes below 1 only
-	return c
-}
-
-func (c *chunkCache) get(k chunkKey) ([]byte, bool) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.lru.Get(k)
+	return &chunkCache{lru.New[chunkKey, []byte](maxBytes)}
 }
 
 // add keeps data, which must not change any more.
-func (c *chunkCache) add(k chunkKey, data []byte) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.lru.Remove(k)
-	c.lru.Add(k, data)
-	c.size += int64(len(data))
-	for c.size > c.capacity && c.lru.Len() > 1 {
-		c.lru.RemoveOldest()
-	}
-}
-
-func (c *chunkCache) usedBytes() int64 {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.size
-}
+func (c *chunkCache) add(k chunkKey, data []byte) { c.ForceAdd(k, data, int64(len(data))) }
 
 // rangeReader gives a part of a block, which begins and ends at chunks, to sink, piece by piece.
 type rangeReader func(from, to int64, sink func(at int64, part []byte) error) error
@@ -80,7 +50,7 @@ func (c *chunkCache) readRun(b namespace.Block, off int64, dst []byte, willRerea
 	}
 	start := off / size * size
 	k := chunkKey{b.ID, int(off / size)}
-	if data, ok := c.get(k); ok {
+	if data, ok := c.Get(k); ok {
 		return copy(dst, data[off-start:]), nil
 	}
 	whole := int64(len(dst)) / size * size

@@ -41,7 +41,7 @@ func NewClientStore(call CallAnyServer, blockBytes, cacheBytes int64) *ClientSto
 
 // ReadingOnlyFrom returns a store that reads the copies of one server only.
 func (g *ClientStore) ReadingOnlyFrom(node state.ID) *ClientStore {
-	from := NewClientStore(g.call, g.maxBlock, g.cache.capacity)
+	from := NewClientStore(g.call, g.maxBlock, g.cache.Capacity())
 	from.readFrom = node[:]
 	return from
 }

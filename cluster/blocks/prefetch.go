@@ -89,11 +89,9 @@ func (p *ReplicatedStore) missing(list []namespace.Block) []namespace.Block {
 
 // missing returns the small blocks of a list that are not cached.
 func (c *chunkCache) missing(list []namespace.Block) []namespace.Block {
-	c.mu.Lock()
-	defer c.mu.Unlock()
 	var out []namespace.Block
 	for _, b := range list {
-		if b.Length > 0 && b.Length <= block.MaxSmall && !c.lru.Contains(chunkKey{b.ID, 0}) {
+		if _, cached := c.Peek(chunkKey{b.ID, 0}); !cached && b.Length > 0 && b.Length <= block.MaxSmall {
 			out = append(out, b)
 		}
 	}

@@ -196,7 +196,7 @@ func (p *ReplicatedStore) ChunkChecksums(ctx context.Context, b namespace.Block)
 	}
 	if p.local.Has(b) {
 		if sums, err := p.local.ChunkChecksums(ctx, b); err == nil {
-			p.checksums.Add(b.ID, sums)
+			p.checksums.Add(b.ID, sums, 1)
 			return sums, nil
 		}
 	}

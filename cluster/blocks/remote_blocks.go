@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"io"
 
-	lru "github.com/hashicorp/golang-lru/v2"
 	"google.golang.org/grpc"
 
 	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/internal/lru"
 	"github.com/rainsql/rainsql/sdfs/block"
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
@@ -186,8 +186,7 @@ type checksumCache struct {
 const maxCachedChecksums = 4096
 
 func newChecksumCache() checksumCache {
-	c, _ := lru.New[namespace.BlockID, []uint32](maxCachedChecksums) // fails for sizes below 1 only
-	return checksumCache{c}
+	return checksumCache{lru.New[namespace.BlockID, []uint32](maxCachedChecksums)}
 }
 
 // getRangeCall asks a server for a part of a block.
@@ -215,7 +214,7 @@ func (c checksumCache) receiveRange(ctx context.Context, call getRangeCall, b na
 				return done, &noCopyError{"the checksums of its chunks are not those of the block"}
 			}
 			list = s
-			c.Add(b.ID, s)
+			c.Add(b.ID, s, 1)
 		}
 		if len(m.GetData()) == 0 {
 			continue

@@ -1,12 +1,9 @@
 package files
 
 import (
-	"math"
-	"sync"
 	"time"
 
-	"github.com/hashicorp/golang-lru/v2/simplelru"
-
+	"github.com/rainsql/rainsql/internal/lru"
 	"github.com/rainsql/rainsql/sdfs"
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
@@ -21,9 +18,7 @@ const (
 // manifestCache has the manifests of files that were opened lately. A file that changes from one open to the next is not given out, since validating its old
 // version would be in vain. Safe for concurrent use; nil caches nothing.
 type manifestCache struct {
-	mu     sync.Mutex
-	blocks int
-	lru    *simplelru.LRU[string, cachedManifest]
+	lru *lru.Cache[string, cachedManifest]
 }
 
 type cachedManifest struct {
@@ -33,9 +28,7 @@ type cachedManifest struct {
 }
 
 func newManifestCache() *manifestCache {
-	c := &manifestCache{}
-	c.lru, _ = simplelru.NewLRU(math.MaxInt, func(_ string, m cachedManifest) { c.blocks -= m.cost() }) // fails for sizes below 1 only
-	return c
+	return &manifestCache{lru.New[string, cachedManifest](maxCachedBlocks)}
 }
 
 // cost is the size of a manifest in blocks; the rest of it takes about as much as some.
@@ -45,23 +38,15 @@ func (c *manifestCache) add(name string, f *namespace.File) {
 	if c == nil {
 		return
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
 	before, known := c.lru.Get(name)
 	m := cachedManifest{file: f, at: time.Now(), stable: known && before.file.ID == f.ID && before.file.Version == f.Version}
-	c.lru.Remove(name)
-	c.lru.Add(name, m)
-	for c.blocks += m.cost(); c.blocks > maxCachedBlocks; {
-		c.lru.RemoveOldest()
-	}
+	c.lru.Add(name, m, int64(m.cost()))
 }
 
 func (c *manifestCache) find(name string) *namespace.File {
 	if c == nil {
 		return nil
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
 	m, ok := c.lru.Get(name)
 	if !ok || !m.stable || time.Since(m.at) > manifestAge {
 		return nil

@@ -4,17 +4,16 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
-	"math"
 	"sync"
 	"time"
 
-	"github.com/hashicorp/golang-lru/v2/simplelru"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/queryjobs/resultqueue"
+	"github.com/rainsql/rainsql/internal/lru"
 )
 
 // Bounds of the results that a gateway keeps, in bytes.
@@ -26,11 +25,9 @@ const (
 // resultCache has small results of the latest queries, for equal ones that come later, as from a dashboard. A graph names its files by generation and size, so
 // a result is found only while they are as they were. Safe for concurrent use.
 type resultCache struct {
-	maxBytes int
+	lru *lru.Cache[resultKey, *cachedResult]
 
 	mu     sync.Mutex
-	bytes  int
-	lru    *simplelru.LRU[resultKey, *cachedResult]
 	reused uint64
 
 	underWay map[resultKey]chan struct{} // closed when the first query with the key has ended
@@ -54,9 +51,7 @@ func (r *cachedResult) size() int {
 }
 
 func newResultCache(maxBytes int) *resultCache {
-	c := &resultCache{maxBytes: maxBytes, underWay: map[resultKey]chan struct{}{}}
-	c.lru, _ = simplelru.NewLRU(math.MaxInt, func(_ resultKey, r *cachedResult) { c.bytes -= r.size() }) // fails for sizes below 1 only
-	return c
+	return &resultCache{lru: lru.New[resultKey, *cachedResult](int64(maxBytes)), underWay: map[resultKey]chan struct{}{}}
 }
 
 func (c *resultCache) find(k resultKey) *cachedResult {
@@ -99,15 +94,7 @@ func (c *resultCache) begin(ctx context.Context, k resultKey) (end func()) {
 	}
 }
 
-func (c *resultCache) add(k resultKey, r *cachedResult) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.lru.Remove(k)
-	c.lru.Add(k, r)
-	for c.bytes += r.size(); c.bytes > c.maxBytes; {
-		c.lru.RemoveOldest()
-	}
-}
+func (c *resultCache) add(k resultKey, r *cachedResult) { c.lru.Add(k, r, int64(r.size())) }
 
 // ReusedResults counts the queries that were answered by the result of an earlier one.
 func (g *Gateway) ReusedResults() uint64 {

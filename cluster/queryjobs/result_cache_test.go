@@ -23,8 +23,8 @@ func TestResultCache(t *testing.T) {
 			t.Fatal("what was used last is gone")
 		}
 	}
-	if c.lru.Len() != most || c.bytes != most*result().size() || c.find(resultKey{1}) != nil || c.find(resultKey{byte(most + 9), byte((most + 9) >> 8)}) == nil {
-		t.Errorf("%d results of %d bytes", c.lru.Len(), c.bytes)
+	if c.lru.Cost() != int64(most*result().size()) || c.find(resultKey{1}) != nil || c.find(resultKey{byte(most + 9), byte((most + 9) >> 8)}) == nil {
+		t.Errorf("results of %d bytes", c.lru.Cost())
 	}
 }
 

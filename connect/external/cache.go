@@ -1,23 +1,15 @@
 package external
 
 import (
-	"math"
-	"sync"
-
-	"github.com/hashicorp/golang-lru/v2/simplelru"
-
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/internal/lru"
 )
 
 // DefaultCacheBytes is how much of the files that a process has read stays in memory.
 const DefaultCacheBytes = 128 << 20
 
 // Cache keeps pieces of files for the next query that reads them, by version. Safe for concurrent use.
-type Cache struct {
-	mu              sync.Mutex
-	lru             *simplelru.LRU[pieceKey, []byte]
-	bytes, maxBytes int
-}
+type Cache struct{ lru *lru.Cache[pieceKey, []byte] }
 
 // pieceKey is a part of one version of a file.
 type pieceKey struct {
@@ -29,19 +21,13 @@ type pieceKey struct {
 func NewCache() *Cache { return NewCacheOfSize(DefaultCacheBytes) }
 
 // NewCacheOfSize returns an empty cache that holds up to maxBytes.
-func NewCacheOfSize(maxBytes int) *Cache {
-	c := &Cache{maxBytes: maxBytes}
-	c.lru, _ = simplelru.NewLRU(math.MaxInt, func(_ pieceKey, data []byte) { c.bytes -= len(data) }) // fails for sizes below 1 only
-	return c
-}
+func NewCacheOfSize(maxBytes int) *Cache { return &Cache{lru.New[pieceKey, []byte](int64(maxBytes))} }
 
 // find returns a piece, whose bytes stay as they are; nil: it is not there.
 func (c *Cache) find(key pieceKey) []byte {
 	if c == nil || !connect.IsExactVersion(key.version) {
 		return nil
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
 	data, _ := c.lru.Get(key)
 	return data
 }
@@ -51,13 +37,5 @@ func (c *Cache) add(key pieceKey, data []byte) {
 	if c == nil || !connect.IsExactVersion(key.version) {
 		return
 	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.lru.Contains(key) {
-		return
-	}
-	c.lru.Add(key, data)
-	for c.bytes += len(data); c.bytes > c.maxBytes; {
-		c.lru.RemoveOldest()
-	}
+	c.lru.Add(key, data, int64(len(data)))
 }

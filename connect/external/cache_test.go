@@ -24,8 +24,8 @@ func TestCache(t *testing.T) {
 			t.Errorf("piece %d is there: %t", i, !want)
 		}
 	}
-	if c.bytes != DefaultCacheBytes {
-		t.Errorf("%d MB are kept", c.bytes>>20)
+	if c.lru.Cost() != DefaultCacheBytes {
+		t.Errorf("%d MB are kept", c.lru.Cost()>>20)
 	}
 	for _, version := range []string{"", connect.InexactVersion + "x"} {
 		other := pieceKey{"b", version, 0, 1}

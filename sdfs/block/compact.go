@@ -38,7 +38,7 @@ func (s *Store) free(id namespace.BlockID) error {
 // caller's to give up. Called with the lock held.
 func (s *Store) removeFromIndex(id namespace.BlockID, p location) {
 	s.index.remove(id)
-	s.memory.remove(id)
+	s.memory.Remove(id)
 	if p.segment == 0 {
 		s.handles.forget(blockName(id))
 		s.diskBytes -= int64(p.length) + footerSize(p.length)

@@ -180,7 +180,8 @@ func (s *Store) write(batch []*pendingPut) (taken []*pendingPut, err error) {
 		seg.usedBytes += size
 		s.index.set(p.blk.ID, location{segment: seg.number, off: r.off, length: p.blk.Length, claimed: true})
 		if !p.isMove {
-			s.memory.add(p.blk.ID, p.record[len(p.record)-int(p.blk.Length):])
+			data := p.record[len(p.record)-int(p.blk.Length):]
+			s.memory.Add(p.blk.ID, data, int64(cap(data)))
 		}
 	}
 	return taken, nil

@@ -84,7 +84,7 @@ func (s *Store) quarantine(id namespace.BlockID, at location, damage *CorruptErr
 		return false, nil
 	}
 	for chunk := range chunkCount(at.length) {
-		s.cache.remove(chunkKey{id, chunk})
+		s.cache.Remove(chunkKey{id, chunk})
 	}
 	if err = errors.Join(err, merr); err == nil && at.segment == 0 {
 		err = s.syncDamagedDir(blockDir)

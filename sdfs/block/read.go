@@ -22,7 +22,7 @@ func (s *Store) Read(b namespace.Block, off int64, p []byte, willReread bool) er
 	if off < 0 || off+int64(len(p)) > int64(b.Length) {
 		return fmt.Errorf("bytes %d to %d of a block of %d", off, off+int64(len(p)), b.Length)
 	}
-	if data, ok := s.memory.get(b.ID); ok && len(data) == int(b.Length) {
+	if data, ok := s.memory.Get(b.ID); ok && len(data) == int(b.Length) {
 		copy(p, data[off:])
 		return nil
 	}
@@ -77,7 +77,7 @@ func (s *Store) checkLocation(b namespace.Block, at location, name string, ok bo
 
 func (s *Store) readSmall(b namespace.Block, at location, name string, off int64, p []byte, willReread bool) error {
 	k := chunkKey{id: b.ID}
-	if data, ok := s.cache.get(k); ok {
+	if data, ok := s.cache.Get(k); ok {
 		copy(p, data[off:])
 		return nil
 	}
@@ -92,7 +92,7 @@ func (s *Store) readSmall(b namespace.Block, at location, name string, off int64
 	}
 	copy(p, data[off:])
 	if willReread {
-		s.cache.add(k, data)
+		s.cache.Add(k, data, int64(cap(data)))
 	}
 	return nil
 }
@@ -138,7 +138,7 @@ func (s *Store) readLarge(b namespace.Block, name string, off int64, p []byte, w
 		start := int64(chunk) * Chunk
 		end := min(start+Chunk, int64(b.Length))
 		n := int(min(int64(len(p)), end-off))
-		if data, ok := s.cache.get(chunkKey{b.ID, chunk}); ok {
+		if data, ok := s.cache.Get(chunkKey{b.ID, chunk}); ok {
 			copy(p[:n], data[off-start:])
 			off += int64(n)
 			p = p[n:]
@@ -189,7 +189,7 @@ func (s *Store) readPart(h *cachedFile, b namespace.Block, name string, off int6
 	}
 	copy(p, data[off-start:])
 	if willReread {
-		s.cache.add(chunkKey{b.ID, int(start / Chunk)}, data)
+		s.cache.Add(chunkKey{b.ID, int(start / Chunk)}, data, int64(cap(data)))
 	}
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/rainsql/rainsql/internal/lru"
 	"github.com/rainsql/rainsql/internal/vfs"
 	"github.com/rainsql/rainsql/sdfs/batchqueue"
 	"github.com/rainsql/rainsql/sdfs/namespace"
@@ -65,8 +66,8 @@ type Store struct {
 	opts         Options
 	disk         vfs.FS
 	handles      *fileCache
-	cache        *bytesLRU[chunkKey]
-	memory       *bytesLRU[namespace.BlockID]
+	cache        *lru.Cache[chunkKey, []byte]
+	memory       *lru.Cache[namespace.BlockID, []byte]
 	queue        *batchqueue.Queue[*pendingPut]
 	writer       sync.WaitGroup
 	faults       []*CorruptError // found on opening
@@ -140,7 +141,7 @@ func Open(ctx context.Context, opts Options) (*Store, error) {
 	}
 	s := &Store{
 		opts: opts, disk: opts.FS, handles: newFileCache(opts.FS),
-		cache: newBytesLRU[chunkKey](opts.CacheBytes), memory: newBytesLRU[namespace.BlockID](opts.MemoryBytes),
+		cache: lru.New[chunkKey, []byte](opts.CacheBytes), memory: lru.New[namespace.BlockID, []byte](opts.MemoryBytes),
 		queue: batchqueue.NewQueue[*pendingPut](), segments: map[uint64]*segment{}, next: 1,
 	}
 	if err := s.findBlocks(); err != nil {
@@ -277,7 +278,7 @@ type Usage struct {
 // Usage returns the space that the blocks take now.
 func (s *Store) Usage() Usage {
 	s.mu.RLock()
-	u := Usage{Blocks: s.index.count, DiskBytes: s.diskBytes, MemoryBytes: s.memory.size(), CacheBytes: s.cache.size()}
+	u := Usage{Blocks: s.index.count, DiskBytes: s.diskBytes, MemoryBytes: s.memory.Cost(), CacheBytes: s.cache.Cost()}
 	for _, seg := range s.segments {
 		u.DiskBytes += seg.size
 		u.DeadBytes += max(0, seg.size-seg.usedBytes-segHeader)

@@ -2,22 +2,19 @@ package splits
 
 import (
 	"encoding/json"
-	"math"
 	"slices"
 	"sync"
 
-	"github.com/hashicorp/golang-lru/v2/simplelru"
-
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/internal/lru"
 )
 
 // CountCache keeps the counts of the splits of files, so that not every query counts them again. It is safe for concurrent use.
 //
 // The store has no counts beside its blocks: a block of 64 MB is read as 128 splits, whose readers would have to share theirs all the same.
 type CountCache struct {
-	mu     sync.Mutex
-	splits int // of all lists
-	lru    *simplelru.LRU[countKey, []connect.SplitCounts]
+	mu  sync.Mutex // makes put atomic
+	lru *lru.Cache[countKey, []connect.SplitCounts]
 }
 
 // countKey identifies the counts of the first splits of a file. Rows that are appended change only the last split, which is not counted.
@@ -34,14 +31,10 @@ const maxCachedSplits = 1 << 20
 
 // NewCountCache returns a cache for the counts of a million splits.
 func NewCountCache() *CountCache {
-	t := &CountCache{}
-	t.lru, _ = simplelru.NewLRU(math.MaxInt, func(_ countKey, list []connect.SplitCounts) { t.splits -= len(list) }) // fails for sizes below 1 only
-	return t
+	return &CountCache{lru: lru.New[countKey, []connect.SplitCounts](maxCachedSplits)}
 }
 
 func (t *CountCache) get(of countKey) []connect.SplitCounts {
-	t.mu.Lock()
-	defer t.mu.Unlock()
 	list, _ := t.lru.Get(of)
 	return list
 }
@@ -50,14 +43,8 @@ func (t *CountCache) get(of countKey) []connect.SplitCounts {
 func (t *CountCache) put(of countKey, list []connect.SplitCounts) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if old, _ := t.lru.Peek(of); len(list) <= len(old) || len(list) > maxCachedSplits {
-		return
-	}
-	t.lru.Remove(of)
-	t.lru.Add(of, list)
-	t.splits += len(list)
-	for t.splits > maxCachedSplits {
-		t.lru.RemoveOldest()
+	if old, _ := t.lru.Peek(of); len(old) < len(list) && len(list) <= maxCachedSplits {
+		t.lru.Add(of, list, int64(len(list)))
 	}
 }
 

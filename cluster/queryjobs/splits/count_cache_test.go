@@ -94,8 +94,8 @@ func TestTalliesBound(t *testing.T) {
 	}
 	for length, kept := range map[int]bool{maxCachedSplits: true, maxCachedSplits + 1: false} {
 		all.put(countKey{file: uint64(length)}, make([]connect.SplitCounts, length))
-		if got := all.get(countKey{file: uint64(length)}) != nil; got != kept || all.splits != maxCachedSplits {
-			t.Errorf("a list of %d: %v, and %d are kept", length, got, all.splits)
+		if got := all.get(countKey{file: uint64(length)}) != nil; got != kept || all.lru.Cost() != maxCachedSplits {
+			t.Errorf("a list of %d: %v, and %d are kept", length, got, all.lru.Cost())
 		}
 	}
 }

@@ -52,7 +52,7 @@ func layers() (*analysis.Analyzer, error) {
 		"connect": {
 			ListMode: "lax",
 			Files:    []string{"**/connect/**", "!$test"},
-			Allow:    []string{module + "/connect", module + "/expr/types", module + "/expr/text", module + "/expr/vec", module + "/internal/errkind", module + "/internal/headroom", module + "/internal/human", module + "/internal/secrets", module + "/internal/syserror", module + "/internal/vfs", module + "/internal/suggest"},
+			Allow:    []string{module + "/connect", module + "/expr/types", module + "/expr/text", module + "/expr/vec", module + "/internal/errkind", module + "/internal/headroom", module + "/internal/human", module + "/internal/secrets", module + "/internal/syserror", module + "/internal/vfs", module + "/internal/suggest", module + "/internal/lru"},
 			Deny: map[string]string{
 				module: "connect knows values and bytes, not queries",
 			},
@@ -60,7 +60,7 @@ func layers() (*analysis.Analyzer, error) {
 		"sdfs": {
 			ListMode: "lax",
 			Files:    []string{"**/sdfs/**", "**/internal/vfs/**", "!$test"},
-			Allow:    []string{module + "/sdfs", module + "/internal/errkind", module + "/internal/persistent", module + "/internal/vfs", module + "/internal/strictcbor"},
+			Allow:    []string{module + "/sdfs", module + "/internal/errkind", module + "/internal/persistent", module + "/internal/vfs", module + "/internal/strictcbor", module + "/internal/lru"},
 			Deny: map[string]string{
 				module: "the store knows bytes and disks, not queries",
 			},

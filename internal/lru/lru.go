@@ -1,0 +1,86 @@
+// Package lru implements a least-recently-used cache that is bounded by the total cost of its
+// entries, such as their size in bytes.
+package lru
+
+import (
+	"math"
+	"sync"
+
+	"github.com/hashicorp/golang-lru/v2/simplelru"
+)
+
+// Cache is safe for concurrent use. It does not copy or protect the values.
+type Cache[K comparable, V any] struct {
+	capacity int64
+
+	mu      sync.Mutex
+	cost    int64
+	entries *simplelru.LRU[K, entry[V]]
+}
+
+type entry[V any] struct {
+	value V
+	cost  int64
+}
+
+// New returns an empty cache whose entries may cost up to capacity in total.
+func New[K comparable, V any](capacity int64) *Cache[K, V] {
+	c := &Cache[K, V]{capacity: capacity}
+	// NewLRU fails only for sizes below 1.
+	c.entries, _ = simplelru.NewLRU(math.MaxInt, func(_ K, e entry[V]) { c.cost -= e.cost })
+	return c
+}
+
+// Get returns the value for a key and marks it as recently used.
+func (c *Cache[K, V]) Get(key K) (V, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e, ok := c.entries.Get(key)
+	return e.value, ok
+}
+
+// Peek is like Get, but does not mark the entry as used.
+func (c *Cache[K, V]) Peek(key K) (V, bool) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	e, ok := c.entries.Peek(key)
+	return e.value, ok
+}
+
+// Add stores or replaces a value and evicts the least recently used entries to make room. A value
+// that costs more than the capacity only removes the previous one.
+func (c *Cache[K, V]) Add(key K, value V, cost int64) {
+	if cost > c.capacity {
+		c.Remove(key)
+		return
+	}
+	c.ForceAdd(key, value, cost)
+}
+
+// ForceAdd is like Add, but keeps a value that costs more than the capacity, as the only entry.
+func (c *Cache[K, V]) ForceAdd(key K, value V, cost int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	old, _ := c.entries.Peek(key)
+	c.entries.Add(key, entry[V]{value, cost})
+	for c.cost += cost - old.cost; c.cost > c.capacity && c.entries.Len() > 1; {
+		c.entries.RemoveOldest()
+	}
+}
+
+// Remove deletes the entry for a key, if there is one.
+func (c *Cache[K, V]) Remove(key K) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.entries.Remove(key)
+}
+
+// Cost returns the total cost of the entries.
+func (c *Cache[K, V]) Cost() int64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.cost
+}
+
+// Capacity returns the bound on Cost.
+func (c *Cache[K, V]) Capacity() int64 { return c.capacity }
