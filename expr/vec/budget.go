@@ -107,7 +107,7 @@ func ReserveMemory(mem memory.Allocator, bytes int64) (release func(), err error
 		if bytes <= UnmeteredBytes {
 			break
 		}
-		if err := m.Budget.Hold(m.Function, bytes, bytes); err != nil {
+		if err := m.Budget.Hold(m.Function, bytes, bytes); err != nil || bytes == 0 {
 			return releaseNothing, err
 		}
 		return func() { _ = m.Budget.Hold(m.Function, -bytes, 0) }, nil // giving back never fails
