@@ -13,6 +13,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/rainsql/rainsql/cluster/wire"
+	"github.com/rainsql/rainsql/internal/backoff"
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
@@ -89,9 +90,7 @@ func (c *Client) callUntilAnswered(ctx context.Context, changes, unbounded bool,
 			return end(ErrDenied, denied)
 		}
 		if !unbounded || c.cfg.RetryTimeout <= 0 || time.Since(failing) < c.cfg.RetryTimeout {
-			select {
-			case <-ctx.Done():
-			case <-time.After(retryPause(round)):
+			if backoff.Sleep(ctx, retryPause(round)) == nil {
 				continue
 			}
 		}
@@ -112,7 +111,7 @@ func (*rejectedError) ErrorKind() errkind.Kind { return errkind.InvalidArgument 
 // retryPause returns the wait before all nodes are asked once more: short for a few seconds, in which there should be a new leader.
 func retryPause(round int) time.Duration {
 	if round < 20 {
-		return min(250*time.Millisecond, 50*time.Millisecond<<round)
+		return backoff.Exponential(round, 50*time.Millisecond, 250*time.Millisecond)
 	}
 	return time.Second
 }

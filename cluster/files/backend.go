@@ -17,6 +17,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/blocks"
 	"github.com/rainsql/rainsql/cluster/client"
 	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/internal/backoff"
 	"github.com/rainsql/rainsql/sdfs"
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
@@ -456,10 +457,8 @@ func (b *Backend) ensureCopies(ctx context.Context, list []namespace.Block, try 
 	if try == maxProposals {
 		return errors.New("servers come and go too fast")
 	}
-	select {
-	case <-ctx.Done():
+	if backoff.Sleep(ctx, backoff.Exponential(try, 10*time.Millisecond, 2*time.Second)) != nil {
 		return ctx.Err()
-	case <-time.After(10 * time.Millisecond << try):
 	}
 	for _, blk := range list {
 		b.mu.Lock()

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"math/rand/v2"
 	"time"
+
+	"github.com/rainsql/rainsql/internal/backoff"
 )
 
 // How long a failing call is repeated: about half a minute in all.
@@ -18,11 +20,11 @@ const (
 // Retry repeats a call while its error is a TemporaryError, with pauses that grow, or that the system asks for. The call reports whether
 // it got further than before: only calls that did not are counted.
 func Retry(ctx context.Context, call func() (progress bool, err error)) error {
-	pause, timeouts := firstPause, 0
+	timeouts := 0
 	for attempt := 1; ; attempt++ {
 		progress, err := call()
 		if progress {
-			attempt, pause, timeouts = 1, firstPause, 0
+			attempt, timeouts = 1, 0
 		} else if isResponseTimeout(err) {
 			timeouts++
 		}
@@ -37,12 +39,9 @@ func Retry(ctx context.Context, call func() (progress bool, err error)) error {
 		case attempt >= maxAttempts, timeouts >= maxTimeouts, temporary.After > maxPause:
 			return temporary.Err
 		}
-		wait := max(temporary.After, pause/2+rand.N(pause/2))
-		pause = min(2*pause, maxPause)
-		select {
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		case <-time.After(wait):
+		pause := backoff.Exponential(attempt-1, firstPause, maxPause)
+		if err := backoff.Sleep(ctx, max(temporary.After, pause/2+rand.N(pause/2))); err != nil {
+			return err
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/rainsql/rainsql/internal/backoff"
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
@@ -29,7 +30,7 @@ func LockDirectory(ctx context.Context, dir string) (unlock func(), err error) {
 
 func lockFile(ctx context.Context, name string) (unlock func(), err error) {
 	const maxOpenFailures = 5 // another user may remove the file between the two attempts to open it
-	for pause, failures := time.Millisecond, 0; ; pause = min(2*pause, 20*time.Millisecond) {
+	for retry, failures := 0, 0; ; retry++ {
 		f, err := vfs.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o666)
 		if err != nil {
 			f, err = openFile(name) // the file of another user can still be locked
@@ -52,10 +53,8 @@ func lockFile(ctx context.Context, name string) (unlock func(), err error) {
 		if err := f.Close(); err != nil {
 			return nil, err
 		}
-		select {
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
-		case <-time.After(pause):
+		if err := backoff.Sleep(ctx, backoff.Exponential(retry, time.Millisecond, 20*time.Millisecond)); err != nil {
+			return nil, err
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/internal/backoff"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/vfs"
 )
@@ -75,14 +76,14 @@ func (w *Writer) lockTarget(flags int) error {
 // waitForLock locks a file, unless that takes longer than lockWait or its file system has no locks.
 func waitForLock(f *os.File, path string) {
 	begin := time.Now()
-	for pause := time.Millisecond; time.Since(begin) < lockWait; pause = min(2*pause, 50*time.Millisecond) {
+	for retry := 0; time.Since(begin) < lockWait; retry++ {
 		if free, err := vfs.TryLock(f, false); free || err != nil {
 			return
 		}
 		if isLocked(markPath(path)) { // by the process that appends
 			begin = time.Now()
 		}
-		time.Sleep(pause)
+		time.Sleep(backoff.Exponential(retry, time.Millisecond, 50*time.Millisecond))
 	}
 }
 

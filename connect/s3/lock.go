@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/internal/backoff"
 )
 
 // A lock is a lease. Its holder stops writing after lockValidity without a renewal, and other
@@ -60,7 +61,7 @@ func (l lock) request(method, body string) request {
 
 // acquire waits for the lock and renews it until release is called. held ends if the lock is lost.
 func (l lock) acquire(ctx context.Context) (held context.Context, release func(), err error) {
-	for pause, began := 20*time.Millisecond, time.Now(); ; pause = min(2*pause, 2*time.Second) {
+	for retry, began := 0, time.Now(); ; retry++ {
 		claimed := time.Now()
 		holder, err := l.claim(ctx)
 		if err == nil && holder == "" && time.Since(claimed) < lockValidity {
@@ -76,10 +77,9 @@ func (l lock) acquire(ctx context.Context) (held context.Context, release func()
 				File: l.address, Msg: "is locked by another writer", Hint: "run the query again when that writer has finished",
 			}
 		}
-		select {
-		case <-ctx.Done():
-			return nil, nil, context.Cause(ctx)
-		case <-time.After(pause + rand.N(2*pause)):
+		pause := backoff.Exponential(retry, 20*time.Millisecond, 2*time.Second)
+		if err := backoff.Sleep(ctx, pause+rand.N(2*pause)); err != nil {
+			return nil, nil, err
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 	"go.uber.org/zap"
 
+	"github.com/rainsql/rainsql/internal/backoff"
 	"github.com/rainsql/rainsql/internal/shippedlogs"
 	"github.com/rainsql/rainsql/sdfs"
 )
@@ -22,7 +23,7 @@ const retentionInterval = 10 * time.Minute
 // runRetention removes lines that are not to be kept any more.
 func (s *Shipper) runRetention(ctx context.Context) {
 	for {
-		sleep(ctx, retentionInterval/2+rand.N(retentionInterval)) // servers that were started together do not look together
+		_ = backoff.Sleep(ctx, retentionInterval/2+rand.N(retentionInterval)) // servers that were started together do not look together
 		if ctx.Err() != nil {
 			return
 		}

@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/rainsql/rainsql/connect/follow"
+	"github.com/rainsql/rainsql/internal/backoff"
 	"github.com/rainsql/rainsql/internal/human"
 )
 
@@ -49,15 +50,15 @@ func (l *setShipper) run(ctx context.Context) {
 	if l.shipper.cfg.WaitReady(ctx) != nil {
 		return // it is to end
 	}
-	for pause := shortPause; ctx.Err() == nil; pause = min(2*pause, longPause) {
+	for retry := 0; ctx.Err() == nil; retry++ {
 		begun, err := l.resume(ctx)
 		if begun {
-			pause = shortPause
+			retry = 0
 			err = l.shipBatches(ctx)
 		}
 		if ctx.Err() == nil {
 			l.log.Warn("logs are not shipped for a moment", zap.Error(err))
-			sleep(ctx, pause)
+			_ = backoff.Sleep(ctx, backoff.Exponential(retry, shortPause, longPause))
 		}
 	}
 	l.closeSources()
@@ -136,16 +137,16 @@ func (l *setShipper) shipBatches(ctx context.Context) error {
 			if ctx.Err() == nil {
 				l.log.Warn("logs wait to be shipped: the store does not take them", zap.Int64("backlog_bytes", l.backlog.Load()), zap.Error(err))
 			}
-			sleep(ctx, shortPause)
+			_ = backoff.Sleep(ctx, shortPause)
 			continue
 		}
 		pause := l.shipper.cfg.Interval
 		if full {
 			pause = min(pauseFactor*worked, pause)
 		}
-		sleep(ctx, max(pause, position*time.Microsecond))
+		_ = backoff.Sleep(ctx, max(pause, position*time.Microsecond))
 		for waited := time.Duration(0); full && waited < maxBusyWait && l.shipper.cfg.IsBusy() && ctx.Err() == nil; waited += busyPollInterval {
-			sleep(ctx, busyPollInterval)
+			_ = backoff.Sleep(ctx, busyPollInterval)
 		}
 	}
 	return ctx.Err()
@@ -222,13 +223,6 @@ func (l *setShipper) skipRemoved() {
 	l.backlog.Store(all)
 	if limit > 0 && all > limit {
 		l.log.Warn("more logs wait to be shipped than should", zap.String("backlog", human.Bytes(all)), zap.String("limit", human.Bytes(limit)))
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
 	}
 }
 

@@ -52,7 +52,7 @@ func layers() (*analysis.Analyzer, error) {
 		"connect": {
 			ListMode: "lax",
 			Files:    []string{"**/connect/**", "!$test"},
-			Allow:    []string{module + "/connect", module + "/expr/types", module + "/expr/text", module + "/expr/vec", module + "/internal/errkind", module + "/internal/headroom", module + "/internal/human", module + "/internal/secrets", module + "/internal/syserror", module + "/internal/vfs", module + "/internal/suggest", module + "/internal/lru"},
+			Allow:    []string{module + "/connect", module + "/expr/types", module + "/expr/text", module + "/expr/vec", module + "/internal/errkind", module + "/internal/headroom", module + "/internal/human", module + "/internal/secrets", module + "/internal/syserror", module + "/internal/vfs", module + "/internal/suggest", module + "/internal/lru", module + "/internal/backoff"},
 			Deny: map[string]string{
 				module: "connect knows values and bytes, not queries",
 			},

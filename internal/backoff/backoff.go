@@ -1,0 +1,27 @@
+// Package backoff computes and waits out the delays between retries.
+package backoff
+
+import (
+	"context"
+	"time"
+)
+
+// Exponential returns the delay before a retry: first for retry 0, doubling with each further one
+// up to limit. Callers that contend with each other should add jitter.
+func Exponential(retry int, first, limit time.Duration) time.Duration {
+	if first > limit>>retry { // also prevents overflow
+		return limit
+	}
+	return first << retry
+}
+
+// Sleep waits for d. It returns the cause of ctx, without waiting further, if ctx has ended.
+func Sleep(ctx context.Context, d time.Duration) error {
+	if d > 0 {
+		select {
+		case <-time.After(d):
+		case <-ctx.Done():
+		}
+	}
+	return context.Cause(ctx)
+}
