@@ -46,6 +46,9 @@ type Options struct {
 	// Key has a bounded query replace the rows of a file that have these columns as its own rows have them.
 	Key []string `json:"key,omitempty"`
 
+	// Custom has the options that only one connector knows, by name.
+	Custom map[string]string `json:"custom,omitempty"`
+
 	PlanningNotes
 
 	// Deprecated: Use FixedColumns.
@@ -123,6 +126,12 @@ type PlanningNotes struct {
 
 	// Samples has what earlier samples have shown; nil: the file is looked at.
 	Samples *SampleCache `json:"-"`
+
+	// Splits are the rows that a scan reads, unless its connector has files.
+	Splits []TableSplit `json:"splits,omitempty"`
+
+	// Delivery is set if a sink's rows come from the outbox of a stream, unless its connector has files.
+	Delivery *Delivery `json:"-"`
 }
 
 // Reading has the findings of planning about the text of a source, beyond its columns. It is plain data.

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/errkind"
@@ -57,30 +58,7 @@ type Catalog interface {
 }
 
 // Table is a Catalog's description of a source.
-type Table struct {
-	Options connect.Options
-	Schema  types.Schema
-	Size    int64 // bytes, or -1
-	// HasUnsampledKey tells whether a source of JSON may have a key, at any depth, behind the rows that planning has seen. Planning is then to begin anew.
-	HasUnsampledKey func(key string) bool
-	Figures         connect.Statistics // nil: the source tells nothing of its rows
-	// Reads returns the expression, and its type, that reads the numbers or dates in a column of text, which the query writes as text; "": there is none.
-	// It is nil where the source does not know.
-	Reads func(column, text string) (string, types.Type)
-	// HasNoRows tells that there are no rows, and so no columns but those of Schema and those that a statement names.
-	HasNoRows bool
-}
-
-// OtherDelimiter tells of a csv or tsv file that has been read as one column, by
-// the name of which another delimiter may have been meant: it returns that one, as
-// the option delimiter has it, or "".
-func (t *Table) OtherDelimiter() string {
-	csv := strings.HasPrefix(t.Options.Format, "csv") || strings.HasPrefix(t.Options.Format, "tsv")
-	if !csv || len(t.Schema) != 1 || t.Options.Header != nil && !*t.Options.Header {
-		return ""
-	}
-	return connect.OtherDelimiter(t.Schema[0].Name)
-}
+type Table = connector.Table
 
 // Query is a pipeline ready to be optimised. Stream is set where it follows a
 // source: Plan is then that of one epoch.

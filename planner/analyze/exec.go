@@ -35,7 +35,7 @@ func (a *Analyzer) bindExec(t *boundTable, v *ast.Exec) {
 		}
 	}
 	p.Timeout = a.timeoutOption(v.Options)
-	p.Options = a.bindOptions(withoutOption(v.Options, "timeout"), forProgram)
+	p.Options = a.bindOptions(withoutOption(v.Options, "timeout"), optionNames[forProgram])
 	switch p.Options.Format = strings.ToLower(p.Options.Format); p.Options.Format {
 	case "":
 		p.Options.Format = "jsonl"

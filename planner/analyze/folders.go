@@ -3,13 +3,13 @@ package analyze
 import (
 	"strings"
 
-	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/partition"
+	"github.com/rainsql/rainsql/connect/registry"
 )
 
 // isWithinTarget reports that a path is that of a target, or that of a file, or of files, in a folder that is one.
 func isWithinTarget(path, target string) bool {
-	return path == target || strings.HasSuffix(target, "/") && connect.IsStored(target) && strings.HasPrefix(path, target)
+	return path == target || strings.HasSuffix(target, "/") && registry.Lookup(target).WorkersWrite && strings.HasPrefix(path, target)
 }
 
 // canBePartitionOf reports that a path may be that of a file which partition_by makes for a target.
@@ -20,7 +20,7 @@ func canBePartitionOf(path, target string) bool {
 
 // isWritten reports that an earlier statement writes a file of a path.
 func (a *Analyzer) isWritten(p string) bool {
-	p = cleanPath(p)
+	p = registry.Identity(p)
 	if a.written[p] {
 		return true
 	}

@@ -3,7 +3,7 @@ package analyze
 import (
 	"strings"
 
-	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/parser/ast"
 )
@@ -58,7 +58,7 @@ func (a *Analyzer) bindCreateJob(b *ast.CreateJob) *CreateJob {
 	case plan.Target == nil:
 		a.errorf(b.Value, "end it with INTO 'name.csv'", "a job writes its rows into a file, and this one names none")
 		return nil
-	case !connect.IsStored(plan.Target.Path) && !connect.IsExternal(plan.Target.Path):
+	case !registry.Lookup(plan.Target.Path).Shared:
 		a.errorf(b.Value, "name a file of SDFS, and fetch it with fs get", "a job outlives this session, and '%s' is on this machine's disk", plan.Target.Path)
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/formats"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
@@ -17,7 +18,7 @@ import (
 // tableOfName finds the file or folder that a name without quotes means. ok is false after an error.
 func (a *Analyzer) tableOfName(n *ast.Name) (file string, found, ok bool) {
 	for p := range a.written {
-		if connect.IsStored(p) && strings.EqualFold(strings.TrimSuffix(p, path.Ext(p)), n.Text) {
+		if registry.Lookup(p).Managed && strings.EqualFold(strings.TrimSuffix(p, path.Ext(p)), n.Text) {
 			return p, true, true
 		}
 	}

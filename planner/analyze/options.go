@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/suggest"
@@ -38,8 +39,16 @@ var optionNames = map[optionTarget][]string{
 	forProgram: {"columns", "format", "header", "delimiter", "quote", "null", "on_error", "timeout"},
 }
 
+// acceptedOptions returns the names of the options that a path takes.
+func acceptedOptions(path string, use optionTarget) []string {
+	if d := registry.Lookup(path); !d.Files {
+		return d.Options
+	}
+	return optionNames[use]
+}
+
 // bindOptions reads the options of a source or a sink.
-func (a *Analyzer) bindOptions(o *ast.Options, use optionTarget) connect.Options {
+func (a *Analyzer) bindOptions(o *ast.Options, known []string) connect.Options {
 	var out connect.Options
 	if o == nil {
 		return out
@@ -52,17 +61,18 @@ func (a *Analyzer) bindOptions(o *ast.Options, use optionTarget) connect.Options
 			continue
 		}
 		seen[name] = true
-		a.bindOption(&out, opt, name, use)
+		a.bindOption(&out, opt, name, known)
 	}
 	return out
 }
 
-func (a *Analyzer) bindOption(out *connect.Options, opt *ast.Option, name string, use optionTarget) {
-	known := optionNames[use]
+func (a *Analyzer) bindOption(out *connect.Options, opt *ast.Option, name string, known []string) {
 	if !slices.Contains(known, name) {
 		hint := "there are " + strings.Join(known, ", ")
 		if near := cmp.Or(otherOptions[name], suggest.Nearest(name, known)); slices.Contains(known, near) {
 			hint = fmt.Sprintf("did you mean %q?", near)
+		} else if len(known) == 0 {
+			hint = "this connector has no options"
 		}
 		a.errorf(opt.Name, hint, "unknown option %q", opt.Name.Text)
 		return
@@ -138,6 +148,11 @@ func (a *Analyzer) bindOption(out *connect.Options, opt *ast.Option, name string
 		if _, err := out.WriteMode(); err != nil {
 			a.errorf(opt, "", "%s", err)
 		}
+	default:
+		if out.Custom == nil {
+			out.Custom = map[string]string{}
+		}
+		out.Custom[name] = text
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/partition"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/setting"
@@ -30,19 +31,19 @@ func ParseRoll(text string) (every time.Duration, size int64, err error) {
 // bindRoll decides whether a continuous query writes a target as files that follow each other, which is what roll says, and what other systems need: their files cannot be extended.
 // The path of such files ends with a slash. It returns false after an error.
 func (a *Analyzer) bindRoll(t *boundTable, s *ast.Sink, where string, path *string, o *connect.Options) bool {
-	outside := connect.IsExternal(*path)
+	target := registry.Lookup(*path)
 	if t.flow.kind == bounded {
 		switch {
 		case o.Roll != "":
 			a.errorf(s.Options, "leave it out", "roll is for queries that FOLLOW a source")
-		case outside && strings.HasSuffix(*path, "/") && len(o.PartitionBy) == 0:
+		case target.Files && !target.Appendable && strings.HasSuffix(*path, "/") && len(o.PartitionBy) == 0:
 			a.errorf(s.Path, "such as result.parquet", "'%s' is a folder: name a file in it", secrets.Mask(*path))
 		default:
 			return true
 		}
 		return false
 	}
-	if o.Roll == "" && !outside {
+	if o.Roll == "" && target.Appendable {
 		return true
 	}
 	if where != "INTO" {
@@ -54,6 +55,8 @@ func (a *Analyzer) bindRoll(t *boundTable, s *ast.Sink, where string, path *stri
 	}
 	folder := strings.HasSuffix(*path, "/")
 	switch {
+	case !target.Files:
+		return true
 	case t.flow.kind == kept && folder:
 		a.errorf(s.Path, "such as totals.parquet", "the query keeps a table up to date: name a file for it")
 		return false

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/connect/partition"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
@@ -39,7 +40,7 @@ func (a *Analyzer) bindSink(t *boundTable, s *ast.Sink, where string) (logical.T
 		return logical.Target{}, false
 	}
 	before := len(a.diags.List)
-	o := a.bindOptions(s.Options, forSink)
+	o := a.bindOptions(s.Options, acceptedOptions(p, forSink))
 	if len(a.diags.List) > before {
 		return logical.Target{}, false
 	}
@@ -61,6 +62,7 @@ func (a *Analyzer) bindSink(t *boundTable, s *ast.Sink, where string) (logical.T
 	case len(o.Key) > 0 && where != "INTO":
 		a.errorf(s.Options, "end the query with INTO", "key is for INTO, and not for TEE")
 		return logical.Target{}, false
+	case len(o.Key) > 0 && !deletes && registry.Lookup(p).Keyed: // the sink finds the old rows
 	case len(o.Key) > 0:
 		before := len(a.diags.List)
 		if a.bindKeyedLoad(t, s, p, &o); len(a.diags.List) > before {

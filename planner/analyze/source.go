@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/suggest"
@@ -125,14 +125,14 @@ func (a *Analyzer) bindFile(s *ast.Source) *boundTable {
 		return unknownTable()
 	}
 	before := len(a.diags.List)
-	o := a.bindOptions(s.Options, forSource)
+	o := a.bindOptions(s.Options, acceptedOptions(p, forSource))
 	if len(a.diags.List) > before {
 		return unknownTable()
 	}
-	if connect.IsStored(p) && !s.Follow && !a.readsWrittenFiles(p) {
+	if local, ok := registry.LocalFallback(p); ok && !s.Follow && !a.readsWrittenFiles(p) {
 		switch _, err := a.catalog.Table(a.ctx, p, o); {
-		case errors.Is(err, fs.ErrNotExist) && a.existsInCurrentDirectory(p, o):
-			p = "./" + p
+		case errors.Is(err, fs.ErrNotExist) && a.existsInCurrentDirectory(local, o):
+			p = local
 		case err != nil:
 			a.reportFileError(s.Path, err)
 			return unknownTable()
@@ -141,30 +141,30 @@ func (a *Analyzer) bindFile(s *ast.Source) *boundTable {
 	return a.bindFiles(s, s.Path, p, o)
 }
 
-// existsInCurrentDirectory reports whether a path that the store lacks matches local files. Like a bare
-// name, it then means those, unless the session has a cluster.
+// existsInCurrentDirectory reports whether the local fallback of a path matches files. It does not
+// count if the session has a cluster.
 func (a *Analyzer) existsInCurrentDirectory(p string, o connect.Options) bool {
 	if !a.catalog.ReadsLocalFiles() {
 		return false
 	}
-	if a.readsWrittenFiles("./" + p) {
+	if a.readsWrittenFiles(p) {
 		return true
 	}
-	_, err := a.catalog.Table(a.ctx, "./"+p, o)
+	_, err := a.catalog.Table(a.ctx, p, o)
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
 // warnIfHidingLocalFile warns that adding rows to a path that the store lacks does not change the local
 // file that queries have read under that path so far.
 func (a *Analyzer) warnIfHidingLocalFile(p string, o connect.Options) {
-	if connect.IsStored(p) && a.existsInCurrentDirectory(p, o) {
+	if local, ok := registry.LocalFallback(p); ok && a.existsInCurrentDirectory(local, o) {
 		a.warn(fmt.Sprintf("'%s' is created in the file store and will hide the local file; to change that one, write './%[1]s'", p))
 	}
 }
 
 // readsWrittenFiles reports whether a path can match a file that an earlier statement writes or drops.
 func (a *Analyzer) readsWrittenFiles(p string) bool {
-	return a.isWritten(p) || connect.HasPattern(p) && len(a.written) > 0 || a.hasDropped && connect.IsStored(p)
+	return a.isWritten(p) || connect.HasPattern(p) && len(a.written) > 0 || a.hasDropped && registry.Lookup(p).Managed
 }
 
 // bindStdin binds standard input, or the LET of that name.
@@ -175,7 +175,7 @@ func (a *Analyzer) bindStdin(s *ast.Source) *boundTable {
 		return a.bindNamedSource(&named)
 	}
 	before := len(a.diags.List)
-	o := a.bindOptions(s.Options, forSource)
+	o := a.bindOptions(s.Options, optionNames[forSource])
 	if len(a.diags.List) > before {
 		return unknownTable()
 	}
@@ -254,24 +254,6 @@ func (a *Analyzer) reportFileError(n ast.Node, err error) {
 	a.errorf(n, "", "%s", err)
 }
 
-// cleanPath is how two spellings of one file are recognised within a script.
-func cleanPath(p string) string {
-	if !connect.IsLocal(p) {
-		return p // others have one spelling
-	}
-	p = strings.TrimPrefix(p, "file://")
-	if abs, err := filepath.Abs(p); err == nil {
-		p = abs
-	}
-	if real, err := filepath.EvalSymlinks(p); err == nil {
-		return real
-	}
-	if folder, err := filepath.EvalSymlinks(filepath.Dir(p)); err == nil {
-		return filepath.Join(folder, filepath.Base(p))
-	}
-	return p
-}
-
 // bindNamedSource binds a source that is a name: a LET.
 func (a *Analyzer) bindNamedSource(s *ast.Source) *boundTable {
 	if s.Options != nil {
@@ -337,8 +319,6 @@ func (a *Analyzer) nameHint(n *ast.Name) string {
 
 // fileHint returns a hint how to write a path that stands in the place of a name.
 func fileHint(p string) string {
-	if connect.IsStored(p) {
-		p = "./" + p
-	}
+	p, _ = registry.LocalFallback(p)
 	return fmt.Sprintf("a file is written in single quotes: '%s'", p)
 }

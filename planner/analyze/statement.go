@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/suggest"
 	"github.com/rainsql/rainsql/parser/ast"
@@ -87,7 +88,7 @@ func (a *Analyzer) bindDefinition(body ast.Body, broken bool) Statement {
 func (a *Analyzer) noteWrittenFiles(body ast.Body, meaning Statement) {
 	if q, ok := meaning.(*Query); ok {
 		for _, t := range Targets(q.Plan) {
-			a.written[cleanPath(t.Path)] = true
+			a.written[registry.Identity(t.Path)] = true
 		}
 	}
 	if v, ok := meaning.(*CreateView); ok {
@@ -102,9 +103,9 @@ func (a *Analyzer) noteWrittenFiles(body ast.Body, meaning Statement) {
 	for _, v := range pipe.Verbs {
 		switch v := v.(type) {
 		case *ast.Into:
-			a.written[cleanPath(a.pathText(v.Sink.Path))] = true
+			a.written[registry.Identity(a.pathText(v.Sink.Path))] = true
 		case *ast.Tee:
-			a.written[cleanPath(a.pathText(v.Sink.Path))] = true
+			a.written[registry.Identity(a.pathText(v.Sink.Path))] = true
 		}
 	}
 }
@@ -180,7 +181,7 @@ func (a *Analyzer) bindQuery(p *ast.Pipeline) *logical.Sink {
 func fileWrittenTwice(plan *logical.Sink) (path string) {
 	var seen []string
 	for _, t := range Targets(plan) {
-		clean := cleanPath(t.Path)
+		clean := registry.Identity(t.Path)
 		if slices.ContainsFunc(seen, func(other string) bool { return isWithinTarget(clean, other) || isWithinTarget(other, clean) }) {
 			path = t.Path
 		}
@@ -208,7 +209,7 @@ func OverwrittenSources(plan *logical.Sink) []string {
 			return
 		}
 		for _, path := range targets {
-			if isWithinTarget(cleanPath(s.Path), cleanPath(path)) && !slices.Contains(list, path) {
+			if isWithinTarget(registry.Identity(s.Path), registry.Identity(path)) && !slices.Contains(list, path) {
 				list = append(list, path)
 			}
 		}

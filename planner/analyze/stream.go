@@ -9,6 +9,7 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/logical"
@@ -106,7 +107,7 @@ func (a *Analyzer) statePlace(kind string) (name string, at logical.Target, ther
 // isFollowed tells whether a file is one that the statement follows.
 func (a *Analyzer) isFollowed(target string) bool {
 	for _, path := range a.useStream().Paths {
-		if found, err := doublestar.Match(cleanPath(path), cleanPath(target)); found && err == nil || cleanPath(path) == cleanPath(target) {
+		if found, err := doublestar.Match(registry.Identity(path), registry.Identity(target)); found && err == nil || registry.Identity(path) == registry.Identity(target) {
 			return true
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/parser/ast"
 )
@@ -23,7 +23,7 @@ func (a *Analyzer) storedTable(n *ast.Name) (file string, ok bool) {
 		return "", false
 	}
 	file, found, ok := a.tableOfName(n)
-	if !found || connect.IsLocal(file) {
+	if !found || !registry.Lookup(file).Managed {
 		return "", ok
 	}
 	return file, true
@@ -138,7 +138,7 @@ func (a *Analyzer) bindDropStored(b *ast.Control) Statement {
 		a.report(errkind.NotFound, n, "", "no table %q", n.Text)
 	case b.Object == "TABLE" && isView:
 		a.errorf(n, "write DROP VIEW "+n.Text, "%q is a view", n.Text)
-	case b.Object == "TABLE" && connect.IsLocal(file):
+	case b.Object == "TABLE" && !registry.Lookup(file).Managed:
 		a.errorf(n, "remove the file with the means of your system", "DROP TABLE is for tables of the store, and %q is %s", n.Text, file)
 	default:
 		if b.Cascade {

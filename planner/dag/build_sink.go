@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/logical"
 )
@@ -47,7 +48,7 @@ func (b *builder) chooseSharing(s *stageOutput, t *logical.Target, n logical.Nod
 		return "", false
 	}
 	folder := strings.HasSuffix(t.Path, "/")
-	byAllTasks = s.stage.Tasks > 1 && !s.placed && connect.IsStored(t.Path) && (folder || t.Options.CanBeWrittenInPieces()) && (s.inFile || !b.fitsOneSplit(n))
+	byAllTasks = s.stage.Tasks > 1 && !s.placed && registry.Lookup(t.Path).WorkersWrite && (folder || t.Options.CanBeWrittenInPieces()) && (s.inFile || !b.fitsOneSplit(n))
 	switch {
 	case folder:
 		return connect.InFolder, byAllTasks

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/registry"
 )
 
 // checkSharing reports whether so many tasks can write the target in this way.
@@ -19,7 +20,7 @@ func (s *Sink) checkSharing(tasks int) error {
 	case connect.InFolder:
 		possible = folder
 	}
-	if !possible || s.Sharing != "" && !connect.IsStored(s.Path) {
+	if !possible || s.Sharing != "" && !registry.Lookup(s.Path).WorkersWrite {
 		return fmt.Errorf("a sink '%s' (%s) in %d tasks, %q", s.Path, s.Options.Format, tasks, s.Sharing)
 	}
 	return nil

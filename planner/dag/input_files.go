@@ -4,40 +4,21 @@ import (
 	"fmt"
 	"math"
 
-	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/connect/multi"
-	"github.com/rainsql/rainsql/internal/errkind"
+	"github.com/rainsql/rainsql/connect/connector"
+	"github.com/rainsql/rainsql/connect/registry"
 )
 
-// Input has the files in the store behind the path of a Scan, a name or a
-// pattern, as planning found them. The processes that run the graph read these
-// files, each of them as far as its size says, and no others: so all its tasks read
-// the same bytes, even if the files change meanwhile. A file that several paths lead to is
-// the same slice for all of them.
-type Input struct {
-	Path  string      `json:"path"`  // as the Scan has it
-	Files []InputFile `json:"files"` // in the order of their rows
-	// Looks are the findings of planning about each file, so that not all have to be opened again before the first is read; nil: they have.
-	Looks []*multi.FileMetadata `json:"looks,omitempty"`
-}
+// Input lists the files that a scan reads.
+type Input = connector.Input
 
-// InputFile is the content of a file at a moment, or a slice of it: the rows that
-// begin at From and behind it. One must begin right there. Formats whose rows
-// cannot be read without those before them, such as Parquet, have no slices.
-type InputFile struct {
-	Name       string `json:"name"`
-	ID         uint64 `json:"id"`         // of the file
-	Generation uint64 `json:"generation"` // within one, bytes are only added at the end
-	Size       int64  `json:"size"`       // bytes, from the beginning of the file
-	From       int64  `json:"from,omitempty"`
-	Lines      int64  `json:"lines,omitempty"`   // that end before From; 0: they are counted if the query or an error asks
-	Left       bool   `json:"left,omitempty"`    // it was replaced or removed since
-	Version    string `json:"version,omitempty"` // of a file of a system outside, which has no ID or generation
-}
+// InputFile is one version of a file, or a slice of it.
+type InputFile = connector.InputFile
 
-// ErrChanged is found by errors.Is if a file is another than the graph has.
-// It is enough to plan the query again, from its text.
-var ErrChanged = errkind.Conflict.New("a file was replaced or removed after the query was planned")
+// ErrChanged is found by errors.Is if a file has changed since the graph was planned.
+var ErrChanged = connector.ErrChanged
+
+// InputFiles returns g.Inputs, for connectors, which do not import this package.
+func (g *Graph) InputFiles() []Input { return g.Inputs }
 
 // Input returns the input that belongs to a path; nil: the graph has none for it.
 func (g *Graph) Input(path string) *Input {
@@ -85,7 +66,7 @@ func (g *Graph) checkInputs() error {
 		total := int64(0)
 		seen := map[string]bool{}
 		for _, f := range in.Files {
-			if f.Name == "" || (f.ID == 0 || f.Generation == 0) != connect.IsExternal(f.Name) || f.Size < 0 || f.Size > math.MaxInt64-total {
+			if f.Name == "" || (f.ID == 0 || f.Generation == 0) != registry.Lookup(f.Name).Versioned || f.Size < 0 || f.Size > math.MaxInt64-total {
 				return fmt.Errorf("input %q: file %q with id %d, generation %d, %d bytes", in.Path, f.Name, f.ID, f.Generation, f.Size)
 			}
 			if f.From < 0 || f.From > f.Size || f.Lines < 0 || f.Lines > f.From {

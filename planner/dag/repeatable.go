@@ -3,9 +3,11 @@ package dag
 import (
 	"reflect"
 
-	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/expr"
 	"slices"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/registry"
+	"github.com/rainsql/rainsql/expr"
 )
 
 // IsRepeatable reports whether the graph gives the same rows each time that it runs: it reads files as they were at its planning, calls neither random() nor
@@ -18,7 +20,7 @@ func (g *Graph) IsRepeatable() bool {
 				return false
 			case *Scan:
 				in := g.Input(s.Path)
-				if in == nil || slices.ContainsFunc(in.Files, InputFile.mayChangeUnseen) {
+				if in == nil || slices.ContainsFunc(in.Files, mayChangeUnseen) {
 					return false
 				}
 			}
@@ -31,8 +33,8 @@ func (g *Graph) IsRepeatable() bool {
 }
 
 // mayChangeUnseen reports whether the file can get another content under the same version: some web servers tell no more than a time.
-func (f InputFile) mayChangeUnseen() bool {
-	return connect.IsExternal(f.Name) && !connect.IsExactVersion(f.Version)
+func mayChangeUnseen(f InputFile) bool {
+	return registry.Lookup(f.Name).Versioned && !connect.IsExactVersion(f.Version)
 }
 
 var exprType = reflect.TypeFor[expr.Expr]()

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/human"
@@ -61,7 +62,7 @@ func (n *Scan) describe() string {
 	if n.Filter != nil {
 		s += " where " + expr.String(n.Filter)
 	}
-	if connect.IsExternal(n.Path) && n.Size >= 0 {
+	if registry.Lookup(n.Path).Remote && n.Size >= 0 {
 		s += n.travel()
 	}
 	return s
