@@ -2,13 +2,10 @@ package engine
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/connect/multi"
 	"github.com/rainsql/rainsql/engine/pgcatalog"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/engine/tails"
@@ -23,7 +20,6 @@ import (
 type catalog struct {
 	opener      *places.SessionOpener
 	tables      map[string]*analyze.Table      // what planning has looked at, so that it looks once
-	csvStyles   map[string][]connect.CSVStyle  // of the files of tables, by the same keys
 	storedNames map[string][]string            // the results of listings for table names, by glob
 	userTables  map[bool][]pgcatalog.UserTable // the tables that pg_catalog lists, without and with columns
 	streams     map[string]*plannedPipe        // by path: sources that can be read only once
@@ -47,6 +43,8 @@ type catalog struct {
 	forEarlierServers bool // some servers are of an earlier version, which does not know all that plans can have
 }
 
+var _ analyze.Catalog = (*catalog)(nil)
+
 // plannedPipe is a pipe or terminal that planning has read from.
 type plannedPipe struct {
 	table *analyze.Table
@@ -61,8 +59,8 @@ func newCatalog(s *Session) *catalog {
 	return &catalog{
 		opener: opener, session: s, budget: newPlanningBudget(s), jobs: e.cfg.Jobs,
 		tables: map[string]*analyze.Table{}, userTables: map[bool][]pgcatalog.UserTable{},
-		csvStyles: map[string][]connect.CSVStyle{}, storedNames: map[string][]string{},
-		streams: map[string]*plannedPipe{}, pipes: map[string]*tails.PipeTail{},
+		storedNames: map[string][]string{},
+		streams:     map[string]*plannedPipe{}, pipes: map[string]*tails.PipeTail{},
 	}
 }
 
@@ -101,56 +99,24 @@ func (cat *catalog) Table(ctx context.Context, path string, o connect.Options) (
 		}
 		return found, err
 	}
-	p, err := cat.opener.SourcePlace(ctx, path)
+	c, err := cat.opener.Source(ctx, path)
 	if err != nil {
 		return nil, err
 	}
 	if cat.session != nil {
 		o.Samples = cat.session.engine.samples
 	}
-	o, src, err := cat.wrongGuesses.open(ctx, p, path, o)
-	o.Samples = nil
-	if errors.Is(err, connect.ErrEmpty) && strings.HasPrefix(o.Format, "json") {
-		cat.notices = append(cat.notices, path+" is empty")
-		cat.tables[asked] = &analyze.Table{Options: o, Schema: o.Columns, HasNoRows: true}
-		return cat.tables[asked], nil
-	}
+	found, err := cat.wrongGuesses.describe(ctx, c, path, o)
 	if err != nil {
 		return nil, cat.recordFault(err)
 	}
-	whole := o.SampleAllRows
-	o = withDetectedReading(o, src)
-	if many, ok := src.(interface{ Metadata() []*multi.FileMetadata }); ok {
-		cat.opener.Seen.RecordMetadata(path, many.Metadata())
-	}
-	found := cat.withTypesAllServersKnow(&analyze.Table{Options: o, Schema: src.Schema(), Size: src.Size()})
-	found.Figures, _ = src.(connect.Statistics)
-	if text, ok := src.(interface {
-		ParsingAdvice(column, text string) (string, types.Type)
-	}); ok {
-		found.Reads = text.ParsingAdvice
-	}
-	if other := found.OtherDelimiter(); other != "" {
-		cat.notices = append(cat.notices, fmt.Sprintf("%s has one column, %q: if %s separates its fields, write (delimiter = '%[3]s') behind its name", path, found.Schema[0].Name, other))
-	}
-	cat.collectNotices(p, path, src)
-	cat.warnOfIgnoredOptions(path, o)
-	if styled, ok := src.(connect.StyledSource); ok {
-		cat.csvStyles[asked] = styled.CSVStyles()
-	}
-	if !whole {
-		found.HasUnsampledKey = cat.unsampledKeyFinder(ctx, path, o.Format, src)
-	}
-	if places.IsPipeOrTerminal(p, path) {
+	cat.notices = append(cat.notices, found.Notices...)
+	if found = cat.withTypesAllServersKnow(found); found.ReadOnce {
 		cat.streams[path] = &plannedPipe{table: found, key: asked}
-		cat.opener.KeepPipe(path, src)
-		return found, nil
+	} else {
+		cat.tables[asked] = found
 	}
-	cat.tables[asked] = found
-	if whole {
-		return found, src.Close()
-	}
-	return found, cat.opener.KeepSource(path, o, src)
+	return found, nil
 }
 
 // checkStdin refuses standard input as a source where it has the script.
@@ -161,50 +127,24 @@ func (cat *catalog) checkStdin(path string) error {
 	return nil
 }
 
-// collectNotices gathers a source's notices to the user.
-func (cat *catalog) collectNotices(p places.Place, path string, src connect.Source) {
-	if n := places.Notice(p, path, src); n != "" {
-		cat.notices = append(cat.notices, path+": "+n)
-	}
-	if tells, ok := src.(interface{ UserNotices() []string }); ok {
-		for _, n := range tells.UserNotices() {
-			cat.notices = append(cat.notices, path+": "+n)
-		}
-	}
-}
-
-// withDetectedReading completes the options of a source with the findings about its text from opening it, for the code that opens it to read it.
-func withDetectedReading(o connect.Options, src connect.Source) connect.Options {
-	o.SampleAllRows, o.FormatFromName = false, false
-	if text, ok := src.(interface {
-		CompleteReading(connect.Reading) connect.Reading
-	}); ok {
-		var r connect.Reading
-		if o.Reading != nil {
-			r = *o.Reading
-		}
-		if r = text.CompleteReading(r); r.Careful || r.Values || len(r.Dates)+len(r.Folders) > 0 {
-			o.Reading = &r
-		}
-	}
-	return o
-}
-
 // CheckTarget implements analyze.Catalog.
 func (cat *catalog) CheckTarget(path string, o connect.Options, columns types.Schema) (connect.Options, error) {
 	if err := cat.checkMayChange(); err != nil {
 		return o, err
 	}
 	o.TimeZone = cat.timeZone()
-	p, err := cat.opener.Place(context.Background(), path) // nothing is opened
+	w, err := cat.opener.Target(context.Background(), path) // nothing is opened
 	if err != nil {
 		return o, err
 	}
 	if len(o.Key) > 0 {
 		o = cat.withStyleOfTarget(path, o)
 	}
-	cat.warnIfAppendHidesLocalFile(p, path, o)
-	return places.CheckTarget(p, path, o, columns)
+	if mode, _ := o.WriteMode(); mode == connect.Append && cat.opener.Store.HidesLocalFile(context.Background(), path) {
+		cat.notices = append(cat.notices, fmt.Sprintf( // INSERT emits the same text, so the two are deduplicated
+			"'%s' is created in the file store and will hide the local file; to change that one, write './%[1]s'", path))
+	}
+	return w.CheckTarget(path, o, columns)
 }
 
 // timeZone is the one of the session, or "" for UTC.
@@ -227,7 +167,6 @@ func (cat *catalog) CheckProgram(path string) error {
 // forgetFiles drops what was learned of files, as the statements that have run since may have written them.
 func (cat *catalog) forgetFiles() error {
 	cat.tables, cat.userTables = map[string]*analyze.Table{}, map[bool][]pgcatalog.UserTable{}
-	clear(cat.csvStyles)
 	clear(cat.storedNames)
 	return cat.opener.CloseKeptSources()
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/secrets"
@@ -58,7 +59,7 @@ func withRowsToCaller(g *dag.Graph) (*dag.Graph, *dag.Sink) {
 	for i, st := range g.Stages {
 		last := len(st.Ops) - 1
 		sink, ok := st.Ops[last].Spec.(*dag.Sink)
-		if !ok || connect.IsStored(sink.Path) {
+		if !ok || registry.Lookup(sink.Path).WorkersWrite {
 			continue
 		}
 		end := *st
@@ -112,7 +113,7 @@ func checkSingleResult(st *ast.Statement, meaning analyze.Statement) *parser.Dia
 	}
 	local := "" // the last of them
 	for _, t := range analyze.Targets(plan) {
-		if !connect.IsStored(t.Path) {
+		if !registry.Lookup(t.Path).WorkersWrite {
 			results++
 			local = t.Path
 		}
@@ -129,7 +130,7 @@ func checkSingleResult(st *ast.Statement, meaning analyze.Statement) *parser.Dia
 		}
 	}
 	where := "is on its disk"
-	if connect.IsExternal(local) {
+	if registry.Lookup(local).Shared {
 		where = "is written by it"
 	}
 	return parser.At(at, "TEE INTO a file of SDFS instead, and fetch it afterwards: rainsql fs get NAME "+places.ShellWord(path.Base(local)),

@@ -21,7 +21,7 @@ func (cat *catalog) planForEarlierServers(err error) bool {
 
 // withTypesAllServersKnow replaces the types of columns that servers of the version before lack: JSON becomes text.
 func (cat *catalog) withTypesAllServersKnow(t *analyze.Table) *analyze.Table {
-	if !cat.forEarlierServers {
+	if !cat.forEarlierServers || t.HasNoRows {
 		return t
 	}
 	texts, columns := t.Schema.WithStringsForJSON(), t.Options.Columns.WithStringsForJSON()

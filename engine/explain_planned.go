@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -9,6 +8,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/partition"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
@@ -61,19 +61,11 @@ func withColumnsOfBoth(a, b *analyze.Table) *analyze.Table {
 	return &both
 }
 
-// canonicalPath gives one spelling to the paths of a local file.
+// canonicalPath makes the spellings of a path comparable. A directory keeps its trailing slash.
 func canonicalPath(path string) string {
-	if !connect.IsLocal(path) {
-		return path
-	}
-	local, err := connect.LocalPath(path)
-	if err != nil {
-		return path
-	}
-	if full, err := filepath.Abs(local); err == nil && strings.HasSuffix(path, "/") {
+	full, changed := registry.Absolute(path)
+	if changed && strings.HasSuffix(path, "/") {
 		return full + "/"
-	} else if err == nil {
-		return full
 	}
-	return local
+	return full
 }

@@ -139,7 +139,7 @@ func (cat *catalog) tableFromFirstRows(ctx context.Context, p places.Place, path
 		if r := resolved.Reading; r != nil && r.Written != nil && r.Written.Foreign {
 			cat.notices = append(cat.notices, path+": is not written in UTF-8: FOLLOW reads the columns that are")
 		} else {
-			cat.collectNotices(p, path, src)
+			cat.notices = append(cat.notices, places.SourceNotices(p, path, src)...)
 		}
 		return &analyze.Table{Options: resolved, Schema: resumeColumns(earlier, src.Schema(), o.Columns)}, src.Close()
 	}

@@ -1,10 +1,13 @@
 package engine
 
-import "github.com/rainsql/rainsql/connect"
+import (
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/engine/places"
+)
 
 // withLayoutOf completes the options of a followed source with the way in which its text is written, so that later rows are read in the same way.
 func withLayoutOf(o connect.Options, src connect.Source) (connect.Options, error) {
-	o = withDetectedReading(o, src)
+	o = places.WithDetectedReading(o, src)
 	text, ok := src.(interface {
 		Written() (*connect.TextLayout, error)
 	})

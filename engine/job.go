@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/secrets"
@@ -39,7 +40,8 @@ type tableJobs interface {
 // checkNoTableFollowed refuses to follow a table that a job keeps up to date: each version of it would count as new rows.
 func (cat *catalog) checkNoTableFollowed(ctx context.Context, paths []string) error {
 	jobs, ok := cat.jobs.(tableJobs)
-	if !ok || !slices.ContainsFunc(paths, connect.IsStored) {
+	paths = slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return !registry.Lookup(path).Checkpointed })
+	if !ok || len(paths) == 0 {
 		return nil
 	}
 	tables, err := jobs.Tables(ctx)
@@ -48,7 +50,7 @@ func (cat *catalog) checkNoTableFollowed(ctx context.Context, paths []string) er
 	}
 	for _, path := range paths {
 		for _, table := range slices.Sorted(maps.Keys(tables)) {
-			if found, err := doublestar.Match(path, table); (found && err == nil || path == table) && connect.IsStored(path) {
+			if found, err := doublestar.Match(path, table); found && err == nil || path == table {
 				return &connect.Error{
 					File: path, Msg: fmt.Sprintf("job %s writes '%s' anew for each change, and FOLLOW would count all its rows each time", tables[table], table),
 					Hint: "read it without FOLLOW, or JOIN it, which reads it as it is",

@@ -13,8 +13,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/formats"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/internal/human"
 	"github.com/rainsql/rainsql/planner/analyze"
@@ -24,7 +24,7 @@ import (
 // TablesOfName implements analyze.Catalog. Without a cluster, it searches the current directory after the store.
 func (cat *catalog) TablesOfName(ctx context.Context, name string) ([]string, error) {
 	found, err := cat.findTables(ctx, name, false)
-	if err != nil || len(found) == 0 || !connect.IsLocal(found[0]) {
+	if err != nil || len(found) == 0 || registry.Lookup(found[0]).Managed {
 		return found, err
 	}
 	stored, err := cat.storedTables(ctx, name, true)

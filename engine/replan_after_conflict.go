@@ -9,6 +9,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/local"
+	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/planner/logical"
@@ -113,7 +114,7 @@ func canReplanAfter(meaning analyze.Statement, err error) bool {
 	if !ok {
 		return true
 	}
-	piped := slices.ContainsFunc(analyze.Targets(q.Plan), func(t logical.Target) bool { return connect.IsLocal(t.Path) && local.IsDirect(t.Path) })
+	piped := slices.ContainsFunc(analyze.Targets(q.Plan), func(t logical.Target) bool { return places.IsWrittenDirectly(t.Path) })
 	return !runsPrograms(q.Plan) && (!conflict || !piped)
 }
 

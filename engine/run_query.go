@@ -4,19 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"go.uber.org/zap"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/exec/task"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/vec/recycle"
 	"github.com/rainsql/rainsql/internal/human"
-	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/planner/logical"
@@ -123,14 +122,7 @@ func (o *queryOutcome) notify(h Handler) {
 		h.Notice(fmt.Sprintf("%s with values replaced by NULL (on_error = 'null')", human.Count(o.nulled, "row")))
 	}
 	for _, w := range o.written {
-		text := fmt.Sprintf("wrote %s to %s", human.Count(w.Rows, "row"), secrets.Mask(w.Path))
-		if connect.IsStored(w.Path) {
-			text += " in the file store"
-			if !strings.ContainsAny(w.Path, " '\"\\$`*?[]{}()&|;<>!#~") && !strings.HasSuffix(w.Path, "/") { // a shell takes the name as it is, and it names a file
-				text += ": 'rainsql fs get " + w.Path + " .' copies it here"
-			}
-		}
-		h.Notice(text)
+		h.Notice(fmt.Sprintf("wrote %s to %s", human.Count(w.Rows, "row"), places.DescribeTarget(w.Path)))
 	}
 }
 

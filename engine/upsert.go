@@ -32,10 +32,11 @@ func upsertScanOptions(plan *logical.Sink) (options *connect.Options) {
 func (cat *catalog) withStyleOfTarget(path string, o connect.Options) connect.Options {
 	read := connect.Options{Format: o.Format, Header: o.Header, Delimiter: o.Delimiter, Quote: o.Quote, Null: o.Null}
 	read.TimeZone = o.TimeZone
-	styles := cat.csvStyles[places.SourceKey(partition.Pattern(path), read)]
-	if len(styles) == 0 {
+	table := cat.tables[places.SourceKey(partition.Pattern(path), read)]
+	if table == nil || len(table.CSVStyles) == 0 {
 		return o
 	}
+	styles := table.CSVStyles
 	var changes []string
 	warn := func(change string) {
 		if !slices.Contains(changes, change) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/planner/analyze"
@@ -27,21 +28,36 @@ func (d *wrongGuesses) needsAllRows(path string) bool {
 	return d.all || d.files[path] || len(d.files) > 0 && connect.HasPattern(path)
 }
 
-// open opens a source, with a look at all of its rows where they are doubted.
-func (d *wrongGuesses) open(ctx context.Context, p places.Place, path string, o connect.Options) (connect.Options, connect.Source, error) {
-	if !d.needsAllRows(path) {
-		return places.Open(ctx, p, path, o)
-	}
-	o.SampleAllRows = true
-	if d.odd {
+// describe describes a table, from all of its rows if a sample has proved misleading.
+func (d *wrongGuesses) describe(ctx context.Context, c connector.Connector, path string, o connect.Options) (*analyze.Table, error) {
+	if o.SampleAllRows = d.needsAllRows(path); o.SampleAllRows && d.odd {
 		o.Reading = &connect.Reading{Careful: true}
 	}
-	done, src, err := places.Open(ctx, p, path, o)
-	if errors.Is(err, connect.ErrOdd) && !d.odd {
+	t, err := c.Describe(ctx, path, o)
+	if errors.Is(err, connect.ErrOdd) && o.SampleAllRows && !d.odd {
 		o.Reading = &connect.Reading{Careful: true}
-		return places.Open(ctx, p, path, o)
+		t, err = c.Describe(ctx, path, o)
 	}
-	return done, src, err
+	if err != nil || t.HasUnsampledKey == nil {
+		return t, err
+	}
+	hasKey := t.HasUnsampledKey
+	t.HasUnsampledKey = func(key string) bool { // if it has, the statement is planned again
+		if d.needsAllRows(path) || !hasKey(key) {
+			return false
+		}
+		d.addFile(path)
+		d.planning = true
+		return true
+	}
+	return t, nil
+}
+
+func (d *wrongGuesses) addFile(path string) {
+	if d.files == nil {
+		d.files = map[string]bool{}
+	}
+	d.files[path] = true
 }
 
 // recordWrongGuess notes the wrong guess that an error names. It returns false if it is known already: planning again would change nothing.
@@ -58,10 +74,7 @@ func (cat *catalog) recordWrongGuess(err error) bool {
 	}
 	cat.wrongGuesses.now[told.File] = true
 	cat.wrongGuesses.odd = cat.wrongGuesses.odd || errors.Is(err, connect.ErrOdd)
-	if cat.wrongGuesses.files == nil {
-		cat.wrongGuesses.files = map[string]bool{}
-	}
-	cat.wrongGuesses.files[told.File] = true
+	cat.wrongGuesses.addFile(told.File)
 	return true
 }
 

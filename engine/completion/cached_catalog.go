@@ -2,23 +2,15 @@ package completion
 
 import (
 	"context"
-	"errors"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"time"
 
-	"github.com/bmatcuk/doublestar/v4"
-
 	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/listing"
 	"github.com/rainsql/rainsql/internal/shippedlogs"
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/logical"
-	"github.com/rainsql/rainsql/sdfs"
 )
 
 // FileCache has the findings of completion about files: it is asked at every key, and
@@ -26,16 +18,7 @@ import (
 type FileCache struct {
 	tables map[string]cachedTable
 	system map[string]cachedListing // tables of the system
-	stored []sdfs.FileInfo          // the files of the store
-	listed time.Time                // when they were listed
-
-	external map[string]cachedEntries // by the folder of another system
-}
-
-// cachedEntries are the files and folders of a folder of another system.
-type cachedEntries struct {
-	entries []external.Entry
-	time    time.Time
+	names  places.NameCache
 }
 
 type cachedListing struct {
@@ -74,7 +57,7 @@ func (p *cachedCatalog) Table(ctx context.Context, path string, o connect.Option
 		return &analyze.Table{Options: o, Schema: shippedlogs.Schema}, nil
 	}
 	if connect.HasPattern(path) {
-		first, err := p.firstMatch(ctx, path)
+		first, err := p.here.FirstMatch(ctx, path)
 		if err != nil {
 			return nil, err
 		}
@@ -83,21 +66,13 @@ func (p *cachedCatalog) Table(ctx context.Context, path string, o connect.Option
 		}
 	}
 	is := cachedTable{time: p.now(), size: -1}
-	exact := false
-	if connect.IsLocal(path) {
-		local, err := connect.LocalPath(path)
-		if err != nil {
-			return nil, err
-		}
-		info, err := os.Stat(local)
-		switch {
-		case err == nil && !info.Mode().IsRegular():
-			return nil, places.ReadTwiceError(path)
-		case err == nil:
-			is.size, is.time, exact = info.Size(), info.ModTime(), true
-		}
-	} else if !p.here.Store.Exists() {
-		return nil, fs.ErrNotExist // to open it would make it
+	info, err := p.here.Store.Peek(path)
+	if err != nil {
+		return nil, err
+	}
+	exact := info != nil
+	if exact {
+		is.size, is.time = info.Size(), info.ModTime()
 	}
 	key := places.SourceKey(path, o)
 	if old, ok := p.seen.tables[key]; ok && old.size == is.size && (exact && old.time.Equal(is.time) || !exact && is.time.Sub(old.time) < maxCacheAge) {
@@ -113,64 +88,6 @@ func (p *cachedCatalog) Table(ctx context.Context, path string, o connect.Option
 	is.table = t
 	p.seen.tables[key] = is
 	return t, nil
-}
-
-// firstMatch is the first of the files that a pattern matches, whose columns stand
-// for those of all. It walks through folders only as long as ctx allows.
-func (p *cachedCatalog) firstMatch(ctx context.Context, pattern string) (string, error) {
-	place, err := p.here.SourcePlace(ctx, pattern)
-	if err != nil {
-		return "", err
-	}
-	if place.Exists(pattern) {
-		return pattern, nil
-	}
-	if !connect.IsLocal(pattern) {
-		names, err := place.Glob(pattern)
-		if err != nil || len(names) == 0 {
-			return "", errors.Join(err, fs.ErrNotExist)
-		}
-		return p.checkNoPattern(names[0])
-	}
-	local, err := connect.LocalPath(pattern)
-	if err != nil {
-		return "", err
-	}
-	base, rest := doublestar.SplitPattern(filepath.ToSlash(filepath.Clean(local)))
-	found := ""
-	err = doublestar.GlobWalk(cancellableFS{ctx, os.DirFS(base)}, rest, func(name string, _ fs.DirEntry) error {
-		if connect.IsSidecar(pattern, name) {
-			return nil
-		}
-		found = places.WithPatternPrefix(pattern, local, filepath.Join(base, name))
-		return fs.SkipAll
-	}, doublestar.WithFilesOnly(), doublestar.WithNoHidden(), doublestar.WithFailOnIOErrors())
-	if found == "" {
-		return "", errors.Join(err, fs.ErrNotExist)
-	}
-	return p.checkNoPattern(found)
-}
-
-// checkNoPattern refuses a file whose own name reads as a pattern again.
-func (p *cachedCatalog) checkNoPattern(name string) (string, error) {
-	if connect.HasPattern(name) {
-		return "", places.PatternError(name)
-	}
-	return name, nil
-}
-
-// cancellableFS is a file system that can be read until ctx ends.
-type cancellableFS struct {
-	ctx context.Context
-	fs.FS
-}
-
-// Open implements fs.FS.
-func (b cancellableFS) Open(name string) (fs.File, error) {
-	if err := b.ctx.Err(); err != nil {
-		return nil, err
-	}
-	return b.FS.Open(name)
 }
 
 // Target implements analyze.Catalog.

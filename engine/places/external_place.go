@@ -101,12 +101,16 @@ func (p ExternalPlace) MissingFileError(path string) error {
 // CheckTarget implements Place.
 func (p ExternalPlace) CheckTarget(path string) error {
 	if p.batch == nil {
-		return &connect.Error{File: secrets.Mask(path), Msg: "is outside of the cluster, where this query may not write", Hint: "name a file of SDFS"}
+		return confinedError(path)
 	}
 	if !p.system.CanWrite {
 		return &connect.Error{File: secrets.Mask(path), Msg: "no files can be written to " + p.system.Schemes[0] + "://", Hint: "write a local file: INTO './name'"}
 	}
 	return nil
+}
+
+func confinedError(url string) error {
+	return &connect.Error{File: secrets.Mask(url), Msg: "is outside of the cluster, where this query may not write", Hint: "name a file of SDFS"}
 }
 
 // CreateFolder implements Place: folders are only parts of names.

@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/connect/scan"
 	"github.com/rainsql/rainsql/internal/secrets"
-	"github.com/rainsql/rainsql/planner/dag"
 )
 
 // ListExternal returns the files of a system outside whose addresses match a pattern.
@@ -36,7 +36,7 @@ func (s *Store) OpenExternal(ctx context.Context, files []external.FileInfo) (op
 	seen, names := NewVersions(), make([]string, len(files))
 	for i, f := range files {
 		names[i] = f.Address
-		seen.files[f.Address] = dag.InputFile{Name: f.Address, Version: f.Version, Size: f.Size}
+		seen.files[f.Address] = connector.InputFile{Name: f.Address, Version: f.Version, Size: f.Size}
 	}
 	p, err := newExternalPlace(ctx, s.clients, names[0], seen, nil)
 	if err != nil {

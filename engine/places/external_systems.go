@@ -6,36 +6,23 @@ import (
 	"errors"
 	"io/fs"
 	"os"
-	"slices"
-	"strings"
 	"sync"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/external"
-	"github.com/rainsql/rainsql/connect/s3"
-	"github.com/rainsql/rainsql/connect/web"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/internal/secrets"
 )
-
-// externalSystems are the systems outside of this machine and its cluster that queries can name.
-var externalSystems = []external.System{web.System, s3.System}
-
-// schemes lists how addresses of such systems begin.
-func schemes() []string {
-	var list []string
-	for _, s := range externalSystems {
-		list = append(list, s.Schemes...)
-	}
-	return list
-}
 
 // ExternalClients are the clients of a process, each made when it is needed. Safe for concurrent use.
 type ExternalClients struct {
 	access external.Access
 	cache  *external.Cache
 
-	mu   sync.Mutex
-	made []external.Client // as externalSystems has their systems
+	mu          sync.Mutex
+	fileSystems map[*connector.Driver]external.Client
+	connectors  map[*connector.Driver]connector.Connector
 }
 
 // NewExternalClients returns the clients that reach what access allows; without Getenv they take the process's environment.
@@ -43,28 +30,50 @@ func NewExternalClients(access external.Access) *ExternalClients {
 	if access.Getenv == nil {
 		access.Getenv = os.Getenv
 	}
-	return &ExternalClients{access: access, cache: external.NewCacheOfSize(cmp.Or(access.CacheBytes, external.DefaultCacheBytes)), made: make([]external.Client, len(externalSystems))}
+	return &ExternalClients{
+		access: access, cache: external.NewCacheOfSize(cmp.Or(access.CacheBytes, external.DefaultCacheBytes)),
+		fileSystems: map[*connector.Driver]external.Client{}, connectors: map[*connector.Driver]connector.Connector{},
+	}
 }
 
-// find returns the system of an address, and the client for it.
-func (c *ExternalClients) find(address string) (external.System, external.Client, error) {
-	scheme, _, _ := strings.Cut(address, "://")
-	scheme = strings.ToLower(scheme)
-	i := slices.IndexFunc(externalSystems, func(s external.System) bool { return slices.Contains(s.Schemes, scheme) })
-	if i < 0 {
-		return external.System{}, nil, &connect.Error{File: secrets.Mask(address), Msg: scheme + ":// is not a kind of address that is known", Hint: connect.Suggest(scheme, schemes())}
+// allowedDriver returns the driver of a URL that queries may reach.
+func (c *ExternalClients) allowedDriver(url string) (*connector.Driver, error) {
+	d, err := registry.LookupURL(url)
+	if check := c.access.CheckAddress; err == nil && check != nil {
+		err = check(url)
 	}
-	if check := c.access.CheckAddress; check != nil {
-		if err := check(address); err != nil {
-			return external.System{}, nil, err
-		}
+	return d, err
+}
+
+// connector returns the connector of a URL whose driver has no files.
+func (c *ExternalClients) connector(url string) (connector.Connector, error) {
+	d, err := c.allowedDriver(url)
+	if err != nil {
+		return nil, err
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.made[i] == nil {
-		c.made[i] = externalSystems[i].New(c.access)
+	if c.connectors[d] == nil {
+		c.connectors[d] = d.New(c.access)
 	}
-	return externalSystems[i], c.made[i], nil
+	return c.connectors[d], nil
+}
+
+// find returns the file system of a URL, and its client.
+func (c *ExternalClients) find(url string) (external.System, external.Client, error) {
+	d, err := c.allowedDriver(url)
+	if err == nil && d.FileSystem == nil {
+		err = &connect.Error{File: secrets.Mask(url), Msg: "is not a file"}
+	}
+	if err != nil {
+		return external.System{}, nil, err
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.fileSystems[d] == nil {
+		c.fileSystems[d] = d.FileSystem.New(c.access)
+	}
+	return *d.FileSystem, c.fileSystems[d], nil
 }
 
 // browse returns one page of the entries that start with a prefix, if the system has listings.

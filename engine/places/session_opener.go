@@ -10,9 +10,12 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/connect/local"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/secrets"
 )
 
 // SessionOpener opens what the queries of this process name: files on the disk of its machine and in the store, and tables that it keeps in memory. A source that
@@ -23,6 +26,9 @@ type SessionOpener struct {
 	Seen     *Versions        // those that the current statement reads, if it runs on a cluster; nil: they are read as they are
 	Followed map[string]Place // by path: where the current epoch reads a local source that the statement follows
 	Memory   *MemoryTables    // the tables that the statement keeps from epoch to epoch; nil: it follows nothing
+
+	// Streams implements FOLLOW for files. engine/tails sets it.
+	Streams FileStreams
 
 	NoLocalFiles bool // refuse files on this machine's disk, even if the store is not confined
 
@@ -38,6 +44,7 @@ type SessionOpener struct {
 	files    *local.Transaction        // files of this machine's disk that the statement reads and writes
 	batch    storeTransaction          // those of the store that it writes
 	outputs  externalTransaction       // files of other systems that it writes
+	sinks    []connect.Sink            // of its connectors without files; guarded by outputs.mu while tasks run
 	programs bool                      // external programs may run
 }
 
@@ -56,20 +63,50 @@ func NewSessionOpener(s *Store, programs bool) *SessionOpener {
 
 // Place returns where a path leads.
 func (h *SessionOpener) Place(ctx context.Context, path string) (Place, error) {
-	if (h.Store.confined || h.NoLocalFiles) && connect.IsLocal(path) {
-		return nil, &connect.Error{File: path, Msg: "is on the disk of a server, which this query may not touch", Hint: "name a file of SDFS"}
-	}
-	if connect.IsLocal(path) {
+	switch registry.Lookup(path) {
+	case registry.Store:
+		return StorePlace{ctx: ctx, store: h.Store, batch: &h.batch, seen: h.Seen}, nil
+	case registry.Disk:
+		if h.Store.confined || h.NoLocalFiles {
+			return nil, &connect.Error{File: path, Msg: "is on the disk of a server, which this query may not touch", Hint: "name a file of SDFS"}
+		}
 		return Local{Local: formats.Local{Transaction: h.files}, session: h}, nil
 	}
-	if connect.IsExternal(path) {
-		outputs := &h.outputs
-		if h.Store.confined {
-			outputs = nil
-		}
-		return newExternalPlace(ctx, h.Store.clients, path, cmp.Or(h.Seen, h.external), outputs)
+	outputs := &h.outputs
+	if h.Store.confined {
+		outputs = nil
 	}
-	return StorePlace{ctx: ctx, store: h.Store, batch: &h.batch, seen: h.Seen}, nil
+	p, err := newExternalPlace(ctx, h.Store.clients, path, cmp.Or(h.Seen, h.external), outputs)
+	p.upserted = h.UpsertScan
+	return p, err
+}
+
+// Source returns the connector that reads a path.
+func (h *SessionOpener) Source(ctx context.Context, path string) (connector.Connector, error) {
+	if !registry.Lookup(path).Files {
+		return h.Store.clients.connector(path)
+	}
+	p, err := h.SourcePlace(ctx, path)
+	return fileConnector{h.Streams, p, h}, err
+}
+
+// Target returns the connector that writes a path.
+func (h *SessionOpener) Target(ctx context.Context, path string) (connector.Writer, error) {
+	if registry.Lookup(path).Files {
+		p, err := h.Place(ctx, path)
+		return fileConnector{h.Streams, p, h}, err
+	}
+	c, err := h.Store.clients.connector(path)
+	w, ok := c.(connector.Writer)
+	switch {
+	case err != nil:
+		return nil, err
+	case h.Store.confined:
+		return nil, confinedError(path)
+	case !ok:
+		return nil, &connect.Error{File: secrets.Mask(path), Msg: "is read-only"}
+	}
+	return w, nil
 }
 
 // SourcePlace is Place for sources.
@@ -113,12 +150,11 @@ func (h *SessionOpener) OpenSource(ctx context.Context, path string, o connect.O
 	if h.Memory != nil && strings.HasPrefix(path, MemoryPath) {
 		return h.Memory.Open(path)
 	}
-	p, err := h.SourcePlace(ctx, path)
+	c, err := h.Source(ctx, path)
 	if err != nil {
 		return nil, err
 	}
-	_, src, err := Open(ctx, p, path, o)
-	return src, err
+	return c.Open(ctx, path, o)
 }
 
 // NewSink implements task.Opener.
@@ -126,16 +162,25 @@ func (h *SessionOpener) NewSink(ctx context.Context, path string, schema types.S
 	if h.Memory != nil && strings.HasPrefix(path, MemoryPath) {
 		return h.Memory.newSink(path, schema), nil
 	}
-	p, err := h.Place(ctx, path)
+	w, err := h.Target(ctx, path)
 	if err != nil {
 		return nil, err
 	}
-	if in, ok := p.(ExternalPlace); ok {
-		in.upserted = h.UpsertScan
-		p = in
+	sink, err := w.NewSink(ctx, path, schema, o)
+	if err != nil || registry.Lookup(path).Files {
+		return sink, err
 	}
-	return newSink(p, path, schema, o)
+	h.outputs.mu.Lock()
+	defer h.outputs.mu.Unlock()
+	h.sinks = append(h.sinks, sink)
+	return deferredSink{sink}, nil
 }
+
+// deferredSink leaves Commit and Abort to the SessionOpener.
+type deferredSink struct{ connect.Sink }
+
+func (deferredSink) Commit() error { return nil }
+func (deferredSink) Abort() error  { return nil }
 
 // NewJoint implements task.Opener.
 func (h *SessionOpener) NewJoint(ctx context.Context, path string, schema types.Schema, o connect.Options, sharing connect.Sharing, tasks []int) (connect.JointTarget, error) {
@@ -154,8 +199,9 @@ func (h *SessionOpener) StartProgram(ctx context.Context, p *connect.Program, me
 // CheckProgram checks that an external program is there and may run.
 func (h *SessionOpener) CheckProgram(path string) error { return findProgram(path, h.programs) }
 
-// Commit implements task.Opener: the files of other systems appear one by one, then those of the store in one step, then those of the disk. Other systems come first since
-// they refuse more often, and then nothing else has changed.
+// Commit implements task.Opener. Remote files appear first, one by one, because they fail most often.
+// Then the store's files appear in one step, then local files. Connectors without files commit last,
+// when no conflict can make the query run again and write their rows twice.
 func (h *SessionOpener) Commit(ctx context.Context) error {
 	if lock := h.lockTable; lock != nil {
 		h.lockTable = nil
@@ -172,10 +218,15 @@ func (h *SessionOpener) Commit(ctx context.Context) error {
 	if err == nil {
 		err = h.batch.commit(ctx, h.Store)
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		err = h.files.Publish()
 	}
-	return h.files.Publish()
+	for ; err == nil && len(h.sinks) > 0; h.sinks = h.sinks[1:] {
+		if err := h.sinks[0].Commit(); err != nil {
+			return err
+		}
+	}
+	return err
 }
 
 // IsConsistent reports whether the local files that planning has opened belong together; else the query is to be planned again.
@@ -184,7 +235,12 @@ func (h *SessionOpener) IsConsistent() bool { return h.files.IsConsistent() }
 // Abort gives up the files that were not committed.
 func (h *SessionOpener) Abort() error {
 	h.lockTable = nil
-	return errors.Join(h.files.Abort(), h.batch.abort(), h.outputs.abort())
+	err := errors.Join(h.files.Abort(), h.batch.abort(), h.outputs.abort())
+	for _, sink := range h.sinks {
+		err = errors.Join(err, sink.Abort())
+	}
+	h.sinks = nil
+	return err
 }
 
 // CloseKeptSources closes the sources that were kept, because statements have run since and may have written them.

@@ -1,15 +1,23 @@
 package places
 
 import (
+	"bytes"
+	"context"
+	"errors"
 	"fmt"
+	"io"
+	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/formats"
+	"github.com/rainsql/rainsql/connect/local"
 	"github.com/rainsql/rainsql/connect/partition"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/errkind"
+	"github.com/rainsql/rainsql/internal/secrets"
 )
 
 // CheckTarget checks that a path of a place can be written as asked, and completes the options. columns is nil where they are not known.
@@ -117,4 +125,62 @@ func newJoint(p Place, path string, schema types.Schema, o connect.Options, shar
 		return nil, errkind.Internal.Errorf("internal: %s is written by several tasks", path)
 	}
 	return formats.NewJoint(d, path, path, schema, o, sharing, tasks)
+}
+
+// maxHeaderBytes bounds how much of a file is read to find out whether it has more than a header.
+const maxHeaderBytes = 64 << 10
+
+// SizeIfHasRows returns the size of an appendable file, or 0 if it has no rows.
+func (s *Store) SizeIfHasRows(ctx context.Context, path string) int64 {
+	var place formats.Place = formats.Local{}
+	name := path
+	if connect.IsLocal(path) {
+		var err error
+		if name, err = connect.LocalPath(path); err != nil {
+			return 0
+		}
+		if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() { // a pipe is not to be opened
+			return 0
+		}
+	} else {
+		place = s.Place(ctx)
+	}
+	f, err := place.Open(name, path)
+	if err != nil {
+		return 0
+	}
+	defer f.Close() //nolint:errcheck // it was only read
+	head := make([]byte, min(f.Size(), maxHeaderBytes))
+	if _, err := f.ReadAt(head, 0); err != nil && !errors.Is(err, io.EOF) {
+		return 0
+	}
+	csv := strings.HasSuffix(path, ".csv") || strings.HasSuffix(path, ".tsv")
+	if _, rows, _ := bytes.Cut(head, []byte("\n")); csv && len(rows) == 0 && f.Size() <= maxHeaderBytes {
+		return 0
+	}
+	return f.Size()
+}
+
+// HidesLocalFile reports whether writing a path creates a file in the store, although queries have so
+// far read a local file under that path.
+func (s *Store) HidesLocalFile(ctx context.Context, path string) bool {
+	if registry.Lookup(path) != registry.Store || s.Remote {
+		return false
+	}
+	info, err := os.Stat(path)
+	return err == nil && !info.IsDir() && !s.Place(ctx).Exists(path)
+}
+
+// IsWrittenDirectly reports whether a target, such as a pipe, receives rows before the query commits.
+func IsWrittenDirectly(path string) bool { return connect.IsLocal(path) && local.IsDirect(path) }
+
+// DescribeTarget returns a path that has been written as a notice shows it, with how to fetch it.
+func DescribeTarget(path string) string {
+	switch {
+	case registry.Lookup(path) != registry.Store:
+		return secrets.Mask(path)
+	case strings.ContainsAny(path, " '\"\\$`*?[]{}()&|;<>!#~") || strings.HasSuffix(path, "/"): // needs quoting, or is a directory
+		return path + " in the file store"
+	}
+	return path + " in the file store: 'rainsql fs get " + path + " .' copies it here"
 }

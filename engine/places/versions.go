@@ -8,12 +8,13 @@ import (
 	"sync"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/connect/multi"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/connect/scan"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/secrets"
-	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
 )
 
@@ -27,18 +28,18 @@ type Versions struct {
 
 	mu    sync.Mutex
 	paths map[string][]string // the files behind a pattern; of a graph also that behind a name
-	files map[string]dag.InputFile
+	files map[string]connector.InputFile
 	looks map[string][]*multi.FileMetadata // by pattern, in the order of its files; empty: two scans saw them otherwise
 
 	notices map[string]string // warnings about the responses for external files
 	opened  map[string]bool   // external files whose content was read, unlike those that were only listed
 
-	unvalidated []dag.InputFile // that a cache had
+	unvalidated []connector.InputFile // that a cache had
 }
 
 // NewVersions returns those of a query that has opened nothing yet.
 func NewVersions() *Versions {
-	return &Versions{paths: map[string][]string{}, files: map[string]dag.InputFile{}, looks: map[string][]*multi.FileMetadata{}}
+	return &Versions{paths: map[string][]string{}, files: map[string]connector.InputFile{}, looks: map[string][]*multi.FileMetadata{}}
 }
 
 // NewCachedVersions returns those of a query whose runner has the files validated that planning took from a cache: see Unvalidated.
@@ -49,7 +50,7 @@ func NewCachedVersions() *Versions {
 }
 
 // Unvalidated returns the files that were opened as a cache had them. A plan made with them holds only if the cluster finds that they are the current versions.
-func (v *Versions) Unvalidated() []dag.InputFile {
+func (v *Versions) Unvalidated() []connector.InputFile {
 	if v == nil {
 		return nil
 	}
@@ -70,15 +71,15 @@ func (v *Versions) openCached(s *sdfs.Store, path string) *sdfs.File {
 	info := f.Info()
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.unvalidated = append(v.unvalidated, dag.InputFile{Name: path, ID: info.ID, Generation: info.Generation, Size: info.Size})
+	v.unvalidated = append(v.unvalidated, connector.InputFile{Name: path, ID: info.ID, Generation: info.Generation, Size: info.Size})
 	return f
 }
 
 // versionsOf returns the versions in a graph.
-func versionsOf(g *dag.Graph) *Versions {
+func versionsOf(g Graph) *Versions {
 	v := NewVersions()
 	v.closed = true
-	for _, in := range g.Inputs {
+	for _, in := range g.InputFiles() {
 		v.looks[in.Path] = in.Looks
 		for _, f := range in.Files {
 			v.paths[in.Path] = append(v.paths[in.Path], f.Name)
@@ -89,16 +90,19 @@ func versionsOf(g *dag.Graph) *Versions {
 }
 
 // Inputs returns the inputs that a graph needs to carry: the files behind each path that it scans.
-func (v *Versions) Inputs(paths []string) ([]dag.Input, error) {
+func (v *Versions) Inputs(paths []string) ([]connector.Input, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	var list []dag.Input
+	var list []connector.Input
 	for _, path := range paths {
+		if !registry.Lookup(path).Files {
+			continue // the scan has its splits
+		}
 		names, many := v.paths[path]
 		if !many {
 			names = []string{path}
 		}
-		in := dag.Input{Path: path, Looks: v.looks[path]}
+		in := connector.Input{Path: path, Looks: v.looks[path]}
 		for _, name := range names {
 			f, ok := v.files[name]
 			if !ok {
@@ -112,7 +116,7 @@ func (v *Versions) Inputs(paths []string) ([]dag.Input, error) {
 }
 
 // SetParts has a path read as the parts of files that an epoch reads.
-func (v *Versions) SetParts(path string, parts []dag.InputFile) {
+func (v *Versions) SetParts(path string, parts []connector.InputFile) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.paths[path] = []string{}
@@ -130,7 +134,7 @@ func (v *Versions) SetFiles(path string, list []sdfs.FileInfo) {
 	for _, info := range list {
 		f, known := v.files[info.Name]
 		if !known {
-			f = dag.InputFile{Name: info.Name, ID: info.ID, Generation: info.Generation, Size: info.Size}
+			f = connector.InputFile{Name: info.Name, ID: info.ID, Generation: info.Generation, Size: info.Size}
 			v.files[info.Name] = f
 		}
 		v.paths[path] = append(v.paths[path], info.Name)
@@ -139,7 +143,7 @@ func (v *Versions) SetFiles(path string, list []sdfs.FileInfo) {
 }
 
 // metadataOf returns the Look for a file of JSON lines that is one split, without opening it; nil: it is no such file.
-func metadataOf(f dag.InputFile) *multi.FileMetadata {
+func metadataOf(f connector.InputFile) *multi.FileMetadata {
 	if f.Size > scan.ChunkBytes {
 		return nil
 	}
@@ -213,8 +217,8 @@ func (v *Versions) checkAllowed(name string) error {
 
 // CheckUnchanged notes a file that was opened for the first time, and refuses it later if
 // it is another by then. It returns what of it is to be read.
-func (v *Versions) CheckUnchanged(info sdfs.FileInfo) (dag.InputFile, error) {
-	now := dag.InputFile{Name: info.Name, ID: info.ID, Generation: info.Generation, Size: info.Size}
+func (v *Versions) CheckUnchanged(info sdfs.FileInfo) (connector.InputFile, error) {
+	now := connector.InputFile{Name: info.Name, ID: info.ID, Generation: info.Generation, Size: info.Size}
 	if v == nil {
 		return now, nil
 	}
@@ -264,7 +268,7 @@ func (v *Versions) pin(address, version string, size int64) error {
 	if ok && (before.Version != version || before.Size != size && (version == "" || bothSizesKnown)) {
 		return external.ErrChanged
 	}
-	v.files[address] = dag.InputFile{Name: address, Version: version, Size: max(size, before.Size)}
+	v.files[address] = connector.InputFile{Name: address, Version: version, Size: max(size, before.Size)}
 	return nil
 }
 
@@ -337,5 +341,5 @@ func (v *Versions) Equal(o *Versions) bool {
 }
 
 func changedFileError(name, change string) error {
-	return &connect.Error{File: name, Msg: "was " + change + " while the query began", Hint: "run it again", Err: dag.ErrChanged}
+	return &connect.Error{File: name, Msg: "was " + change + " while the query began", Hint: "run it again", Err: connector.ErrChanged}
 }

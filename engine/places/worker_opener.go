@@ -6,9 +6,10 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/secrets"
-	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
 )
 
@@ -23,8 +24,11 @@ type WorkerOpener struct {
 	programs bool
 }
 
+// Graph is the part of a stage graph that a WorkerOpener needs.
+type Graph interface{ InputFiles() []connector.Input }
+
 // NewWorkerOpener returns an opener for a graph that passes Check, over a store that stays the caller's.
-func NewWorkerOpener(files *sdfs.Store, g *dag.Graph, programs bool) *WorkerOpener {
+func NewWorkerOpener(files *sdfs.Store, g Graph, programs bool) *WorkerOpener {
 	return &WorkerOpener{store: &Store{given: files, Remote: true}, seen: versionsOf(g), programs: programs}
 }
 
@@ -41,9 +45,16 @@ func (o *WorkerOpener) Reach(clients *ExternalClients) *WorkerOpener {
 }
 
 // OpenSource implements task.Opener. A file that is not the one any more for
-// which the graph was made is an error that matches dag.ErrChanged. The end of ctx
+// which the graph was made is an error that matches connector.ErrChanged. The end of ctx
 // ends what waits for bytes of the source.
 func (o *WorkerOpener) OpenSource(ctx context.Context, path string, options connect.Options) (connect.Source, error) {
+	if !registry.Lookup(path).Files && o.store.clients != nil {
+		c, err := o.store.clients.connector(path)
+		if err != nil {
+			return nil, err
+		}
+		return c.Open(ctx, path, options)
+	}
 	p, err := o.place(ctx, path)
 	if err != nil {
 		return nil, err

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/connect/scan"
 	"github.com/rainsql/rainsql/engine/places"
-	"github.com/rainsql/rainsql/planner/analyze"
 )
 
 // ExternalTail follows the files of a system outside, such as the objects of a bucket. They appear whole, so each is read once; one with another content is another file. It implements Tail.
@@ -48,7 +48,7 @@ const (
 )
 
 // NewExternalTail follows the files of a path from a position on.
-func NewExternalTail(s *places.Store, path string, of analyze.Table, from Positions, notice func(string)) *ExternalTail {
+func NewExternalTail(s *places.Store, path string, of connector.Table, from Positions, notice func(string)) *ExternalTail {
 	t := &ExternalTail{store: s, path: path, options: of.Options, later: newFileChecker{columns: of.Schema, notice: notice}, position: from.External[path]}
 	if t.position.Files == nil {
 		t.position.Files = map[string]ExternalFile{}

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/follow"
 	"github.com/rainsql/rainsql/connect/formats"
-	"github.com/rainsql/rainsql/planner/analyze"
 )
 
 // maxEpochBytesOfFile is how many bytes of a file an epoch reads at most, but for a longer row: an epoch is to end before long, and to be worth its cost.
@@ -51,7 +51,7 @@ func (n *unreadContent) Rest(off int64) {
 }
 
 // NewLocalTail follows the files of a path from a position on. With exactEnds, it is known how far an epoch reads before it runs.
-func NewLocalTail(path string, of analyze.Table, exactEnds bool, from Positions, notice func(string)) (*LocalTail, error) {
+func NewLocalTail(path string, of connector.Table, exactEnds bool, from Positions, notice func(string)) (*LocalTail, error) {
 	local, err := connect.LocalPath(path)
 	if err != nil {
 		return nil, err

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/follow"
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/engine/places"
-	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/sdfs"
 )
 
@@ -50,7 +50,7 @@ type StoreFilePosition struct {
 }
 
 // NewStoreTail follows the files of a path from a position on. watch is as engine.Job has it.
-func NewStoreTail(s *places.Store, path string, of analyze.Table, from Positions, watch func() func(context.Context) error, notice func(string)) *StoreTail {
+func NewStoreTail(s *places.Store, path string, of connector.Table, from Positions, watch func() func(context.Context) error, notice func(string)) *StoreTail {
 	t := &StoreTail{store: s, path: path, options: of.Options, notice: notice, keys: newKeyWatcher{columns: of.Schema, notice: notice}, later: newFileChecker{columns: of.Schema, notice: notice}, known: map[uint64]*StoreFilePosition{}}
 	if watch != nil {
 		t.changed = watch()

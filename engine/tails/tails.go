@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/follow"
 	"github.com/rainsql/rainsql/connect/scan"
 	"github.com/rainsql/rainsql/engine/places"
-	"github.com/rainsql/rainsql/planner/dag"
 )
 
 // Tail finds the additions to the files of a path.
@@ -49,8 +49,8 @@ type FileRange struct {
 func (p FileRange) Empty() bool { return p.From == p.To }
 
 // Input is the stretch of a file of the store as a graph has it.
-func (p FileRange) Input() dag.InputFile {
-	return dag.InputFile{Name: p.Name, ID: p.ID, Generation: p.Generation, Size: p.To, From: p.From, Lines: p.Lines, Left: p.Left, Version: p.Version}
+func (p FileRange) Input() connector.InputFile {
+	return connector.InputFile{Name: p.Name, ID: p.ID, Generation: p.Generation, Size: p.To, From: p.From, Lines: p.Lines, Left: p.Left, Version: p.Version}
 }
 
 // Positions are how far the sources of a query were read, by path.

@@ -1,0 +1,228 @@
+package places
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf8"
+
+	"github.com/bmatcuk/doublestar/v4"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/external"
+	"github.com/rainsql/rainsql/connect/formats"
+	"github.com/rainsql/rainsql/connect/registry"
+	"github.com/rainsql/rainsql/sdfs"
+)
+
+// NameCache completes paths. It keeps the listings that are slow to get for a few seconds.
+type NameCache struct {
+	stored   []sdfs.FileInfo
+	listed   time.Time                // when stored was listed
+	external map[string]cachedEntries // by directory
+}
+
+type cachedEntries struct {
+	entries []external.Entry
+	time    time.Time
+}
+
+const (
+	maxListingAge     = 5 * time.Second
+	maxCachedListings = 256
+)
+
+// NameSearch is an incomplete path.
+type NameSearch struct {
+	Prefix            string
+	Targets, Programs bool // what the path is for; neither: a source
+	Limit             int  // of the entries of a local directory
+}
+
+// Find returns the files and directories that continue a path by one level. Directories end with a
+// slash. A bare name is continued with the store's files, and then with local ones.
+func (c *NameCache) Find(ctx context.Context, s *Store, q NameSearch, now time.Time) (list []external.Entry) {
+	// A query on a cluster cannot read this machine's disk. It can write to it, unless this machine
+	// is a server.
+	here := (!s.Remote || q.Targets) && !s.confined
+	switch d := registry.Lookup(q.Prefix); {
+	case d == registry.Store:
+		if !q.Programs {
+			list = c.storedEntries(ctx, s, q, now)
+		}
+		if q.Prefix = "./" + q.Prefix; here {
+			list = append(list, localEntries(q)...)
+		}
+	case !here:
+	case q.Prefix == ".":
+		return []external.Entry{{Address: "./"}, {Address: "../"}}
+	case q.Prefix == ".." || q.Prefix == "~":
+		return []external.Entry{{Address: q.Prefix + "/"}}
+	case d == registry.Disk:
+		return localEntries(q)
+	default:
+		return c.externalEntries(ctx, s, q, now)
+	}
+	return list
+}
+
+// matches reports whether a name starts with the prefix, in any case, and can be typed.
+func (q NameSearch) matches(name string) bool {
+	return len(name) >= len(q.Prefix) && strings.EqualFold(name[:len(q.Prefix)], q.Prefix) &&
+		utf8.ValidString(name) && !strings.ContainsFunc(name, unicode.IsControl)
+}
+
+// sorted puts directories first, then files of a known format, then other files.
+func (q NameSearch) sorted(list []external.Entry) []external.Entry {
+	rank := func(e external.Entry) int {
+		if strings.HasSuffix(e.Address, "/") {
+			return 0
+		} else if _, known := formats.DetectByName(e.Address); known && !q.Programs {
+			return 1
+		}
+		return 2
+	}
+	slices.SortStableFunc(list, func(a, b external.Entry) int { return rank(a) - rank(b) })
+	return list
+}
+
+func localEntries(q NameSearch) (list []external.Entry) {
+	folder, base := path.Split(q.Prefix)
+	dir, err := connect.LocalPath(folder)
+	if err != nil || connect.HasPattern(folder) {
+		return nil
+	}
+	entries, _ := os.ReadDir(dir) // a directory that cannot be read has nothing to offer
+	for _, e := range entries {
+		name := folder + e.Name()
+		if strings.HasPrefix(e.Name(), ".") && !strings.HasPrefix(base, ".") || !q.matches(name) {
+			continue
+		}
+		if q.Limit--; q.Limit < 0 {
+			break
+		}
+		if info, err := os.Stat(filepath.Join(dir, e.Name())); err == nil && info.Mode().IsRegular() {
+			list = append(list, external.Entry{Address: name, Size: info.Size()})
+		} else if e.IsDir() || err == nil && info.IsDir() {
+			list = append(list, external.Entry{Address: name + "/"})
+		}
+	}
+	return q.sorted(list)
+}
+
+func (c *NameCache) storedEntries(ctx context.Context, s *Store, q NameSearch, now time.Time) (list []external.Entry) {
+	if c.listed.IsZero() || now.Sub(c.listed) >= maxListingAge {
+		c.listed, c.stored = now, nil
+		if found, err := s.ListBriefly(ctx); err == nil {
+			c.stored = found
+		}
+	}
+	for _, info := range c.stored {
+		if !q.matches(info.Name) {
+			continue
+		}
+		if next := strings.IndexByte(info.Name[len(q.Prefix):], '/'); next >= 0 {
+			info.Name = info.Name[:len(q.Prefix)+next+1]
+		}
+		list = append(list, external.Entry{Address: info.Name, Size: info.Size})
+	}
+	return q.sorted(list)
+}
+
+func (c *NameCache) externalEntries(ctx context.Context, s *Store, q NameSearch, now time.Time) []external.Entry {
+	folder, _ := path.Split(q.Prefix)
+	known, ok := c.external[folder]
+	if !ok || now.Sub(known.time) >= maxListingAge {
+		found, err := s.BrowseExternal(ctx, folder)
+		if err != nil && ctx.Err() != nil {
+			return nil // it had no time to answer
+		}
+		if c.external == nil || len(c.external) >= maxCachedListings {
+			c.external = map[string]cachedEntries{}
+		}
+		known = cachedEntries{found, now}
+		c.external[folder] = known
+	}
+	return slices.DeleteFunc(slices.Clone(known.entries), func(e external.Entry) bool { return !q.matches(e.Address) })
+}
+
+// Peek returns an error if describing a table would have a side effect: consuming a pipe, or creating
+// the store. It returns the file's attributes if they are cheap to get, and otherwise nil.
+func (s *Store) Peek(path string) (fs.FileInfo, error) {
+	if d := registry.Lookup(path); d != registry.Disk {
+		if d.Files && !s.Exists() {
+			return nil, fs.ErrNotExist
+		}
+		return nil, nil
+	}
+	local, err := connect.LocalPath(path)
+	if err != nil {
+		return nil, err
+	}
+	info, _ := os.Stat(local) // describing the table reports the error
+	if info != nil && !info.Mode().IsRegular() {
+		return nil, ReadTwiceError(path)
+	}
+	return info, nil
+}
+
+// FirstMatch returns the first file that a glob matches. It searches only as long as ctx allows.
+func (h *SessionOpener) FirstMatch(ctx context.Context, pattern string) (string, error) {
+	if !registry.Lookup(pattern).Files {
+		return pattern, nil
+	}
+	p, err := h.SourcePlace(ctx, pattern)
+	if err != nil || p.Exists(pattern) {
+		return pattern, err
+	}
+	var names []string
+	if _, ok := p.(Local); ok {
+		names, err = firstLocalMatch(ctx, pattern)
+	} else {
+		names, err = p.Glob(pattern)
+	}
+	if len(names) == 0 {
+		return "", errors.Join(err, fs.ErrNotExist)
+	}
+	if connect.HasPattern(names[0]) { // it would be read as a glob again
+		return "", PatternError(names[0])
+	}
+	return names[0], nil
+}
+
+func firstLocalMatch(ctx context.Context, pattern string) (found []string, err error) {
+	local, err := connect.LocalPath(pattern)
+	if err != nil {
+		return nil, err
+	}
+	base, rest := doublestar.SplitPattern(filepath.ToSlash(filepath.Clean(local)))
+	err = doublestar.GlobWalk(cancellableFS{ctx, os.DirFS(base)}, rest, func(name string, _ fs.DirEntry) error {
+		if connect.IsSidecar(pattern, name) {
+			return nil
+		}
+		found = append(found[:0], WithPatternPrefix(pattern, local, filepath.Join(base, name)))
+		return fs.SkipAll
+	}, doublestar.WithFilesOnly(), doublestar.WithNoHidden(), doublestar.WithFailOnIOErrors())
+	return found, err
+}
+
+// cancellableFS is a file system that can be read until ctx ends.
+type cancellableFS struct {
+	ctx context.Context
+	fs.FS
+}
+
+// Open implements fs.FS.
+func (b cancellableFS) Open(name string) (fs.File, error) {
+	if err := b.ctx.Err(); err != nil {
+		return nil, err
+	}
+	return b.FS.Open(name)
+}
