@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/engine/pgcatalog"
 	"github.com/rainsql/rainsql/engine/places"
-	"github.com/rainsql/rainsql/engine/tails"
+	"github.com/rainsql/rainsql/engine/stream"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/planner/analyze"
@@ -23,13 +23,7 @@ type catalog struct {
 	storedNames map[string][]string            // the results of listings for table names, by glob
 	userTables  map[bool][]pgcatalog.UserTable // the tables that pg_catalog lists, without and with columns
 	streams     map[string]*plannedPipe        // by path: sources that can be read only once
-	follows     map[string]*followedPath       // by path: sources that the current statement follows
-	pipes       map[string]*tails.PipeTail     // by path: pipes that a statement follows
-	resumed     *frontier                      // of the job that the statement at hand is; nil: it begins
-	changed     bool                           // that job had another text
-	canWait     bool                           // the script may wait for sources that it follows
-	awaited     []awaitedSource                // those of them without rows, which planning has met
-	begun       []string                       // those that got their first rows while the script waited
+	sources     *stream.Sources                // those that are followed
 	faults      []error                        // of the store, that planning has met
 
 	session           *Session // whose settings and cluster tables of the system list; nil: there are none
@@ -56,20 +50,24 @@ func newCatalog(s *Session) *catalog {
 	e := s.engine
 	opener := places.NewSessionOpener(e.store, !e.cfg.NoPrograms)
 	opener.NoLocalFiles = s.job != nil && e.cfg.Remote // the disk is that of a server
-	return &catalog{
-		opener: opener, session: s, budget: newPlanningBudget(s), jobs: e.cfg.Jobs,
+	cat := &catalog{
+		opener: opener, sources: stream.NewSources(opener), session: s, budget: newPlanningBudget(s), jobs: e.cfg.Jobs,
 		tables: map[string]*analyze.Table{}, userTables: map[bool][]pgcatalog.UserTable{},
 		storedNames: map[string][]string{},
-		streams:     map[string]*plannedPipe{}, pipes: map[string]*tails.PipeTail{},
+		streams:     map[string]*plannedPipe{},
 	}
+	files := cat.sources.Files
+	files.SuspendPlanning, files.NewTail = cat.budget.suspend, e.cfg.tails
+	if s.job != nil {
+		files.Watch = s.job.Watch
+	}
+	return cat
 }
 
 // close frees what planning has opened and no statement has taken over.
 func (cat *catalog) close() {
-	for _, p := range cat.pipes {
-		_ = p.Close() // it was only read
-	}
-	_ = cat.opener.Close() // files that were only read, too
+	cat.sources.Files.Close()
+	_ = cat.opener.Close() // its files were only read
 	cat.budget.close()
 }
 

@@ -3,168 +3,36 @@ package engine
 import (
 	"context"
 	"errors"
-	"fmt"
-	"io"
+	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/engine/places"
-	"github.com/rainsql/rainsql/engine/tails"
+	"github.com/rainsql/rainsql/connect/registry"
+	"github.com/rainsql/rainsql/engine/stream"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
+	"github.com/rainsql/rainsql/parser"
+	"github.com/rainsql/rainsql/parser/ast"
 	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/planner/logical"
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// continuousQuery is a continuous query that runs: a loop of epochs, each of them a bounded query over the rows that have come since the one before.
-type continuousQuery struct {
-	session *Session
-	catalog *catalog
-	info    *analyze.Stream
-	bind    func(analyze.Epoch) (analyze.Statement, error)
-	h       Handler
-	cfg     streamConfig
-
-	state   stateStore
-	stored  *storedState      // keep, if that is one: files are then committed with a frontier
-	names   map[string]string // by the name of an aggregate's groups: that under which they are kept, if it is another
-	clocks  []*eventClock
-	out     streamOutput
-	target  *logical.Target // of INTO; nil: there is none
-	outbox  *outbox         // nil: the target takes the rows in the step in which an epoch commits
-	last    frontier        // of the last epoch
-	altered bool            // the query goes on from where another text was stopped
-	epoch   analyze.Epoch   // the last
-	held    bool            // groups wait for their windows to close
-	skipped bool            // rows were left out, which the state of the query does not tell yet
-	total   StreamCounts
-	told    reportedRowKinds
-	files   replacedFiles
-	recent  recentRows
-	trouble time.Time // since when epochs have failed by errors that may pass
-	behind  time.Time // since when bytes wait to be read; zero: none does
+// StreamHandler is a Handler that shows what continuous queries give.
+type StreamHandler interface {
+	Handler
+	// Stream is Rows for rows that come for ever. A sink with a method Flush() error is told when all that have come are to be seen.
+	Stream(schema types.Schema) (connect.Sink, error)
+	// Table begins a table that takes the place of the one before at Commit. It gives nil where tables cannot be shown so: the rows that
+	// have changed then go to a Stream.
+	Table(schema types.Schema) (connect.Sink, error)
 }
 
-// streamConfig has the differences between kinds of continuous queries.
-type streamConfig struct {
-	folder   string // of the store, for the query's state; "": the state is in this process, and as long
-	earlier  string // where an earlier version kept it; "": nowhere else
-	isStored bool   // the folder stays when the query ends, so that it can go on from there
-	// isTemporary says that the folder is removed all the same once the outbox is empty: the query cannot go on.
-	isTemporary bool
-	startOver   bool                                   // the query begins at the beginning all the same
-	drain       <-chan struct{}                        // closed: the query is to write its open windows, and end; nil: it never is
-	watch       func() func(ctx context.Context) error // as Job has it
-	report      func(*continuousQuery)                 // comes after each epoch; nil: nothing wants to know
-}
-
-// StreamCounts has the figures of a continuous query so far.
-type StreamCounts struct {
-	Epochs              int64
-	Read                int64 // rows, those that were skipped among them
-	Used, Late, Skipped int64
-	Untimed             int64 // rows without a time, which are in no window
-	Ahead               int64 // rows with times too far after the machine's clock to move the watermark: most are among those that were used
-	Furthest            int64 // the latest of these times, µs since 1970
-	Nulled              int64 // rows with values that were replaced
-}
-
-// How far apart the beginnings of epochs are at least, where checkpoint_interval does not say so: each has a fixed cost.
-const (
-	minEpochInterval        = 20 * time.Millisecond
-	minClusterEpochInterval = 50 * time.Millisecond
-)
-
-// epochInterval is how far apart the beginnings of epochs are at least.
-func (s *Session) epochInterval() time.Duration {
-	if v, ok := s.settings["checkpoint_interval"]; ok {
-		if d, err := setting.ParseDuration(v); err == nil {
-			return d
-		}
-	}
-	if s.engine.cfg.Remote {
-		return minClusterEpochInterval
-	}
-	return minEpochInterval
-}
-
-// runContinuousQuery runs a statement that follows its sources until ctx ends, or LIMIT has its rows.
-func (s *Session) runContinuousQuery(ctx context.Context, cat *catalog, q *analyze.Query, cfg streamConfig, bind func(analyze.Epoch) (analyze.Statement, error), h Handler) (err error) {
-	ctx, _, cancel := s.withTimeLimit(ctx)
-	defer cancel()
-	if cat.opener.Seen == nil { // the store's files are read as an epoch has found them
-		cat.opener.Seen = places.NewVersions()
-		defer func() { cat.opener.Seen = nil }()
-	}
-	defer func() { cat.follows = nil }()
-	if err := cat.checkNoTableFollowed(ctx, q.Stream.Paths); err != nil {
-		return err
-	}
-	for _, n := range q.Stream.Notices {
-		h.Notice(n)
-	}
-	for try := 1; ; try++ {
-		begin := time.Now()
-		st := &continuousQuery{session: s, catalog: cat, info: q.Stream, target: q.Plan.Target, bind: bind, h: h, cfg: cfg, out: streamOutput{h: h, kept: q.Stream.Kept, zone: s.timeZone()}}
-		err = st.open(ctx)
-		if err == nil {
-			if st.epoch.First && try == 1 {
-				cat.warnOfAppends(ctx, "", q.Stream.Appends, h)
-			}
-			err = st.explainMissingFigures(st.runEpochs(ctx))
-		}
-		if err == nil || errors.Is(err, connect.ErrEnough) || ctx.Err() != nil && s.job == nil {
-			if left := st.deliverAtEnd(ctx); left != nil && ctx.Err() != nil {
-				h.Notice(left.Error())
-			} else {
-				err = errors.Join(err, left)
-			}
-		}
-		cfg = st.cfg
-		again := cfg.isStored && isFileChange(err) && try < maxRestarts && ctx.Err() == nil
-		err = errors.Join(err, st.close(ctx))
-		if !again {
-			if err != nil && cfg.isStored && s.job == nil && strings.Contains(err.Error(), cfg.folder+frontierName) {
-				err = fmt.Errorf("another session runs the same query: that one goes on, and this one ends (%w)", err)
-			}
-			return st.finishResult(ctx, err, time.Since(begin))
-		}
-		if time.Since(begin) > time.Minute {
-			try = 1
-		}
-	}
-}
-
-// maxRestarts is how often a query goes on at once from its frontier where a file was changed under it.
-const maxRestarts = 5
-
-// finishResult ends the result, and reports the counts of the rows.
-func (st *continuousQuery) finishResult(ctx context.Context, err error, took time.Duration) error {
-	switch {
-	case errors.Is(err, connect.ErrEnough):
-		err = nil
-	case err != nil && ctx.Err() != nil:
-		if err = context.Cause(ctx); errors.As(err, new(*timeLimitError)) { // and not the error of an interrupted epoch
-			err = nil // the query was to run for that time
-		}
-	}
-	if err == nil || ctx.Err() != nil {
-		if bad := st.out.end(); bad != nil {
-			err = errors.Join(err, bad)
-		} else if err != nil {
-			err = &Stopped{err}
-		}
-	} else {
-		err = errors.Join(err, st.out.abort())
-	}
-	st.reportCounts()
-	if err == nil {
-		st.h.Done(Summary{Elapsed: took, RowsRead: st.total.Read, RowsOut: st.epoch.Given})
-	}
-	return err
-}
+// StreamCounts has the counts of a continuous query so far.
+type StreamCounts stream.Counts
 
 // Stopped is the end of a continuous query from outside, such as Ctrl-C. Its result is whole as far as it had come.
 type Stopped struct{ error }
@@ -172,275 +40,195 @@ type Stopped struct{ error }
 // Unwrap gives the cause.
 func (s *Stopped) Unwrap() error { return s.error }
 
-// open finds the sources, and where the query has come to before.
-func (st *continuousQuery) open(ctx context.Context) (err error) {
-	var from *frontier
-	for _, c := range st.info.Clocks {
-		st.clocks = append(st.clocks, newClock(c))
+// Follow implements analyze.Catalog.
+func (cat *catalog) Follow(ctx context.Context, path string, o connect.Options) (*analyze.Table, error) {
+	if err := cat.checkStdin(path); err != nil {
+		return nil, err
 	}
-	st.epoch, st.names = st.session.firstEpoch(), map[string]string{}
-	if st.cfg.folder == "" {
-		tables := places.NewMemoryTables(st.session.engine.cfg.Alloc, st.session.memoryLimit())
-		st.state, st.catalog.opener.Memory = memoryState{tables}, tables
-	} else {
-		if err := st.openStoredState(ctx); err != nil {
-			return err
-		}
-		st.state = st.stored
-		if st.cfg.startOver {
-			if err := st.stored.removeAll(ctx); err != nil {
-				return err
-			}
-			st.cfg.startOver = false // after a fault it goes on
-		}
-		if from, err = st.resume(ctx, st.stored); err != nil {
-			return err
-		}
-		if from != nil {
-			st.last = *from
-		}
-		if st.outbox, err = newOutbox(st.target, st.info.Kept, from); err != nil {
-			return err
-		}
+	o.TimeZone = cat.timeZone()
+	t, err := cat.sources.Describe(ctx, path, o)
+	if err != nil {
+		return nil, cat.recordFault(err)
 	}
-	st.epoch.Place = st.statePlace
-	for _, path := range st.info.Paths {
-		fl := st.catalog.follows[path]
-		switch follow := st.session.engine.cfg.tails; {
-		case follow != nil:
-			fl.tail, st.catalog.opener.Followed[path] = follow(path, fl.table.Options, from.positions()), tails.FileRangePlace{List: &fl.ranges}
-		case fl.pipe != nil:
-			fl.pipe.SetReading(fl.table.Options, fl.table.Schema, st.h.Notice)
-			fl.tail, st.catalog.opener.Followed[path] = fl.pipe, tails.FileRangePlace{List: &fl.ranges}
-		case connect.IsLocal(path):
-			tail, err := tails.NewLocalTail(path, fl.table, st.cfg.isStored, from.positions(), st.h.Notice)
-			if err != nil {
-				return err // fl.tail stays nil, or close would take it for open
-			}
-			fl.tail, st.catalog.opener.Followed[path] = tail, tails.FileRangePlace{List: &fl.ranges}
-		case connect.IsExternal(path):
-			fl.tail = tails.NewExternalTail(st.catalog.opener.Store, path, fl.table, from.positions(), st.h.Notice)
-		default:
-			fl.tail = tails.NewStoreTail(st.catalog.opener.Store, path, fl.table, from.positions(), st.cfg.watch, st.h.Notice)
-		}
-		if from == nil && slices.Contains(st.info.NewOnly, path) && !slices.Contains(st.catalog.begun, path) {
-			if err := fl.tail.SkipPresent(ctx); err != nil {
-				return err
-			}
-			st.skipped = true
-		}
-	}
-	return nil
+	cat.notices = append(cat.notices, t.Notices...)
+	return t, nil
 }
 
-// close stops following the sources, and forgets the state if the query cannot go on from there.
-func (st *continuousQuery) close(ctx context.Context) error {
-	st.catalog.opener.Memory = nil
-	var err error
-	if st.stored != nil && !st.cfg.isStored {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), forgetTimeout)
-		defer cancel()
-		err = st.stored.removeAll(ctx)
+// epochInterval returns the minimum time between the starts of epochs, each of which has a fixed cost.
+func (s *Session) epochInterval() time.Duration {
+	if d, err := setting.ParseDuration(s.settings["checkpoint_interval"]); err == nil {
+		return d
 	}
-	if st.state != nil {
-		st.state.close()
+	if s.engine.cfg.Remote {
+		return 50 * time.Millisecond
 	}
-	return errors.Join(err, st.catalog.closeFollowed())
+	return 20 * time.Millisecond
 }
 
-// forgetTimeout bounds how long the store is waited for at the end of a query.
-const forgetTimeout = 5 * time.Second
-
-// closeFollowed stops following the sources of a statement.
-func (cat *catalog) closeFollowed() error {
-	var errs []error
-	for _, fl := range cat.follows {
-		if fl.tail != nil {
-			errs = append(errs, fl.tail.Close())
-		}
-		fl.tail, fl.ranges = nil, nil
-	}
-	clear(cat.opener.Followed)
-	return errors.Join(errs...)
-}
-
-// runEpochs runs epochs as there is something for them to do.
-func (st *continuousQuery) runEpochs(ctx context.Context) error {
-	for {
-		began := time.Now()
-		draining := st.isDraining()
-		news, err := st.findNewRows(ctx)
-		if errors.Is(err, io.EOF) {
-			return st.runLastEpoch(ctx, began)
-		}
-		if err != nil {
-			return err
-		}
-		if st.skipped && st.cfg.isStored { // an epoch without rows notes where the query begins, for a restart
-			news = true
-		}
-		st.skipped = false
-		if err := st.deliver(ctx, began, false); err != nil {
-			return err
-		}
-		if !news && draining {
-			if st.endStoreFiles() {
-				continue
-			}
-			return st.runLastEpoch(ctx, began)
-		}
-		if !news && !st.isEpochDue(began) {
-			if err := st.waitForChange(ctx, began); err != nil {
-				return err
-			}
-			continue
-		}
-		err = st.runEpoch(ctx, began)
-		if st.recordFailure(err, began) {
-			if err := tails.Sleep(ctx, minClusterEpochInterval); err != nil {
-				return err
-			}
-			continue
-		}
-		if err != nil {
-			return err
-		}
-		if st.info.Limit >= 0 && st.epoch.Given >= st.info.Limit {
-			return nil
-		}
-		if err := tails.Sleep(ctx, time.Until(began.Add(st.session.epochInterval()))); err != nil {
-			return err
-		}
-	}
-}
-
-// isDraining reports whether the query is to end once it has read the present rows.
-func (st *continuousQuery) isDraining() bool {
-	select {
-	case <-st.cfg.drain:
-		return true
-	default:
-		return false
-	}
-}
-
-// endStoreFiles has the store's files end where they end now, and reports whether that is new: a last row without a line end counts then.
-func (st *continuousQuery) endStoreFiles() (first bool) {
-	for _, path := range st.info.Paths {
-		if t, ok := st.catalog.follows[path].tail.(*tails.StoreTail); ok && t.EndFiles() {
-			first = true
-		}
-	}
-	return first
-}
-
-// runLastEpoch closes the windows that are open.
-func (st *continuousQuery) runLastEpoch(ctx context.Context, now time.Time) error {
-	if !st.held {
-		return nil
-	}
-	st.epoch.Last = true
-	return st.runEpoch(ctx, now)
-}
-
-// findNewRows finds the stretches for the next epoch. It returns io.EOF when no more will come.
-func (st *continuousQuery) findNewRows(ctx context.Context) (news bool, err error) {
-	ended := 0
-	for _, path := range st.info.Paths {
-		fl := st.catalog.follows[path]
-		found, err := fl.tail.FindNewRanges(ctx)
-		fl.ranges = slices.DeleteFunc(slices.Clone(found), tails.FileRange.Empty)
-		if errors.Is(err, io.EOF) {
-			if ended++; ended == len(st.info.Paths) {
-				return false, err
-			}
-			continue
-		}
-		if err != nil {
-			return false, err
-		}
-		news = news || len(fl.ranges) > 0
-		for _, c := range st.clocks {
-			if c.Path == path {
-				c.markActiveFiles(found, time.Now())
-			}
-		}
-	}
-	return news, nil
-}
-
-// isEpochDue tells whether an epoch is to run though nothing has come: windows have closed meanwhile.
-func (st *continuousQuery) isEpochDue(now time.Time) bool {
-	if !st.held {
-		return false
-	}
-	if step := st.info.Step; step > 0 && now.UnixMicro()/step > st.epoch.Time.UnixMicro()/step {
-		return true
-	}
-	return st.watermark(now) > st.epoch.Watermark
-}
-
-// watermark is the time before which no row is waited for, in µs.
-func (st *continuousQuery) watermark(now time.Time) int64 {
-	least, latest, any := int64(analyze.NoWatermark), int64(analyze.NoWatermark), false
-	for _, c := range st.clocks {
-		if !c.Event {
-			continue
-		}
-		w, waits := c.watermark(now)
-		latest = max(latest, w)
-		if waits && (!any || w < least) {
-			least, any = w, true
-		}
-	}
-	if !any { // no source has news
-		least = latest
-	}
-	return max(least, st.epoch.Watermark) // it never goes back: windows have closed by it
-}
-
-// waitForChange returns when something may have changed.
-func (st *continuousQuery) waitForChange(outer context.Context, now time.Time) error {
-	ctx, cancel := context.WithCancel(outer)
+// runContinuousQuery runs a statement that follows its sources.
+func (s *Session) runContinuousQuery(ctx context.Context, q *analyze.Query, host streamHost) error {
+	ctx, _, cancel := s.withTimeLimit(ctx)
 	defer cancel()
-	if st.cfg.drain != nil {
-		go func() {
-			select {
-			case <-st.cfg.drain:
-				cancel()
-			case <-ctx.Done():
-			}
-		}()
+	defer host.cat.sources.Forget()
+	if err := host.cat.checkNoTableFollowed(ctx, q.Stream.Paths); err != nil {
+		return err
 	}
-	if d, ok := st.outbox.untilDue(now); ok {
-		defer time.AfterFunc(d, cancel).Stop()
+	cfg := &s.engine.cfg
+	env := stream.Env{
+		Text: s.text, Params: s.params, Remote: cfg.Remote, Interval: s.epochInterval(), Alloc: cfg.Alloc, MemoryLimit: s.memoryLimit(),
 	}
-	if st.held {
-		if step := st.info.Step; step > 0 {
-			defer time.AfterFunc(time.Duration(step-now.UnixMicro()%step)*time.Microsecond, cancel).Stop()
+	if j := s.job; j != nil {
+		env.Text, env.Job = j.Text, &stream.Job{Folder: j.Folder, Drain: j.Drain, Report: j.report}
+	}
+	r, err := stream.Run(ctx, q, host.cat.sources, env, host, host)
+	switch {
+	case r.Interrupted == nil || errors.As(r.Interrupted, new(*timeLimitError)): // it was to run for that time
+	case err == nil:
+		return &Stopped{r.Interrupted}
+	default:
+		return errors.Join(r.Interrupted, err)
+	}
+	if err == nil {
+		host.Done(Summary{Elapsed: r.Elapsed, RowsRead: r.RowsRead, RowsOut: r.RowsOut})
+	}
+	return err
+}
+
+// streamHost implements stream.Host and stream.Output. As a Handler it shows no progress.
+type streamHost struct {
+	Handler
+	cat      *catalog
+	analyzer *analyze.Analyzer
+	bind     func() (analyze.Statement, error)
+}
+
+func (h streamHost) Bind(e analyze.Epoch) (analyze.Statement, error) {
+	h.analyzer.SetEpoch(e)
+	return h.bind()
+}
+
+func (h streamHost) Plan(ctx context.Context, plan *logical.Sink) (*dag.Graph, error) {
+	_, g, err := h.cat.session.planQuery(ctx, h.cat, plan, nil)
+	return g, err
+}
+
+func (h streamHost) Run(ctx context.Context, g *dag.Graph, out connect.Sink) (stream.Outcome, error) {
+	o, err := h.cat.session.runGraph(ctx, h.cat, g, out, h, false)
+	return stream.Outcome{RowsRead: o.RowsRead, RowsOut: o.RowsOut, Skipped: o.skipped, Nulled: o.nulled, Written: o.written}, err
+}
+
+// Copy runs in a session of its own, because the statement's catalog belongs to the epochs.
+func (h streamHost) Copy(ctx context.Context, glob string, target logical.Target) error {
+	s := h.cat.session.engine.NewSession(nil)
+	s.settings = maps.Clone(h.cat.session.settings)
+	h.cat = newCatalog(s)
+	defer h.cat.close()
+	text := "FROM '" + glob + "'"
+	script, err := parser.Parse("", text)
+	if err != nil {
+		return errkind.Internal.Errorf("internal: %w", err)
+	}
+	_, ready, err := s.bindScript(ctx, h.cat, script, text, nil)
+	if err != nil {
+		return err
+	}
+	plan := ready[0].(*analyze.Query).Plan
+	plan.Target = &target
+	g, err := h.Plan(ctx, plan)
+	if err == nil {
+		_, err = h.Run(ctx, g, nil)
+	}
+	return err
+}
+
+func (h streamHost) Stream(schema types.Schema) (connect.Sink, error) {
+	begin := h.Rows
+	if streams, ok := h.Handler.(StreamHandler); ok {
+		begin = streams.Stream
+	}
+	sink, err := begin(schema)
+	return withTimeZone(sink, schema, h.cat.timeZone()), err
+}
+
+func (h streamHost) Table(schema types.Schema) (sink connect.Sink, err error) {
+	if streams, ok := h.Handler.(StreamHandler); ok {
+		sink, err = streams.Table(schema)
+	}
+	return withTimeZone(sink, schema, h.cat.timeZone()), err
+}
+
+// canWaitForSources reports whether a script may wait for the sources that it follows, before anything has run: if it is one query, beside names and settings.
+func (s *Session) canWaitForSources(script *ast.Script, h Handler) bool {
+	queries := 0
+	for _, st := range script.Statements {
+		switch st.Body.(type) {
+		case *ast.Let, *ast.CreateFunction, *ast.Setting:
+		case *ast.Pipeline:
+			queries++
+		default:
+			return false
 		}
-		for _, c := range st.clocks {
-			if d, ok := c.untilNextIdle(now); ok {
-				defer time.AfterFunc(d, cancel).Stop()
-			}
+	}
+	return queries == 1 && s.job == nil && !isExplaining(h)
+}
+
+// waitForFirstRows waits for the followed sources that have no rows, if err reports nothing else.
+func (cat *catalog) waitForFirstRows(ctx context.Context, err error, h Handler) (waited bool, _ error) {
+	count, wait := cat.sources.Files.TakeAwaited()
+	if wrong, ok := errors.AsType[*parser.Diagnostics](err); !ok || count == 0 || len(wrong.List) != count {
+		return false, nil
+	}
+	ctx, _, cancel := cat.session.withTimeLimit(ctx)
+	defer cancel()
+	if err := wait(ctx, h.Notice); err != nil {
+		return false, err
+	}
+	return true, cat.forgetFiles()
+}
+
+// hasStoppedQuery reports whether the last statement of a script continues from a checkpoint that
+// binding has not seen yet.
+func (s *Session) hasStoppedQuery(ctx context.Context, cat *catalog, script *ast.Script, src string) (bool, error) {
+	if s.job != nil || len(script.Statements) == 0 {
+		return false, nil
+	}
+	st := script.Statements[len(script.Statements)-1]
+	pipe, ok := st.Body.(*ast.Pipeline)
+	if !ok || pipe == nil || len(pipe.Verbs) == 0 {
+		return false, nil
+	}
+	if into, ok := pipe.Verbs[len(pipe.Verbs)-1].(*ast.Into); !ok || !s.isSharedSink(into.Sink) || hasReplaceMode(into.Sink, src) {
+		return false, nil
+	}
+	found, err := cat.sources.ResumeStatement(ctx, statementText(st, src), s.params)
+	if !found {
+		return false, err
+	}
+	cat.faults, cat.notices = nil, nil
+	return true, cat.forgetFiles()
+}
+
+// isSharedSink reports whether an unbound sink names a target that all nodes can reach.
+func (s *Session) isSharedSink(sink *ast.Sink) bool {
+	if sink == nil || sink.Path == nil {
+		return false
+	}
+	switch v := sink.Path.Value.(type) {
+	case *ast.StringLit:
+		return registry.Lookup(v.Value).Shared
+	case *ast.Param:
+		return registry.Lookup(s.params[v.Name]).Shared
+	}
+	return false
+}
+
+// hasReplaceMode tells whether a sink has mode = 'replace'.
+func hasReplaceMode(sink *ast.Sink, src string) bool {
+	return sink.Options != nil && slices.ContainsFunc(sink.Options.List, func(o *ast.Option) bool {
+		if !strings.EqualFold(o.Name.Text, "mode") || o.Value == nil {
+			return false
 		}
-	}
-	var work sync.WaitGroup
-	errs := make([]error, len(st.info.Paths))
-	for i, path := range st.info.Paths {
-		work.Go(func() {
-			defer cancel() // one that has news is enough
-			errs[i] = st.catalog.follows[path].tail.WaitForChange(ctx)
-		})
-	}
-	work.Wait()
-	if outer.Err() != nil {
-		return context.Cause(outer)
-	}
-	for _, err := range errs {
-		if err != nil && !errors.Is(err, context.Canceled) {
-			return err
-		}
-	}
-	return nil
+		start, end := o.Value.Extent()
+		return strings.EqualFold(strings.Trim(src[start.Offset:end.Offset], "' \t\r\n"), "replace")
+	})
 }

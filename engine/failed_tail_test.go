@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 	"os"
-	"strings"
 	"testing"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -57,7 +56,7 @@ func TestFailedTail(t *testing.T) {
 		"it cannot be waited for":            {"FOLLOW", failingTail{wait: broken, waits: 3}, broken, 1},
 		"it cannot be closed":                {"FOLLOW", failingTail{find: io.EOF, close: broken}, broken, 1},
 		"it changes":                         {"FOLLOW", failingTail{find: follow.ErrTruncated}, follow.ErrTruncated, 1},
-		"it changes, and progress is kept":   {"FOLLOW INTO 'out.csv'", failingTail{find: follow.ErrTruncated}, follow.ErrTruncated, maxRestarts},
+		"it changes, and progress is kept":   {"FOLLOW INTO 'out.csv'", failingTail{find: follow.ErrTruncated}, follow.ErrTruncated, 5},
 		"it is broken, and progress is kept": {"FOLLOW INTO 'out.csv'", failingTail{find: broken}, broken, 1},
 	} {
 		begun := 0
@@ -87,16 +86,3 @@ func (droppingHandler) Done(Summary)                            {}
 type droppedRows struct{ singleRowSink }
 
 func (*droppedRows) Write([]arrow.Array, int) error { return nil }
-
-// TestStreamName: a query that follows its sources is known by its words without the options of its files.
-func TestStreamName(t *testing.T) {
-	for text, want := range map[string]string{
-		"FROM 'a.csv' (on_error = 'skip', columns = (n INT)) FOLLOW -- new rows\nINTO 'b.csv' (mode = 'append')": "FROM 'a.csv' FOLLOW INTO 'b.csv'",
-		"(FROM 'a.csv' (header = FALSE)) FOLLOW":                           "( FROM 'a.csv' ) FOLLOW",
-		"FROM $from (format = 'csv')  FILTER n IN (1, 2) AND abs(n) > (1)": "FROM $from FILTER n IN ( 1 , 2 ) AND abs ( n ) > ( 1 )",
-	} {
-		if got := withoutOptions(text); !strings.EqualFold(got, want) {
-			t.Errorf("%s\n%s, not\n%s", text, got, want)
-		}
-	}
-}

@@ -13,11 +13,13 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/registry"
+	"github.com/rainsql/rainsql/engine/stream"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/parser/lex"
 	"github.com/rainsql/rainsql/planner/analyze"
+	"github.com/rainsql/rainsql/sdfs"
 )
 
 // Jobs makes and controls the continuous jobs of a cluster.
@@ -91,6 +93,25 @@ type JobStatus struct {
 	Streamed StreamCounts
 }
 
+type recentRows stream.RecentRows
+
+func (j *Job) report(s stream.Status) {
+	counts := StreamCounts(s.Counts)
+	j.Report(JobStatus{
+		StreamCounts: counts, Streamed: counts, Filtered: s.Read - s.Used - s.Late - s.Untimed - s.Skipped, Recent: recentRows(s.Recent),
+		Lag: s.Lag, LagTime: s.LagTime, Files: s.Files, State: s.State, Took: s.Took, Watermark: s.Watermark,
+	})
+}
+
+// ProgressFile is the file in a job's directory that has its checkpoint. The others have its state.
+const ProgressFile = stream.CheckpointFile
+
+// MoveJobProgress translates a job's checkpoint for another store, to which its files were copied.
+// before and now are the files of the two stores by name.
+func MoveJobProgress(text []byte, before, now map[string]sdfs.FileInfo) ([]byte, error) {
+	return stream.MoveCheckpoint(text, before, now)
+}
+
 // RunJob drives a job until ctx ends or it is drained, or until it fails. It goes on from the frontier in its folder.
 func (e *Engine) RunJob(ctx context.Context, job Job) error {
 	if job.Report == nil {
@@ -104,28 +125,6 @@ func (e *Engine) RunJob(ctx context.Context, job Job) error {
 	}
 	s.job = &job
 	return s.Run(ctx, "job", job.Text, &jobHandler{log: e.cfg.Log})
-}
-
-// status returns the job's current status.
-func (st *continuousQuery) status(now time.Time) JobStatus {
-	s := JobStatus{StreamCounts: st.total, Streamed: st.total, Recent: st.recent, State: st.state.size(), Took: now.Sub(st.epoch.Time)}
-	s.Filtered = s.Read - s.Used - s.Late - s.Untimed - s.Skipped
-	for _, path := range st.info.Paths {
-		bytes, files := st.catalog.follows[path].tail.Lag()
-		s.Lag, s.Files = s.Lag+bytes, s.Files+files
-	}
-	if s.Lag == 0 {
-		st.behind = time.Time{}
-	} else if st.behind.IsZero() {
-		st.behind = now
-	}
-	if !st.behind.IsZero() {
-		s.LagTime = now.Sub(st.behind)
-	}
-	if w := st.watermark(now); w != analyze.NoWatermark {
-		s.Watermark = time.UnixMicro(w).UTC()
-	}
-	return s
 }
 
 // jobHandler is the other end of a job's session: the log.
@@ -145,21 +144,14 @@ func (cat *catalog) HasCluster() bool { return cat.jobs != nil }
 
 // BeginJobReplacement implements analyze.Catalog.
 func (cat *catalog) BeginJobReplacement(ctx context.Context, job string) (done func(), err error) {
-	before, changed, follows := cat.resumed, cat.changed, cat.follows
-	if cat.resumed, err = cat.frontierOfJob(ctx, job); err != nil {
+	folder, err := cat.jobs.Folder(ctx, job)
+	if err == nil {
+		done, err = cat.sources.ResumeJob(ctx, folder, "")
+	}
+	if err != nil {
 		return nil, cat.recordFault(err)
 	}
-	cat.changed, cat.follows = true, nil // another statement may follow the same with other columns
-	return func() { cat.resumed, cat.changed, cat.follows = before, changed, follows }, nil
-}
-
-// frontierOfJob returns the frontier of a job; nil: there is no such job, or it has not begun.
-func (cat *catalog) frontierOfJob(ctx context.Context, job string) (*frontier, error) {
-	folder, err := cat.jobs.Folder(ctx, job)
-	if folder == "" || err != nil {
-		return nil, err
-	}
-	return (&storedState{here: cat.opener, folder: folder}).readFrontier(ctx)
+	return done, nil
 }
 
 // done has the message for the new state of a job.
@@ -184,21 +176,20 @@ func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.Create
 	}
 	does, create, begins := "runs", cat.jobs.Create, true
 	if m.Replace {
-		from, err := cat.frontierOfJob(ctx, m.Name)
+		folder, err := cat.jobs.Folder(ctx, m.Name)
 		if err != nil {
 			return err
 		}
-		if err := from.checkCanResume(m.Keeps, m.Text); err != nil {
-			return fmt.Errorf("job %s cannot go on with this text: %w; DROP JOB %[1]s, and CREATE JOB begins anew", m.Name, err)
-		}
-		if from != nil {
+		if resumes, err := cat.sources.CheckReplacement(ctx, folder, m); err != nil {
+			return err
+		} else if resumes {
 			does, begins = "has the new text", false
 		}
 		create = cat.jobs.Replace
 	}
 	appends := ""
 	if begins { // before the job adds rows
-		appends = cat.appendsNotice(ctx, "job "+m.Name+" ", m.Appends)
+		appends = stream.AppendsNotice(ctx, cat.opener.Store, "job "+m.Name+" ", m.Appends)
 	}
 	params, err := paramsToStore(m.Text, s.params)
 	if err != nil {

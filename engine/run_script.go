@@ -10,6 +10,7 @@ import (
 
 	"github.com/alecthomas/participle/v2/lexer"
 
+	"github.com/rainsql/rainsql/engine/stream"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/secrets"
 	"github.com/rainsql/rainsql/parser"
@@ -45,12 +46,11 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 			return err
 		}
 		if s.job != nil {
-			if cat.resumed, err = (&storedState{here: cat.opener, folder: s.job.Folder}).readFrontier(planCtx); err != nil {
+			if _, err = cat.sources.ResumeJob(planCtx, s.job.Folder, src); err != nil {
 				return err
 			}
-			cat.changed = cat.resumed != nil && !cat.resumed.isFromQuery(src)
 		}
-		cat.canWait = s.canWaitForSources(script, h)
+		cat.sources.Files.CanWait = s.canWaitForSources(script, h)
 		cat.allowCachedFiles(script, h)
 		return bindAll()
 	})
@@ -68,6 +68,7 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 		err = budget.phase(bindAll)
 	}
 	planned := cat.opener.Seen
+	isForgotten := func(path string) bool { return !cat.sources.Has(path) }
 	for i, st := range script.Statements {
 		meaning := ready[i]
 		cat.opener.Seen = planned
@@ -79,7 +80,7 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 			})
 			return m, err
 		}
-		if q, ok := meaning.(*analyze.Query); ok && q.Stream != nil && !cat.isFollowing(q.Stream.Paths) {
+		if q, ok := meaning.(*analyze.Query); ok && q.Stream != nil && slices.ContainsFunc(q.Stream.Paths, isForgotten) {
 			meaning = nil // an earlier statement has followed the same sources
 		}
 		if meaning == nil {
@@ -91,10 +92,7 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 		s.text = statementText(st, src)
 		if q, ok := meaning.(*analyze.Query); ok && q.Stream != nil && !isExplaining(h) {
 			budget.untimed = true
-			err := s.runContinuousQuery(ctx, cat, q, s.streamConfig(q, len(cat.pipes) > 0), func(e analyze.Epoch) (analyze.Statement, error) {
-				a.SetEpoch(e)
-				return bind()
-			}, h)
+			err := s.runContinuousQuery(ctx, q, streamHost{h, cat, a, bind})
 			budget.untimed = false
 			if err != nil {
 				return withStatementNumber(script, at, st, err)
@@ -152,7 +150,7 @@ func (s *Session) bindScript(ctx context.Context, cat *catalog, script *ast.Scri
 		a = analyze.New(ctx, cat, &s.env, s.params, src)
 		a.Zoned, a.Typed, a.Postgres = func() bool { return s.timeZone() != "" }, s.typed, s.postgres != nil
 		a.Warn = func(message string) { cat.notices = append(cat.notices, message) }
-		a.SetEpoch(s.firstEpoch())
+		a.SetEpoch(stream.FirstEpoch(s.job != nil))
 		cat.budget.release(&cat.budget.bound)
 		a.Reserve = cat.budget.reserver(&cat.budget.bound)
 		ready = s.checkScript(a, cat.budget, script, wrong)

@@ -41,7 +41,7 @@ func (cat *catalog) shippedLogsTable(ctx context.Context, o connect.Options) (*a
 func (cat *catalog) pruneShippedLogs(ctx context.Context, plan *logical.Sink, now time.Time) *logical.Sink {
 	scans := 0
 	return optimize.ReplaceScans(plan, func(s *logical.Scan) logical.Node {
-		if !cat.opener.Store.HasLogs(s.Path) || cat.follows[s.Path] != nil {
+		if !cat.opener.Store.HasLogs(s.Path) || cat.sources.Has(s.Path) {
 			return s
 		}
 		list := slices.DeleteFunc(slices.Clone(cat.shipped), func(info sdfs.FileInfo) bool {

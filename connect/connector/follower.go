@@ -3,6 +3,7 @@ package connector
 import (
 	"context"
 	"encoding/json"
+	"slices"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/types"
@@ -68,4 +69,30 @@ type Pinner interface {
 type Drainer interface {
 	// Drain makes Next return those rows too. It reports whether Next should be called again.
 	Drain() bool
+}
+
+// ResumeColumns returns the columns of a stream whose query was edited: the earlier ones, with the
+// types of the columns that the options now declare. If one of them is gone, it returns now.
+func ResumeColumns(earlier, now, given types.Schema) types.Schema {
+	if earlier == nil {
+		return now
+	}
+	for _, c := range earlier {
+		if _, ok, _ := now.Index(c.Name); !ok {
+			return now
+		}
+	}
+	out := slices.Clone(earlier)
+	for _, g := range given {
+		at, ok, _ := now.Index(g.Name)
+		if !ok {
+			continue
+		}
+		if i, ok, _ := out.Index(g.Name); ok {
+			out[i].Type = now[at].Type
+		} else {
+			out = append(out, now[at])
+		}
+	}
+	return out
 }

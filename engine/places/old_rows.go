@@ -1,9 +1,6 @@
 package places
 
 import (
-	"errors"
-	"io"
-
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
@@ -86,7 +83,6 @@ func (r *oldRows) read(file string, columns []int, visit func(cols []arrow.Array
 		defer casts[i].Close()
 	}
 	convert := func(b *connect.Batch) error {
-		defer b.Release()
 		for i, col := range b.Columns { // planning decides between DATETIME and TIMESTAMP
 			b.Columns[i] = vec.WithZone(col, r.from[scan.Columns[i].Index].Type, "UTC")
 			col.Release()
@@ -105,29 +101,5 @@ func (r *oldRows) read(file string, columns []int, visit func(cols []arrow.Array
 		}
 		return visit(cols, b.Rows)
 	}
-	for _, split := range r.splits[file] {
-		if err := r.readSplit(split, scan, convert); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (r *oldRows) readSplit(split connect.Split, scan connect.Scan, consume func(*connect.Batch) error) error {
-	reader, err := r.source.Open(r.place.ctx, split, scan)
-	if err != nil {
-		return err
-	}
-	for {
-		b, err := reader.Next()
-		if errors.Is(err, io.EOF) {
-			return reader.Close()
-		}
-		if err == nil {
-			err = consume(b)
-		}
-		if err != nil {
-			return errors.Join(err, reader.Close())
-		}
-	}
+	return connect.ReadBatches(r.place.ctx, r.source, r.splits[file], scan, convert)
 }

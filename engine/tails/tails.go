@@ -1,4 +1,5 @@
-// Package tails finds what was added to the sources of a continuous query, on this machine's disk and in the file store.
+// Package tails implements FOLLOW for the file connectors of engine/places: it finds what was added to
+// local files, pipes, the file store and object stores.
 package tails
 
 import (

@@ -1,16 +1,14 @@
-package engine
+package stream
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"time"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
 
 	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/engine/tails"
 	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/internal/human"
 	"github.com/rainsql/rainsql/planner/analyze"
@@ -35,20 +33,20 @@ func newClock(c analyze.Clock) *eventClock {
 }
 
 // markActiveFiles notes in which files something was found.
-func (c *eventClock) markActiveFiles(found []tails.FileRange, now time.Time) {
+func (c *eventClock) markActiveFiles(found []connect.TableSplit, now time.Time) {
 	if !c.Event {
 		return
 	}
 	for _, p := range found {
-		f := c.files[p.Name]
-		if f == nil && p.Empty() {
+		f := c.files[p.Partition]
+		if f == nil && p.IsEmpty() {
 			continue
 		}
 		if f == nil {
 			f = &fileEventClock{latest: analyze.NoWatermark}
-			c.files[p.Name] = f
+			c.files[p.Partition] = f
 		}
-		f.active, f.ended, f.unread = now, p.Last, f.unread || !p.Empty()
+		f.active, f.ended, f.unread = now, p.Last, f.unread || !p.IsEmpty()
 	}
 }
 
@@ -134,13 +132,13 @@ func (st *continuousQuery) readClockNotes(ctx context.Context) error {
 	return nil
 }
 
-// recentRows counts the last rows of a job, and how many of them were late.
-type recentRows struct{ Read, Late int64 }
+// RecentRows counts the last rows of a job, and how many of them were late.
+type RecentRows struct{ Read, Late int64 }
 
 // maxRecentRows bounds the rows that count as recent.
 const maxRecentRows = 1000
 
-func (r *recentRows) add(read, late int64) {
+func (r *RecentRows) add(read, late int64) {
 	if sum := r.Read + read; sum > maxRecentRows { // earlier rows count less with each that comes
 		share := float64(maxRecentRows) / float64(sum)
 		r.Read, r.Late, read, late = int64(float64(r.Read)*share), int64(float64(r.Late)*share), int64(float64(read)*share), int64(float64(late)*share)
@@ -183,27 +181,10 @@ func forEachClockNote(src connect.Source, f func(clockNote)) (err error) {
 	for i := range src.Schema() {
 		scan.Columns = append(scan.Columns, connect.Column{Index: i})
 	}
-	for _, split := range splits {
-		r, err := src.Open(context.Background(), split, scan)
-		if err != nil {
-			return err
-		}
-		for {
-			b, err := r.Next()
-			if errors.Is(err, io.EOF) {
-				break
-			}
-			if err != nil {
-				return errors.Join(err, r.Close())
-			}
-			decodeClockNotes(b, f)
-			b.Release()
-		}
-		if err := r.Close(); err != nil {
-			return err
-		}
-	}
-	return nil
+	return connect.ReadBatches(context.Background(), src, splits, scan, func(b *connect.Batch) error {
+		decodeClockNotes(b, f)
+		return nil
+	})
 }
 
 func decodeClockNotes(b *connect.Batch, f func(clockNote)) {

@@ -1,9 +1,11 @@
-package engine
+package tails
 
 import (
 	"errors"
 	"os"
 	"testing"
+
+	"github.com/rainsql/rainsql/connect"
 )
 
 // TestReplacedFiles: the user is told once of a file that is written anew again and again, and not of one that is rotated.
@@ -69,6 +71,15 @@ func TestMissingFileIsNotReplaced(t *testing.T) {
 		}
 		if told := r.recordRead("./d/a.csv"); (told != "") != step.told {
 			t.Errorf("step %d: told %q", i, told)
+		}
+	}
+}
+
+// TestMissingFileNotice: the notice about a file that is waited for has the hint of its error, if that has one.
+func TestMissingFileNotice(t *testing.T) {
+	for hint, want := range map[string]string{"": "a is not there yet: FOLLOW waits for it", "did you mean b?": "a is not there yet: FOLLOW waits for it (did you mean b?)"} {
+		if got := missingFileNotice("a", &connect.Error{Msg: "no file", Hint: hint}); got != want {
+			t.Errorf("%q", got)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package engine
+package tails
 
 import (
 	"github.com/rainsql/rainsql/connect"

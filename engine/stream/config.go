@@ -1,4 +1,4 @@
-package engine
+package stream
 
 import (
 	"crypto/sha256"
@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,51 +13,48 @@ import (
 
 	"github.com/alecthomas/participle/v2/lexer"
 
-	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/parser/lex"
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// firstEpoch is the epoch with which statements are bound before any has run.
-func (s *Session) firstEpoch() analyze.Epoch {
-	return analyze.Epoch{Watermark: analyze.NoWatermark, First: true, Counts: s.job != nil}
+// FirstEpoch returns the epoch with which statements are bound before any has run.
+func FirstEpoch(isJob bool) analyze.Epoch {
+	return analyze.Epoch{Watermark: analyze.NoWatermark, First: true, Counts: isJob}
 }
 
-// streamConfig returns where a statement keeps its state between epochs. A statement that writes into the store goes on, when it is run again, from where it was
+// newStreamConfig returns where a statement keeps its state between epochs. A statement that writes into the store goes on, when it is run again, from where it was
 // stopped. It is recognised by its text without the options of its files, which may have to be changed before it can go on.
 // A query over a pipe keeps no state and begins anew, as the bytes that it has read are gone.
-func (s *Session) streamConfig(q *analyze.Query, piped bool) streamConfig {
-	if j := s.job; j != nil {
-		return streamConfig{folder: j.Folder, isStored: true, drain: j.Drain, watch: j.Watch, report: func(st *continuousQuery) { j.Report(st.status(time.Now())) }}
+func newStreamConfig(env Env, q *analyze.Query, piped bool) streamConfig {
+	if j := env.Job; j != nil {
+		return streamConfig{folder: j.Folder, isStored: true, drain: j.Drain, report: func(st *continuousQuery) { j.Report(st.status(time.Now())) }}
 	}
 	goesOn := q.Stream.Limit < 0 && !piped
 	if t := q.Plan.Target; t != nil && t.Options.Roll != "" && !goesOn {
 		return streamConfig{folder: places.StreamFolder + "session-" + strconv.FormatUint(rand.Uint64(), 36) + "/", isStored: true, isTemporary: true}
-	} else if t != nil && (connect.IsStored(t.Path) || t.Options.Roll != "") && goesOn {
+	} else if t != nil && (registry.Lookup(t.Path).Checkpointed || t.Options.Roll != "") && goesOn {
 		return streamConfig{
-			folder: s.streamFolder(withoutOptions(s.text), slices.Sorted(slices.Values(q.Stream.Paths))), earlier: s.streamFolder(s.text, q.Stream.Paths), isStored: true, startOver: q.Stream.Anew,
+			folder:  streamFolder(withoutOptions(env.Text), env.Params, slices.Sorted(slices.Values(q.Stream.Paths))),
+			earlier: streamFolder(env.Text, env.Params, q.Stream.Paths), isStored: true, startOver: q.Stream.Anew,
 		}
 	}
-	if s.engine.cfg.Remote && q.Stream.Keeps { // others run its epochs
+	if env.Remote && q.Stream.Keeps { // others run its epochs
 		return streamConfig{folder: places.StreamFolder + "session-" + strconv.FormatUint(rand.Uint64(), 36) + "/"}
 	}
 	return streamConfig{}
 }
 
 // streamFolder returns the folder for a text, with the session's parameters and the paths that it follows.
-func (s *Session) streamFolder(text string, paths []string) string {
+func streamFolder(text string, params map[string]string, paths []string) string {
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%q", text)
-	for _, name := range slices.Sorted(maps.Keys(s.params)) {
-		fmt.Fprintf(sum, " %q=%q", name, s.params[name])
+	for _, name := range slices.Sorted(maps.Keys(params)) {
+		fmt.Fprintf(sum, " %q=%q", name, params[name])
 	}
 	for _, path := range paths {
-		if !connect.IsLocal(path) {
-			continue
-		}
-		if local, err := connect.LocalPath(path); err == nil { // it may be written from the working folder
-			full, _ := filepath.Abs(local)
+		if full, ok := registry.Absolute(path); ok {
 			fmt.Fprintf(sum, " %q", full)
 		}
 	}

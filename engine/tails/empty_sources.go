@@ -1,20 +1,18 @@
-package engine
+package tails
 
 import (
 	"context"
 	"errors"
 	"io"
 	"io/fs"
+	"slices"
 	"time"
 
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/engine/places"
-	"github.com/rainsql/rainsql/engine/tails"
 	"github.com/rainsql/rainsql/expr/types"
-	"github.com/rainsql/rainsql/parser"
-	"github.com/rainsql/rainsql/parser/ast"
-	"github.com/rainsql/rainsql/planner/analyze"
 )
 
 // awaitedSource is a source that is followed and has no rows yet, so that its columns are not known.
@@ -27,14 +25,12 @@ type awaitedSource struct {
 
 // tableWithoutRows returns the table of a source that has no rows yet, if its columns are known all the same. Otherwise the script may wait for the
 // source, and cause is the error until then.
-func (cat *catalog) tableWithoutRows(ctx context.Context, p places.Place, path string, o connect.Options, earlier types.Schema, cause error) (*analyze.Table, error) {
+func (f *Files) tableWithoutRows(ctx context.Context, p places.Place, path string, o connect.Options, earlier types.Schema, cause error) (*connector.Table, error) {
 	resolved, err := formats.ResolveOptions(path, path, o)
 	resolved.Growing = false
 	if err != nil {
-		cat.faults = append(cat.faults, cause)
 		return nil, cause
 	}
-	missing := errors.Is(cause, fs.ErrNotExist)
 	schema := earlier
 	switch {
 	case earlier != nil:
@@ -43,30 +39,30 @@ func (cat *catalog) tableWithoutRows(ctx context.Context, p places.Place, path s
 	case len(o.Columns) > 0:
 		schema = o.Columns
 	}
-	if schema != nil {
-		if missing {
-			cat.notices = append(cat.notices, missingFileNotice(path, cause))
-		}
-		return &analyze.Table{Options: resolved, Schema: schema}, nil
+	if schema == nil {
+		return nil, f.awaitSource(ctx, p, path, o, cause)
 	}
-	return nil, cat.awaitSource(ctx, p, path, o, cause)
+	t := &connector.Table{Options: resolved, Schema: schema}
+	if errors.Is(cause, fs.ErrNotExist) {
+		t.Notices = []string{missingFileNotice(path, cause)}
+	}
+	return t, nil
 }
 
 // awaitSource notes a source for whose first rows the script may wait. It returns the error until then.
-func (cat *catalog) awaitSource(ctx context.Context, p places.Place, path string, o connect.Options, cause error) error {
-	if cat.canWait {
+func (f *Files) awaitSource(ctx context.Context, p places.Place, path string, o connect.Options, cause error) error {
+	if f.CanWait {
 		there := p.WithContext(ctx)
 		if stored, ok := there.(places.StorePlace); ok {
 			there = stored.Unversioned()
 		}
-		cat.awaited = append(cat.awaited, awaitedSource{place: there, path: path, options: o, missing: errors.Is(cause, fs.ErrNotExist)})
+		f.awaited = append(f.awaited, awaitedSource{place: there, path: path, options: o, missing: errors.Is(cause, fs.ErrNotExist)})
 	}
 	if told, ok := errors.AsType[*connect.Error](cause); ok {
 		more := *told
 		more.Hint = "to wait for it, tell its columns: (columns = (name TYPE, …))"
 		cause = &more
 	}
-	cat.faults = append(cat.faults, cause)
 	return cause
 }
 
@@ -84,55 +80,37 @@ func checkTypesKnown(ctx context.Context, src connect.Source, o connect.Options)
 	if format := formats.WithoutCompression(o.Format); format != "csv" && format != "tsv" || len(o.Columns) >= len(src.Schema()) {
 		return nil
 	}
-	if err := checkHasRows(ctx, src); errors.Is(err, connect.ErrEmpty) {
+	if err := connect.CheckHasRows(ctx, src); errors.Is(err, connect.ErrEmpty) {
 		return err
 	}
 	return nil // the query that reads the rows reports other errors
 }
 
-// canWaitForSources reports whether a script may wait for the sources that it follows, before anything has run: if it is one query, beside names and settings.
-func (s *Session) canWaitForSources(script *ast.Script, h Handler) bool {
-	queries := 0
-	for _, st := range script.Statements {
-		switch st.Body.(type) {
-		case *ast.Let, *ast.CreateFunction, *ast.Setting:
-		case *ast.Pipeline:
-			queries++
-		default:
-			return false
-		}
-	}
-	return queries == 1 && s.job == nil && !isExplaining(h)
-}
-
-// waitForFirstRows waits for the sources without rows if nothing else is wrong with a script, as err tells, and reports whether it has waited.
-func (cat *catalog) waitForFirstRows(ctx context.Context, err error, h Handler) (waited bool, _ error) {
-	list := cat.awaited
-	cat.awaited = nil
-	wrong, ok := errors.AsType[*parser.Diagnostics](err)
-	if !ok || len(list) == 0 || len(wrong.List) != len(list) {
-		return false, nil
-	}
-	ctx, _, cancel := cat.session.withTimeLimit(ctx)
-	defer cancel()
-	for _, a := range list {
-		cat.begun = append(cat.begun, a.path)
-		if a.missing {
-			h.Notice(missingFileNotice(a.path, a.place.MissingFileError(a.path)))
-		} else {
-			h.Notice(a.path + " has no rows yet: FOLLOW waits for them")
-		}
-		for pause := 10 * time.Millisecond; !a.hasRows(ctx); pause = min(2*pause, 500*time.Millisecond) {
-			if err := tails.Sleep(ctx, pause); err != nil {
-				return false, err
+// TakeAwaited returns how many sources have failed to be described for lack of rows since the last
+// call, and a function that blocks until they have rows.
+func (f *Files) TakeAwaited() (count int, wait func(ctx context.Context, notice func(string)) error) {
+	list := f.awaited
+	f.awaited = nil
+	return len(list), func(ctx context.Context, notice func(string)) error {
+		for _, a := range list {
+			f.begun = append(f.begun, a.path)
+			if a.missing {
+				notice(missingFileNotice(a.path, a.place.MissingFileError(a.path)))
+			} else {
+				notice(a.path + " has no rows yet: FOLLOW waits for them")
+			}
+			for pause := 10 * time.Millisecond; !a.hasRows(ctx); pause = min(2*pause, 500*time.Millisecond) {
+				if err := Sleep(ctx, pause); err != nil {
+					return err
+				}
 			}
 		}
+		return context.Cause(ctx)
 	}
-	if ctx.Err() != nil {
-		return false, context.Cause(ctx)
-	}
-	return true, cat.forgetFiles() // which planning has seen without rows
 }
+
+// HasAwaited reports whether a source got its first rows while the script waited, so all of them are new.
+func (f *Files) HasAwaited(path string) bool { return slices.Contains(f.begun, path) }
 
 // hasRows reports whether the first rows are there. Compressed data that is cut short is being written.
 func (a awaitedSource) hasRows(ctx context.Context) bool {

@@ -1,4 +1,4 @@
-package engine
+package stream
 
 import (
 	"errors"
@@ -10,7 +10,6 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/follow"
-	"github.com/rainsql/rainsql/engine/tails"
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
@@ -74,8 +73,8 @@ func TestRepeatedEpochs(t *testing.T) {
 
 // TestBytesOfEpoch: an epoch reads the new bytes of all files of all its sources.
 func TestBytesOfEpoch(t *testing.T) {
-	st := &continuousQuery{info: &analyze.Stream{Paths: []string{"a*", "b"}}, catalog: &catalog{follows: map[string]*followedPath{
-		"a*": {ranges: []tails.FileRange{{From: 10, To: 11}, {To: 20}}}, "b": {ranges: []tails.FileRange{{From: 100, To: 400}}},
+	st := &continuousQuery{info: &analyze.Stream{Paths: []string{"a*", "b"}}, sources: &Sources{follows: map[string]*followedPath{
+		"a*": {splits: []connect.TableSplit{{Bytes: 1}, {Bytes: 20}}}, "b": {splits: []connect.TableSplit{{Bytes: 300}}},
 	}}}
 	if got := st.bytesToRead(); got != 321 {
 		t.Errorf("%d bytes", got)

@@ -1,4 +1,4 @@
-package engine
+package stream
 
 import (
 	"context"
@@ -11,6 +11,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/engine/places"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/sdfs"
 )
 
@@ -53,6 +54,8 @@ type storedState struct {
 	here   *places.SessionOpener
 	folder string                   // ends with a slash
 	infos  map[string]sdfs.FileInfo // by path, as the last epoch has left them
+
+	superseded bool // commit has found the checkpoint of another session
 }
 
 // newStoredState finds the state that is there.
@@ -84,9 +87,20 @@ func (k *storedState) commit(ctx context.Context) error {
 		return err
 	}
 	if now := k.infos[path].Generation; now > 0 && now != before+1 {
+		k.superseded = true
 		return fmt.Errorf("%s: %w", path, sdfs.ErrConflict)
 	}
 	return nil
+}
+
+// isSuperseded reports whether err is a conflict with another session that has replaced the checkpoint.
+func (k *storedState) isSuperseded(ctx context.Context, err error) bool {
+	if k == nil || !isFileChange(err) && errkind.Of(err) != errkind.Conflict {
+		return false
+	}
+	path := k.folder + frontierName
+	now, err := k.here.Store.List(ctx, path)
+	return k.superseded || err == nil && len(now) == 1 && now[0].Version != k.infos[path].Version
 }
 
 func (k *storedState) listFiles(ctx context.Context) error {

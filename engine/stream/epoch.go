@@ -1,6 +1,7 @@
-package engine
+package stream
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,7 +23,7 @@ import (
 func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 	next := st.epoch
 	next.Time, next.Watermark = now, st.watermark(now)
-	meaning, err := st.bind(next)
+	meaning, err := st.host.Bind(next)
 	if err != nil {
 		return &epochPlanError{err}
 	}
@@ -32,12 +33,14 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 	}
 	var at frontier
 	if st.cfg.isStored {
-		st.markRangesRead() // as the frontier has it; if the epoch fails the query ends
+		st.advanceSources() // as the frontier has it; if the epoch fails the query ends
 		path := st.cfg.folder + frontierName
 		if st.outbox != nil {
 			q.Plan.Target = st.outbox.fileOfEpoch(st.cfg.folder, st.total.Epochs+1, now)
 		}
-		at = st.currentFrontier(next.Watermark)
+		if at, err = st.currentFrontier(next.Watermark); err != nil {
+			return err
+		}
 		beside, err := at.writePlan(path, st.stored.infos[path].Version)
 		if err != nil {
 			return err
@@ -53,15 +56,15 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 		return err
 	}
 	if !st.cfg.isStored {
-		st.markRangesRead()
+		st.advanceSources()
 	}
 	next.First, next.Rows, next.Given = false, false, next.Given+countResultRows(done, q.Plan.Target)
 	st.epoch = next
 	st.addCounts(done)
-	if st.session.job != nil && done.skipped+done.nulled > 0 { // only its end has told
-		at.Total.Read += done.skipped
-		at.Total.Skipped += done.skipped
-		at.Total.Nulled += done.nulled
+	if st.env.Job != nil && done.Skipped+done.Nulled > 0 { // only its end has told
+		at.Total.Read += done.Skipped
+		at.Total.Skipped += done.Skipped
+		at.Total.Nulled += done.Nulled
 		if err := st.stored.replaceFrontier(ctx, at); err != nil {
 			return err
 		}
@@ -70,49 +73,37 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 	if err := st.readClockNotes(ctx); err != nil {
 		return err
 	}
-	st.warnOfReplacedFiles()
 	if st.cfg.report != nil {
 		st.cfg.report(st)
 	}
 	return nil
 }
 
-// markRangesRead notes that an epoch has read its stretches.
-func (st *continuousQuery) markRangesRead() {
+// advanceSources moves each source past the splits of the current epoch.
+func (st *continuousQuery) advanceSources() {
 	for _, path := range st.info.Paths {
-		if fl := st.catalog.follows[path]; len(fl.ranges) > 0 {
-			fl.tail.MarkRead()
-		}
-	}
-}
-
-// warnOfReplacedFiles tells of local files that are written anew as a whole.
-func (st *continuousQuery) warnOfReplacedFiles() {
-	for _, path := range st.info.Paths {
-		for _, p := range st.catalog.follows[path].ranges {
-			if p.From > 0 || p.Open == nil {
-				continue
-			}
-			if text := st.files.recordRead(p.Name); text != "" {
-				st.h.Notice(text)
-			}
+		if fl := st.sources.follows[path]; len(fl.splits) > 0 {
+			fl.follower.Advance()
 		}
 	}
 }
 
 // runEpochQuery plans and runs the query of an epoch.
-func (st *continuousQuery) runEpochQuery(ctx context.Context, q *analyze.Query) (done queryOutcome, err error) {
-	plan, g, err := st.session.planQuery(ctx, st.catalog, q.Plan, nil)
+func (st *continuousQuery) runEpochQuery(ctx context.Context, q *analyze.Query) (done Outcome, err error) {
+	g, err := st.host.Plan(ctx, q.Plan)
 	if err != nil {
 		return done, err
 	}
 	var out connect.Sink
-	if plan.Target == nil {
-		if out, err = st.out.newEpochSink(g.Schema, st.session.engine.cfg.Alloc, st.bytesToRead()); err != nil {
+	if q.Plan.Target == nil {
+		if out, err = st.out.newEpochSink(g.Schema, st.env.Alloc, st.bytesToRead()); err != nil {
 			return done, err
 		}
 	}
-	if done, err = st.session.runGraph(ctx, st.catalog, g, out, noProgressHandler{st.h}, false); err == nil && out != nil {
+	if done, err = st.host.Run(ctx, g, out); err != nil {
+		return done, cmp.Or(st.checkKeptColumns(ctx, g), err)
+	}
+	if out != nil {
 		err = st.out.flush()
 	}
 	return done, err
@@ -121,20 +112,15 @@ func (st *continuousQuery) runEpochQuery(ctx context.Context, q *analyze.Query) 
 // bytesToRead returns how much the current epoch reads.
 func (st *continuousQuery) bytesToRead() (sum int64) {
 	for _, path := range st.info.Paths {
-		for _, p := range st.catalog.follows[path].ranges {
-			sum += p.To - p.From
-		}
+		sum += connect.SizeOf(st.sources.follows[path].splits)
 	}
 	return sum
 }
 
-// noProgressHandler is a handler that shows no progress.
-type noProgressHandler struct{ Handler }
-
 // countResultRows counts the rows that an epoch gave, or wrote into the file of INTO: not into others beside it.
-func countResultRows(done queryOutcome, target *logical.Target) int64 {
+func countResultRows(done Outcome, target *logical.Target) int64 {
 	rows := done.RowsOut
-	for _, w := range done.written {
+	for _, w := range done.Written {
 		if target == nil || w.Path != target.Path && !(strings.HasSuffix(target.Path, "/") && strings.HasPrefix(w.Path, target.Path)) {
 			rows -= w.Rows
 		}
@@ -142,15 +128,15 @@ func countResultRows(done queryOutcome, target *logical.Target) int64 {
 	return rows
 }
 
-func (st *continuousQuery) addCounts(done queryOutcome) {
+func (st *continuousQuery) addCounts(done Outcome) {
 	t := &st.total
 	t.Epochs++
 	if !st.epoch.Counts {
 		t.Read += done.RowsRead
 	}
-	t.Read += done.skipped
-	t.Skipped += done.skipped
-	t.Nulled += done.nulled
+	t.Read += done.Skipped
+	t.Skipped += done.Skipped
+	t.Nulled += done.Nulled
 }
 
 // reportCounts says in the end what became of the rows.

@@ -1,4 +1,4 @@
-package engine
+package stream
 
 import (
 	"context"
@@ -25,14 +25,14 @@ type frontier struct {
 	Epoch     int64
 	Watermark int64 // by which its windows were closed, µs
 	Given     int64 // rows before it
-	Total     StreamCounts
+	Total     Counts
 	Columns   map[string]types.Schema     `json:",omitempty"` // by path: those that a source had when the query began
 	Reading   map[string]*connect.Reading `json:",omitempty"` // by path: how the text of a source is read
 	Groups    []analyze.Groups            `json:",omitempty"` // that are kept beside it
 	States    bool                        `json:",omitempty"` // aggregates keep states of all groups; earlier versions kept the rows of some
 	Clocks    []clockState                `json:",omitempty"`
 	Outbox    *outboxState                `json:",omitempty"` // of rows that are on their way to another system
-	tails.Positions
+	tails.SavedPositions
 }
 
 type clockState struct {
@@ -48,26 +48,18 @@ type fileState struct {
 	Ended  bool `json:",omitempty"`
 }
 
-// positions returns how far the sources were read, or nothing.
-func (f *frontier) positions() tails.Positions {
-	if f == nil {
-		return tails.Positions{}
-	}
-	return f.Positions
-}
-
 const (
 	frontierName   = "frontier"
 	frontierFormat = 1
 )
 
 // currentFrontier returns the frontier that the current epoch writes. Its sources count as read.
-func (st *continuousQuery) currentFrontier(watermark int64) frontier {
+func (st *continuousQuery) currentFrontier(watermark int64) (frontier, error) {
 	f := frontier{
-		Format: frontierFormat, Query: st.session.followedText(), Epoch: st.total.Epochs + 1, Watermark: watermark, Given: st.epoch.Given, Total: st.total, Groups: st.keptGroups(), States: true,
-		Positions: tails.Positions{Local: map[string]tails.Position{}, Store: map[string][]tails.StoreFilePosition{}, External: map[string]tails.ExternalPosition{}}, Columns: map[string]types.Schema{}, Reading: map[string]*connect.Reading{},
+		Format: frontierFormat, Query: st.env.Text, Epoch: st.total.Epochs + 1, Watermark: watermark, Given: st.epoch.Given, Total: st.total, Groups: st.keptGroups(), States: true,
+		Columns: map[string]types.Schema{}, Reading: map[string]*connect.Reading{},
 	}
-	if st.session.job == nil {
+	if st.env.Job == nil {
 		f.Dir = workingFolder()
 	}
 	if st.outbox != nil {
@@ -82,14 +74,18 @@ func (st *continuousQuery) currentFrontier(watermark int64) frontier {
 		f.Clocks = append(f.Clocks, s)
 	}
 	for _, path := range st.info.Paths {
-		fl := st.catalog.follows[path]
+		fl := st.sources.follows[path]
 		f.Columns[path] = fl.table.Schema
 		if r := fl.table.Options.Reading; r != nil {
 			f.Reading[path] = r
 		}
-		fl.tail.SavePosition(path, f.Positions)
+		at, err := fl.follower.Position()
+		if err != nil {
+			return f, err
+		}
+		f.SetPosition(path, at)
 	}
-	return f
+	return f, nil
 }
 
 // writePlan writes the frontier beside the results of its epoch, in place of the version that the epoch goes on from: another session may run the same query.

@@ -1,4 +1,4 @@
-package engine
+package stream
 
 import (
 	"testing"
@@ -40,7 +40,7 @@ func TestClockNotesOfEarlierVersions(t *testing.T) {
 
 // noticeCounter is a handler that counts notices.
 type noticeCounter struct {
-	droppingHandler
+	Output
 	notices int
 }
 

@@ -1,6 +1,7 @@
-package engine
+package stream
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/rainsql/rainsql/connect"
@@ -28,7 +29,7 @@ func TestPlaceOfStreamState(t *testing.T) {
 		"a filter on a cluster": {stream: analyze.Stream{Limit: -1}, remote: true},
 	} {
 		q := &analyze.Query{Plan: &logical.Sink{Target: tc.target}, Stream: &tc.stream}
-		cfg := New(Config{Remote: tc.remote}).NewSession(nil).streamConfig(q, tc.piped)
+		cfg := newStreamConfig(Env{Remote: tc.remote}, q, tc.piped)
 		if got := (place{cfg.folder != "", cfg.isStored, cfg.isTemporary}); got != tc.want {
 			t.Errorf("%s: %+v, not %+v", name, got, tc.want)
 		}
@@ -48,6 +49,19 @@ func TestWithoutOptions(t *testing.T) {
 	} {
 		if one, other := withoutOptions(tc.one), withoutOptions(tc.other); (one == other) != tc.same {
 			t.Errorf("%s is known as %s, and %s as %s", tc.one, one, tc.other, other)
+		}
+	}
+}
+
+// TestStreamName: a query that follows its sources is known by its words without the options of its files.
+func TestStreamName(t *testing.T) {
+	for text, want := range map[string]string{
+		"FROM 'a.csv' (on_error = 'skip', columns = (n INT)) FOLLOW -- new rows\nINTO 'b.csv' (mode = 'append')": "FROM 'a.csv' FOLLOW INTO 'b.csv'",
+		"(FROM 'a.csv' (header = FALSE)) FOLLOW":                           "( FROM 'a.csv' ) FOLLOW",
+		"FROM $from (format = 'csv')  FILTER n IN (1, 2) AND abs(n) > (1)": "FROM $from FILTER n IN ( 1 , 2 ) AND abs ( n ) > ( 1 )",
+	} {
+		if got := withoutOptions(text); !strings.EqualFold(got, want) {
+			t.Errorf("%s\n%s, not\n%s", text, got, want)
 		}
 	}
 }

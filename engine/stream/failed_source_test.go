@@ -1,4 +1,4 @@
-package engine
+package stream
 
 import (
 	"context"
@@ -74,8 +74,8 @@ func TestFailedCallsOfSource(t *testing.T) {
 		want error
 	}{
 		"notes":     {func(src connect.Source) error { return forEachClockNote(src, func(clockNote) {}) }, []int{1, 2}, nil},
-		"some rows": {func(src connect.Source) error { return checkHasRows(t.Context(), src) }, []int{0, 2}, nil},
-		"no rows":   {func(src connect.Source) error { return checkHasRows(t.Context(), src) }, []int{0, 0}, connect.ErrEmpty},
+		"some rows": {func(src connect.Source) error { return connect.CheckHasRows(t.Context(), src) }, []int{0, 2}, nil},
+		"no rows":   {func(src connect.Source) error { return connect.CheckHasRows(t.Context(), src) }, []int{0, 0}, connect.ErrEmpty},
 	} {
 		whole := &scriptedSource{rows: tc.rows}
 		if err := tc.read(whole); !errors.Is(err, tc.want) {

@@ -1,4 +1,4 @@
-package engine
+package stream
 
 import (
 	"strings"
@@ -20,7 +20,7 @@ func TestCountResultRows(t *testing.T) {
 		if tt.into != "" {
 			target = &logical.Target{Path: tt.into}
 		}
-		if got := countResultRows(queryOutcome{Summary: Summary{RowsOut: 23}, written: written}, target); got != tt.want {
+		if got := countResultRows(Outcome{RowsOut: 23, Written: written}, target); got != tt.want {
 			t.Errorf("INTO %q: %d rows, not %d", tt.into, got, tt.want)
 		}
 	}

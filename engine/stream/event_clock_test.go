@@ -1,4 +1,4 @@
-package engine
+package stream
 
 import (
 	"errors"
@@ -13,7 +13,6 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/engine/places"
-	"github.com/rainsql/rainsql/engine/tails"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/logical"
@@ -27,7 +26,7 @@ func TestWatermark(t *testing.T) {
 	b := newClock(analyze.Clock{Path: "b", Event: true, Idle: time.Minute})
 	st := &continuousQuery{clocks: []*eventClock{a, b}, epoch: analyze.Epoch{Watermark: analyze.NoWatermark}}
 	read := func(c *eventClock, name string, latest int64, last bool) {
-		c.markActiveFiles([]tails.FileRange{{Name: name, To: 1, Last: last}}, now)
+		c.markActiveFiles([]connect.TableSplit{{Partition: name, Bytes: 1, Last: last}}, now)
 		if latest > 0 {
 			c.advance(name, latest)
 			c.files[name].unread = false
@@ -105,15 +104,15 @@ func TestClockNotes(t *testing.T) {
 	h.Memory.Commit()
 	for _, counts := range []bool{false, true} {
 		told := &notices{}
-		st := &continuousQuery{h: told, state: memoryState{h.Memory}, epoch: analyze.Epoch{Counts: counts}, info: &analyze.Stream{Closes: counts}, total: StreamCounts{Read: 3, Late: 3, Untimed: 3, Ahead: 3, Used: 3, Furthest: 5}}
+		st := &continuousQuery{h: told, state: memoryState{h.Memory}, epoch: analyze.Epoch{Counts: counts}, info: &analyze.Stream{Closes: counts}, total: Counts{Read: 3, Late: 3, Untimed: 3, Ahead: 3, Used: 3, Furthest: 5}}
 		for _, c := range []analyze.Clock{{Notes: "first", Event: true, Superseded: true, Read: 1}, {Notes: "second", Event: true, Read: -1}, {Notes: "plain"}, {Notes: "used", Used: true, Read: 1}} {
 			st.clocks = append(st.clocks, newClock(c))
 		}
-		st.clocks[0].markActiveFiles([]tails.FileRange{{Name: "a", To: 1}}, time.Now())
+		st.clocks[0].markActiveFiles([]connect.TableSplit{{Partition: "a", Bytes: 1}}, time.Now())
 		if err := st.readClockNotes(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		want := StreamCounts{Read: 3, Late: 3 + 1111, Untimed: 3 + 222, Ahead: 3 + 44, Used: 3 + 54, Furthest: 1000}
+		want := Counts{Read: 3, Late: 3 + 1111, Untimed: 3 + 222, Ahead: 3 + 44, Used: 3 + 54, Furthest: 1000}
 		if counts {
 			want.Read = 3 + 55 - 15
 		}
@@ -131,7 +130,7 @@ func TestClockNotes(t *testing.T) {
 
 // notices keeps what a handler is told.
 type notices struct {
-	droppingHandler
+	Output
 	list []string
 }
 
@@ -143,7 +142,7 @@ func TestIdleFiles(t *testing.T) {
 	c := newClock(analyze.Clock{Event: true, Idle: time.Minute})
 	for i := range 50 {
 		name := strconv.Itoa(i)
-		c.markActiveFiles([]tails.FileRange{{Name: name, To: 1, Last: i == 0}}, now.Add(time.Duration(i)*time.Second))
+		c.markActiveFiles([]connect.TableSplit{{Partition: name, Bytes: 1, Last: i == 0}}, now.Add(time.Duration(i)*time.Second))
 		c.advance(name, int64(100+i))
 	}
 	for range 10 { // the files come in any order
@@ -155,7 +154,7 @@ func TestIdleFiles(t *testing.T) {
 	if at, waits := c.watermark(now); at != 149 || waits {
 		t.Errorf("all are idle: %d, %v", at, waits)
 	}
-	c.markActiveFiles([]tails.FileRange{{Name: "0", From: 1, To: 2}}, now)
+	c.markActiveFiles([]connect.TableSplit{{Partition: "0", Bytes: 1}}, now)
 	if at, waits := c.watermark(now); at != 100 || !waits {
 		t.Errorf("a file whose rows were not read has grown: %d, %v", at, waits)
 	}

@@ -1,11 +1,10 @@
-package engine
+package stream
 
 import (
 	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"path"
 	"slices"
@@ -13,14 +12,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/alecthomas/participle/v2/lexer"
-	"github.com/apache/arrow-go/v18/arrow/memory"
-
 	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/engine/places"
-	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/secrets"
-	"github.com/rainsql/rainsql/parser"
 	"github.com/rainsql/rainsql/planner/analyze"
 	"github.com/rainsql/rainsql/planner/logical"
 	"github.com/rainsql/rainsql/sdfs"
@@ -141,7 +136,7 @@ func (st *continuousQuery) deliverGroup(ctx context.Context, group int64, files 
 			return err
 		}
 	}
-	open, err := st.catalog.opener.Store.Open(ctx)
+	open, err := st.sources.opener.Store.Open(ctx)
 	if err != nil {
 		return err
 	}
@@ -161,7 +156,7 @@ func (st *continuousQuery) haveRows(ctx context.Context, files []sdfs.FileInfo) 
 		if err != nil {
 			return false, err
 		}
-		err = checkHasRows(ctx, src)
+		err = connect.CheckHasRows(ctx, src)
 		if err = errors.Join(err, src.Close()); err == nil {
 			return true, nil
 		}
@@ -172,68 +167,21 @@ func (st *continuousQuery) haveRows(ctx context.Context, files []sdfs.FileInfo) 
 	return false, nil
 }
 
-// checkHasRows returns connect.ErrEmpty if a source has no rows.
-func checkHasRows(ctx context.Context, src connect.Source) error {
-	splits, err := src.Splits(0)
-	for _, split := range splits {
-		if err != nil {
-			break
-		}
-		var r connect.Reader
-		if r, err = src.Open(ctx, split, connect.Scan{Count: true, Alloc: memory.DefaultAllocator}); err != nil {
-			return err
-		}
-		var b *connect.Batch
-		b, err = r.Next()
-		if err == nil {
-			rows := b.Rows
-			b.Release()
-			if rows > 0 {
-				return r.Close()
-			}
-		}
-		if errors.Is(err, io.EOF) {
-			err = nil
-		}
-		err = errors.Join(err, r.Close())
-	}
-	if err != nil {
-		return err
-	}
-	return &connect.Error{Msg: "has no rows yet", Err: connect.ErrEmpty}
-}
-
-// writeGroup writes the file for a group, by a bounded query of its own.
+// writeGroup copies the rows of a group to the target. Repeating it is harmless: it writes the same
+// file again, or passes the same Delivery.
 func (st *continuousQuery) writeGroup(ctx context.Context, group int64) error {
-	b, s := st.outbox, st.session.engine.NewSession(nil)
-	s.settings = maps.Clone(st.session.settings)
-	cat := newCatalog(s)
-	defer cat.close()
-	text := fmt.Sprintf("FROM '%s%s%012d/*.arrow'", st.cfg.folder, outboxFolder, group)
-	script, err := parser.ParseAt(lexer.Position{Line: 1, Column: 1}, text)
-	if err != nil {
-		return errkind.Internal.Errorf("internal: %w", err)
-	}
-	_, ready, err := s.bindScript(ctx, cat, script, text, nil)
-	if err != nil {
-		return err
-	}
-	q, ok := ready[0].(*analyze.Query)
-	if !ok {
-		return errkind.Internal.New("internal: the rows of an outbox are no query")
-	}
+	b := st.outbox
 	target := b.target
 	target.Options.Roll, target.Options.Mode = "", ""
-	if !b.kept {
+	if !registry.Lookup(target.Path).Files {
+		target.Options.Delivery = &connect.Delivery{Stream: b.state.ID, Sequence: group}
+		if !b.kept {
+			target.Options.Mode = "append"
+		}
+	} else if !b.kept {
 		target.Path += fmt.Sprintf("%s-%012d.%s", b.state.ID, group, strings.Replace(target.Options.Format, "text", "txt", 1))
 	}
-	q.Plan.Target = &target
-	_, g, err := s.planQuery(ctx, cat, q.Plan, nil)
-	if err != nil {
-		return err
-	}
-	_, err = s.runGraph(ctx, cat, g, nil, noProgressHandler{st.h}, false)
-	return err
+	return st.host.Copy(ctx, fmt.Sprintf("%s%s%012d/*.arrow", st.cfg.folder, outboxFolder, group), target)
 }
 
 // lastDeliveryTime is how long the target is waited for when a query was stopped.

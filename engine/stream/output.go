@@ -1,4 +1,4 @@
-package engine
+package stream
 
 import (
 	"strings"
@@ -13,21 +13,10 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// StreamHandler is a Handler that shows what continuous queries give.
-type StreamHandler interface {
-	Handler
-	// Stream is Rows for rows that come for ever. A sink with a method Flush() error is told when all that have come are to be seen.
-	Stream(schema types.Schema) (connect.Sink, error)
-	// Table begins a table that takes the place of the one before at Commit. It gives nil where tables cannot be shown so: the rows that
-	// have changed then go to a Stream.
-	Table(schema types.Schema) (connect.Sink, error)
-}
-
 // streamOutput takes the rows of a continuous query that it does not write into a file.
 type streamOutput struct {
-	h      Handler
-	kept   bool   // each epoch gives a whole table
-	zone   string // in which TIMESTAMPs are shown; "": UTC
+	h      Output
+	kept   bool // each epoch gives a whole table
 	schema types.Schema
 	sink   connect.Sink     // nil: none is open
 	table  bool             // it is one table of many
@@ -93,25 +82,18 @@ func (o *streamOutput) nextSink(schema types.Schema) (connect.Sink, error) {
 		return nil, errkind.Internal.New("internal: the columns of a continuous query have changed")
 	}
 	o.schema = schema
-	h, streams := o.h.(StreamHandler)
-	if o.kept && streams && o.diff == nil {
-		t, err := h.Table(schema)
+	if o.kept && o.diff == nil {
+		t, err := o.h.Table(schema)
 		if t != nil || err != nil {
-			o.sink, o.table = withTimeZone(t, schema, o.zone), true
-			return o.sink, err
+			o.sink, o.table = t, true
+			return t, err
 		}
 	}
 	if o.sink == nil {
 		var err error
-		if streams {
-			o.sink, err = h.Stream(schema)
-		} else {
-			o.sink, err = o.h.Rows(schema)
-		}
-		if err != nil {
+		if o.sink, err = o.h.Stream(schema); err != nil {
 			return nil, err
 		}
-		o.sink = withTimeZone(o.sink, schema, o.zone)
 	}
 	if !o.kept {
 		return o.sink, nil

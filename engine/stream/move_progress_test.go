@@ -1,11 +1,10 @@
-package engine
+package stream
 
 import (
 	"encoding/json"
 	"strings"
 	"testing"
 
-	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/engine/tails"
 	"github.com/rainsql/rainsql/sdfs"
 )
@@ -13,12 +12,16 @@ import (
 // TestMovedProgress: the progress of a job names the files of the store that it was copied to. A file that had been replaced, or is not there, is not taken for read.
 func TestMovedProgress(t *testing.T) {
 	for text, want := range map[string]string{"{": "unexpected end of JSON input", `{"format":9}`: "written by a later rainsql, in format 9"} {
-		if _, err := MoveJobProgress([]byte(text), nil, nil); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := MoveCheckpoint([]byte(text), nil, nil); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", text, err)
 		}
 	}
 	position := func(name string, id, generation uint64) tails.StoreFilePosition {
 		return tails.StoreFilePosition{Name: name, ID: id, Generation: generation}
+	}
+	type frontier struct { // as released versions have it
+		Format int
+		tails.Positions
 	}
 	text, err := json.Marshal(frontier{Format: frontierFormat, Positions: tails.Positions{Store: map[string][]tails.StoreFilePosition{
 		"*.csv": {position("same", 1, 5), position("replaced", 2, 5), position("removed", 3, 5), position("other", 4, 5), position("left", 5, 5)},
@@ -27,7 +30,7 @@ func TestMovedProgress(t *testing.T) {
 		t.Fatal(err)
 	}
 	file := func(id, generation uint64) sdfs.FileInfo { return sdfs.FileInfo{ID: id, Generation: generation} }
-	moved, err := MoveJobProgress(text,
+	moved, err := MoveCheckpoint(text,
 		map[string]sdfs.FileInfo{"same": file(1, 5), "replaced": file(2, 6), "other": file(40, 5), "left": file(5, 5)},
 		map[string]sdfs.FileInfo{"same": file(11, 15), "replaced": file(12, 16), "removed": file(13, 15), "other": file(14, 15)})
 	var f frontier
@@ -37,14 +40,5 @@ func TestMovedProgress(t *testing.T) {
 	got := f.Store["*.csv"]
 	if err != nil || len(got) != 2 || got[0].Name != "same" || got[0].ID != 11 || got[0].Generation != 15 || got[1].Name != "replaced" || got[1].ID != 12 || got[1].Generation != 0 {
 		t.Errorf("%+v, %v", got, err)
-	}
-}
-
-// TestMissingFileNotice: the notice about a file that is waited for has the hint of its error, if that has one.
-func TestMissingFileNotice(t *testing.T) {
-	for hint, want := range map[string]string{"": "a is not there yet: FOLLOW waits for it", "did you mean b?": "a is not there yet: FOLLOW waits for it (did you mean b?)"} {
-		if got := missingFileNotice("a", &connect.Error{Msg: "no file", Hint: hint}); got != want {
-			t.Errorf("%q", got)
-		}
 	}
 }

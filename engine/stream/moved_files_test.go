@@ -1,6 +1,7 @@
-package engine
+package stream
 
 import (
+	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -42,15 +43,17 @@ func TestMovedFiles(t *testing.T) {
 			tail, err := tails.NewLocalTail(path, analyze.Table{Options: connect.Options{Format: "csv"}}, true, tails.Positions{}, func(text string) { t.Error(text) })
 			must(err)
 			must(tail.SkipPresent(t.Context()))
-			f := &frontier{Dir: first, Positions: tails.Positions{Local: map[string]tails.Position{}}}
-			tail.SavePosition(path, f.Positions)
+			saved, f := tails.Positions{Local: map[string]tails.Position{}}, &frontier{Dir: first}
+			tail.SavePosition(path, saved)
+			text, err := json.Marshal(saved)
+			must(errors.Join(err, json.Unmarshal(text, f)))
 			must(tail.Close())
 			t.Chdir(second)
 			if !tc.stays {
 				must(os.RemoveAll(first))
 			}
 			paths := []string{"stored.csv", filepath.Join(second, "absolute.csv"), path} // only the last depends on the working folder
-			if got, err := f.leadsToSameFiles(t.Context(), paths); got != tc.want || err != nil {
+			if got, err := f.LeadToSameFiles(t.Context(), f.Dir, paths); got != tc.want || err != nil {
 				t.Errorf("%t, %v", got, err)
 			}
 		})

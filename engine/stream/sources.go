@@ -1,0 +1,148 @@
+package stream
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
+	"github.com/rainsql/rainsql/engine/places"
+	"github.com/rainsql/rainsql/engine/tails"
+	"github.com/rainsql/rainsql/planner/analyze"
+)
+
+// Sources are the tables that the statements of one script follow, from planning to the last epoch.
+type Sources struct {
+	Files *tails.Files
+
+	opener   *places.SessionOpener
+	follows  map[string]*followedPath // of the current statement, by path
+	resumed  frontier                 // the checkpoint that it continues from, or zero
+	edited   bool                     // that checkpoint belongs to another version of the query
+	readOnce bool                     // a source cannot be replayed
+}
+
+// followedPath is a path that a statement follows.
+type followedPath struct {
+	connector connector.Followable
+	table     connector.Table      // as first described: its columns never change
+	follower  connector.Follower   // nil unless the statement is running
+	splits    []connect.TableSplit // of the current epoch
+}
+
+// NewSources returns the sources of a script. The caller closes Files.
+func NewSources(opener *places.SessionOpener) *Sources {
+	return &Sources{Files: tails.Attach(opener), opener: opener, follows: map[string]*followedPath{}}
+}
+
+// Describe returns a followed table. While the statement runs, the table has the rows of the current epoch.
+func (s *Sources) Describe(ctx context.Context, path string, o connect.Options) (*connector.Table, error) {
+	if fl := s.follows[path]; fl != nil {
+		t := fl.table
+		if t.Notices = nil; fl.follower != nil {
+			t.Size = connect.SizeOf(fl.splits)
+		}
+		if p, ok := fl.follower.(connector.Pinner); ok {
+			p.Pin()
+		} else {
+			t.Options.Splits = fl.splits
+		}
+		return &t, nil
+	}
+	c, err := s.opener.Source(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	followable, ok := c.(connector.Followable)
+	if !ok {
+		return nil, &connect.Error{File: path, Msg: "cannot be followed", Hint: "read it without FOLLOW"}
+	}
+	var t *connector.Table
+	if d, ok := c.(connector.StreamDescriber); ok {
+		earlier := connector.Resumed{Columns: s.resumed.Columns[path], Reading: s.resumed.Reading[path], Edited: s.edited}
+		t, err = d.DescribeStream(ctx, path, o, earlier)
+	} else {
+		t, err = c.Describe(ctx, path, o)
+	}
+	if err != nil {
+		return nil, err
+	}
+	t.Options.FixedColumns, t.Options.Splits, t.Size, t.Figures, t.HasNoRows = true, nil, -1, nil, false
+	s.follows[path], s.readOnce = &followedPath{connector: followable, table: *t}, s.readOnce || t.ReadOnce
+	return t, nil
+}
+
+// Has reports whether a path has been described since the last Forget.
+func (s *Sources) Has(path string) bool { return s.follows[path] != nil }
+
+// Forget drops the described tables, so that another statement can follow the same paths.
+func (s *Sources) Forget() { clear(s.follows) }
+
+func (s *Sources) closeFollowers() (err error) {
+	for _, fl := range s.follows {
+		if fl.follower != nil {
+			err = errors.Join(err, fl.follower.Close())
+		}
+		fl.follower, fl.splits = nil, nil
+	}
+	return err
+}
+
+// jobFrontier returns the checkpoint in a job's directory, or nil if there is none or folder is "".
+func (s *Sources) jobFrontier(ctx context.Context, folder string) (*frontier, error) {
+	if folder == "" {
+		return nil, nil
+	}
+	return (&storedState{here: s.opener, folder: folder}).readFrontier(ctx)
+}
+
+// ResumeJob makes Describe return the columns of the job with this directory, until done is called.
+// text is the job's script now, or "" if it is about to be replaced.
+func (s *Sources) ResumeJob(ctx context.Context, folder, text string) (done func(), err error) {
+	f, err := s.jobFrontier(ctx, folder)
+	if err != nil {
+		return nil, err
+	}
+	resumed, edited, follows := s.resumed, s.edited, s.follows
+	s.resumed, s.follows = frontier{}, map[string]*followedPath{} // another statement may need other columns
+	if f != nil {
+		s.resumed, s.edited = *f, text == "" || !f.isFromQuery(text)
+	}
+	return func() { s.resumed, s.edited, s.follows = resumed, edited, follows }, nil
+}
+
+// CheckReplacement checks that the job with this directory can continue with another script. It
+// reports whether the job has a checkpoint.
+func (s *Sources) CheckReplacement(ctx context.Context, folder string, m *analyze.CreateJob) (resumes bool, err error) {
+	f, err := s.jobFrontier(ctx, folder)
+	if err != nil {
+		return false, err
+	}
+	if err := f.checkCanResume(m.Keeps, m.Text); err != nil {
+		return false, fmt.Errorf("job %s cannot go on with this text: %w; DROP JOB %[1]s, and CREATE JOB begins anew", m.Name, err)
+	}
+	return f != nil, nil
+}
+
+// ResumeStatement looks for the checkpoint of a statement that has just been bound. If it finds one,
+// the statement must be bound again, to the columns that its sources had then.
+func (s *Sources) ResumeStatement(ctx context.Context, statement string, params map[string]string) (found bool, err error) {
+	if s.resumed.Format != 0 || len(s.follows) == 0 {
+		return false, nil
+	}
+	text, paths := withoutOptions(statement), slices.Sorted(maps.Keys(s.follows))
+	k, err := streamState(ctx, s.opener, streamFolder(text, params, paths), text, paths)
+	if err != nil {
+		return false, err
+	}
+	f, err := k.readFrontier(ctx)
+	if f == nil || err != nil {
+		return false, err
+	}
+	s.resumed, s.edited = *f, !f.isFromQuery(statement)
+	s.Forget()
+	return true, nil
+}

@@ -1,0 +1,107 @@
+package tails
+
+import (
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
+	"github.com/rainsql/rainsql/connect/formats"
+	"github.com/rainsql/rainsql/connect/registry"
+	"github.com/rainsql/rainsql/engine/places"
+	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/shippedlogs"
+)
+
+// DescribeStream implements connector.StreamDescriber. The columns come from the checkpoint, or from
+// the first rows.
+func (f *Files) DescribeStream(ctx context.Context, path string, o connect.Options, earlier connector.Resumed) (*connector.Table, error) {
+	p, err := f.opener.SourcePlace(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	if places.IsPipeOrTerminal(p, path) {
+		return f.pipeTable(ctx, path, o)
+	}
+	driver := registry.Lookup(path)
+	if driver.FileSystem != nil {
+		if err := f.opener.Store.CheckFollow(path); err != nil {
+			return nil, err
+		}
+	}
+	before, reading := earlier.Columns, earlier.Reading
+	if before != nil && !earlier.Edited {
+		resolved, err := formats.ResolveOptions(path, path, o)
+		resolved.Reading = reading
+		return &connector.Table{Options: resolved, Schema: before}, err
+	}
+	if reading != nil && reading.Written != nil {
+		o = withLayout(o, reading.Written)
+	}
+	if f.opener.Store.HasLogs(path) {
+		return &connector.Table{Options: o, Schema: connector.ResumeColumns(before, shippedlogs.Schema, nil)}, nil
+	}
+	o.Growing = driver.Appendable // other files appear whole
+	return f.tableFromFirstRows(ctx, p, path, o, before, reading)
+}
+
+// pipeTable looks at the first rows of a pipe. It waits for more if these do not tell the columns.
+func (f *Files) pipeTable(ctx context.Context, path string, o connect.Options) (_ *connector.Table, err error) {
+	pipe := f.pipes[path]
+	if pipe == nil {
+		if pipe, err = NewPipeTail(path); err != nil {
+			return nil, err
+		}
+		f.pipes[path] = pipe
+	}
+	defer func(waits bool) { f.CanWait = waits }(f.CanWait)
+	f.CanWait = false             // the pipe is waited for here
+	resume := f.SuspendPlanning() // waiting is not planning time
+	defer resume()
+	for seen := int64(0); ; {
+		first, err := pipe.WaitForFirstRows(ctx, o, seen)
+		if err != nil {
+			return nil, err
+		}
+		seen, first.Options.Growing = first.Seen, !first.Whole
+		found, err := f.tableFromFirstRows(ctx, first.Place, path, first.Options, nil, nil)
+		if err == nil {
+			found.ReadOnce = true
+		}
+		if !errors.Is(err, connect.ErrEmpty) || first.Whole {
+			return found, err
+		}
+	}
+}
+
+// tableFromFirstRows finds the columns of a source that is followed, and how it is written, by the rows that are there. earlier and reading are what an
+// earlier run of the query found, or nil.
+func (f *Files) tableFromFirstRows(ctx context.Context, p places.Place, path string, o connect.Options, earlier types.Schema, reading *connect.Reading) (*connector.Table, error) {
+	resolved, src, err := places.Open(ctx, p, path, o)
+	resolved.Growing = false
+	if err == nil && (earlier == nil || reading != nil) { // an earlier version did not look how the text is written
+		if resolved, err = withLayoutOf(resolved, src); err != nil {
+			err = errors.Join(connect.WithFile(err, path), src.Close())
+		}
+	}
+	if err == nil && f.CanWait && earlier == nil {
+		if err := checkTypesKnown(ctx, src, resolved); err != nil { // the header has more columns than the options
+			return nil, f.awaitSource(ctx, p, path, o, errors.Join(connect.WithFile(err, path), src.Close()))
+		}
+	}
+	if err == nil {
+		t := &connector.Table{Options: resolved, Schema: connector.ResumeColumns(earlier, src.Schema(), o.Columns)}
+		if r := resolved.Reading; r != nil && r.Written != nil && r.Written.Foreign {
+			t.Notices = []string{path + ": is not written in UTF-8: FOLLOW reads the columns that are"}
+		} else {
+			t.Notices = places.SourceNotices(p, path, src)
+		}
+		return t, src.Close()
+	}
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, connect.ErrEmpty) || f.CanWait && errors.Is(err, io.ErrUnexpectedEOF) {
+		return f.tableWithoutRows(ctx, p, path, o, earlier, err)
+	}
+	return nil, err
+}

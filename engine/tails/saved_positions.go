@@ -1,0 +1,139 @@
+package tails
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/bmatcuk/doublestar/v4"
+
+	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/connector"
+	"github.com/rainsql/rainsql/connect/follow"
+	"github.com/rainsql/rainsql/connect/registry"
+	"github.com/rainsql/rainsql/internal/secrets"
+	"github.com/rainsql/rainsql/sdfs"
+)
+
+// SavedPositions are the positions of a stream's sources, by path, as a checkpoint stores them. The
+// file connectors have their own sections, where released versions look for them.
+type SavedPositions struct {
+	Local, Store, External, Sources map[string]connector.Position `json:",omitempty"`
+}
+
+func (s *SavedPositions) section(path string) *map[string]connector.Position {
+	switch d := registry.Lookup(path); {
+	case d == registry.Disk:
+		return &s.Local
+	case d == registry.Store:
+		return &s.Store
+	case d.Files:
+		return &s.External
+	}
+	return &s.Sources
+}
+
+// Position returns the position of a path, or nil.
+func (s *SavedPositions) Position(path string) connector.Position { return (*s.section(path))[path] }
+
+// SetPosition records the position of a path, unless it is nil.
+func (s *SavedPositions) SetPosition(path string, p connector.Position) {
+	if section := s.section(path); p != nil {
+		if *section == nil {
+			*section = map[string]connector.Position{}
+		}
+		(*section)[path] = p
+	}
+}
+
+func encodePosition(path string, t Tail) (connector.Position, error) {
+	to := Positions{map[string]Position{}, map[string][]StoreFilePosition{}, map[string]ExternalPosition{}}
+	t.SavePosition(path, to)
+	switch {
+	case len(to.Local) > 0:
+		return json.Marshal(to.Local[path])
+	case len(to.Store) > 0:
+		return json.Marshal(to.Store[path])
+	case len(to.External) > 0:
+		return json.Marshal(to.External[path])
+	}
+	return nil, nil
+}
+
+func decodePosition(path string, p connector.Position) (from Positions, _ error) {
+	var saved SavedPositions
+	saved.SetPosition(path, p)
+	text, err := json.Marshal(saved)
+	if err == nil {
+		err = json.Unmarshal(text, &from)
+	}
+	if err != nil {
+		return from, fmt.Errorf("the checkpoint's position in %s cannot be read: %w", secrets.Mask(path), err)
+	}
+	return from, nil
+}
+
+// MoveToStore translates the positions for another store, to which the files were copied. before and
+// now are the files of the two stores by name. A file with other content counts as replaced.
+func (s *SavedPositions) MoveToStore(before, now map[string]sdfs.FileInfo) error {
+	for path, p := range s.Store {
+		var list, moved []StoreFilePosition
+		err := json.Unmarshal(p, &list)
+		if err != nil {
+			return err
+		}
+		for _, r := range list {
+			was, there := before[r.Name]
+			is, copied := now[r.Name]
+			if !there || !copied || was.ID != r.ID {
+				continue // it was removed, or renamed, before the copy was made
+			}
+			r.ID, r.Version = is.ID, is.Version
+			if r.Generation == was.Generation {
+				r.Generation = is.Generation
+			} else {
+				r.Generation = 0 // rows of a content that was replaced may be missing, which the job reports
+			}
+			moved = append(moved, r)
+		}
+		if s.Store[path], err = json.Marshal(moved); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// LeadToSameFiles reports whether the relative paths lead, from the current working directory, to the
+// files that were followed from dir.
+func (s *SavedPositions) LeadToSameFiles(ctx context.Context, dir string, paths []string) (bool, error) {
+	for _, path := range paths {
+		if !registry.IsRelative(path) {
+			continue
+		}
+		from, err := decodePosition(path, s.Position(path))
+		at, ok := from.Local[path]
+		if !ok || err != nil {
+			return false, err
+		}
+		local, _ := connect.LocalPath(path) // IsRelative has checked it
+		same, sure, err := follow.Recognize(ctx, local, at.Follow)
+		if err != nil || !same {
+			return false, err
+		}
+		// They may be copies. The query continues with them only if the originals are gone.
+		if !sure && (dir == "" || canHaveMatches(dir, local)) {
+			return false, nil
+		}
+	}
+	return true, nil
+}
+
+// canHaveMatches reports whether a relative pattern matches files from a folder, or that cannot be read. The folder's own name is no pattern.
+func canHaveMatches(folder, pattern string) bool {
+	base, rest := doublestar.SplitPattern(filepath.ToSlash(filepath.Clean(pattern)))
+	found, err := doublestar.Glob(os.DirFS(filepath.Join(folder, base)), rest, doublestar.WithFilesOnly(), doublestar.WithNoHidden(), doublestar.WithFailOnIOErrors())
+	return err != nil || slices.ContainsFunc(found, func(name string) bool { return !connect.IsSidecar(pattern, name) })
+}
