@@ -2,6 +2,8 @@
 // that hold files. A source turns bytes into Arrow batches split by
 // split, a sink turns batches into bytes; neither knows of queries.
 //
+// Package connect/connector is the interface to the systems that hold rows, and connect/registry lists them.
+//
 // Opening a source reads just enough to know its columns. The expensive work
 // (reading, parsing) is done by readers, one per split, which run concurrently.
 // An engine keeps what the first rows of text have shown (SampleCache), for the
@@ -11,7 +13,7 @@
 //
 // A connect.Source hands out splits and readers. A split is a range of bytes of text, a row group of Parquet, a run of
 // record batches of Arrow, or a whole JSON document or compressed file. formats.Place is where files lie: the disk
-// (formats.Local) or the store (places.Stored).
+// (formats.Local) or the store (places.StorePlace).
 //
 // Conditions of a filter that compare a stored column with a constant also go to the reader (connect.Condition), which may
 // leave out rows that they exclude. They are derived at run time (exec/task/reader_conditions.go): the filter still sees

@@ -128,7 +128,7 @@ func (h streamHost) Copy(ctx context.Context, glob string, target logical.Target
 	if err != nil {
 		return errkind.Internal.Errorf("internal: %w", err)
 	}
-	_, ready, err := s.bindScript(ctx, h.cat, script, text, nil)
+	_, ready, err := s.bindScript(ctx, h.cat, script, text, nil, h)
 	if err != nil {
 		return err
 	}
@@ -172,18 +172,19 @@ func (s *Session) canWaitForSources(script *ast.Script, h Handler) bool {
 	return queries == 1 && s.job == nil && !isExplaining(h)
 }
 
-// waitForFirstRows waits for the followed sources that have no rows, if err reports nothing else.
-func (cat *catalog) waitForFirstRows(ctx context.Context, err error, h Handler) (waited bool, _ error) {
-	count, wait := cat.sources.Files.TakeAwaited()
-	if wrong, ok := errors.AsType[*parser.Diagnostics](err); !ok || count == 0 || len(wrong.List) != count {
-		return false, nil
-	}
-	ctx, _, cancel := cat.session.withTimeLimit(ctx)
+// errNoRowsInTime ends a stream that was to run for time_limit and has spent it waiting for rows.
+var errNoRowsInTime = errors.New("the stream had no rows within the time limit")
+
+// waitForFirstRows calls wait outside the planning phase, under a time limit of its own.
+func (s *Session) waitForFirstRows(ctx context.Context, cat *catalog, wait func(context.Context, func(string)) error, h Handler) error {
+	defer cat.budget.suspend()()
+	ctx, _, cancel := s.withTimeLimit(ctx)
 	defer cancel()
-	if err := wait(ctx, h.Notice); err != nil {
-		return false, err
+	err := wait(ctx, h.Notice)
+	if errors.As(err, new(*timeLimitError)) {
+		return errNoRowsInTime
 	}
-	return true, cat.forgetFiles()
+	return err
 }
 
 // hasStoppedQuery reports whether the last statement of a script continues from a checkpoint that
@@ -200,12 +201,7 @@ func (s *Session) hasStoppedQuery(ctx context.Context, cat *catalog, script *ast
 	if into, ok := pipe.Verbs[len(pipe.Verbs)-1].(*ast.Into); !ok || !s.isSharedSink(into.Sink) || hasReplaceMode(into.Sink, src) {
 		return false, nil
 	}
-	found, err := cat.sources.ResumeStatement(ctx, statementText(st, src), s.params)
-	if !found {
-		return false, err
-	}
-	cat.faults, cat.notices = nil, nil
-	return true, cat.forgetFiles()
+	return cat.sources.ResumeStatement(ctx, statementText(st, src), s.params)
 }
 
 // isSharedSink reports whether an unbound sink names a target that all nodes can reach.

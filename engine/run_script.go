@@ -33,15 +33,11 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 	planCtx := budget.start(ctx, src)
 	var (
 		script *ast.Script
-		wrong  error
 		a      *analyze.Analyzer
 		ready  []analyze.Statement
 	)
-	bindAll := func() (err error) {
-		a, ready, err = s.bindUntilFilesStable(planCtx, cat, script, src, wrong)
-		return err
-	}
 	err := budget.phase(func() (err error) {
+		var wrong error
 		if script, wrong, err = budget.parse(at); err != nil {
 			return err
 		}
@@ -52,20 +48,16 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 		}
 		cat.sources.Files.CanWait = s.canWaitForSources(script, h)
 		cat.allowCachedFiles(script, h)
-		return bindAll()
+		a, ready, err = s.bindScript(planCtx, cat, script, src, wrong, h)
+		return err
 	})
-	for err != nil {
-		if budget.checking != nil && errors.As(err, new(*timeLimitError)) {
-			return withStatementNumber(script, at, budget.checking, err)
-		}
-		waited, ended := cat.waitForFirstRows(ctx, err, h)
-		switch {
-		case errors.As(ended, new(*timeLimitError)):
-			return nil // it was to wait for that time
-		case !waited:
-			return cmp.Or(ended, err)
-		}
-		err = budget.phase(bindAll)
+	switch {
+	case errors.Is(err, errNoRowsInTime):
+		return nil
+	case budget.checking != nil && errors.As(err, new(*timeLimitError)):
+		return withStatementNumber(script, at, budget.checking, err)
+	case err != nil:
+		return err
 	}
 	planned := cat.opener.Seen
 	isForgotten := func(path string) bool { return !cat.sources.Has(path) }
@@ -75,7 +67,7 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 		budget.useSessionLimits()
 		bind := func() (m analyze.Statement, err error) { // once more, to the files as they are now
 			err = budget.phase(func() error {
-				m, err = cat.bindAgain(a, st, src)
+				m, err = cat.bindAgain(planCtx, a, st, src)
 				return err
 			})
 			return m, err
@@ -110,17 +102,14 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 }
 
 // bindAgain binds a checked statement to the files as they are now.
-func (cat *catalog) bindAgain(a *analyze.Analyzer, st *ast.Statement, src string) (m analyze.Statement, err error) {
+func (cat *catalog) bindAgain(ctx context.Context, a *analyze.Analyzer, st *ast.Statement, src string) (m analyze.Statement, err error) {
+	if err := cat.forgetFiles(); err != nil {
+		return nil, err
+	}
 	a.Reserve = cat.budget.reserver(&cat.budget.rebound)
-	err = cat.planUntilFilesStable(func() error {
-		for again := true; again; again = cat.takeReplanRequest() {
-			if err := cat.forgetFiles(); err != nil {
-				return err
-			}
-			cat.budget.release(&cat.budget.rebound)
-			m, err = a.Bind(st)
-		}
-		if err != nil {
+	err = cat.bindStable(ctx, func() error {
+		cat.budget.release(&cat.budget.rebound)
+		if m, err = a.Bind(st); err != nil {
 			return cmp.Or(cat.budget.exhausted, cat.withStoreError(err))
 		}
 		return cat.checkClusterResults(src, []*ast.Statement{st}, []analyze.Statement{m})
@@ -128,24 +117,13 @@ func (cat *catalog) bindAgain(a *analyze.Analyzer, st *ast.Statement, src string
 	return m, err
 }
 
-// bindUntilFilesStable is bind, begun anew where a file was replaced meanwhile.
-func (s *Session) bindUntilFilesStable(ctx context.Context, cat *catalog, script *ast.Script, src string, wrong error) (a *analyze.Analyzer, ready []analyze.Statement, err error) {
-	err = cat.planUntilFilesStable(func() (err error) {
-		a, ready, err = s.bindScript(ctx, cat, script, src, wrong)
-		return err
-	})
-	return a, ready, err
-}
-
-// bindScript binds the statements that can be bound before any has run. wrong are the errors of the grammar.
-func (s *Session) bindScript(ctx context.Context, cat *catalog, script *ast.Script, src string, wrong error) (a *analyze.Analyzer, ready []analyze.Statement, err error) {
+// bindScript binds the statements that can be bound before any has run. wrong are the syntax errors.
+// h receives the notices while it waits for the first rows of a stream.
+func (s *Session) bindScript(
+	ctx context.Context, cat *catalog, script *ast.Script, src string, wrong error, h Handler,
+) (a *analyze.Analyzer, ready []analyze.Statement, err error) {
 	before := s.env
-	defer func() {
-		if err != nil {
-			s.env = before // nothing has run: no name of it stays
-		}
-	}()
-	for again := true; again; {
+	err = cat.bindStable(ctx, func() error {
 		s.env = before
 		a = analyze.New(ctx, cat, &s.env, s.params, src)
 		a.Zoned, a.Typed, a.Postgres = func() bool { return s.timeZone() != "" }, s.typed, s.postgres != nil
@@ -155,31 +133,32 @@ func (s *Session) bindScript(ctx context.Context, cat *catalog, script *ast.Scri
 		a.Reserve = cat.budget.reserver(&cat.budget.bound)
 		ready = s.checkScript(a, cat.budget, script, wrong)
 		cat.budget.release(&cat.budget.collected)
-		if ctx.Err() != nil {
-			return nil, nil, context.Cause(ctx)
-		}
-		if cat.budget.exhausted != nil {
-			return nil, nil, cat.budget.exhausted
-		}
-		if cat.takeReplanRequest() {
-			if err := cat.forgetFiles(); err != nil {
-				return nil, nil, err
-			}
-			continue
+		awaited, wait := cat.sources.Files.TakeAwaited()
+		if err := cmp.Or(context.Cause(ctx), cat.budget.exhausted); err != nil || cat.wrongGuesses.planning {
+			return err // bindStable acts on the wrong guess
 		}
 		if cat.needsCurrentFiles(ready, errors.Join(wrong, a.Err())) {
 			cat.notices, cat.faults = nil, nil
-			if err := cat.forgetFiles(); err != nil {
-				return nil, nil, err
-			}
-			continue
+			return errReplan
 		}
-		if again, err = s.hasStoppedQuery(ctx, cat, script, src); err != nil {
-			return nil, nil, err
+		if found, err := s.hasStoppedQuery(ctx, cat, script, src); err != nil {
+			return err
+		} else if found {
+			cat.notices, cat.faults = nil, nil
+			return errReplan
 		}
-	}
-	if err := joinErrors(src, wrong, a.Err(), cat.checkClusterResults(src, script.Statements, ready)); err != nil {
-		return nil, nil, cat.withStoreError(err)
+		err := joinErrors(src, wrong, a.Err(), cat.checkClusterResults(src, script.Statements, ready))
+		if err == nil {
+			return nil
+		}
+		if all, ok := errors.AsType[*parser.Diagnostics](err); ok && len(all.List) == awaited { // nothing is wrong except that streams have no rows yet
+			return cmp.Or(s.waitForFirstRows(ctx, cat, wait, h), errReplan)
+		}
+		return cat.withStoreError(err)
+	})
+	if err != nil {
+		s.env = before // nothing has run, so none of its names stays
+		return nil, nil, err
 	}
 	return a, ready, nil
 }

@@ -36,7 +36,7 @@ func (s *Session) scriptSchema(ctx context.Context, cat *catalog, text string) (
 	if err != nil {
 		return nil, err
 	}
-	a, ready, err := s.bindUntilFilesStable(ctx, cat, script, text, wrong)
+	a, ready, err := s.bindScript(ctx, cat, script, text, wrong, discardingHandler{})
 	if err != nil {
 		return nil, err
 	}

@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/connector"
@@ -109,22 +110,9 @@ func (cat *catalog) invalidateGuesses(err error, before *places.Versions) bool {
 }
 
 // readsSampledText reports whether a statement reads text of which planning has seen only the first rows.
-func readsSampledText(meaning analyze.Statement) (any bool) {
+func readsSampledText(meaning analyze.Statement) bool {
 	q, ok := meaning.(*analyze.Query)
-	if !ok {
-		return false
-	}
-	find := func(n logical.Node) {
-		if s, ok := n.(*logical.Scan); ok {
-			switch formats.WithoutCompression(s.Options.Format) {
-			case "csv", "tsv", "json", "jsonl":
-				any = true
-			}
-		}
-	}
-	logical.Walk(q.Plan.Input, find)
-	for _, sh := range q.Plan.Shared {
-		logical.Walk(sh.Input, find)
-	}
-	return any
+	return ok && hasNode(q.Plan, func(s *logical.Scan) bool {
+		return slices.Contains([]string{"csv", "tsv", "json", "jsonl"}, formats.WithoutCompression(s.Options.Format))
+	})
 }

@@ -1,7 +1,7 @@
 // Package external is what systems outside of this machine and its cluster have in common, such as web servers and object
 // stores: their files are read in ranges, many at once, and a read that broke goes on where it ended.
 //
-// A system has a package of its own with a System in it, and a line in the registry of engine/places. It opens, lists and writes
+// A system has a package of its own with a System in it, and a line in connect/registry. It opens, lists and writes
 // files; this package repeats what failed for a while, reads ahead, and keeps secrets out of messages.
 package external
 

@@ -58,7 +58,7 @@
 // it all. places.SessionOpener then commits in this order:
 //
 //  1. Files of the disk are synced and locked, and those that the query has read must still be the same
-//     (connect/local/transaction.go). A load that was overtaken is planned and run again (engine/replan_after_conflict.go).
+//     (connect/local/transaction.go). A load that was overtaken is planned and run again (engine/replan.go).
 //  2. Files of the store appear, all of a query in one log entry. They too must be what the query has read.
 //  3. Files of the disk get their names. Of several there is a journal in the folder that they have in common
 //     (connect/local/journal.go): if the process is killed, the next reader or writer below that folder goes on with it.
