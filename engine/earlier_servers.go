@@ -1,18 +1,13 @@
 package engine
 
 import (
-	"strings"
-
 	"github.com/rainsql/rainsql/planner/analyze"
 )
-
-// unknownPlanError begins the reason by which a server refuses a plan with something that its version does not know.
-const unknownPlanError = "not a graph: not a plan: "
 
 // planForEarlierServers has plans made as the version before knows them if err says that a server could not read one: while the servers of a cluster
 // are replaced, what ran before still runs. It returns false if the plans are such already.
 func (cat *catalog) planForEarlierServers(err error) bool {
-	if cat.forEarlierServers || err == nil || !strings.Contains(err.Error(), unknownPlanError) {
+	if cat.forEarlierServers || !isUnknownPlan(err) {
 		return false
 	}
 	cat.forEarlierServers = true

@@ -3,9 +3,9 @@ package json
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"math/bits"
-	"strings"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/text"
@@ -20,16 +20,13 @@ type syntaxError struct {
 	msg string
 }
 
-const (
-	syntaxErrorPrefix = "not valid JSON: "
-	unclosedString    = "a string is not closed"
-)
+const unclosedString = "a string is not closed"
 
 // IsSyntaxError reports whether an error is about a row that is not JSON. Formats that are rewritten to JSON describe such rows themselves.
-func IsSyntaxError(e *connect.Error) bool { return strings.HasPrefix(e.Msg, syntaxErrorPrefix) }
+func IsSyntaxError(e *connect.Error) bool { return errors.As(e.Err, new(*syntaxError)) }
 
 func (e *syntaxError) Error() string {
-	return fmt.Sprintf("%s%s at byte %d of the row", syntaxErrorPrefix, e.msg, e.at+1)
+	return fmt.Sprintf("not valid JSON: %s at byte %d of the row", e.msg, e.at+1)
 }
 
 // mayBeCut reports whether the error may come from the end of text alone. That of a cut string, word or escape points to its beginning.

@@ -12,6 +12,7 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 	"github.com/rainsql/rainsql/connect/scan"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 const (
@@ -70,7 +71,7 @@ func recoverPanic(err *error, display string) {
 	if p := recover(); p != nil {
 		*err = &connect.Error{
 			File: display, Msg: fmt.Sprintf("the file is damaged in a way that was not foreseen: %v", p),
-			Hint: "please report it", Err: fmt.Errorf("%v\n%s", p, debug.Stack()),
+			Hint: "please report it", Err: errkind.Internal.Errorf("%v\n%s", p, debug.Stack()),
 		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -16,6 +15,8 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/internal/shippedlogs"
 	"github.com/rainsql/rainsql/sdfs"
+	"github.com/rainsql/rainsql/sdfs/block"
+	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
 // Store is the engine's file store: one that it was given, or the embedded one,
@@ -206,7 +207,9 @@ func ExplainError(err error, display string) error {
 		return nil
 	}
 	e := &connect.Error{File: display, Msg: err.Error(), Err: err}
-	if strings.HasPrefix(e.Msg, strconv.Quote(display)) {
+	refusal, _ := errors.AsType[*namespace.Refusal](err)
+	damage, _ := errors.AsType[*block.CorruptError](err)
+	if refusal != nil && refusal.Name == display || damage != nil && damage.File == display {
 		e.File = "" // it names the file itself
 	}
 	switch {

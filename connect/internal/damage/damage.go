@@ -7,7 +7,6 @@ import (
 	"errors"
 	"math/rand/v2"
 	"runtime"
-	"strings"
 	"testing"
 
 	"github.com/apache/arrow-go/v18/arrow/memory"
@@ -15,6 +14,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 	"github.com/rainsql/rainsql/connect/scan"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // Break returns a copy of a file with damage of one of several kinds.
@@ -76,7 +76,7 @@ func Read(t testing.TB, open Opener, data []byte) (rows [][]string, err error) {
 		if n := after.TotalAlloc - before.TotalAlloc; n > mostBytes {
 			t.Errorf("%d MB were allocated for a file of %d bytes", n>>20, len(data))
 		}
-		if err != nil && strings.Contains(err.Error(), "not foreseen") {
+		if errkind.Of(err) == errkind.Internal {
 			t.Errorf("a panic was caught: %v", err)
 		}
 	}()
