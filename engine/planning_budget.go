@@ -197,7 +197,7 @@ func planningText(src string) string {
 	}
 	// Drop a URL that is cut off: a password is only recognized with the "@" after it.
 	text := src[:maxPlanningText]
-	if word := strings.LastIndexAny(text, " \t\r\n'\"") + 1; strings.Contains(text[word:], "://") {
+	if word := strings.LastIndexAny(text, " \t\r\n'\"") + 1; strings.Contains(text[word:], "://") { //nolint:storagekind // only to mask it
 		text = text[:word]
 	}
 	return strings.ToValidUTF8(secrets.Mask(text), "") + "…"

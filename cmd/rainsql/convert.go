@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/rainsql/rainsql/connect"
+	"github.com/rainsql/rainsql/connect/registry"
 )
 
 func newDescribe(c *commonFlags) *cobra.Command {
@@ -36,8 +36,8 @@ func runStatementOnFiles(c *commonFlags, cmd *cobra.Command, statement func(file
 		}
 		files := make([]string, len(args))
 		for i, path := range args {
-			if !clustered && connect.IsStored(path) {
-				path = "./" + path
+			if !clustered {
+				path, _ = registry.LocalFallback(path)
 			}
 			files[i] = "'" + strings.ReplaceAll(path, "'", "''") + "'"
 		}

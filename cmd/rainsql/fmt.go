@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/parser/format"
 	"github.com/rainsql/rainsql/terminal/stdio"
 )
@@ -78,7 +79,7 @@ func (f *formatter) file(file string) error {
 	changed := text != src
 	f.differs = f.differs || changed
 	if changed && f.write {
-		if err := writeFileAtomically(file, func(w io.Writer) error { _, err := io.WriteString(w, text); return err }); err != nil {
+		if err := places.WriteFile(file, func(w io.Writer) error { _, err := io.WriteString(w, text); return err }); err != nil {
 			return err
 		}
 	}

@@ -1,18 +1,12 @@
 package main
 
 import (
-	"context"
-	"errors"
-	"fmt"
 	"io"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/rainsql/rainsql/connect"
-	"github.com/rainsql/rainsql/connect/external"
-	"github.com/rainsql/rainsql/connect/local"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/internal/gen"
 	"github.com/rainsql/rainsql/internal/gen/nexmark"
@@ -60,44 +54,11 @@ nexmark  events of the NEXMark benchmark as JSON lines`,
 			if out == "" {
 				return set.make(std.printer(), rows, seed)
 			}
-			return writeFileAtomically(out, func(w io.Writer) error { return set.make(w, rows, seed) })
+			return places.WriteFile(out, func(w io.Writer) error { return set.make(w, rows, seed) })
 		},
 	}
 	cmd.Flags().Int64Var(&rows, "rows", 1000, "how many rows")
 	cmd.Flags().Uint64Var(&seed, "seed", 1, "seed of the data")
 	cmd.Flags().StringVarP(&out, "output", "o", "", "the file to write (default standard output)")
 	return cmd
-}
-
-func writeFileAtomically(path string, write func(io.Writer) error) error {
-	if connect.IsExternal(path) {
-		return uploadAtomically(path, write)
-	}
-	f, err := local.Create(path, path, connect.Replace)
-	if err != nil {
-		return err
-	}
-	if err := write(f); err != nil {
-		return errors.Join(err, f.Abort())
-	}
-	return f.Commit()
-}
-
-// uploadAtomically does not use the command's context, because a stream that is stopped with Ctrl-C
-// still writes the rows that it has.
-func uploadAtomically(url string, write func(io.Writer) error) error {
-	out, err := places.NewExternalClients(external.Access{}).Create(context.Background(), url)
-	if err != nil {
-		return err
-	}
-	if err = write(out); err == nil {
-		err = out.Prepare()
-	}
-	if err == nil {
-		err = out.Commit()
-	}
-	if errors.Is(err, external.ErrChanged) {
-		err = fmt.Errorf("%s was changed by another writer meanwhile, and is not replaced; INTO in the query would retry", url)
-	}
-	return errors.Join(err, out.Abort())
 }

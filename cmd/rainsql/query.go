@@ -14,6 +14,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/human"
 	"github.com/rainsql/rainsql/internal/suggest"
@@ -189,7 +190,7 @@ func (q *queryFlags) run(cmd *cobra.Command) (err error) {
 	}
 	h.file, h.screen, h.apart, h.table = q.out, false, true, nil
 	var stopped error // a continuous query: the file has the rows up to then
-	err = writeFileAtomically(q.out, func(w io.Writer) error {
+	err = places.WriteFile(q.out, func(w io.Writer) error {
 		h.out = w
 		err := q.runAll(ctx, s, h)
 		if errors.As(err, new(*engine.Stopped)) {

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"sync"
@@ -11,6 +13,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/external"
+	"github.com/rainsql/rainsql/connect/local"
 	"github.com/rainsql/rainsql/connect/registry"
 	"github.com/rainsql/rainsql/internal/secrets"
 )
@@ -107,4 +110,39 @@ func (c *ExternalClients) Create(ctx context.Context, address string) (external.
 		out.Require(external.Precondition{Version: old.Version})
 	}
 	return out, err
+}
+
+// WriteFile replaces a local file or a remote object atomically, outside of any query. A bare name is
+// a local file.
+func WriteFile(path string, write func(io.Writer) error) error {
+	if connect.IsExternal(path) {
+		return uploadAtomically(path, write)
+	}
+	f, err := local.Create(path, path, connect.Replace)
+	if err != nil {
+		return err
+	}
+	if err := write(f); err != nil {
+		return errors.Join(err, f.Abort())
+	}
+	return f.Commit()
+}
+
+// uploadAtomically does not use a context, because a stream that is stopped with Ctrl-C
+// still writes the rows that it has.
+func uploadAtomically(url string, write func(io.Writer) error) error {
+	out, err := NewExternalClients(external.Access{}).Create(context.Background(), url)
+	if err != nil {
+		return err
+	}
+	if err = write(out); err == nil {
+		err = out.Prepare()
+	}
+	if err == nil {
+		err = out.Commit()
+	}
+	if errors.Is(err, external.ErrChanged) {
+		err = fmt.Errorf("%s was changed by another writer meanwhile, and is not replaced; INTO in the query would retry", url)
+	}
+	return errors.Join(err, out.Abort())
 }

@@ -57,6 +57,14 @@ func layers() (*analysis.Analyzer, error) {
 				module: "connect knows values and bytes, not queries",
 			},
 		},
+		"connectors": {
+			ListMode: "lax",
+			Files:    []string{"**/engine/places/**", "**/engine/tails/**", "!$test"},
+			Deny: map[string]string{
+				module + "/planner":       "a connector knows tables and splits, not plans",
+				module + "/engine/stream": "imports point downward",
+			},
+		},
 		"sdfs": {
 			ListMode: "lax",
 			Files:    []string{"**/sdfs/**", "**/internal/vfs/**", "!$test"},

@@ -54,7 +54,8 @@ func main() {
 		silence(a, true)
 	}
 	silence(errcheck.Analyzer, false)
-	unitchecker.Main(slices.Concat(vet.Suite, inTests, []*analysis.Analyzer{errcheck.Analyzer})...)
+	silence(storageKind, false)
+	unitchecker.Main(slices.Concat(vet.Suite, inTests, []*analysis.Analyzer{errcheck.Analyzer, storageKind})...)
 }
 
 // skipForeign ends the program if it was asked for facts about a package from elsewhere. Analyzers do without them, as they know those of the standard

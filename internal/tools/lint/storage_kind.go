@@ -1,0 +1,66 @@
+package main
+
+import (
+	"go/ast"
+	"go/constant"
+	"go/types"
+	"slices"
+	"strings"
+
+	"golang.org/x/tools/go/analysis"
+)
+
+// connectorPackages, and the packages below them, may know what kind of storage a path is.
+var connectorPackages = []string{"connect", "engine/places", "engine/tails"}
+
+// pathSyntaxPackages are below the connectors, and must recognize a URL to mask it, quote it or refuse it.
+var pathSyntaxPackages = []string{"internal/secrets", "parser", "sdfs/namespace"}
+
+// storageKinds are the names that identify a kind of storage, by package.
+var storageKinds = map[string][]string{
+	"connect":           {"IsLocal", "IsStored", "IsExternal"},
+	"connect/registry":  {"Disk", "Store"},
+	"connect/connector": {"Schemes", "FileSystem"},
+	"engine/places":     {"Local", "StorePlace", "ExternalPlace"},
+	"engine/tails":      {"LocalTail", "StoreTail", "ExternalTail", "PipeTail"},
+}
+
+// storageKind reports code outside the connectors that asks what kind of storage a path is. Each
+// such question would have to be revisited for every new connector.
+var storageKind = &analysis.Analyzer{
+	Name: "storagekind", Doc: "report code outside the connectors that asks what kind of storage a path is",
+	Run: func(pass *analysis.Pass) (any, error) {
+		if isWithin(pass.Pkg, connectorPackages) {
+			return nil, nil
+		}
+		for _, f := range pass.Files {
+			for n := range ast.Preorder(f) {
+				if namesStorageKind(pass.TypesInfo, n) || searchesForScheme(pass.TypesInfo, n) && !isWithin(pass.Pkg, pathSyntaxPackages) {
+					pass.Reportf(n.Pos(), "this depends on the kind of storage: use a capability of registry.Lookup, or a method of the connector")
+				}
+			}
+		}
+		return nil, nil
+	},
+}
+
+func isWithin(pkg *types.Package, dirs []string) bool {
+	return slices.ContainsFunc(dirs, func(dir string) bool { return strings.HasPrefix(pkg.Path()+"/", module+"/"+dir+"/") })
+}
+
+func namesStorageKind(info *types.Info, n ast.Node) bool {
+	name, _ := n.(*ast.Ident)
+	used := info.Uses[name]
+	return used != nil && used.Pkg() != nil &&
+		slices.Contains(storageKinds[strings.TrimPrefix(used.Pkg().Path(), module+"/")], used.Name())
+}
+
+// searchesForScheme reports whether n is a call such as strings.HasPrefix(path, "s3://").
+func searchesForScheme(info *types.Info, n ast.Node) bool {
+	call, ok := n.(*ast.CallExpr)
+	if !ok || len(call.Args) != 2 || !strings.HasPrefix(types.ExprString(call.Fun), "strings.") {
+		return false
+	}
+	text := info.Types[call.Args[1]].Value
+	return text != nil && text.Kind() == constant.String && strings.HasSuffix(constant.StringVal(text), "://")
+}
