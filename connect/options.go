@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"runtime/debug"
 	"slices"
 	"strings"
 
@@ -268,4 +269,15 @@ func Suggest(name string, names []string) string {
 		names = append(slices.Clone(names[:most]), "…")
 	}
 	return "there are: " + strings.Join(names, ", ")
+}
+
+// RecoverPanic, when deferred, turns a panic into an error. No file should cause one, but a damaged
+// file must not end the process.
+func RecoverPanic(err *error, display string) {
+	if p := recover(); p != nil {
+		*err = &Error{
+			File: display, Msg: fmt.Sprintf("the file is damaged in a way that was not foreseen: %v", p),
+			Hint: "please report it", Err: errkind.Internal.Errorf("%v\n%s", p, debug.Stack()),
+		}
+	}
 }

@@ -26,7 +26,7 @@ type catalog struct {
 	sources     *stream.Sources                // those that are followed
 	faults      []error                        // of the store, that planning has met
 
-	session           *Session // whose settings and cluster tables of the system list; nil: there are none
+	session           *Session // whose settings and cluster tables of the system list
 	budget            *planningBudget
 	jobs              Jobs            // nil: there is no cluster
 	shipped           []sdfs.FileInfo // the files of system.logs, when the statement at hand was planned
@@ -76,7 +76,7 @@ func (cat *catalog) Table(ctx context.Context, path string, o connect.Options) (
 	if err := cat.checkStdin(path); err != nil {
 		return nil, err
 	}
-	o.TimeZone = cat.timeZone()
+	o.TimeZone = cat.session.timeZone()
 	asked := places.SourceKey(path, o)
 	if s := cat.streams[path]; s != nil {
 		if s.key != asked {
@@ -101,9 +101,7 @@ func (cat *catalog) Table(ctx context.Context, path string, o connect.Options) (
 	if err != nil {
 		return nil, err
 	}
-	if cat.session != nil {
-		o.Samples = cat.session.engine.samples
-	}
+	o.Samples = cat.session.engine.samples
 	found, err := cat.wrongGuesses.describe(ctx, c, path, o)
 	if err != nil {
 		return nil, cat.recordFault(err)
@@ -119,7 +117,7 @@ func (cat *catalog) Table(ctx context.Context, path string, o connect.Options) (
 
 // checkStdin refuses standard input as a source where it has the script.
 func (cat *catalog) checkStdin(path string) error {
-	if path == "/dev/stdin" && cat.session != nil && cat.session.stdinTaken {
+	if path == "/dev/stdin" && cat.session.stdinTaken {
 		return &connect.Error{Msg: "standard input has this script, and so no rows", Hint: "give the script by -c or -f"}
 	}
 	return nil
@@ -130,7 +128,7 @@ func (cat *catalog) CheckTarget(path string, o connect.Options, columns types.Sc
 	if err := cat.checkMayChange(); err != nil {
 		return o, err
 	}
-	o.TimeZone = cat.timeZone()
+	o.TimeZone = cat.session.timeZone()
 	w, err := cat.opener.Target(context.Background(), path) // nothing is opened
 	if err != nil {
 		return o, err
@@ -143,14 +141,6 @@ func (cat *catalog) CheckTarget(path string, o connect.Options, columns types.Sc
 			"'%s' is created in the file store and will hide the local file; to change that one, write './%[1]s'", path))
 	}
 	return w.CheckTarget(path, o, columns)
-}
-
-// timeZone is the one of the session, or "" for UTC.
-func (cat *catalog) timeZone() string {
-	if cat.session == nil {
-		return ""
-	}
-	return cat.session.timeZone()
 }
 
 // CheckProgram implements analyze.Catalog. If a query runs on a cluster, only its

@@ -45,7 +45,7 @@ func (cat *catalog) Follow(ctx context.Context, path string, o connect.Options) 
 	if err := cat.checkStdin(path); err != nil {
 		return nil, err
 	}
-	o.TimeZone = cat.timeZone()
+	o.TimeZone = cat.session.timeZone()
 	t, err := cat.sources.Describe(ctx, path, o)
 	if err != nil {
 		return nil, cat.recordFault(err)
@@ -147,14 +147,14 @@ func (h streamHost) Stream(schema types.Schema) (connect.Sink, error) {
 		begin = streams.Stream
 	}
 	sink, err := begin(schema)
-	return withTimeZone(sink, schema, h.cat.timeZone()), err
+	return withTimeZone(sink, schema, h.cat.session.timeZone()), err
 }
 
 func (h streamHost) Table(schema types.Schema) (sink connect.Sink, err error) {
 	if streams, ok := h.Handler.(StreamHandler); ok {
 		sink, err = streams.Table(schema)
 	}
-	return withTimeZone(sink, schema, h.cat.timeZone()), err
+	return withTimeZone(sink, schema, h.cat.session.timeZone()), err
 }
 
 // canWaitForSources reports whether a script may wait for the sources that it follows, before anything has run: if it is one query, beside names and settings.

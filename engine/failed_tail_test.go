@@ -83,6 +83,6 @@ func (droppingHandler) Text(string) error                       { return nil }
 func (droppingHandler) Notice(string)                           {}
 func (droppingHandler) Done(Summary)                            {}
 
-type droppedRows struct{ singleRowSink }
+type droppedRows struct{ funcSink }
 
 func (*droppedRows) Write([]arrow.Array, int) error { return nil }

@@ -80,10 +80,10 @@ func (cat *catalog) SystemTable(ctx context.Context, name string) (*listing.Tabl
 		return &t, nil, nil
 	}
 	names := []string{"files", "functions", "settings"}
-	if cat.session != nil && cat.session.engine.cfg.Listings != nil {
+	if cat.session.engine.cfg.Listings != nil {
 		names = append(names, analyze.ClusterTables...)
 	}
-	if cat.session == nil || !slices.Contains(names, name) {
+	if !slices.Contains(names, name) {
 		if cat.opener.Store.Remote {
 			names = append(names, "logs")
 		}

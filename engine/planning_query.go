@@ -13,24 +13,31 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
+// collectedValueBytes estimates the overhead of a collected value.
+const collectedValueBytes = 128
+
 // QueryValues implements analyze.Catalog: planning needs values of the data, which a query of its own finds.
-func (cat *catalog) QueryValues(ctx context.Context, plan *logical.Sink) ([]string, error) {
-	if cat.session == nil {
-		return nil, nil
-	}
-	found := &firstColumnSink{reserve: cat.budget.reserver(&cat.budget.collected)}
-	err := cat.runDuringPlanning(ctx, plan, found)
-	return found.values, err
+func (cat *catalog) QueryValues(ctx context.Context, plan *logical.Sink) (values []string, err error) {
+	err = cat.runDuringPlanning(ctx, plan, funcSink(func(cols []arrow.Array, rows int) error {
+		for i := range rows {
+			value := string(text.AppendValue(nil, cols[0], i))
+			if err := cat.budget.reserve(&cat.budget.collected, collectedValueBytes+int64(len(value))); err != nil {
+				return err
+			}
+			values = append(values, value)
+		}
+		return nil
+	}))
+	return values, err
 }
 
 // QueryRows implements analyze.Catalog.
-func (cat *catalog) QueryRows(ctx context.Context, plan *logical.Sink) ([][]*string, error) {
-	if cat.session == nil {
-		return nil, nil
-	}
-	found := &textRowSink{reserve: cat.budget.reserver(&cat.budget.collected)}
-	err := cat.runDuringPlanning(ctx, plan, found)
-	return found.rows, err
+func (cat *catalog) QueryRows(ctx context.Context, plan *logical.Sink) (rows [][]*string, err error) {
+	err = cat.runDuringPlanning(ctx, plan, textRowSink(func(row []*string) error {
+		rows = append(rows, row)
+		return cat.budget.reserve(&cat.budget.collected, logical.CellBytes(row))
+	}))
+	return rows, err
 }
 
 func (cat *catalog) runDuringPlanning(ctx context.Context, plan *logical.Sink, out connect.Sink) error {
@@ -47,78 +54,53 @@ func (cat *catalog) runDuringPlanning(ctx context.Context, plan *logical.Sink, o
 	return err
 }
 
-// textRowSink collects the rows of a result as text. It implements connect.Sink.
-type textRowSink struct {
-	rows    [][]*string
-	reserve func(bytes int64) error // nil: no accounting
-}
+// funcSink is a connect.Sink for a result that the engine consumes itself.
+type funcSink func(cols []arrow.Array, rows int) error
 
-// Write allocates each row separately: a recursion with UNION may keep only a few rows of a batch,
-// and shared buffers would retain the others without accounting for them.
-func (o *textRowSink) Write(cols []arrow.Array, rows int) error {
-	var buf []byte
-	ends := make([]int, len(cols))
-	for i := range rows {
-		buf = buf[:0]
-		for c, col := range cols {
-			if !col.IsNull(i) {
-				buf = text.AppendValue(buf, col, i)
+func (f funcSink) Write(cols []arrow.Array, rows int) error { return f(cols, rows) }
+func (funcSink) Commit() error                              { return nil }
+func (funcSink) Abort() error                               { return nil }
+func (funcSink) Bytes() int64                               { return 0 }
+
+// textRowSink passes each row to add as text, with nil for NULL. It allocates each row separately: a
+// recursion with UNION may keep only a few rows of a batch, and shared buffers would retain the
+// others without accounting for them.
+func textRowSink(add func(row []*string) error) funcSink {
+	return func(cols []arrow.Array, rows int) error {
+		var buf []byte
+		ends := make([]int, len(cols))
+		for i := range rows {
+			buf = buf[:0]
+			for c, col := range cols {
+				if !col.IsNull(i) {
+					buf = text.AppendValue(buf, col, i)
+				}
+				ends[c] = len(buf)
 			}
-			ends[c] = len(buf)
-		}
-		joined, start := string(buf), 0
-		row, values := make([]*string, len(cols)), make([]string, len(cols))
-		for c, col := range cols {
-			if !col.IsNull(i) {
-				values[c] = joined[start:ends[c]]
-				row[c] = &values[c]
+			joined, start := string(buf), 0
+			row, values := make([]*string, len(cols)), make([]string, len(cols))
+			for c, col := range cols {
+				if !col.IsNull(i) {
+					values[c] = joined[start:ends[c]]
+					row[c] = &values[c]
+				}
+				start = ends[c]
 			}
-			start = ends[c]
-		}
-		if o.reserve != nil {
-			if err := o.reserve(logical.CellBytes(row)); err != nil {
+			if err := add(row); err != nil {
 				return err
 			}
 		}
-		o.rows = append(o.rows, row)
+		return nil
 	}
-	return nil
 }
-
-func (*textRowSink) Commit() error { return nil }
-func (*textRowSink) Abort() error  { return nil }
-func (*textRowSink) Bytes() int64  { return 0 }
-
-// firstColumnSink keeps the values of a result's first column as text. It implements connect.Sink.
-type firstColumnSink struct {
-	values  []string
-	reserve func(bytes int64) error // nil: no accounting
-}
-
-// collectedValueBytes estimates the overhead of a collected value.
-const collectedValueBytes = 128
-
-func (o *firstColumnSink) Write(cols []arrow.Array, rows int) error {
-	for i := range rows {
-		value := string(text.AppendValue(nil, cols[0], i))
-		if o.reserve != nil {
-			if err := o.reserve(collectedValueBytes + int64(len(value))); err != nil {
-				return err
-			}
-		}
-		o.values = append(o.values, value)
-	}
-	return nil
-}
-
-func (*firstColumnSink) Commit() error { return nil }
-func (*firstColumnSink) Abort() error  { return nil }
-func (*firstColumnSink) Bytes() int64  { return 0 }
 
 // discardingHandler is the Handler of a query that only planning sees.
 type discardingHandler struct{}
 
-func (discardingHandler) Rows(types.Schema) (connect.Sink, error) { return &firstColumnSink{}, nil }
-func (discardingHandler) Text(string) error                       { return nil }
-func (discardingHandler) Notice(string)                           {}
-func (discardingHandler) Done(Summary)                            {}
+func (discardingHandler) Rows(types.Schema) (connect.Sink, error) {
+	return funcSink(func([]arrow.Array, int) error { return nil }), nil
+}
+
+func (discardingHandler) Text(string) error { return nil }
+func (discardingHandler) Notice(string)     {}
+func (discardingHandler) Done(Summary)      {}

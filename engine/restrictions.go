@@ -23,23 +23,17 @@ func (s *Session) ForbidChanges(reason string) {
 }
 
 func (cat *catalog) checkMayRunPrograms() error {
-	if cat.session == nil {
-		return nil
-	}
 	return cat.refuseFor(cat.session.forbidden.programs)
 }
 
 func (cat *catalog) checkMayChange() error {
-	if cat.session == nil {
-		return nil
-	}
 	return cat.refuseFor(cat.session.forbidden.changes)
 }
 
 // checkMayAdminister guards the statements that change tables, views and jobs directly. A job's text
 // runs with the server's own access to the store, and any writer can submit one without CREATE JOB.
 func (cat *catalog) checkMayAdminister() error {
-	if cat.session != nil && cat.session.job != nil {
+	if cat.session.job != nil {
 		return cat.refuseFor("a job can only define names and run a query")
 	}
 	return cat.checkMayChange()

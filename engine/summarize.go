@@ -6,9 +6,6 @@ import (
 	"math"
 	"strconv"
 
-	"github.com/apache/arrow-go/v18/arrow"
-
-	"github.com/rainsql/rainsql/expr/text"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/listing"
@@ -22,19 +19,21 @@ func (s *Session) summarize(ctx context.Context, cat *catalog, m *analyze.Summar
 	if err != nil {
 		return err
 	}
-	one := &singleRowSink{}
-	done, err := s.runGraph(ctx, cat, g, one, h, false)
+	var values []*string // of the plan's only row
+	done, err := s.runGraph(ctx, cat, g, textRowSink(func(row []*string) error { values = row; return nil }), h, false)
 	done.notify(h)
 	if err != nil {
 		return err
 	}
 	statistics := analyze.Statistics()
 	table := newSummary()
-	rows := one.values[0].(string)
+	rows := *values[0]
 	for i, c := range m.Schema {
 		of := map[string]any{}
 		for k, name := range statistics {
-			of[name] = one.values[1+i*len(statistics)+k]
+			if v := values[1+i*len(statistics)+k]; v != nil {
+				of[name] = *v
+			}
 		}
 		nulls, err := nullPercentage(rows, of["count"])
 		if err != nil {
@@ -84,25 +83,3 @@ func nullPercentage(rows string, valid any) (any, error) {
 	}
 	return strconv.FormatFloat(math.Round(float64(all-there)*10000/float64(all))/100, 'f', -1, 64), nil
 }
-
-// singleRowSink keeps the row of a result that has one, as text. It implements
-// connect.Sink.
-type singleRowSink struct{ values []any }
-
-func (o *singleRowSink) Write(cols []arrow.Array, rows int) error {
-	if rows != 1 || o.values != nil {
-		return errkind.Internal.Errorf("internal: more than one row")
-	}
-	for _, c := range cols {
-		if c.IsNull(0) {
-			o.values = append(o.values, nil)
-		} else {
-			o.values = append(o.values, string(text.AppendValue(nil, c, 0)))
-		}
-	}
-	return nil
-}
-
-func (*singleRowSink) Commit() error { return nil }
-func (*singleRowSink) Abort() error  { return nil }
-func (*singleRowSink) Bytes() int64  { return 0 }

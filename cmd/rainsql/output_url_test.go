@@ -6,6 +6,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/test/objectstore"
 )
 
@@ -33,7 +34,7 @@ func TestURLsAsFileArguments(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 
-	err := uploadAtomically("s3://b/a.csv", func(w io.Writer) error {
+	err := places.WriteFile("s3://b/a.csv", func(w io.Writer) error {
 		if code, _, errs := invoke(t, "", "-c", "SELECT 2 AS id INTO 's3://b/a.csv'"); code != 0 {
 			t.Error(errs)
 		}

@@ -20,7 +20,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"runtime/debug"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/arrowipc/internal/flat"
@@ -28,7 +27,6 @@ import (
 	"github.com/rainsql/rainsql/connect/infer"
 	"github.com/rainsql/rainsql/connect/scan"
 	"github.com/rainsql/rainsql/expr/types"
-	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 const magic = "ARROW1"
@@ -38,7 +36,7 @@ const magic = "ARROW1"
 // ctx bounds the opening. Of the options only columns matters: the named
 // columns are read as those types.
 func Open(ctx context.Context, in scan.Input, display string, o connect.Options) (src connect.Source, err error) {
-	defer recoverPanic(&err, display)
+	defer connect.RecoverPanic(&err, display)
 	head := make([]byte, len(magic))
 	n, err := in.ReadAt(head, 0)
 	if n < len(head) {
@@ -82,17 +80,6 @@ func (f input) tooShort(n int, err error) error {
 		return &readError{err}
 	}
 	return fmt.Errorf("is not an Arrow file or stream: it has only %d bytes", n)
-}
-
-// recoverPanic makes an error of a panic: there should be none, whatever a file
-// holds, but a file must not end the process if there is.
-func recoverPanic(err *error, display string) {
-	if p := recover(); p != nil {
-		*err = &connect.Error{
-			File: display, Msg: fmt.Sprintf("the file is damaged in a way that was not foreseen: %v", p),
-			Hint: "please report it", Err: errkind.Internal.Errorf("%v\n%s", p, debug.Stack()),
-		}
-	}
 }
 
 // damaged adds the file's name to an error about its content.

@@ -82,7 +82,7 @@ func (r *reader) Next() (b *connect.Batch, err error) {
 			r.fault = err
 		}
 	}()
-	defer recoverPanic(&err, r.src.display)
+	defer connect.RecoverPanic(&err, r.src.display)
 	for r.row == r.rows {
 		if r.ctx.Err() != nil {
 			return nil, context.Cause(r.ctx)

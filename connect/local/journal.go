@@ -34,20 +34,20 @@ func writeJournal(list []*Writer) (*journal, error) {
 	if len(list) < 2 {
 		return nil, nil
 	}
-	dir := filepath.Dir(resolvedPath(list[0].target))
+	dir := filepath.Dir(ResolvedPath(list[0].target))
 	for _, w := range list[1:] {
-		dir = commonFolder(dir, filepath.Dir(resolvedPath(w.target)))
+		dir = commonFolder(dir, filepath.Dir(ResolvedPath(w.target)))
 	}
 	entries := make([]journalEntry, len(list))
 	for i, w := range list {
 		e := journalEntry{Fresh: w.fresh}
 		var err error
 		if !w.marked {
-			if e.From, err = filepath.Rel(dir, filepath.Join(filepath.Dir(resolvedPath(w.target)), filepath.Base(w.f.Name()))); err != nil {
+			if e.From, err = filepath.Rel(dir, filepath.Join(filepath.Dir(ResolvedPath(w.target)), filepath.Base(w.f.Name()))); err != nil {
 				return nil, err
 			}
 		}
-		if e.To, err = filepath.Rel(dir, resolvedPath(w.target)); err != nil {
+		if e.To, err = filepath.Rel(dir, ResolvedPath(w.target)); err != nil {
 			return nil, err
 		}
 		entries[i] = e
@@ -115,7 +115,7 @@ const journalWait = 10 * time.Second
 func finishInterrupted(folders ...string) error {
 	done := map[string]bool{}
 	for _, dir := range folders {
-		for dir = resolvedPath(dir); !done[dir]; dir = filepath.Dir(dir) {
+		for dir = ResolvedPath(dir); !done[dir]; dir = filepath.Dir(dir) {
 			done[dir] = true
 			if err := finishJournal(filepath.Join(dir, journalName)); err != nil {
 				return err

@@ -89,7 +89,7 @@ func (t *Transaction) Prepare() error {
 		if err := finishInterrupted(filepath.Dir(w.target)); err != nil {
 			return w.fail("write failed", err)
 		}
-		if err := w.prepare(read[resolvedPath(w.target)]); err != nil {
+		if err := w.prepare(read[ResolvedPath(w.target)]); err != nil {
 			return w.fail("write failed", err)
 		}
 	}
@@ -104,7 +104,7 @@ func (t *Transaction) versionsRead() map[string]*fileVersion {
 	}
 	list := make(map[string]*fileVersion, len(t.read))
 	for path, v := range t.read {
-		list[resolvedPath(path)] = &v
+		list[ResolvedPath(path)] = &v
 	}
 	return list
 }
@@ -192,9 +192,9 @@ func (t *Transaction) forgetWritten(written []*Writer) {
 	}
 	names := map[string]bool{}
 	for _, w := range written {
-		names[resolvedPath(w.target)] = true
+		names[ResolvedPath(w.target)] = true
 	}
-	maps.DeleteFunc(t.read, func(path string, _ fileVersion) bool { return names[resolvedPath(path)] })
+	maps.DeleteFunc(t.read, func(path string, _ fileVersion) bool { return names[ResolvedPath(path)] })
 }
 
 func abortAll(list []*Writer) error {

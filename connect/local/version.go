@@ -26,8 +26,8 @@ func (v *fileVersion) isCurrent(path string) bool {
 	return err == nil && !v.several && versionOf(info) == *v
 }
 
-// resolvedPath returns the one name of a file, whatever links lead to it.
-func resolvedPath(path string) string {
+// ResolvedPath returns the absolute path of a file with symbolic links resolved, even if it does not exist yet.
+func ResolvedPath(path string) string {
 	if full, err := filepath.Abs(path); err == nil {
 		path = full
 	}

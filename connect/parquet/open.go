@@ -5,14 +5,12 @@ import (
 	"context"
 	"encoding/binary"
 	"fmt"
-	"runtime/debug"
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/connect/infer"
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 	"github.com/rainsql/rainsql/connect/scan"
 	"github.com/rainsql/rainsql/expr/types"
-	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 const (
@@ -26,7 +24,7 @@ const (
 // messages and _file call the file. ctx bounds the opening. Of the options
 // only columns matters: the named columns are read as those types.
 func Open(ctx context.Context, in scan.Input, display string, o connect.Options) (src connect.Source, err error) {
-	defer recoverPanic(&err, display)
+	defer connect.RecoverPanic(&err, display)
 	if in.Size() < 0 {
 		return nil, &connect.Error{File: display, Msg: "Parquet cannot be read from a pipe, as its index is at the end", Hint: "write it to a file first, or send the Arrow stream format"}
 	}
@@ -63,17 +61,6 @@ func Open(ctx context.Context, in scan.Input, display string, o connect.Options)
 		return nil, connect.WithFile(err, display)
 	}
 	return s, nil
-}
-
-// recoverPanic makes an error of a panic: there should be none, whatever a file
-// holds, but a file must not end the process if there is.
-func recoverPanic(err *error, display string) {
-	if p := recover(); p != nil {
-		*err = &connect.Error{
-			File: display, Msg: fmt.Sprintf("the file is damaged in a way that was not foreseen: %v", p),
-			Hint: "please report it", Err: errkind.Internal.Errorf("%v\n%s", p, debug.Stack()),
-		}
-	}
 }
 
 func damaged(display, msg string) error {

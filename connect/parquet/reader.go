@@ -76,7 +76,7 @@ func (r *reader) Next() (b *connect.Batch, err error) {
 			err = r.fault
 		}
 	}()
-	defer recoverPanic(&err, r.src.display)
+	defer connect.RecoverPanic(&err, r.src.display)
 	for {
 		if r.ctx.Err() != nil {
 			return nil, context.Cause(r.ctx)
