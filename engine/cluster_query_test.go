@@ -34,7 +34,6 @@ import (
 type elsewhere struct {
 	files    *sdfs.Store
 	programs bool
-	clients  *places.ExternalClients
 	before   func(g *dag.Graph) error // a graph has arrived
 	after    func() error             // it has run
 	mu       sync.Mutex
@@ -57,7 +56,7 @@ func (e *elsewhere) run(ctx context.Context, g *dag.Graph, rt *task.Runtime, sta
 			return nil, err
 		}
 	}
-	o := places.NewWorkerOpener(e.files, g, e.programs).Reach(e.clients)
+	o := places.NewWorkerOpener(e.files, g, e.programs)
 	defer o.Abort()
 	own, there := *rt, &task.Stats{}
 	own.Opener = o

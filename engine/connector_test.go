@@ -15,6 +15,7 @@ import (
 	"github.com/rainsql/rainsql/exec/task"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
+	"github.com/rainsql/rainsql/test/clusters"
 	"github.com/rainsql/rainsql/test/disks"
 )
 
@@ -28,25 +29,23 @@ func newCounter(t *testing.T, url string, size int64) *counter {
 	return c
 }
 
-// hereAndOnCluster runs a test with an embedded engine, and with one whose graphs are encoded and
-// run in several parts.
+// hereAndOnCluster runs a test with an embedded engine, and with a client of three servers.
 func hereAndOnCluster(t *testing.T, test func(t *testing.T, e *engine.Engine, store *sdfs.Store)) {
-	for name, remote := range map[string]bool{"here": false, "on a cluster": true} {
-		t.Run(name, func(t *testing.T) {
-			t.Chdir(t.TempDir())
-			store, err := sdfs.Open(t.Context(), sdfs.Config{FS: disks.New()})
-			check(t, err)
-			mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
-			cfg := engine.Config{Files: store.Store, Alloc: mem, Parallelism: 3, SplitBytes: 1, Remote: remote}
-			if remote {
-				cfg.Run = (&elsewhere{files: store.Store, clients: places.NewExternalClients(external.Access{})}).run
-			}
-			e := engine.New(cfg)
-			test(t, e, store.Store)
-			check(t, errors.Join(e.Close(), store.Close()))
-			mem.AssertSize(t, 0)
-		})
+	run := func(t *testing.T, store *sdfs.Store, cfg engine.Config) {
+		mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
+		cfg.Alloc = mem
+		e := engine.New(cfg)
+		test(t, e, store)
+		check(t, e.Close())
+		mem.AssertSize(t, 0)
 	}
+	t.Run("here", func(t *testing.T) {
+		store, err := sdfs.Open(t.Context(), sdfs.Config{FS: disks.New()})
+		check(t, err)
+		run(t, store.Store, engine.Config{Files: store.Store, Parallelism: 3, SplitBytes: 1})
+		check(t, store.Close())
+	})
+	t.Run("on a cluster", func(t *testing.T) { clusters.Queries(t, 3, run) })
 }
 
 func wantRows(t *testing.T, e *engine.Engine, query, want string) {

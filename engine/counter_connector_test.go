@@ -129,10 +129,12 @@ func (counterConnector) Follow(_ context.Context, r connector.FollowRequest) (co
 type counterFollower struct {
 	*counter
 	at, next int64
+	polled   bool
 }
 
 func (f *counterFollower) Next(context.Context) ([]connect.TableSplit, error) {
-	ended := f.ended.Load()
+	ended := f.polled && f.ended.Load() // not at once, so that FROM END gets its checkpoint
+	f.polled = true
 	if f.next = f.size.Load(); f.next == f.at && ended {
 		return nil, io.EOF
 	}

@@ -26,6 +26,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/node"
 	"github.com/rainsql/rainsql/cluster/queryjobs"
 	"github.com/rainsql/rainsql/cluster/wire"
+	"github.com/rainsql/rainsql/connect/external"
+	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/internal/vfs"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
@@ -121,7 +123,7 @@ const queryTime = 30 * time.Minute
 func (s *Server) TryStart() error {
 	s.killed.Wait()
 	g := &gate{open: make(chan struct{})}
-	cfg := server.Config{AllowPrograms: true, Node: node.Config{
+	cfg := server.Config{AllowPrograms: true, External: places.NewExternalClients(external.Access{}), Node: node.Config{
 		Dir: "/" + s.Name, Name: s.Name, Listen: s.addr(), Join: s.join, Recover: s.recovers, Zone: s.zone, Insecure: true, Drain: time.Second, ReserveBytes: 1 << 12, MinFreeBytes: 1 << 15,
 		Alloc: s.alloc, Slots: 4, QueryTime: queryTime,
 		Now: func() time.Time { return time.Now().Add(time.Duration(s.clockAhead.Load())) },
