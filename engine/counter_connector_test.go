@@ -20,7 +20,6 @@ import (
 	"github.com/rainsql/rainsql/connect/connector"
 	"github.com/rainsql/rainsql/connect/external"
 	"github.com/rainsql/rainsql/connect/registry"
-	"github.com/rainsql/rainsql/engine/tails"
 	"github.com/rainsql/rainsql/expr/types"
 )
 
@@ -143,9 +142,12 @@ func (f *counterFollower) Next(context.Context) ([]connect.TableSplit, error) {
 
 func (f *counterFollower) Advance()                              { f.at = f.next }
 func (f *counterFollower) Position() (connector.Position, error) { return json.Marshal(f.at) }
-func (f *counterFollower) Wait(ctx context.Context) error        { return tails.Sleep(ctx, time.Millisecond) }
-func (f *counterFollower) Lag() (int64, int)                     { return 16 * (f.size.Load() - f.at), 2 }
-func (f *counterFollower) Close() error                          { return nil }
+func (f *counterFollower) Wait(ctx context.Context) error {
+	time.Sleep(time.Millisecond)
+	return ctx.Err()
+}
+func (f *counterFollower) Lag() (int64, int) { return 16 * (f.size.Load() - f.at), 2 }
+func (f *counterFollower) Close() error      { return nil }
 
 func (counterConnector) CheckTarget(url string, o connect.Options, _ types.Schema) (connect.Options, error) {
 	_, err := findCounter(url)

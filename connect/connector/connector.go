@@ -37,9 +37,11 @@ type Capabilities struct {
 	Shared bool // a path means the same on every node, so workers and jobs can use it
 	Keyed  bool // sinks apply the option key themselves; otherwise an upsert rewrites the table
 
-	Files        bool // tables are files: a plan lists their versions, and streams can roll them
-	Versioned    bool // a file is identified by a version string, not by an ID and a generation
+	// Files means that tables are files: a plan lists their versions, and streams can roll them. The
+	// capabilities after Remote are implemented only for files.
+	Files        bool
 	Remote       bool // reads transfer data from another system, which EXPLAIN shows
+	Versioned    bool // a file is identified by a version string, not by an ID and a generation
 	Appendable   bool // files can grow; otherwise a stream writes through its outbox
 	WorkersWrite bool // workers write in parallel; otherwise the process that planned the query writes
 	Checkpointed bool // writes commit atomically with a stream's checkpoint

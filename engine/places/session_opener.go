@@ -83,11 +83,14 @@ func (h *SessionOpener) Place(ctx context.Context, path string) (Place, error) {
 
 // Source returns the connector that reads a path.
 func (h *SessionOpener) Source(ctx context.Context, path string) (connector.Connector, error) {
-	if !registry.Lookup(path).Files {
-		return h.Store.clients.connector(path)
+	switch d := registry.Lookup(path); {
+	case d.Files:
+		p, err := h.SourcePlace(ctx, path)
+		return fileConnector{h.Streams, p, h}, err
+	case h.Store.Remote && !d.Shared:
+		return nil, &connect.Error{File: path, Msg: "cannot be read by the servers of a cluster"}
 	}
-	p, err := h.SourcePlace(ctx, path)
-	return fileConnector{h.Streams, p, h}, err
+	return h.Store.clients.connector(path)
 }
 
 // Target returns the connector that writes a path.

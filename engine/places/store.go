@@ -57,8 +57,6 @@ func (s *Store) Confine(confined bool) *Store {
 	return s
 }
 
-// IsConfined reports whether queries may write to the store only.
-func (s *Store) IsConfined() bool { return s.confined }
 
 // Open returns the store, made if it does not exist yet.
 func (s *Store) Open(ctx context.Context) (*sdfs.Store, error) {
