@@ -214,6 +214,8 @@ type Error struct {
 	Msg    string // what is wrong
 	Hint   string // what to do about it
 	Err    error  // the cause, for errors.Is; not printed
+
+	Malformed bool // the row breaks the syntax of its format
 }
 
 // Error formats the fault on one line.

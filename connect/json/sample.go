@@ -90,7 +90,7 @@ func (k *sampledKeys) add(b *connect.Batch, l layout, policy connect.OnError) {
 		k.faults, k.parts = true, k.parts || isPartOfValue(col.Value(i))
 		if policy == connect.Fail {
 			_, line := b.Origin.Locate(i)
-			k.err = &connect.Error{Line: line, Msg: fault.Error(), Hint: rowHint(col.Value(i)), Err: fault}
+			k.err = &connect.Error{Line: line, Msg: fault.Error(), Hint: rowHint(col.Value(i)), Malformed: true}
 			return
 		}
 	}

@@ -3,7 +3,6 @@ package json
 import (
 	"bytes"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"math/bits"
 
@@ -23,7 +22,7 @@ type syntaxError struct {
 const unclosedString = "a string is not closed"
 
 // IsSyntaxError reports whether an error is about a row that is not JSON. Formats that are rewritten to JSON describe such rows themselves.
-func IsSyntaxError(e *connect.Error) bool { return errors.As(e.Err, new(*syntaxError)) }
+func IsSyntaxError(e *connect.Error) bool { return e.Malformed }
 
 func (e *syntaxError) Error() string {
 	return fmt.Sprintf("not valid JSON: %s at byte %d of the row", e.msg, e.at+1)

@@ -153,7 +153,7 @@ func (w *walker) readNextRow(out *column.Spans, limit int) (found, more bool, er
 		w.pos = w.from
 		if fault != nil {
 			return false, false, &scan.Fault{At: w.from, Err: connect.Error{
-				Msg: fault.Error(), Hint: "on_error = 'skip' leaves such rows out", Err: fault,
+				Msg: fault.Error(), Hint: "on_error = 'skip' leaves such rows out", Malformed: true,
 			}}
 		}
 		n := w.strays[0]

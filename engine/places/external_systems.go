@@ -66,7 +66,7 @@ func (c *ExternalClients) connector(url string) (connector.Connector, error) {
 func (c *ExternalClients) find(url string) (external.System, external.Client, error) {
 	d, err := c.allowedDriver(url)
 	if err == nil && d.FileSystem == nil {
-		err = &connect.Error{File: secrets.Mask(url), Msg: "is not a file"}
+		err = &connect.Error{File: secrets.Mask(url), Msg: "is not a file", Hint: "name it after FROM or INTO in a query"}
 	}
 	if err != nil {
 		return external.System{}, nil, err

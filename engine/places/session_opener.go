@@ -88,7 +88,7 @@ func (h *SessionOpener) Source(ctx context.Context, path string) (connector.Conn
 		p, err := h.SourcePlace(ctx, path)
 		return fileConnector{h.Streams, p, h}, err
 	case h.Store.Remote && !d.Shared:
-		return nil, &connect.Error{File: path, Msg: "cannot be read by the servers of a cluster"}
+		return nil, &connect.Error{File: path, Msg: "cannot be read by the servers of a cluster", Hint: "run the query without --connect"}
 	}
 	return h.Store.clients.connector(path)
 }
@@ -107,7 +107,7 @@ func (h *SessionOpener) Target(ctx context.Context, path string) (connector.Writ
 	case h.Store.confined:
 		return nil, confinedError(path)
 	case !ok:
-		return nil, &connect.Error{File: secrets.Mask(path), Msg: "is read-only"}
+		return nil, &connect.Error{File: secrets.Mask(path), Msg: "is read-only", Hint: "write to a file instead"}
 	}
 	return w, nil
 }

@@ -72,7 +72,7 @@ func (a *Analyzer) bindOption(out *connect.Options, opt *ast.Option, name string
 		if near := cmp.Or(otherOptions[name], suggest.Nearest(name, known)); slices.Contains(known, near) {
 			hint = fmt.Sprintf("did you mean %q?", near)
 		} else if len(known) == 0 {
-			hint = "this connector has no options"
+			hint = ""
 		}
 		a.errorf(opt.Name, hint, "unknown option %q", opt.Name.Text)
 		return
