@@ -13,6 +13,7 @@ import (
 	"github.com/rainsql/rainsql/connect/formats"
 	"github.com/rainsql/rainsql/engine/places"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/backoff"
 )
 
 // awaitedSource is a source that is followed and has no rows yet, so that its columns are not known.
@@ -99,8 +100,8 @@ func (f *Files) TakeAwaited() (count int, wait func(ctx context.Context, notice 
 			} else {
 				notice(a.path + " has no rows yet: FOLLOW waits for them")
 			}
-			for pause := 10 * time.Millisecond; !a.hasRows(ctx); pause = min(2*pause, 500*time.Millisecond) {
-				if err := Sleep(ctx, pause); err != nil {
+			for retry := 0; !a.hasRows(ctx); retry++ {
+				if err := Sleep(ctx, backoff.Exponential(retry, 10*time.Millisecond, 500*time.Millisecond)); err != nil {
 					return err
 				}
 			}
