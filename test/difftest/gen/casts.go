@@ -36,6 +36,9 @@ func (g *Gen) cast(s Shape, w want, depth int) *Expr {
 			if t.IsInt() { // DuckDB takes ' - ' for a zero
 				out.SQL = "CASE WHEN regexp_matches({0}, '[0-9]') THEN " + out.SQL + " END"
 			}
+			if k == types.Interval { // a number counts seconds, of which RQL holds 292 years and DuckDB a thousand times as many
+				out.SQL = "CASE WHEN coalesce(abs(TRY_CAST({0} AS DOUBLE)), 0) < 9223372036 THEN " + out.SQL + " END"
+			}
 			if k == types.Bool { // DuckDB takes no blanks around these
 				out.SQL = "TRY_CAST(trim({0}) AS BOOLEAN)"
 			}
