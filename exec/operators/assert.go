@@ -2,7 +2,6 @@ package operators
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/text"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
@@ -68,7 +68,7 @@ func (a *Assert) assertionError(b *op.Batch, passing []int32) error {
 		}
 		lines = append(lines, "  "+a.describeRow(b, int(row)))
 	}
-	return &expr.RowError{Row: first, Err: errors.New("ASSERT failed: " + a.spec.Message + "\n" + strings.Join(lines, "\n"))}
+	return &expr.RowError{Row: first, Err: errkind.Assertion.New("ASSERT failed: " + a.spec.Message + "\n" + strings.Join(lines, "\n"))}
 }
 
 func (a *Assert) describeRow(b *op.Batch, row int) string {

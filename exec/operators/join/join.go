@@ -43,6 +43,7 @@ import (
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
@@ -293,7 +294,7 @@ func (j *Join) emitMatchingPairs(ctx context.Context, b *op.Batch, end int, cond
 	return j.emitPairs(ctx, b, out)
 }
 
-var errMoreThanOne = errors.New("a subquery that is a value gave more than one row; AGGREGATE it, or add LIMIT 1")
+var errMoreThanOne = errkind.TooManyRows.New("a subquery that is a value gave more than one row; AGGREGATE it, or add LIMIT 1")
 
 // pairCondition is a condition over the columns of both sides.
 type pairCondition struct {

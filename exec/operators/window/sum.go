@@ -11,6 +11,7 @@ import (
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // wideSum is a sum of whole numbers of up to 128 bits, in 192: more of them than
@@ -136,7 +137,7 @@ func (a *windowAggregate) resultsOfSums(of func(frame int) (wideSum, int64)) (ar
 		if !ok {
 			sums.Release()
 			counts.Release()
-			return nil, fmt.Errorf("%s: the sum of a window does not fit 128 bits: CAST the values to FLOAT", a.call.Fn)
+			return nil, errkind.OutOfRange.Errorf("%s: the sum of a window does not fit 128 bits: CAST the values to FLOAT", a.call.Fn)
 		}
 		sums.Values[i], counts.Values[i] = v, n
 		if n == 0 {

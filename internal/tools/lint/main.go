@@ -55,7 +55,8 @@ func main() {
 	}
 	silence(errcheck.Analyzer, false)
 	silence(storageKind, false)
-	unitchecker.Main(slices.Concat(vet.Suite, inTests, []*analysis.Analyzer{errcheck.Analyzer, storageKind})...)
+	silence(errorText, false)
+	unitchecker.Main(slices.Concat(vet.Suite, inTests, []*analysis.Analyzer{errcheck.Analyzer, storageKind, errorText})...)
 }
 
 // skipForeign ends the program if it was asked for facts about a package from elsewhere. Analyzers do without them, as they know those of the standard
