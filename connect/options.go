@@ -273,7 +273,7 @@ func Suggest(name string, names []string) string {
 	return "there are: " + strings.Join(names, ", ")
 }
 
-// RecoverPanic, when deferred, turns a panic into an error. No file should cause one, but a damaged
+// RecoverPanic turns a panic into an error when deferred. No file should cause one, but a damaged
 // file must not end the process.
 func RecoverPanic(err *error, display string) {
 	if p := recover(); p != nil {

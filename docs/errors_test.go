@@ -29,7 +29,7 @@ var notShown = []string{
 	"admin.ErrProblems", "admin.ErrNoMatch", "admin.ErrIncomplete", "admin.ErrNoSuchFile", "stdio.ErrBrokenPipe", // exit statuses
 	"disks.ErrStopped",                                                           // of tests
 	"an aggregate was not resolved to a call", "cannot add up a column of Arrow", // of broken plans
-	"scan.Fault", "recast.Error", "expr.RowError", "expr.FuncError", "connect.Error", "manual.NotFoundError",
+	"scan.Fault", "recast.Error", "functions.RowError", "functions.HintError", "functions.ErrStopped", "expr.FuncError", "connect.Error", "manual.NotFoundError",
 }
 
 // selfEvident are messages that name the wrong argument of a function: to correct it is the cure.

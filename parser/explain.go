@@ -16,7 +16,7 @@ func explainError(err error, word string) *Diagnostic {
 	var unexpected *participle.UnexpectedTokenError
 	if errors.As(err, &unexpected) {
 		t := unexpected.Unexpected
-		_, grammar, _ := strings.Cut(unexpected.Message(), "(expected ")
+		_, grammar, _ := strings.Cut(unexpected.Message(), "(expected ") //nolint:errortext // participle has the grammar only in its message
 		want, hint := expected(strings.TrimSuffix(grammar, ")"), t)
 		if word == "SHOW" && t.EOF() {
 			want = "FILES, FUNCTIONS or SETTINGS"

@@ -99,7 +99,7 @@ func (s *snapshotStore) markStarted(index uint64, drop func(id string) error, lo
 // startRaft starts raft from the content of the stores.
 func startRaft(rc *raft.Config, machine raft.FSM, log watchedLog, stable raft.StableStore, snaps *snapshotStore, transport raft.Transport) (r *raft.Raft, err error) {
 	r, err = newRaftOrError(rc, machine, log, stable, snaps, transport)
-	if err == nil || snaps.tries < 2 && !strings.Contains(err.Error(), "failed to load any existing snapshots") {
+	if err == nil || snaps.tries < 2 && !strings.Contains(err.Error(), "failed to load any existing snapshots") { //nolint:errortext // raft's error has no type
 		return r, err
 	}
 	if first, ferr := log.FirstIndex(); ferr == nil && first == 1 && snaps.checkLogReachesSnapshot() == nil {

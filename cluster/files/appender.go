@@ -11,6 +11,7 @@ import (
 
 	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/blocks"
+	"github.com/rainsql/rainsql/cluster/client"
 	"github.com/rainsql/rainsql/cluster/coordinator"
 	"github.com/rainsql/rainsql/cluster/state"
 	"github.com/rainsql/rainsql/sdfs/batchqueue"
@@ -146,11 +147,12 @@ func (a *groupAppender) nameGroup(batch []*pendingAppend, head blocks.WriteHeade
 		}
 		var rest []*pendingAppend
 		for i, one := range resp.GetBatch() {
-			if one.GetRefusal().GetReason() == namespace.ErrHolders.Error() {
+			refusal := client.DecodeRefusal(one.GetRefusal())
+			if errors.Is(refusal, namespace.ErrHolders) {
 				rest = append(rest, batch[i])
 				continue
 			}
-			if one.GetRefusal().GetReason() == namespace.ErrLeaseEnded.Error() {
+			if errors.Is(refusal, namespace.ErrLeaseEnded) {
 				a.leases.removeLease(head.Lease)
 				batch[i].done <- appendResult{err: status.Error(codes.Aborted, "the server's lease has ended")} // it may be sent again
 				continue

@@ -195,7 +195,7 @@ func (f *clusterFlags) connectEngine(ctx context.Context) (*server.Connection, e
 
 // isTLSRequired recognises the error of a connection without TLS to a server that wants it.
 func isTLSRequired(err error) bool {
-	return strings.Contains(err.Error(), "error reading server preface: EOF")
+	return strings.Contains(err.Error(), "error reading server preface: EOF") //nolint:errortext // gRPC's error has no type
 }
 
 // loadCerts reads a client's folder, or only the authorities to trust.

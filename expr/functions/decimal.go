@@ -60,7 +60,7 @@ func DecimalFromBig(v *big.Int) (decimal128.Num, bool) {
 	return decimal128.FromBigInt(v), true
 }
 
-// rescale changes the digits after the point, rounding half away from zero
+// Rescale changes the digits after the point, rounding half away from zero
 // where they become fewer. ok is false if the value needs more than precision digits.
 func Rescale(x decimal128.Num, from, to, precision int) (decimal128.Num, bool) {
 	ok := true

@@ -112,7 +112,7 @@ func Of(err error) Kind {
 }
 
 func declared(err error) Kind {
-	if c, ok := err.(Classified); ok {
+	if c, ok := err.(Classified); ok { //nolint:errorlint // this walks the tree
 		if k := c.ErrorKind(); k != Unknown {
 			return k
 		}

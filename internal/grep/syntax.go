@@ -62,7 +62,7 @@ func Compile(p Pattern) (*Regexp, error) {
 	}
 	tree, err := syntax.Parse(expr, flags)
 	if err != nil {
-		return nil, fmt.Errorf("the pattern %q: %s", p.Text, strings.TrimPrefix(err.Error(), "error parsing regexp: "))
+		return nil, fmt.Errorf("the pattern %q: %s", p.Text, strings.TrimPrefix(err.Error(), "error parsing regexp: ")) //nolint:errortext // the prefix of package regexp
 	}
 	tree = tree.Simplify()
 	r := &Regexp{words: p.Words, exact: !p.Words}

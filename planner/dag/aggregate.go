@@ -36,13 +36,13 @@ type Aggregate struct {
 }
 
 // OnlyCountsRows tells whether how many rows there are is all that the aggregate wants of its input.
-func (a *Aggregate) OnlyCountsRows() bool {
-	for _, agg := range a.Aggs {
+func (s *Aggregate) OnlyCountsRows() bool {
+	for _, agg := range s.Aggs {
 		if agg.Fn != "count" || agg.Distinct || len(agg.Inputs()) > 0 || agg.Filter != nil {
 			return false
 		}
 	}
-	return len(a.Keys) == 0 && !a.Mode.ReadsStates()
+	return len(s.Keys) == 0 && !s.Mode.ReadsStates()
 }
 
 func (s *Aggregate) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {

@@ -82,8 +82,8 @@ func (b *builder) aggregatePartially(s *stageOutput, n *logical.Aggregate, spec 
 }
 
 // forStates is the aggregate for the output of aggregatePartially.
-func (a *Aggregate) forStates(n *logical.Aggregate, mode Mode) *Aggregate {
-	next := *a
+func (s *Aggregate) forStates(n *logical.Aggregate, mode Mode) *Aggregate {
+	next := *s
 	next.Mode, next.Keys = mode, []Expr{}
 	for i, k := range n.Keys {
 		next.Keys = append(next.Keys, Expr{&expr.Column{ID: i, Name: k.Name, T: k.Type}})

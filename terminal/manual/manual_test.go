@@ -65,7 +65,7 @@ func TestNamesOfSections(t *testing.T) {
 	for title := range statementTitles {
 		check(title)
 	}
-	for _, v := range verbNames {
+	for _, v := range allVerbNames() {
 		check(v.section)
 	}
 }

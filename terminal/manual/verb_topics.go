@@ -2,7 +2,10 @@ package manual
 
 import (
 	"regexp"
+	"slices"
 	"strings"
+
+	"github.com/rainsql/rainsql/parser/ast"
 )
 
 // Sections of the reference that hold a topic for each of their subsections.
@@ -14,12 +17,24 @@ const (
 // signposts are sections that only lead on to other pages, each with the section around it.
 var signposts = map[string]string{"Formats": "Sources", "Moved": ""}
 
-// verbNames are the verbs, the section that describes each, and its synonyms
-// and clauses. A test holds it to the parser's list.
-var verbNames = []struct {
+// verbName is a verb, the section that describes it, and its synonyms and clauses.
+type verbName struct {
 	name, section string
 	also          []string
-}{
+}
+
+// allVerbNames adds the soft verbs that have a section of their own name and no synonyms.
+func allVerbNames() []verbName {
+	list := slices.Clone(verbNames)
+	for _, v := range ast.SoftVerbs {
+		if !slices.ContainsFunc(list, func(n verbName) bool { return n.name == v.Word }) {
+			list = append(list, verbName{name: v.Word, section: v.Word})
+		}
+	}
+	return list
+}
+
+var verbNames = []verbName{
 	{"FROM", "Sources", nil},
 	{"FILTER", "FILTER", []string{"WHERE"}},
 	{"TRANSFORM", "TRANSFORM", []string{"SELECT", "SELECT DISTINCT"}},
@@ -189,7 +204,7 @@ func verbTopics(sections []section) []Topic {
 		}
 	}
 	var list []Topic
-	for _, v := range verbNames {
+	for _, v := range allVerbNames() {
 		t := Topic{Name: v.name, Kind: Verb, Also: append([]string{v.section}, v.also...)}
 		lead := ""
 		if row, ok := rows[v.name]; ok {
