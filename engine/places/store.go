@@ -57,7 +57,6 @@ func (s *Store) Confine(confined bool) *Store {
 	return s
 }
 
-
 // Open returns the store, made if it does not exist yet.
 func (s *Store) Open(ctx context.Context) (*sdfs.Store, error) {
 	if s.given != nil {
