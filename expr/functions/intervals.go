@@ -100,7 +100,11 @@ func mapInterval(v arrow.MonthDayNanoInterval, f func(float64) float64) (arrow.M
 	// Like PostgreSQL and DuckDB, round the days of a fractional month to six decimal places.
 	months, fraction := math.Modf(f(float64(v.Months)))
 	days := f(float64(v.Days)) + math.Round(fraction*30*1e6)/1e6
-	out, ok := vec.IntervalOf(months, days, f(float64(v.Nanoseconds/1000)))
+	micros := f(float64(v.Nanoseconds / 1000))
+	if days == math.Trunc(days) { // or else IntervalOf adds the fraction of a day before it rounds
+		micros = math.RoundToEven(micros)
+	}
+	out, ok := vec.IntervalOf(months, days, micros)
 	if !ok {
 		return v, errIntervalRange
 	}
