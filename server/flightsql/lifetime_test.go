@@ -125,6 +125,27 @@ func TestVanishedClients(t *testing.T) {
 	}
 }
 
+// A query that waits for its client to fetch ends with the connection, and not with the ticket's timeout.
+func TestDisconnectEndsBlockedQuery(t *testing.T) {
+	a := newFollowed(t)
+	c, err := client.NewClient(listen(t, a), nil, nil, grpc.WithTransportCredentials(insecure.NewCredentials()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := c.Execute(t.Context(), "FROM range(1000000000000)"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := c.ExecuteUpdate(t.Context(), "FROM range(1000000) INTO './meanwhile.csv'"); err != nil || <-a.ended != nil {
+		t.Fatal(err)
+	}
+	if err := c.Close(); err != nil {
+		t.Error(err)
+	}
+	if err := <-a.ended; !errors.Is(err, context.Canceled) {
+		t.Errorf("the query ended with %v", err)
+	}
+}
+
 // A query ends a minute after its client has lost interest, whether it has begun to take rows or not.
 func TestForgottenResults(t *testing.T) {
 	a := newFollowed(t)

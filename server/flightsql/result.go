@@ -46,12 +46,12 @@ func (s *server) start(c caller, text string) (*result, error) {
 	}
 	s.results[r.handle] = r
 	s.queries.Add(1)
-	r.Cursor = session.StartCursor(context.WithoutCancel(c.call), session.CursorOptions{}, func(ctx context.Context, h engine.Handler) error {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(c.call))
+	stop := context.AfterFunc(c.connected, cancel)
+	r.Cursor = session.StartCursor(ctx, session.CursorOptions{ReadAhead: true}, func(ctx context.Context, h engine.Handler) error {
 		defer s.queries.Done()
 		defer memory.Release()
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
-		defer context.AfterFunc(c.connected, cancel)()
+		defer stop()
 		return s.run(ctx, c, text, h)
 	})
 	return r, nil

@@ -1,6 +1,9 @@
 package pgwire_test
 
 import (
+	"errors"
+	"io/fs"
+	"os"
 	"testing"
 	"time"
 
@@ -28,5 +31,18 @@ func TestPausedRows(t *testing.T) {
 		if got := ask(t, c, tt.query); got != tt.want {
 			t.Errorf("%s:\n%s\nwant\n%s", tt.query, got, tt.want)
 		}
+	}
+}
+
+// A cursor that is closed before its last row writes no file, however small its result is.
+func TestAbandonedCursorWritesNothing(t *testing.T) {
+	c := connect(t, serve(t), "")
+	ask(t, c, "BEGIN; DECLARE c CURSOR FOR FROM range(5) TEE INTO './x.csv'; FETCH 1 FROM c")
+	ask(t, c, "SELECT count(*) FROM range(3000000)") // time for the statement to run ahead, if it would
+	if got := ask(t, c, "FETCH 1 FROM c; ROLLBACK"); got != "value\n1\nFETCH 1\nROLLBACK" {
+		t.Fatal(got)
+	}
+	if _, err := os.Stat("x.csv"); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("x.csv was written: %v", err)
 	}
 }

@@ -21,7 +21,8 @@ import (
 )
 
 // Cursor runs a statement in the background, and lets a protocol fetch its rows at the pace of the
-// client. The statement runs at most one batch ahead, unless the cursor is paused for long (see Pause).
+// client. The statement waits until its last batch has been consumed, unless the cursor reads ahead or is
+// paused for long (see Pause).
 //
 // One goroutine at a time uses a cursor, except that any may call Cancel. Close must follow.
 type Cursor struct {
@@ -38,10 +39,11 @@ type Cursor struct {
 	schema  types.Schema
 	hasRows bool
 
-	batches chan connect.Batch // closed at the end, after ended
-	ended   chan struct{}      // closed once the fields below are set
-	err     error
-	written int64
+	batches  chan connect.Batch // closed at the end, after ended
+	consumed chan struct{}      // signals that the last batch is no longer needed
+	ended    chan struct{}      // closed once the fields below are set
+	err      error
+	written  int64
 
 	mu      sync.Mutex
 	notices []string
@@ -53,13 +55,19 @@ type Cursor struct {
 type CursorOptions struct {
 	// Memory is the budget of the process, under whose pressure a paused cursor spills. It may be nil.
 	Memory *op.Memory
+	// ReadAhead lets the statement continue while one batch waits to be fetched. A short statement then
+	// ends, and commits its files, even if the client never fetches its rows.
+	ReadAhead bool
 	// SplitText returns a text, such as a plan, as one row per line instead of a single row.
 	SplitText bool
 }
 
 // StartCursor calls run in a new goroutine, with the handler that takes its result.
 func StartCursor(ctx context.Context, options CursorOptions, run func(context.Context, engine.Handler) error) *Cursor {
-	c := &Cursor{options: options, started: make(chan struct{}), batches: make(chan connect.Batch, 1), ended: make(chan struct{})}
+	c := &Cursor{
+		options: options, started: make(chan struct{}), ended: make(chan struct{}),
+		batches: make(chan connect.Batch, 1), consumed: make(chan struct{}, 1),
+	}
 	c.ctx, c.cancel = context.WithCancelCause(ctx)
 	go func() {
 		defer func() {
@@ -135,8 +143,18 @@ func (c *Cursor) Next(flush func() error) (bool, error) {
 }
 
 func (c *Cursor) releaseBatch() {
-	c.Batch.Release()
+	if c.Batch.Rows > 0 {
+		c.release(c.Batch)
+	}
 	c.Batch = connect.Batch{}
+}
+
+func (c *Cursor) release(b connect.Batch) {
+	b.Release()
+	select {
+	case c.consumed <- struct{}{}:
+	default: // the statement does not wait for it
+	}
 }
 
 // TakeNotices returns the notices that have come since the last call.
@@ -228,11 +246,16 @@ func (h *cursorHandler) Write(columns []arrow.Array, rows int) error {
 	}
 	select {
 	case h.batches <- b:
-		return nil
 	case <-h.ctx.Done():
 		b.Release()
-		return context.Cause(h.ctx)
 	}
+	if !h.options.ReadAhead {
+		select {
+		case <-h.consumed:
+		case <-h.ctx.Done():
+		}
+	}
+	return context.Cause(h.ctx)
 }
 
 func (*cursorHandler) Commit() error { return nil }

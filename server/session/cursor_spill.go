@@ -83,7 +83,7 @@ func (c *Cursor) spillIfDue() {
 		if err := s.add(b); err != nil {
 			c.cancel(err)
 		}
-		b.Release()
+		c.release(b)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
