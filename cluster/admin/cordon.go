@@ -13,6 +13,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/client"
 	"github.com/rainsql/rainsql/cluster/queryclient"
 	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // contactWait bounds the wait of `rainsql drain` for a cluster that does not answer, as other commands wait by default.
@@ -98,12 +99,12 @@ func (a *Admin) Drain(ctx context.Context, name string) error {
 		case ctx.Err() == nil:
 			return err
 		case left == nil:
-			return errors.Join(fmt.Errorf("%s is cordoned, but what it still does is not known", n.GetName()), err)
+			return errors.Join(errkind.Unavailable.Errorf("%s is cordoned, but what it still does is not known", n.GetName()), err)
 		}
 		select {
 		case <-time.After(drainEvery):
 		case <-ctx.Done():
-			return fmt.Errorf("%s gets no new work, but after %v (--wait) it still has:\n  %s", n.GetName(), a.Wait, strings.Join(left, "\n  "))
+			return errkind.Unavailable.Errorf("%s gets no new work, but after %v (--wait) it still has:\n  %s", n.GetName(), a.Wait, strings.Join(left, "\n  "))
 		}
 	}
 }

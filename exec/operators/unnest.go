@@ -2,7 +2,6 @@ package operators
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/apache/arrow-go/v18/arrow"
 	"github.com/apache/arrow-go/v18/arrow/array"
@@ -11,6 +10,7 @@ import (
 	"github.com/rainsql/rainsql/exec/turns"
 	"github.com/rainsql/rainsql/expr"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // Unnest yields a row for each element of a list: some columns, then the element. NULL and empty lists have none.
@@ -41,7 +41,7 @@ func (u *Unnest) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (o
 	defer col.Release()
 	list, ok := col.(*array.List)
 	if !ok {
-		return op.Enough, fmt.Errorf("internal: UNNEST of %s", col.DataType())
+		return op.Enough, errkind.Internal.Errorf("internal: UNNEST of %s", col.DataType())
 	}
 	var rows, elems []int32
 	for i := range list.Len() {

@@ -5,7 +5,6 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
@@ -48,7 +48,7 @@ func New() (*File, error) {
 	}
 	f, err := vfs.CreateUnnamed("rainsql-spill-")
 	if err != nil {
-		return nil, fmt.Errorf("the query needs a temporary file: %w; TMPDIR names the folder for it", err)
+		return nil, diskError("the query needs a temporary file: %w; TMPDIR names the folder for it", err)
 	}
 	return &File{f: f}, nil
 }
@@ -76,7 +76,7 @@ func (f *File) Append(mem memory.Allocator, tag BatchTag, b *op.Batch) error {
 		binary.LittleEndian.PutUint64(head[8*i:], uint64(v))
 	}
 	if _, err := f.f.WriteAt(buf.Bytes(), f.size); err != nil {
-		return fmt.Errorf("writing a temporary file of the query: %w; TMPDIR names a folder with more room", err)
+		return diskError("writing a temporary file of the query: %w; TMPDIR names a folder with more room", err)
 	}
 	f.size += int64(buf.Len())
 	return nil
@@ -92,7 +92,7 @@ func (f *File) Read(mem memory.Allocator, at int64) (tag BatchTag, b *op.Batch, 
 		if errors.Is(err, io.EOF) {
 			err = io.ErrUnexpectedEOF // only the file's user knows where its batches end
 		}
-		return tag, nil, at, fmt.Errorf("reading a temporary file of the query: %w", err)
+		return tag, nil, at, diskError("reading a temporary file of the query: %w", err)
 	}
 	at += header
 	word := func(i int) int64 { return int64(binary.LittleEndian.Uint64(head[8*i:])) }
@@ -103,7 +103,7 @@ func (f *File) Read(mem memory.Allocator, at int64) (tag BatchTag, b *op.Batch, 
 	}
 	cols, err := decode(mem, io.NewSectionReader(f.f, at, length))
 	if err != nil {
-		return tag, nil, at, fmt.Errorf("reading a temporary file of the query: %w", err)
+		return tag, nil, at, diskError("reading a temporary file of the query: %w", err)
 	}
 	return tag, &op.Batch{Cols: cols, Rows: int(word(2)), Split: -1}, at + length, nil
 }
@@ -164,4 +164,13 @@ func decode(mem memory.Allocator, from io.Reader) ([]arrow.Array, error) {
 		cols = append(cols, vec.WithType(c, dt))
 	}
 	return cols, nil
+}
+
+// diskError formats an error of a temporary file, for which the server is at fault and not the query.
+func diskError(format string, err error) error {
+	kind := errkind.Of(err)
+	if kind == errkind.Unknown || kind == errkind.NotFound || kind == errkind.FileDenied {
+		kind = errkind.Storage
+	}
+	return kind.Errorf(format, err)
 }

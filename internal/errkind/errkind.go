@@ -42,7 +42,8 @@ const (
 	DivisionByZero Kind = "division_by_zero"
 	TooManyRows    Kind = "too_many_rows" // from a scalar subquery
 	Assertion      Kind = "assertion"
-	BadInput       Kind = "bad_input" // a source or target cannot be read or written as the query asks
+	BadInput       Kind = "bad_input"   // a source or target cannot be read or written as the query asks
+	FileDenied     Kind = "file_denied" // by the system that holds the file, not by a role
 	ProgramFailed  Kind = "program_failed"
 	Conflict       Kind = "conflict" // with a concurrent change
 )
@@ -100,7 +101,7 @@ func Of(err error) Kind {
 	case errors.Is(err, fs.ErrExist):
 		return AlreadyExists
 	case errors.Is(err, fs.ErrPermission):
-		return Denied
+		return FileDenied
 	case errors.Is(err, errors.ErrUnsupported):
 		return Unsupported
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):

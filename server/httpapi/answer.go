@@ -192,7 +192,6 @@ func describeError(err error) *problem {
 	switch {
 	case errors.As(err, &known):
 		return known
-	case p.status == http.StatusForbidden, p.status == http.StatusServiceUnavailable: // no part of the text is at fault
 	case errors.As(err, &diags) && len(diags.List) > 0:
 		first := diags.List[0]
 		p.Message, p.Line, p.Column, p.Hint = first.Msg, first.Start.Line, first.Start.Column, first.Hint

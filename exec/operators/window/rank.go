@@ -2,12 +2,12 @@ package window
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/apache/arrow-go/v18/arrow"
 
 	"github.com/rainsql/rainsql/expr/types"
 	"github.com/rainsql/rainsql/expr/vec"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
@@ -40,7 +40,7 @@ func (r *windowRows) compute(it *dag.WindowItem) (arrow.Array, error) {
 	case "first_value", "last_value", "nth_value":
 		return r.nthValue(it)
 	}
-	return nil, fmt.Errorf("internal: no window function %q", it.Fn)
+	return nil, errkind.Internal.Errorf("internal: no window function %q", it.Fn)
 }
 
 func (r *windowRows) rank(at, from int) int64 { return int64(r.peers[r.peer[at]]) - int64(from) + 1 }
