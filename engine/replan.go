@@ -126,13 +126,14 @@ func backOff(ctx context.Context, conflicts int, attempt time.Duration) {
 	}
 }
 
-// addsToFile reports a query that writes a file anew with the rows that it had. If several do so at once, each finds it replaced while it begins.
+// addsToFile reports whether a query rewrites a file with its existing rows. If several do so at
+// once, each finds that the file was replaced after it started.
 func addsToFile(meaning analyze.Statement) bool {
 	q, ok := meaning.(*analyze.Query)
 	return ok && slices.ContainsFunc(analyze.Targets(q.Plan), func(t logical.Target) bool { return t.KeepsRows || len(t.Options.Key) > 0 })
 }
 
-// canReplanAfter tells whether a statement failed since others changed files meanwhile, and may be run again: a file that it reads or one that
+// canReplanAfter reports whether a statement failed because others changed files meanwhile, and may be run again: a file that it reads or one that
 // it writes. Not where programs have done what they do, nor after a conflict where rows have gone into a pipe.
 func canReplanAfter(meaning analyze.Statement, err error) bool {
 	conflict := isWriteConflict(err)

@@ -27,7 +27,7 @@ type continuousQuery struct {
 	cfg     streamConfig
 
 	state   stateStore
-	stored  *storedState      // keep, if that is one: files are then committed with a frontier
+	stored  *storedState      // set if the state is in the store: files are then committed with a frontier
 	names   map[string]string // by the name of an aggregate's groups: that under which they are kept, if it is another
 	clocks  []*eventClock
 	out     streamOutput
@@ -57,7 +57,7 @@ type streamConfig struct {
 	report      func(*continuousQuery) // comes after each epoch; nil: nothing wants to know
 }
 
-// Counts has the figures of a continuous query so far.
+// Counts are the statistics of a continuous query.
 type Counts struct {
 	Epochs              int64
 	Read                int64 // rows, those that were skipped among them
@@ -307,7 +307,7 @@ func (st *continuousQuery) findNewRows(ctx context.Context) (news bool, err erro
 	return news, nil
 }
 
-// isEpochDue tells whether an epoch is to run though nothing has come: windows have closed meanwhile.
+// isEpochDue reports whether windows have closed, so that an epoch must run without new rows.
 func (st *continuousQuery) isEpochDue(now time.Time) bool {
 	if !st.held {
 		return false

@@ -95,10 +95,10 @@ func (p *MeteredAllocator) ReturnAll() {
 	p.made, p.held, p.err = 0, 0, nil
 }
 
-// ReserveMemory holds bytes of the budget behind mem while a result that much larger than its input is built. Other
-// tasks of the process see the reservation, so they cannot all pass the same check and then allocate together.
-// release must follow, and does nothing after an error. The operator that keeps the result then charges it to
-// its account. Without a budget behind mem, it always succeeds.
+// ReserveMemory holds part of mem's budget while a large result is built. Other tasks see the
+// reservation, so they cannot all pass the same check and then allocate together. release must follow,
+// and does nothing after an error. The operator that keeps the result then charges it to its account.
+// If mem has no budget, ReserveMemory always succeeds.
 func ReserveMemory(mem memory.Allocator, bytes int64) (release func(), err error) {
 	switch m := mem.(type) {
 	case *MeteredAllocator:
@@ -107,7 +107,7 @@ func ReserveMemory(mem memory.Allocator, bytes int64) (release func(), err error
 		if bytes <= UnmeteredBytes {
 			break
 		}
-		if err := m.Budget.Hold(m.Function, bytes, bytes); err != nil || bytes == 0 {
+		if err := m.Budget.Hold(m.Function, bytes, bytes); err != nil || bytes == 0 { // 0 gets here in tests
 			return releaseNothing, err
 		}
 		return func() { _ = m.Budget.Hold(m.Function, -bytes, 0) }, nil // giving back never fails
