@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"errors"
 	"fmt"
 	"mime"
 	"net/http"
@@ -70,7 +69,10 @@ func (a *API) run(out *answer, r *http.Request) error {
 			s.SetParam(name, values[0])
 		}
 	}
-	return done(errors.Join(s.Run(ctx, "query", text, out), out.end()))
+	if err = s.Run(ctx, "query", text, out); err == nil {
+		err = out.end()
+	}
+	return done(err)
 }
 
 // readQuery returns the text of a request.

@@ -53,6 +53,7 @@ func TestAnswers(t *testing.T) {
 		{"FROM './a.csv'\nFILTER m > 1", "", "", 400, "application/json", `{"error":"no column \"m\" in a.csv","line":2,"column":8,"hint":"there are: n, s","text":`},
 		{"FROM './a.csv'", "?format=syslog", "", 400, "application/json", `{"error":"there is no format \"syslog\"`},
 		{"FROM './a.csv'; FROM './a.csv'", "", "", 0, "", ""}, // it breaks off
+		{"FROM './a.csv' INTO 'c.csv'; SELECT zz FROM 'c.csv'", "", "", 400, "application/json", `{"error":"no column \"zz\"`},
 		{" ", "", "", 400, "application/json", `{"error":"there is no query in the request`},
 		{"FROM stdin", "", "", 400, "application/json", `{"error":"standard input`},
 	} {
