@@ -72,9 +72,14 @@ func (f *clusterFlags) admin(cl *client.Client) *admin.Admin {
 	return &admin.Admin{Client: cl, Addrs: f.connect, Wait: f.wait, Out: f.std.printer()}
 }
 
-// with calls run with a client. If hasDeadline is set, run gets the time of --wait.
+// with calls run with a client. If hasDeadline is set, run gets the time of --wait. Otherwise --wait
+// limits only how long a call is retried.
 func (f *clusterFlags) with(ctx context.Context, hasDeadline bool, run func(context.Context, *client.Client) error) error {
-	c, err := f.client(0)
+	retryTimeout := f.wait
+	if hasDeadline {
+		retryTimeout = 0
+	}
+	c, err := f.client(retryTimeout)
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -61,6 +62,24 @@ func TestGrep(t *testing.T) {
 		code, out, errs := invoke(t, "", append([]string{"grep", "--connect", addrs[i%2]}, strings.Fields(s.args)...)...)
 		if code != s.code || out != s.out || !strings.Contains(errs, s.errs) || s.errs == "" && errs != "" {
 			t.Errorf("rainsql grep %s: exit status %d, standard output %.500q, standard error %q\nwant %d, %.500q, %q", s.args, code, out, errs, s.code, s.out, s.errs)
+		}
+	}
+}
+
+func TestSearchOfUnreachableCluster(t *testing.T) {
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	go func() {
+		for conn, err := l.Accept(); err == nil; conn, err = l.Accept() {
+			_ = conn.Close()
+		}
+	}()
+	for _, command := range []string{"grep", "logs"} {
+		if code, _, errs := invoke(t, "", command, "x", "--connect", l.Addr().String(), "--wait", "300ms"); code != exitUnreachable {
+			t.Errorf("%s: exit status %d, %s", command, code, errs)
 		}
 	}
 }
