@@ -240,7 +240,12 @@ func (e *Error) Error() string {
 }
 
 // ErrorKind implements errkind.Classified.
-func (e *Error) ErrorKind() errkind.Kind { return cmp.Or(errkind.Of(e.Err), errkind.BadInput) }
+func (e *Error) ErrorKind() errkind.Kind {
+	if e.Line > 0 && e.Column != "" {
+		return cmp.Or(errkind.Of(e.Err), errkind.InvalidText)
+	}
+	return cmp.Or(errkind.Of(e.Err), errkind.BadInput)
+}
 
 // Unsupported is an error about a sound file with content that cannot be read. It matches errors.ErrUnsupported.
 func Unsupported(format string, args ...any) *Error {

@@ -94,7 +94,7 @@ func TestErrorCodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if code, text := post(t, s, "/query", "CREATE TABLE t AS SELECT 0 AS n, 'time_limit' AS s, '(' AS p"); code != http.StatusOK {
+	if code, text := post(t, s, "/query", "CREATE TABLE t AS SELECT 0 AS n, 'time_limit' AS s, '(' AS p; FROM t INTO 'v.csv'"); code != http.StatusOK {
 		t.Fatal(text)
 	}
 	for _, c := range []struct {
@@ -111,6 +111,9 @@ func TestErrorCodes(t *testing.T) {
 		{"SELECT * FROM t WHERE n", "42804", codes.InvalidArgument},
 		{"CREATE TABLE t AS SELECT 1 AS n", "42P07", codes.InvalidArgument},
 		{"SELECT s::INT FROM t", "22P02", codes.InvalidArgument},
+		{"FROM 'v.csv' (columns = (s INT))", "22P02", codes.InvalidArgument},
+		{"FROM 'v.csv' (columns = (nothing INT))", "42703", codes.InvalidArgument},
+		{"DROP VIEW nothing", "42P01", codes.InvalidArgument},
 		{"SELECT 1 // n FROM t", "22012", codes.InvalidArgument},
 		{"SELECT 9223372036854775807 + (n + 1) FROM t", "22003", codes.InvalidArgument},
 		{"SELECT (SELECT value FROM range(2)) FROM t", "21000", codes.InvalidArgument},

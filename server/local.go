@@ -17,6 +17,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 	"github.com/rainsql/rainsql/expr/vec/recycle"
 	"github.com/rainsql/rainsql/internal/connlimit"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/peeruser"
 	"github.com/rainsql/rainsql/planner/dag"
 	"github.com/rainsql/rainsql/sdfs"
@@ -49,7 +50,8 @@ func ServeLocal(ctx context.Context, l net.Listener, at netip.AddrPort, cfg Loca
 	limits.Pending = min(limits.Pending, maxPendingConnections)
 	p := startProtocols(connlimit.Wrap(l, limits), nil, access, sessionInfo{Version: cfg.Version})
 
-	requests, endRequests := context.WithCancel(context.Background())
+	requests, cancel := context.WithCancelCause(context.Background())
+	endRequests := func() { cancel(errkind.Unavailable.New("the server is stopping")) }
 	defer endRequests()
 	web := &http.Server{
 		Handler: p.api, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute,

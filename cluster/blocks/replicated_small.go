@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/sdfs/block"
 	"github.com/rainsql/rainsql/sdfs/namespace"
 	"github.com/rainsql/rainsql/sdfs/placement"
@@ -125,7 +126,7 @@ func (g *smallGroup) storeReplicas(ctx context.Context) ([]state.Holder, error) 
 		}
 	}
 	if len(holders) < needed && full && len(complaints) > 0 {
-		return holders, fmt.Errorf("%w: %w", ErrTooFewCopies, &remoteError{strings.Join(complaints, "; "), ErrFull})
+		return holders, errkind.DiskFull.Errorf("%w: %w", ErrTooFewCopies, &remoteError{strings.Join(complaints, "; "), ErrFull})
 	}
 	if len(holders) < needed {
 		return holders, fmt.Errorf("%w: %d of %d have it: %s", ErrTooFewCopies, len(holders), needed, strings.Join(complaints, "; "))

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/rainsql/rainsql/cluster/state"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/sdfs/block"
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
@@ -335,6 +336,9 @@ func (p *ReplicatedStore) addReplicas(ctx context.Context, h WriteHeader, b name
 	err := fmt.Errorf("%w: %d of %d have it", ErrTooFewCopies, good, v.RequiredCopies())
 	if len(errs) > 0 { // else the others were too slow
 		err = fmt.Errorf("%w: %w", err, errors.Join(errs...))
+	}
+	if errors.Is(err, ErrFull) {
+		err = errkind.DiskFull.Wrap(err)
 	}
 	return holders, err
 }

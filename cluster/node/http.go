@@ -14,6 +14,7 @@ import (
 	"github.com/rainsql/rainsql/cluster/exposition"
 	"github.com/rainsql/rainsql/cluster/identity"
 	"github.com/rainsql/rainsql/internal/connlimit"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/internal/httpauth"
 )
 
@@ -107,9 +108,11 @@ func (n *Node) startHTTP(l net.Listener) {
 	for _, route := range n.httpRoutes() {
 		mux.HandleFunc(route.pattern, n.guard(route))
 	}
+	requests, cancel := context.WithCancelCause(context.Background())
+	context.AfterFunc(n.ctx, func() { cancel(errkind.Unavailable.New("the server is stopping")) })
 	n.web = &http.Server{
 		Handler: mux, ReadHeaderTimeout: 10 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 64 << 10,
-		BaseContext: func(net.Listener) context.Context { return n.ctx },
+		BaseContext: func(net.Listener) context.Context { return requests },
 	}
 	var conf *tls.Config
 	if n.cfg.Certs != nil {

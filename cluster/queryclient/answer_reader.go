@@ -98,6 +98,7 @@ func (a *answerReader) handleMessages(ctx context.Context) error {
 func (a *answerReader) handleMessage(ctx context.Context, m *api.RunResponse) (over bool, err error) {
 	switch what := m.GetWhat().(type) {
 	case *api.RunResponse_Begun:
+		a.q.hasBegun = true
 		if a.q.rows > 0 {
 			return true, a.q.setResult(errors.New("the server begins the query anew though rows of it were handed out"))
 		}

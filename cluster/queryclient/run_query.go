@@ -39,6 +39,8 @@ func NewEpochRunner(cl *client.Client, job uint64) func(context.Context, *dag.Gr
 		err = cl.Call(ctx, true, q.runOn)
 		if q.settled {
 			err = q.err
+		} else if q.hasBegun && len(g.Targets()) > 0 { // its files may have been committed
+			err = errkind.OutcomeUnknown.Wrap(err)
 		}
 		return q.report, err
 	}
@@ -57,6 +59,7 @@ type query struct {
 	rows          int64     // that were handed out
 	resubmissions int       // times that the query was submitted as another job
 	serverStops   time.Time // since when it fails because a server of an earlier version stops
+	hasBegun      bool      // a server has accepted it as a job
 	settled       bool      // no other server need be asked
 	err           error     // then
 	report        *task.Report

@@ -7,6 +7,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // OverrideTypes gives columns the types that the option columns names. It goes by
@@ -21,7 +22,7 @@ func OverrideTypes(schema types.Schema, o connect.Options) error {
 		case !ok:
 			return &connect.Error{
 				Msg:  fmt.Sprintf("columns = (…) names %q, which is not there", g.Name),
-				Hint: connect.Suggest(g.Name, schema.Names()),
+				Hint: connect.Suggest(g.Name, schema.Names()), Err: errkind.UndefinedColumn.New(g.Name),
 			}
 		case ambiguous:
 			return &connect.Error{Msg: fmt.Sprintf("columns = (…) names %q, which fits several columns", g.Name), Hint: "write the name as the file has it"}

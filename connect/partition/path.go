@@ -6,6 +6,7 @@ import (
 
 	"github.com/rainsql/rainsql/connect"
 	"github.com/rainsql/rainsql/expr/types"
+	"github.com/rainsql/rainsql/internal/errkind"
 )
 
 // emptyName stands in a name for a value that is NULL or empty, as in Hive's folders.
@@ -33,7 +34,7 @@ func parse(path string, columns []string, schema types.Schema) (pathTemplate, er
 		}
 		i, _, _ := schema.Index(name) // -1 if there is none
 		if i < 0 {
-			return t, &connect.Error{File: path, Msg: fmt.Sprintf("there is no column %q for its name", name)}
+			return t, &connect.Error{File: path, Msg: fmt.Sprintf("there is no column %q for its name", name), Err: errkind.UndefinedColumn.New(name)}
 		}
 		known := false
 		for _, k := range columns {

@@ -3,12 +3,12 @@ package httpapi
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"net/http"
 	"sync"
 	"time"
 
 	"github.com/rainsql/rainsql/engine"
+	"github.com/rainsql/rainsql/internal/errkind"
 	"github.com/rainsql/rainsql/server/session"
 )
 
@@ -65,7 +65,7 @@ type runningQuery struct {
 	progress *engine.Progress // nil: it is planned
 }
 
-var errStopped = errors.New("the query was stopped")
+var errStopped = errkind.Canceled.New("the query was stopped")
 
 // begin notes a query until end is called. Without an id there is nothing to note.
 func (q *runningQueries) begin(ctx context.Context, id string, out *answer) (_ context.Context, end func(), err error) {
