@@ -62,5 +62,5 @@ func searchesForScheme(info *types.Info, n ast.Node) bool {
 		return false
 	}
 	text := info.Types[call.Args[1]].Value
-	return text != nil && text.Kind() == constant.String && strings.HasSuffix(constant.StringVal(text), "://")
+	return text != nil && text.Kind() == constant.String && strings.HasSuffix(constant.StringVal(text), "://") //nolint:storagekind // this is the rule
 }
