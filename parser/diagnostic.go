@@ -20,6 +20,8 @@ type Diagnostic struct {
 	Msg        string
 	Hint       string       // what to do; may be empty
 	Kind       errkind.Kind // a syntax error if unknown
+	// NeedsQuotes is set if single quotes are missing, which a shell may have removed.
+	NeedsQuotes bool
 
 	expected expectation // selects the hints that depend on the preceding tokens
 }
@@ -38,6 +40,11 @@ const (
 
 func (d *Diagnostic) expecting(e expectation) *Diagnostic {
 	d.expected = e
+	return d
+}
+
+func (d *Diagnostic) needingQuotes(needs bool) *Diagnostic {
+	d.NeedsQuotes = needs
 	return d
 }
 

@@ -38,7 +38,7 @@ func explainError(err error, word string) *Diagnostic {
 		if want == aName {
 			return d.expecting(expectedName)
 		}
-		return d.expecting(expectationOf(want))
+		return d.expecting(expectationOf(want)).needingQuotes(want == aText || want == aSource)
 	}
 	var perr participle.Error
 	if errors.As(err, &perr) {

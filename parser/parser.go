@@ -103,7 +103,7 @@ func stopIfDone(ctx context.Context) {
 func textErrors(errs []*lex.Error) []*Diagnostic {
 	var list []*Diagnostic
 	for _, e := range errs {
-		list = append(list, diagAt(e.Start, e.End, e.Msg, e.Hint))
+		list = append(list, diagAt(e.Start, e.End, e.Msg, e.Hint).needingQuotes(e.NeedsQuotes))
 	}
 	return list
 }

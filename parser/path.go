@@ -75,7 +75,7 @@ func barePathError(d *Diagnostic, toks []lexer.Token, i int) *Diagnostic {
 			if !isBeforePath(toks[k-1]) {
 				break
 			}
-			return diagAt(from.Pos, after(to), aFile, pathHint(path))
+			return diagAt(from.Pos, after(to), aFile, pathHint(path)).needingQuotes(true)
 		}
 	}
 	return nil

@@ -75,7 +75,7 @@ func (p *statementParser) pipeline(c *cursor, pipe *ast.Pipeline) bool {
 func parseSource(c *cursor) (*ast.Source, error) {
 	t := *c.peek()
 	if t.Type == lex.Op && t.Value != "(" || t.EOF() || t.Type == lex.Number || t.Type == lex.Unit || lex.WordOf(t) != "" {
-		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("expected %s after FROM, not %s", aSource, describe(t)), sourceHint(t)).expecting(expectedConstruct)})
+		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("expected %s after FROM, not %s", aSource, describe(t)), sourceHint(t)).expecting(expectedConstruct).needingQuotes(true)})
 	}
 	s, err := sourceRule(c.lex)
 	settleSource(s)

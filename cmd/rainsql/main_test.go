@@ -109,6 +109,8 @@ func TestCommandLine(t *testing.T) {
 			errs: "rainsql: rainsql explain takes no \"q.rql\"; for a script write rainsql explain -f q.rql\n" + useHint},
 		{name: "quotes that the shell took", args: []string{"-c", "FROM ./a.csv LIMIT 1"}, code: 1, errsPrefix: true,
 			errs: "command:1:6: the name of a file stands in single quotes\n  1 | FROM ./a.csv LIMIT 1\n    |      ^^^^^^^ write './a.csv'\na shell takes the quotes within -c '…' away: write it in double quotes"},
+		{name: "quotes of a literal that the shell took", args: []string{"-c", "SELECT abc"}, code: 1, errsPrefix: true,
+			errs: "command:1:8: no column \"abc\"\n  1 | SELECT abc\n    |        ^^^ text is written in single quotes: 'abc'\na shell takes the quotes"},
 		{name: "a text that the shell cut", args: []string{"-c", "FROM './a.csv' TRANSFORM order", "date LIMIT 1"}, code: 2, errsPrefix: true,
 			errs: "rainsql: the text behind -c ends before \"date LIMIT 1\", at a blank or a quote: write it in double quotes, names within it as \\\"order date\\\": -c \"FROM"},
 		{name: "unknown format", args: []string{"-c", "", "--format", "jsno"}, code: 2, errs: "rainsql: unknown format \"jsno\": did you mean \"json\"?\n" + useHint},

@@ -17,7 +17,7 @@ func (s script) tellQuotes(err error) error {
 		return err
 	}
 	for _, d := range found.List {
-		if strings.Contains(d.Msg+d.Hint, "single quotes") { //nolint:errortext // only adds a hint, and TestCommandLine notices a rewording
+		if d.NeedsQuotes {
 			return errors.Join(err, errors.New("a shell takes the quotes within -c '…' away: "+inShell))
 		}
 	}

@@ -95,10 +95,11 @@ func newScanner(at lexer.Position, src string) *Scanner {
 
 // Error is text that is no token. Its range is [Start, End) in bytes.
 type Error struct {
-	Start, End lexer.Position
-	Msg        string
-	Hint       string
-	Stands     lexer.TokenType // what it would have been, or 0
+	Start, End  lexer.Position
+	Msg         string
+	Hint        string
+	Stands      lexer.TokenType // what it would have been, or 0
+	NeedsQuotes bool            // see parser.Diagnostic
 }
 
 // Error implements error.

@@ -83,7 +83,9 @@ func (s *Scanner) scan() (lexer.Token, *Error) {
 		n := strings.Index(rest[2:], "*/")
 		if n < 0 {
 			if path := s.barePattern(); path != "" {
-				return lexer.Token{}, s.fail(len(rest), "this begins a comment, which is never closed", fmt.Sprintf("the name of a file stands in single quotes: '%s'", path))
+				err := s.fail(len(rest), "this begins a comment, which is never closed", fmt.Sprintf("the name of a file stands in single quotes: '%s'", path))
+				err.NeedsQuotes = true
+				return lexer.Token{}, err
 			}
 			return lexer.Token{}, s.fail(len(rest), "this comment is never closed", "end it with */")
 		}

@@ -289,6 +289,13 @@ func (a *Analyzer) report(kind errkind.Kind, n ast.Node, hint, format string, ar
 	}
 }
 
+// markNeedsQuotes notes that single quotes would fix the error that was just reported.
+func (a *Analyzer) markNeedsQuotes() {
+	if a.inLet == 0 {
+		a.diags.List[len(a.diags.List)-1].NeedsQuotes = true
+	}
+}
+
 func (a *Analyzer) warn(message string) {
 	if a.Warn != nil {
 		a.Warn(message)

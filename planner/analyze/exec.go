@@ -30,6 +30,7 @@ func (a *Analyzer) bindExec(t *boundTable, v *ast.Exec) {
 	for _, arg := range v.Args {
 		if name, ok := arg.(*ast.Ref); ok {
 			a.errorf(arg, "text is written in single quotes: '"+name.Name.Text+"'", "an argument of a program is a literal, not a column")
+			a.markNeedsQuotes()
 		} else if text, ok := a.constantText(arg); ok {
 			p.Args = append(p.Args, text)
 		}

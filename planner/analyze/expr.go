@@ -170,12 +170,13 @@ func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Ex
 		_, hint, _ := b.scope.find(table, name.Text)
 		if near := b.a.quotingHint(n, b.scope); near != "" && !name.Quoted {
 			hint = near
-		} else if table == "" && !name.Quoted && expr.IsFunction(strings.ToLower(name.Text)) && !strings.HasPrefix(hint, "did you mean") {
+		} else if table == "" && !name.Quoted && expr.IsFunction(strings.ToLower(name.Text)) && !b.scope.hasCorrection(table, name.Text) {
 			hint = "a function is called with parentheses: " + name.Text + "()"
-		} else if b.where == "INTO" || len(b.scope.entries) == 0 && !b.scope.poison && table == "" {
-			hint = "text is written in single quotes: '" + name.Text + "'"
-		} else if name.Quoted && !strings.HasPrefix(hint, "did you mean") {
-			hint = "text is written in single quotes: '" + name.Text + "'"
+		} else if b.where == "INTO" || len(b.scope.entries) == 0 && !b.scope.poison && table == "" ||
+			name.Quoted && !b.scope.hasCorrection(table, name.Text) {
+			b.a.errorf(n, "text is written in single quotes: '"+name.Text+"'", "%s", err)
+			b.a.markNeedsQuotes()
+			return nil
 		}
 		b.a.errorf(n, hint, "%s", err)
 		return nil

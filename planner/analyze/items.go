@@ -221,7 +221,7 @@ func (a *Analyzer) findNamePosition(s *scope, n *ast.Name, hint string) (int, bo
 		if a.assumeColumn(s, "", n.Text) {
 			return 0, false
 		}
-		if hint != "" && !strings.HasPrefix(near, "did you mean") {
+		if hint != "" && !s.hasCorrection("", n.Text) {
 			near = hint
 		}
 		a.errorf(n, near, "%s", err)

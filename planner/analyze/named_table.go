@@ -34,6 +34,7 @@ func (a *Analyzer) tableOfName(n *ast.Name) (file string, found, ok bool) {
 		return "", false, true
 	case len(paths) > 1:
 		a.errorf(n, "write the one that you mean in single quotes", "%q may be '%s' or '%s'", n.Text, paths[0], paths[1])
+		a.markNeedsQuotes()
 		return "", false, false
 	}
 	return paths[0], true, true

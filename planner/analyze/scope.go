@@ -219,7 +219,8 @@ func (s *scope) missingColumnMessage(table, name string) string {
 	return fmt.Sprintf("no column %q", name)
 }
 
-func (s *scope) nearestNameHint(table, name string) string {
+// correction returns the likely fix for an unknown column, or "".
+func (s *scope) correction(table, name string) string {
 	if s.other != "" && len(s.entries) > 0 && connect.OtherDelimiter(s.entries[0].name) == s.other {
 		return fmt.Sprintf("did you mean to write (delimiter = '%s') behind the file's name? its one column is %q", s.other, s.entries[0].name)
 	}
@@ -231,6 +232,19 @@ func (s *scope) nearestNameHint(table, name string) string {
 	}
 	if near := suggest.Nearest(name, names); near != "" {
 		return fmt.Sprintf("did you mean %q?", near)
+	}
+	return ""
+}
+
+// hasCorrection reports whether the hint of find suggests a specific correction.
+func (s *scope) hasCorrection(table, name string) bool {
+	return s.hints <= parser.MaxShownErrors && len(s.matches(table, name)) == 0 && s.correction(table, name) != ""
+}
+
+// nearestNameHint suggests a correction for an unknown column, or else lists the columns.
+func (s *scope) nearestNameHint(table, name string) string {
+	if hint := s.correction(table, name); hint != "" {
+		return hint
 	}
 	const most = 12
 	visible := s.visible()

@@ -274,6 +274,7 @@ func (a *Analyzer) bindNamedSource(s *ast.Source) *boundTable {
 				return t
 			}
 			a.report(errkind.NotFound, s.Name, fileHint(s.Name.Text), "no source %q", s.Name.Text)
+			a.markNeedsQuotes()
 			return unknownTable()
 		}
 		path, found, ok := a.tableOfName(s.Name)
@@ -286,7 +287,7 @@ func (a *Analyzer) bindNamedSource(s *ast.Source) *boundTable {
 					return t
 				}
 			}
-			a.report(errkind.NotFound, s.Name, a.nameHint(s.Name), "no source %q", s.Name.Text)
+			a.reportUnknownName(s.Name, "source")
 			return unknownTable()
 		}
 		if strings.HasSuffix(path, ViewEnding) {
@@ -300,21 +301,26 @@ func (a *Analyzer) bindNamedSource(s *ast.Source) *boundTable {
 	return a.letTable(*l)
 }
 
-func (a *Analyzer) nameHint(n *ast.Name) string {
-	var names []string
+// reportUnknownName reports that a source or view does not exist.
+func (a *Analyzer) reportUnknownName(n *ast.Name, what string) {
 	if a.hasManyErrors() {
-		return ""
+		a.report(errkind.NotFound, n, "", "no %s %q", what, n.Text)
+		return
 	}
+	var names []string
 	for l := range a.env.lets.all() {
 		names = append(names, l.name)
 	}
 	if near := suggest.Nearest(n.Text, names); near != "" {
-		return fmt.Sprintf("did you mean %s?", near)
+		a.report(errkind.NotFound, n, "did you mean "+near+"?", "no %s %q", what, n.Text)
+		return
 	}
+	hint := fmt.Sprintf("a file is written in single quotes: './%s.csv'; a name comes from LET %s = (FROM …);", n.Text, n.Text)
 	if n.Quoted {
-		return fileHint(n.Text)
+		hint = fileHint(n.Text)
 	}
-	return fmt.Sprintf("a file is written in single quotes: './%s.csv'; a name comes from LET %s = (FROM …);", n.Text, n.Text)
+	a.report(errkind.NotFound, n, hint, "no %s %q", what, n.Text)
+	a.markNeedsQuotes()
 }
 
 // fileHint returns a hint how to write a path that stands in the place of a name.

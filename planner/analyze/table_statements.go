@@ -133,7 +133,7 @@ func (a *Analyzer) bindDropStored(b *ast.Control) Statement {
 	switch isView := strings.HasSuffix(file, ViewEnding); {
 	case !ok:
 	case b.Object == "VIEW" && !isView:
-		a.report(errkind.NotFound, n, a.nameHint(n), "no view %q", n.Text)
+		a.reportUnknownName(n, "view")
 	case !found:
 		a.report(errkind.NotFound, n, "", "no table %q", n.Text)
 	case b.Object == "TABLE" && isView:
