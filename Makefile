@@ -266,7 +266,7 @@ bench-parts: ## Run the benchmarks of packages
 	$(GO) test -run '^$$' -bench . -benchmem ./bench ./connect/... ./expr/... ./parser/... ./sdfs/...
 
 .PHONY: chaos
-chaos: ## Hurt real servers in each way for CHAOS (default 5m), and check 200 histories (100 each of names and of contents); an hour (needs root)
+chaos: ## Hurt real servers in each way for CHAOS (default 5m), and check 200 histories (100 each of names and of contents); 90 minutes (needs root)
 	$(GO) test -count=1 -v -timeout 24h ./test/clusters/process -chaos $(CHAOS)
 	$(GO) test -count=1 -timeout 1h ./test/clusters -run 'Linearizable|Epochs$$' -histories 100
 
