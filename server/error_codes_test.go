@@ -119,7 +119,7 @@ func TestErrorCodes(t *testing.T) {
 		{"SELECT (SELECT value FROM range(2)) FROM t", "21000", codes.InvalidArgument},
 		{"FROM t ASSERT n > 0", "23514", codes.InvalidArgument},
 		{"SELECT length(repeat(s, 6000000 + n)) FROM t", "53200", codes.ResourceExhausted},
-		{"SET time_limit = '50ms'; SELECT sum(a.value * b.value) FROM range(1000000) a, range(1000000) b", "57014", codes.DeadlineExceeded},
+		{"SET time_limit = '50ms'; SELECT sum(value % 7) FROM range(100000000000000)", "57014", codes.DeadlineExceeded},
 	} {
 		if code, text := post(t, s, "/query", c.query); code != http.StatusBadRequest {
 			t.Errorf("%s: HTTP status %d: %s", c.query, code, text)
