@@ -24,7 +24,8 @@ import (
 // StreamHandler is a Handler that shows what continuous queries give.
 type StreamHandler interface {
 	Handler
-	// Stream is Rows for rows that come for ever. A sink with a method Flush() error is told when all that have come are to be seen.
+	// Stream is Rows for an unbounded result. If the sink has a method Flush() error, it is called when
+	// the rows so far should become visible.
 	Stream(schema types.Schema) (connect.Sink, error)
 	// Table begins a table that takes the place of the one before at Commit. It gives nil where tables cannot be shown so: the rows that
 	// have changed then go to a Stream.
@@ -218,7 +219,7 @@ func (s *Session) isSharedSink(sink *ast.Sink) bool {
 	return false
 }
 
-// hasReplaceMode tells whether a sink has mode = 'replace'.
+// hasReplaceMode reports whether a sink has mode = 'replace'.
 func hasReplaceMode(sink *ast.Sink, src string) bool {
 	return sink.Options != nil && slices.ContainsFunc(sink.Options.List, func(o *ast.Option) bool {
 		if !strings.EqualFold(o.Name.Text, "mode") || o.Value == nil {

@@ -48,7 +48,7 @@ func (e *FuncError) ErrorKind() errkind.Kind {
 // Unwrap returns the fault of the argument.
 func (e *FuncError) Unwrap() error { return e.Err }
 
-// comparison are the operators whose signatures would tell a user nothing.
+// comparison lists the operators whose signatures would not help a user.
 var comparison = map[string]bool{"=": true, "<>": true, "<": true, "<=": true, ">": true, ">=": true}
 
 // Explain returns the message and the hint separately, as diagnostics show them.
@@ -88,7 +88,7 @@ func (e *FuncError) Explain() (msg, hint string) {
 }
 
 // TextForNumber returns the place of an argument that is text where all that the
-// call takes is numbers, or stands beside a number in a comparison; else -1.
+// call takes is numbers, or is next to a number in a comparison; else -1.
 func (e *FuncError) TextForNumber() int {
 	at, numbers := -1, 0
 	for i, t := range e.Args {

@@ -9,7 +9,7 @@ import (
 
 func isJSON(e Expr) bool { return e.Type().Kind == types.Json }
 
-// callWithJSON applies a function to arguments some of which are JSON, which stands for the value that it says.
+// callWithJSON applies a function to arguments of which some are JSON. Each is treated as the value that it encodes.
 func callWithJSON(e *functions.Entry, name string, args []Expr) (Expr, error) {
 	args = slices.Clone(args)
 	switch op, compares := functions.CompareOps[e.Name]; {

@@ -141,7 +141,8 @@ func (lf logFormat) formatLine(l *api.OwnLine, level, text string) string {
 	return text + "\n"
 }
 
-// receiveAll handles the messages of a server's stream. Once a part of the answer has come, another server must not begin anew: a later error is left in failed.
+// receiveAll handles the messages of a server's stream. Once part of the response has arrived, the
+// call must not be retried on another server, so a later error is stored in failed.
 func receiveAll[T any](ctx context.Context, stream grpc.ServerStreamingClient[T], failed *error, handle func(*T) error) error {
 	for begun := false; ; begun = true {
 		resp, err := stream.Recv()

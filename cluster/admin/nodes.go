@@ -56,7 +56,7 @@ func (a *Admin) listNodes(ctx context.Context) (listing.Table, error) {
 	return t, stale
 }
 
-// workText tells whether a node gets work, and if not because of a cordon, which.
+// workText returns whether a node gets work, or the kind of its cordon.
 func workText(n *api.NodeInfo) string {
 	switch {
 	case n.GetStatus() != state.Active.String():

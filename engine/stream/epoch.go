@@ -61,7 +61,7 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 	next.First, next.Rows, next.Given = false, false, next.Given+countResultRows(done, q.Plan.Target)
 	st.epoch = next
 	st.addCounts(done)
-	if st.env.Job != nil && done.Skipped+done.Nulled > 0 { // only its end has told
+	if st.env.Job != nil && done.Skipped+done.Nulled > 0 { // otherwise these are reported only at the end
 		at.Total.Read += done.Skipped
 		at.Total.Skipped += done.Skipped
 		at.Total.Nulled += done.Nulled

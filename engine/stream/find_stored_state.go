@@ -15,7 +15,7 @@ import (
 func streamState(ctx context.Context, h *places.SessionOpener, folder, text string, paths []string) (*storedState, error) {
 	k, err := newStoredState(ctx, h, folder)
 	if err != nil || len(k.infos) > 0 || !slices.ContainsFunc(paths, registry.IsRelative) || strings.Contains(text, "$") {
-		return k, err // where there are parameters, the text alone does not tell queries apart
+		return k, err // with parameters, the text alone does not identify a query
 	}
 	states, err := h.Store.List(ctx, places.StreamFolder+"*/"+frontierName)
 	if err != nil {
@@ -28,7 +28,7 @@ func streamState(ctx context.Context, h *places.SessionOpener, folder, text stri
 		}
 		frontier, err := moved.readFile(ctx, frontierName)
 		if err != nil {
-			return nil, err // it may be this query's, which would begin anew and write its rows twice
+			return nil, err // it may be this query's, which would restart and write its rows twice
 		}
 		f, err := moved.parseFrontier(frontier)
 		if err != nil || withoutOptions(f.Query) != text {

@@ -37,7 +37,7 @@ type continuousQuery struct {
 	altered bool            // the query goes on from where another text was stopped
 	epoch   analyze.Epoch   // the last
 	held    bool            // groups wait for their windows to close
-	skipped bool            // rows were left out, which the state of the query does not tell yet
+	skipped bool            // rows were skipped, which the checkpoint does not record yet
 	total   Counts
 	told    reportedRowKinds
 	recent  RecentRows

@@ -47,7 +47,7 @@ func (f *Files) DescribeStream(ctx context.Context, path string, o connect.Optio
 	return f.tableFromFirstRows(ctx, p, path, o, before, reading)
 }
 
-// pipeTable looks at the first rows of a pipe. It waits for more if these do not tell the columns.
+// pipeTable looks at the first rows of a pipe. It waits for more if they do not determine the columns.
 func (f *Files) pipeTable(ctx context.Context, path string, o connect.Options) (_ *connector.Table, err error) {
 	pipe := f.pipes[path]
 	if pipe == nil {

@@ -78,7 +78,7 @@ func (f *Files) Follow(ctx context.Context, r connector.FollowRequest) (connecto
 	return fl, nil
 }
 
-// follower is a Tail as a connector.Follower. Its splits have no data: Pin tells the opener which
+// follower is a Tail as a connector.Follower. Its splits have no data: Pin records in the opener which
 // file ranges they are.
 type follower struct {
 	tail   Tail

@@ -233,7 +233,7 @@ func parseHint(s []byte, t types.Type) string {
 	return ""
 }
 
-// spelledHint tells how strptime reads a date in one of the forms that people write, or "".
+// spelledHint returns the strptime call for a date in a common format, or "".
 func spelledHint(s []byte, cast string) string {
 	var fit []string
 	for _, date := range []string{"%d.%m.%Y", "%d/%m/%Y", "%m/%d/%Y", "%d-%m-%Y", "%m-%d-%Y", "%Y/%m/%d", "%Y%m%d", "%Y%m%d%H%M", "%Y%m%d%H%M%S", "%d %B %Y", "%B %d, %Y", "%d-%b-%Y", "%d.%m.%y", "%d/%m/%y", "%m/%d/%y"} {

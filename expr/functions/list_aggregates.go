@@ -126,7 +126,7 @@ func aggregateElements(c *kernelCall, l *ListReader, agg ListAggregate, first, l
 		}
 	}
 	elems := l.Elems
-	if len(idx) < l.Elems.Len() { // a NULL stands before elements of its own
+	if len(idx) < l.Elems.Len() { // a NULL list has elements of its own
 		part, err := vec.Take(c.mem, l.Elems, idx)
 		if err != nil {
 			return nil, err

@@ -264,7 +264,7 @@ const (
 	maxRebuilds     = 8
 )
 
-// ready tells whether there is an automaton.
+// ready reports whether there is an automaton.
 func (l *lineMatcher) ready(p *pattern) bool {
 	l.asked++
 	switch {

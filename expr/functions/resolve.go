@@ -167,7 +167,7 @@ func ConversionCost(a Arg, to types.Type) (int, bool) {
 	return 0, false
 }
 
-// implicitCost tells which conversions are made unasked, and ranks them.
+// implicitCost ranks the conversions that are made implicitly.
 func implicitCost(from, to types.Type) (int, bool) {
 	switch {
 	case from.Equal(to):

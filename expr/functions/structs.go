@@ -113,7 +113,7 @@ func structField(c *kernelCall) (arrow.Array, error) {
 		return vec.FromLiteral(c.mem, nil, c.t, c.n)
 	}
 	null := c.anyNull()
-	if null == nil && !c.args[0].IsConstant { // as it lies: nothing to gather
+	if null == nil && !c.args[0].IsConstant { // the field can be used as it is
 		f := s.Field(k)
 		f.Retain()
 		return f, nil

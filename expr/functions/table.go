@@ -136,7 +136,7 @@ func (e *Entry) add(o Overload) *Entry {
 	return e
 }
 
-// parsed is o with the types that its signature tells.
+// parsed is o with the types from its signature.
 func (o Overload) parsed() Overload {
 	left, right, _ := strings.Cut(o.Signature, "->")
 	left, o.params = strings.TrimSpace(left), nil

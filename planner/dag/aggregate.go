@@ -22,7 +22,7 @@ const (
 // ReadsStates reports whether the input has the states of a first step.
 func (m Mode) ReadsStates() bool { return m == Final || m == Combine }
 
-// GivesStates tells whether a further step follows.
+// GivesStates reports whether another aggregation step follows.
 func (m Mode) GivesStates() bool { return m == Partial || m == Combine }
 
 // Aggregate groups rows. In Final and Combine mode the first len(Keys) input columns are
@@ -35,7 +35,7 @@ type Aggregate struct {
 	Names []string `json:"names"` // of keys, then aggregates
 }
 
-// OnlyCountsRows tells whether how many rows there are is all that the aggregate wants of its input.
+// OnlyCountsRows reports whether the aggregate needs only the number of input rows.
 func (s *Aggregate) OnlyCountsRows() bool {
 	for _, agg := range s.Aggs {
 		if agg.Fn != "count" || agg.Distinct || len(agg.Inputs()) > 0 || agg.Filter != nil {

@@ -2,7 +2,8 @@ package logical
 
 import "fmt"
 
-// Range is range(From, To, Step): one column of INT. To is excluded, unless Closed says otherwise: nothing lies behind the greatest INT.
+// Range is range(From, To, Step): one column of INT. To is excluded, unless Closed is set, which a
+// range that ends at the largest INT needs.
 type Range struct {
 	From, To, Step int64
 	Closed         bool

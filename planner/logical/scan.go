@@ -16,7 +16,7 @@ type Scan struct {
 	Path    string // as the user wrote it
 	Options connect.Options
 	Size    int64              // bytes, or -1
-	Figures connect.Statistics // nil: the source tells nothing of its rows
+	Figures connect.Statistics // nil if the source has no statistics
 	Schema  types.Schema       // the stored columns
 	Out     []ScanColumn
 	Filter  expr.Expr
@@ -68,7 +68,7 @@ func (n *Scan) describe() string {
 	return s
 }
 
-// travel tells how many bytes of another system's files a scan asks for.
+// travel describes how many bytes a scan requests from a remote system.
 func (n *Scan) travel() string {
 	sizes, ok := n.Figures.(connect.ColumnSizes)
 	if !ok {

@@ -16,7 +16,7 @@ type Target struct {
 }
 
 // Sink ends a plan: the columns Cols go to Target, or to the caller if it is
-// nil, under Names. A column may stand in Cols several times. Shared are the
+// nil, under Names. A column may appear in Cols several times. Shared are the
 // tables that the plan reads in several places, each before those that read it.
 // Beside are plans of their own that write files; all of it succeeds or fails together.
 type Sink struct {

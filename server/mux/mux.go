@@ -1,4 +1,5 @@
-// Package mux lets one port answer HTTP, gRPC and the protocol of PostgreSQL: the first bytes of a connection tell them apart.
+// Package mux lets one port serve HTTP, gRPC and the PostgreSQL protocol. The first bytes of a
+// connection identify the protocol.
 package mux
 
 import (
