@@ -20,27 +20,27 @@ type SortKey struct {
 	Desc, NullsFirst bool
 }
 
-// AggCall is a call of an aggregate function: plain data, immutable once built.
+// An AggCall is a call to an aggregate function. It is plain data and is immutable once built.
 type AggCall struct {
 	Fn       string // canonical name
-	Args     []Expr // of the types that the function takes; none in count(*)
-	Distinct bool   // each value of a group once
-	Filter   Expr   // FILTER (WHERE …): BOOL, or nil
+	Args     []Expr // cast to the parameter types; empty for count(*)
+	Distinct bool   // aggregate only the distinct values of each group
+	Filter   Expr   // BOOL condition of FILTER (WHERE …), or nil
 	OrderBy  []SortKey
-	T        types.Type // of the result
+	T        types.Type // result type
 }
 
-// Accumulator computes one aggregate for many groups at once.
+// An Accumulator computes one aggregate for many groups.
 type Accumulator = aggregates.Accumulator
 
-// NewAgg builds the call of an aggregate: it finds the overload, inserts
-// conversions, and drops a DISTINCT or ORDER BY that changes nothing. filter may
-// be nil. Errors are *FuncError where the function or its arguments are at fault.
+// NewAgg builds an aggregate call. It resolves the overload, inserts casts, and drops a DISTINCT or
+// ORDER BY that cannot affect the result. filter may be nil. If the function name or the arguments
+// are invalid, the error is a *FuncError.
 func NewAgg(name string, args []Expr, distinct bool, filter Expr, orderBy []SortKey) (*AggCall, error) {
 	f, ok := aggEntries()[strings.ToLower(name)]
 	if !ok {
 		if _, scalar := lookup(name); scalar {
-			return nil, &FuncError{Fn: name, Arg: -1, Err: fmt.Errorf("%s is not an aggregate function: it gives a value a row, not one a group", name)}
+			return nil, &FuncError{Fn: name, Arg: -1, Err: fmt.Errorf("%s is a scalar function, not an aggregate function", name)}
 		}
 		return nil, &FuncError{Fn: name, Args: typesOf(args), Suggest: suggestFunction(name), Arg: -1}
 	}
@@ -57,12 +57,12 @@ func NewAgg(name string, args []Expr, distinct bool, filter Expr, orderBy []Sort
 	}
 	call, ok := e.(*Call)
 	if !ok {
-		return nil, errors.New("an aggregate was not resolved to a call")
+		return nil, errors.New("aggregate did not resolve to a function call")
 	}
 	c := &AggCall{Fn: f.Name, Args: call.Args, T: call.T}
 	if distinct && f.Impl.Distinct {
 		if len(args) == 0 {
-			return nil, &FuncError{Fn: name, Arg: -1, Err: fmt.Errorf("DISTINCT needs something to tell apart: %s(DISTINCT x)", name)}
+			return nil, &FuncError{Fn: name, Arg: -1, Err: fmt.Errorf("DISTINCT requires an argument, as in %s(DISTINCT x)", name)}
 		}
 		c.Distinct = true
 	}
@@ -77,7 +77,8 @@ func NewAgg(name string, args []Expr, distinct bool, filter Expr, orderBy []Sort
 	return c, nil
 }
 
-// Inputs are the expressions that the caller evaluates for Update: the arguments, then the sort keys.
+// Inputs returns the expressions that the caller must evaluate for Update: the arguments followed
+// by the sort keys.
 func (c *AggCall) Inputs() []Expr {
 	in := append([]Expr(nil), c.Args...)
 	for _, k := range c.OrderBy {
@@ -86,16 +87,15 @@ func (c *AggCall) Inputs() []Expr {
 	return in
 }
 
-// HasMergeableStates reports whether the aggregate may be computed in parts, on rows in
-// no particular order, whose states are merged: partial aggregation. The others
-// need all rows of a group in one place, in the order of the input; their states
-// serve to spill and to checkpoint only.
+// HasMergeableStates reports whether the aggregate supports partial aggregation, in which states
+// computed from arbitrary subsets of the rows are merged. Other aggregates must see all rows of a
+// group in one task, in input order, and use their states only for spilling and checkpoints.
 func (c *AggCall) HasMergeableStates() bool {
 	f, ok := aggEntries()[c.Fn]
 	return ok && f.Impl.Split && !c.Distinct && len(c.OrderBy) == 0
 }
 
-// StateTypes is the types of the columns of Accumulator.State.
+// StateTypes returns the types of the columns that Accumulator.State returns.
 func (c *AggCall) StateTypes() []types.Type {
 	f, ok := aggEntries()[c.Fn]
 	if !ok {
@@ -104,7 +104,7 @@ func (c *AggCall) StateTypes() []types.Type {
 	return f.Impl.StateTypes(c.types())
 }
 
-// types is the call with the types of its expressions in their place.
+// types describes the call by the types of its expressions.
 func (c *AggCall) types() *aggregates.Call {
 	out := &aggregates.Call{Fn: c.Fn, T: c.T, Args: typesOf(c.Args), Inputs: typesOf(c.Inputs()), Distinct: c.Distinct}
 	for _, k := range c.OrderBy {
@@ -118,8 +118,8 @@ func (c *AggCall) types() *aggregates.Call {
 	return out
 }
 
-// NewAccumulator makes an accumulator of c without groups. Results come from
-// mem, as does memory that grows with the rows.
+// NewAccumulator returns an empty accumulator for c. Results, and any state that grows with the
+// number of rows, are allocated from mem.
 func NewAccumulator(c *AggCall, mem memory.Allocator) (Accumulator, error) {
 	f, ok := aggEntries()[c.Fn]
 	if !ok {
@@ -128,7 +128,7 @@ func NewAccumulator(c *AggCall, mem memory.Allocator) (Accumulator, error) {
 	return f.Impl.New(c.types(), mem)
 }
 
-// AggString writes c as RQL.
+// AggString formats c as RQL.
 func AggString(c *AggCall) string {
 	p := &printer{}
 	p.write(c.Fn + "(")
@@ -163,10 +163,10 @@ func bindListAggregate(name string, elem types.Type, rest []functions.Arg) (type
 	if name == "" {
 		s, ok := rest[0].Value.(string)
 		if !ok {
-			return types.Type{}, nil, errors.New("the name of the aggregate is a constant text")
+			return types.Type{}, nil, errors.New("the aggregate name must be a string constant")
 		}
 		if name, rest = s, rest[1:]; !IsAggregate(name) {
-			return types.Type{}, nil, fmt.Errorf("there is no aggregate function '%s'", name)
+			return types.Type{}, nil, fmt.Errorf("aggregate function '%s' does not exist", name)
 		}
 	}
 	args := []Expr{&Column{ID: 0, Name: "element", T: elem}}
@@ -207,14 +207,14 @@ func (c *AggCall) aggregateElements(mem memory.Allocator, env *Env, elems arrow.
 	return acc.Result()
 }
 
-// Ordered reports whether the result depends on the order in which rows arrive,
-// as that of first and of string_agg without ORDER BY does.
+// Ordered reports whether the result depends on the order of the input rows, as it does for first
+// and for string_agg without ORDER BY.
 func (c *AggCall) Ordered() bool {
 	f, ok := aggEntries()[c.Fn]
 	return ok && !f.Impl.Split && !f.Impl.Free && len(c.OrderBy) == 0
 }
 
-// Exprs are all expressions of the call: inputs, then the filter if there is one.
+// Exprs returns all expressions of the call: the inputs followed by the filter, if any.
 func (c *AggCall) Exprs() []Expr {
 	in := c.Inputs()
 	if c.Filter != nil {
@@ -240,7 +240,7 @@ func (c *AggCall) Rewrite(f func(Expr) Expr) *AggCall {
 	return &out
 }
 
-// AggEqual reports whether two calls compute the same.
+// AggEqual reports whether a and b are the same aggregate call.
 func AggEqual(a, b *AggCall) bool {
 	x, y := a.Exprs(), b.Exprs()
 	if a.Fn != b.Fn || a.Distinct != b.Distinct || len(a.Args) != len(b.Args) || len(a.OrderBy) != len(b.OrderBy) || len(x) != len(y) {

@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// parseAgg reads f([DISTINCT] args [ORDER BY key [DESC]]).
+// parseAgg parses f([DISTINCT] args [ORDER BY key [DESC]]).
 func parseAgg(t testing.TB, src string, cols ...types.Field) *AggCall {
 	t.Helper()
 	c, err := tryAgg(t, src, cols...)
@@ -25,7 +25,7 @@ func parseAgg(t testing.TB, src string, cols ...types.Field) *AggCall {
 	return c
 }
 
-// tryAgg is parseAgg where the function may not take the columns.
+// tryAgg is like parseAgg but returns an error if the function does not accept the arguments.
 func tryAgg(t testing.TB, src string, cols ...types.Field) (c *AggCall, err error) {
 	t.Helper()
 	defer func() {
@@ -33,7 +33,7 @@ func tryAgg(t testing.TB, src string, cols ...types.Field) (c *AggCall, err erro
 		case nil:
 		case runtime.Error:
 			panic(r)
-		case error: // of must, for an expression
+		case error: // must panics with an error for an invalid expression
 			err = r
 		}
 	}()
@@ -70,7 +70,7 @@ func inputsOf(t testing.TB, mem memory.Allocator, c *AggCall, in Input) (args []
 	return args
 }
 
-// feed evaluates the inputs of c over in and adds them.
+// feed evaluates the inputs of c over in and adds them to acc.
 func feed(t testing.TB, mem memory.Allocator, acc Accumulator, c *AggCall, in Input, groups []uint32) {
 	t.Helper()
 	args := inputsOf(t, mem, c, in)
@@ -90,7 +90,7 @@ func newAcc(t testing.TB, c *AggCall, mem memory.Allocator, groups int) Accumula
 	return acc
 }
 
-// column makes a column of RQL constants, such as "1, NULL, 3".
+// makeColumn builds a column from values in string form, such as "1", "NULL", "3".
 func makeColumn(t testing.TB, mem memory.Allocator, typ types.Type, vals ...string) arrow.Array {
 	t.Helper()
 	parts := make([]arrow.Array, len(vals))
@@ -153,8 +153,8 @@ func TestAggregateExamples(t *testing.T) {
 	}
 }
 
-// TestAggregates checks results worked by hand, over two groups, a third being
-// empty, each time whole, in two batches, and by way of states.
+// TestAggregates checks aggregates against precomputed results for two groups and an empty third
+// group. Each case runs as one batch, as two batches, and by merging states.
 func TestAggregates(t *testing.T) {
 	cols := []types.Field{
 		{Name: "i", Type: types.INT}, {Name: "f", Type: types.FLOAT}, {Name: "s", Type: types.STRING},
@@ -316,7 +316,8 @@ func TestSumOverflow(t *testing.T) {
 	}
 }
 
-// TestManyGroups checks the accumulators that rewrite their rows against maps.
+// TestManyGroups compares the accumulators that compact their storage with a reference
+// implementation that uses maps.
 func TestManyGroups(t *testing.T) {
 	mem := checked(t)
 	x := types.Field{Name: "x", Type: types.STRING}
@@ -364,7 +365,7 @@ func TestManyGroups(t *testing.T) {
 	}
 }
 
-// TestMergedSums: what a FLOAT has lost of a sum is added when sums meet, too.
+// TestMergedSums checks that merging FLOAT sums preserves their compensation terms.
 func TestMergedSums(t *testing.T) {
 	mem := checked(t)
 	x := types.Field{Name: "x", Type: types.FLOAT}
@@ -451,7 +452,8 @@ func TestSketches(t *testing.T) {
 	}
 }
 
-// TestDistinctStates: states that are put together have each value of a group once, in the order in which they came, however many states there are.
+// TestDistinctStates checks that merging any number of states keeps each value of a group once, in
+// arrival order.
 func TestDistinctStates(t *testing.T) {
 	mem := checked(t)
 	rnd := rand.New(rand.NewPCG(5, 6))
@@ -470,7 +472,7 @@ func TestDistinctStates(t *testing.T) {
 					rows *= 20
 				}
 				into := []uint32{0, 1, 2, 3}
-				if c.Fn != "list" && c.Fn != "mode" && rnd.IntN(2) == 0 { // states of one group come together; those two depend on the order of rows
+				if c.Fn != "list" && c.Fn != "mode" && rnd.IntN(2) == 0 { // merge several groups into one; list and mode are excluded because they depend on row order
 					into = [][]uint32{{0, 0, 1, 2}, {0, 1, 1, 3}, {2, 3, 3, 3}, {3, 2, 1, 0}}[rnd.IntN(4)]
 				}
 				ints, of := vec.NewFixedBuilder[int64](mem, types.INT.Arrow(), rows), make([]uint32, rows)
@@ -489,7 +491,7 @@ func TestDistinctStates(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				for step, from := 1+3*rnd.IntN(2), 0; from < groups; from += step { // one by one, or all at once
+				for step, from := 1+3*rnd.IntN(2), 0; from < groups; from += step { // merge the groups one at a time or all together
 					part := sliced(Input{Cols: state}, from, from+step)
 					if err := merged.Merge(into[from:from+step], part.Cols); err != nil {
 						t.Fatal(err)

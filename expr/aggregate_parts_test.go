@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestStatesOfSingleRows has results over few numbers, whole and with a state for each row. NULL in one column leaves the row out of what is about two.
+// TestStatesOfSingleRows computes statistics of a few numbers, both directly and by merging one
+// state per row. Two-argument aggregates skip a row if either argument is NULL.
 func TestStatesOfSingleRows(t *testing.T) {
 	mem := checked(t)
 	cols := []types.Field{{Name: "x", Type: types.FLOAT}, {Name: "y", Type: types.FLOAT}}
@@ -62,14 +63,15 @@ func TestStatesOfSingleRows(t *testing.T) {
 	}
 }
 
-// nearly tells whether two numbers differ by no more than rounding.
+// nearly reports whether two numbers are equal up to rounding error.
 func nearly(a, b string) bool {
 	x, errX := strconv.ParseFloat(a, 64)
 	y, errY := strconv.ParseFloat(b, 64)
 	return errX == nil && errY == nil && math.Abs(x-y) <= 1e-9*math.Abs(y)
 }
 
-// TestAccountedTexts: an aggregate that keeps the texts of all rows says that it has so much memory.
+// TestAccountedTexts checks that aggregates that retain strings include them in their reported
+// memory usage.
 func TestAccountedTexts(t *testing.T) {
 	mem := checked(t)
 	cols := []types.Field{{Name: "s", Type: types.STRING}, {Name: "i", Type: types.INT}}
@@ -94,12 +96,13 @@ func TestAccountedTexts(t *testing.T) {
 	}
 }
 
-// TestPartsOfQuantiles: the part that a quantile takes is a constant from 0 to 1.
+// TestPartsOfQuantiles checks that the fraction argument of a quantile must be a constant between 0
+// and 1.
 func TestPartsOfQuantiles(t *testing.T) {
 	x := types.Field{Name: "x", Type: types.FLOAT}
 	for _, name := range []string{"quantile_cont", "quantile_disc", "approx_quantile"} {
 		for part, want := range map[string]string{"0": "", "1": "", "0.5": "", "1.01": "from 0 to 1, not 1.01", "-0.01": "from 0 to 1, not -0.01", "'nan'::FLOAT": "from 0 to 1, not NaN", "NULL::FLOAT": "from 0 to 1", "x": "must be a constant from 0 to 1"} {
-			if name == "quantile_disc" && part == "-0.01" { // it counts from the greatest value
+			if name == "quantile_disc" && part == "-0.01" { // a negative fraction counts from the largest value
 				want = ""
 			}
 			r := &reader{toks: lex("x, " + part + ")"), cols: []types.Field{x}}

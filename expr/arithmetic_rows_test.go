@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestOverflowOfOneRow: a result that does not fit is an error of its row, wherever that stands among others.
+// TestOverflowOfOneRow checks that an overflow is reported for the correct row, regardless of the
+// row's position in the batch.
 func TestOverflowOfOneRow(t *testing.T) {
 	mem := checked(t)
 	cols := []types.Field{{Name: "a", Type: types.INT}, {Name: "b", Type: types.INT}}
@@ -37,7 +38,8 @@ func TestOverflowOfOneRow(t *testing.T) {
 	}
 }
 
-// TestArithmeticOfFloats has each operator between two columns, and between a column and a constant on either side.
+// TestArithmeticOfFloats checks each operator with two columns, and with a column and a constant on
+// either side.
 func TestArithmeticOfFloats(t *testing.T) {
 	mem := checked(t)
 	cols := []types.Field{{Name: "x", Type: types.FLOAT}, {Name: "y", Type: types.FLOAT}}

@@ -18,7 +18,8 @@ var benchCols = types.Schema{
 	{Name: "k", Type: types.STRING}, {Name: "n", Type: types.INT32},
 }
 
-// benchInput is random-looking numbers, texts of some 20 bytes, and a dictionary of 16.
+// benchInput returns a batch of pseudorandom numbers, strings of about 20 bytes, and a dictionary
+// column with 16 values.
 func benchInput(b *testing.B, mem memory.Allocator) Input {
 	ints, floats := vec.NewFixedBuilder[int64](mem, arrow.PrimitiveTypes.Int64, benchRows), vec.NewFixedBuilder[float64](mem, arrow.PrimitiveTypes.Float64, benchRows)
 	narrow := vec.NewFixedBuilder[int32](mem, arrow.PrimitiveTypes.Int32, benchRows)
@@ -50,7 +51,7 @@ func BenchmarkFilter(b *testing.B) {
 			}
 			defer ev.Close()
 			dst := make([]int32, 0, benchRows)
-			b.SetBytes(benchRows) // MB/s reads as million rows a second
+			b.SetBytes(benchRows) // makes MB/s mean millions of rows per second
 			for b.Loop() {
 				if dst, err = ev.Filter(in, nil, dst[:0]); err != nil {
 					b.Fatal(err)

@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestBoundariesOfNumbers has the last value that fits and the first that does not, on both sides of zero.
+// TestBoundariesOfNumbers checks numeric functions at the limits of their positive and negative
+// ranges.
 func TestBoundariesOfNumbers(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{"gcd(9223372036854775807, 0)", "9223372036854775807"},
@@ -23,10 +24,11 @@ func TestBoundariesOfNumbers(t *testing.T) {
 	})
 }
 
-// TestBoundariesOfTexts has the first and last letters, bytes that are no UTF-8, and the character that stands for those.
+// TestBoundariesOfTexts checks string functions with the first and last letters of the alphabet,
+// invalid UTF-8, and the Unicode replacement character.
 func TestBoundariesOfTexts(t *testing.T) {
 	const replacement = "\uFFFD"
-	many := strings.Repeat("0123456789", 7) // more characters than trim looks through one by one
+	many := strings.Repeat("0123456789", 7) // long enough that trim does not use a linear search
 	checkConstants(t, []struct{ src, want string }{
 		{"'a_z' ilike 'A_Z'", "true"}, {"'A-Z' ilike 'a_z'", "true"}, {"'éa' ilike 'ÉA'", "true"}, {"'éz' ilike 'ÉZ'", "true"}, {"'É@' ilike 'é`'", "false"},
 		{"'x" + replacement + "' like '_" + replacement + "'", "true"}, {"'x\xef' like '_" + replacement + "'", "false"}, {"'x" + replacement + "' like '_\xef'", "false"},
@@ -40,12 +42,13 @@ func TestBoundariesOfTexts(t *testing.T) {
 	})
 }
 
-// TestBoundariesOfTimes has units and spans that fall on a limit of the calendar, or of TIMESTAMP.
+// TestBoundariesOfTimes checks date functions at calendar boundaries and at the limits of
+// TIMESTAMP.
 func TestBoundariesOfTimes(t *testing.T) {
 	const first, last = "make_timestamp(-9223372036854775807)", "make_timestamp(9223372036854775806)"
 	checkConstants(t, []struct{ src, want string }{
 		{"date_sub('yearweek', TIMESTAMP '2026-01-01', TIMESTAMP '2026-01-21')", "2"},
-		{"yearweek(DATE '0001-01-01' - 200)", "-24"}, // the 24th week of the year 0, as DuckDB has it
+		{"yearweek(DATE '0001-01-01' - 200)", "-24"}, // week 24 of year 0, as in DuckDB
 		{"date_part('ys', DATE '2026-01-01')", "ERROR: no part of a date is called 'ys'"},
 		{"date_part('mss', DATE '2026-01-01')", "ERROR: no part of a date is called 'mss'"},
 		{"date_trunc('day', INTERVAL '1 month 2 days 30 hours')", "1 month 2 days"},
@@ -59,7 +62,7 @@ func TestBoundariesOfTimes(t *testing.T) {
 	})
 }
 
-// TestBoundariesOfJSON has empty keys, and values that convert in part.
+// TestBoundariesOfJSON checks empty keys and values that can be converted only partially.
 func TestBoundariesOfJSON(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{`json_value('{"a":{"b":1}}', '$.a')`, "NULL"},
@@ -76,7 +79,8 @@ func TestBoundariesOfJSON(t *testing.T) {
 	})
 }
 
-// TestBoundariesOfLists has pairs with fields in each order, NULL as the second list, and flags that are off.
+// TestBoundariesOfLists checks key-value pairs with their fields in any order, NULL as the second
+// list, and flag arguments set to false.
 func TestBoundariesOfLists(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{"list_intersect([1], case when false then [1] end)", "NULL"},
@@ -102,7 +106,8 @@ func TestBoundariesOfLists(t *testing.T) {
 	})
 }
 
-// TestNullsWithinDictionaries filters rows whose codes are valid, and stand for a NULL. Arrow files may have such dictionaries.
+// TestNullsWithinDictionaries filters rows with a valid code that refers to a NULL dictionary
+// value. Arrow files may contain such dictionaries.
 func TestNullsWithinDictionaries(t *testing.T) {
 	mem := checked(t)
 	values, nulls := makeColumn(t, mem, types.STRING, "a", "NULL"), vec.NewNulls(mem, 4)
@@ -121,7 +126,8 @@ func TestNullsWithinDictionaries(t *testing.T) {
 	}
 }
 
-// TestPatternOfEachBatch: a CASE gives a constant if all rows of a batch take one branch, and another constant in the next batch.
+// TestPatternOfEachBatch checks that a constant pattern can change between batches. A CASE yields a
+// constant when all rows of a batch take the same branch.
 func TestPatternOfEachBatch(t *testing.T) {
 	mem := checked(t)
 	in := Input{Rows: 2, Cols: []arrow.Array{makeColumn(t, mem, types.STRING, "ab", "ab"), makeColumn(t, mem, types.BOOL, "true", "false")}}
@@ -146,7 +152,8 @@ func TestPatternOfEachBatch(t *testing.T) {
 	}
 }
 
-// TestColumnInErrors: the error of a cast names a column if it is the only one that the value is made of.
+// TestColumnInErrors checks that a cast error names the column only if the value depends on exactly
+// one column.
 func TestColumnInErrors(t *testing.T) {
 	mem := checked(t)
 	in := testInput(t, mem)
@@ -159,7 +166,7 @@ func TestColumnInErrors(t *testing.T) {
 	}
 }
 
-// TestRefusedCastOfField refuses a STRUCT with a field that no value converts to.
+// TestRefusedCastOfField checks that a STRUCT cast is rejected if one of its fields cannot be cast.
 func TestRefusedCastOfField(t *testing.T) {
 	of := func(field types.Type) types.Type { return types.StructOf(types.Field{Name: "a", Type: field}) }
 	if _, err := NewCast(&Column{Name: "s", T: of(types.DATE)}, of(types.BOOL), false); err == nil || !strings.Contains(err.Error(), "DATE") {

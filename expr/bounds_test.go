@@ -2,7 +2,7 @@ package expr
 
 import "testing"
 
-// TestBounds has the last values on each side of a bound.
+// TestBounds checks the values on either side of various limits.
 func TestBounds(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{`hex('\xaf\xfa\x0A'::BYTES)`, "AFFA0A"},

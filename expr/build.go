@@ -17,9 +17,9 @@ import (
 	"github.com/rainsql/rainsql/internal/headroom"
 )
 
-// NewCast converts e to t: as it is where e has that type, computed at once
-// where e is a constant that converts. A constant that does not is left to fail
-// on the rows that reach it. An error means that no value of e's type converts.
+// NewCast casts e to type t. It returns e unchanged if e already has that type, and converts a
+// constant immediately. If a constant cannot be converted, the cast is kept so that it fails only
+// when a row reaches it. NewCast returns an error if there is no cast from e's type to t.
 func NewCast(e Expr, t types.Type, try bool) (Expr, error) {
 	from := e.Type()
 	if from.Equal(t) {
@@ -29,7 +29,7 @@ func NewCast(e Expr, t types.Type, try bool) (Expr, error) {
 		return nil, err
 	}
 	c := &Cast{Arg: e, T: t, Try: try}
-	if l, ok := e.(*Literal); ok && (from.Kind != types.Timestamp || l.Wall || l.Value == nil) { // a moment may still get a zone
+	if l, ok := e.(*Literal); ok && (from.Kind != types.Timestamp || l.Wall || l.Value == nil) { // casting a timestamp depends on the time zone, which is set later
 		if out, err := castLiteral(l, t, try); err == nil {
 			return out, nil
 		}
@@ -37,7 +37,7 @@ func NewCast(e Expr, t types.Type, try bool) (Expr, error) {
 	return c, nil
 }
 
-// castLiteral converts a constant now.
+// castLiteral converts a constant at planning time.
 func castLiteral(l *Literal, t types.Type, try bool) (*Literal, error) {
 	if l.Value == nil {
 		return &Literal{T: t}, nil
@@ -66,14 +66,14 @@ func castLiteral(l *Literal, t types.Type, try bool) (*Literal, error) {
 	return &Literal{Value: vec.ValueAt(out, 0), T: t, Wall: t.Kind == types.Timestamp && !isZoned(l)}, nil
 }
 
-// HoldForList sets process memory aside for parsing a constant of a nested type that has at most the
-// given number of elements. Unless it fails, release must follow.
+// HoldForList reserves process memory for parsing a constant of a nested type with at most the
+// given number of elements. On success, the caller must call release.
 func HoldForList(elements int, t types.Type) (release func(), err error) {
-	const bytesPerValue = 96 // as a string, in an Arrow array and as a Go value
+	const bytesPerValue = 96 // covers the string, the Arrow array and the Go value
 	return headroom.Hold("list constant", int64(elements)*int64(widestElement(t))*bytesPerValue)
 }
 
-// widestElement returns the most values that an element of any list within a type has.
+// widestElement returns the largest number of values per element of any list within t.
 func widestElement(t types.Type) int {
 	widest := 1
 	if t.Elem != nil {
@@ -85,7 +85,7 @@ func widestElement(t types.Type) int {
 	return widest
 }
 
-// isZoned reports a moment, or a text that names its zone.
+// isZoned reports whether l is a TIMESTAMP or a string with an explicit time zone.
 func isZoned(l *Literal) bool {
 	if s, ok := l.Value.(string); ok {
 		w, _ := text.ParseWritten([]byte(strings.TrimSpace(s)))
@@ -94,8 +94,8 @@ func isZoned(l *Literal) bool {
 	return l.T.Kind == types.Timestamp
 }
 
-// coerce converts e to the type its place asks for, where that was found
-// possible. A constant that does not fit is an error here and now.
+// coerce applies an implicit cast to t, which the caller has determined is allowed. Unlike NewCast,
+// it fails immediately if a constant cannot be converted.
 func coerce(e Expr, t types.Type) (Expr, error) {
 	if e.Type().Equal(t) {
 		return e, nil
@@ -106,8 +106,8 @@ func coerce(e Expr, t types.Type) (Expr, error) {
 	return NewCast(e, t, false)
 }
 
-// commonType is the type that all of es convert to; string literals take that
-// of the others.
+// commonType returns the type that all of es can be coerced to. String literals adopt the type of
+// the other expressions.
 func commonType(es []Expr) (types.Type, error) {
 	t, texts, ok := types.NULL, false, false
 	for _, e := range es {
@@ -117,7 +117,7 @@ func commonType(es []Expr) (types.Type, error) {
 		}
 		was := t
 		if t, ok = types.CommonType(t, e.Type()); !ok {
-			return t, fmt.Errorf("%s and %s do not go together: CAST one to the other's type", was, e.Type())
+			return t, fmt.Errorf("types %s and %s are incompatible: cast one to the type of the other", was, e.Type())
 		}
 	}
 	if t.Kind == types.Null && texts {
@@ -137,11 +137,11 @@ func coerceArguments(es []Expr, t types.Type) ([]Expr, error) {
 	return out, nil
 }
 
-// NewCase builds CASE: the conditions must be BOOL, the results meet in their
-// common type. els nil means NULL.
+// NewCase builds a CASE expression. The conditions must be BOOL, and the results are coerced to
+// their common type. A nil els means ELSE NULL.
 func NewCase(whens []When, els Expr) (Expr, error) {
 	if len(whens) == 0 {
-		return nil, errors.New("CASE needs at least one WHEN")
+		return nil, errors.New("CASE requires at least one WHEN")
 	}
 	results := make([]Expr, 0, len(whens)+1)
 	c := &Case{Whens: make([]When, len(whens))}
@@ -173,16 +173,17 @@ func NewCase(whens []When, els Expr) (Expr, error) {
 	return c, nil
 }
 
-// coerceToBool converts the literals 'true' and 'false', and NULL.
+// coerceToBool coerces a condition to BOOL. It also accepts NULL, JSON, and string literals such as
+// 'true'.
 func coerceToBool(e Expr, where string) (Expr, error) {
 	if k := e.Type().Kind; k != types.Bool && k != types.Null && k != types.Json && !isTextLiteral(e) {
-		return nil, errkind.TypeMismatch.Errorf("%s needs a condition (BOOL), not %s: compare it with something", where, e.Type())
+		return nil, errkind.TypeMismatch.Errorf("%s requires a BOOL condition, not %s: use a comparison", where, e.Type())
 	}
 	return coerce(e, types.BOOL)
 }
 
-// NewLogic joins conditions by AND, or by OR. What is itself such a chain is
-// merged into one; a single argument is returned as it is.
+// NewLogic combines conditions with AND, or with OR if isOr is set. Arguments that use the same
+// operator are flattened, and a single argument is returned without a Logic node.
 func NewLogic(isOr bool, args ...Expr) (Expr, error) {
 	name := "AND"
 	if isOr {
@@ -202,7 +203,7 @@ func NewLogic(isOr bool, args ...Expr) (Expr, error) {
 	}
 	switch len(flat) {
 	case 0:
-		return nil, fmt.Errorf("%s needs conditions", name)
+		return nil, fmt.Errorf("%s requires at least one condition", name)
 	case 1:
 		return flat[0], nil
 	}
@@ -212,10 +213,10 @@ func NewLogic(isOr bool, args ...Expr) (Expr, error) {
 // NewNot negates a condition.
 func NewNot(e Expr) (Expr, error) { return NewCall("not", e) }
 
-// NewIn builds e [NOT] IN (list). All meet in their common type.
+// NewIn builds e [NOT] IN (list). The operands are coerced to their common type.
 func NewIn(e Expr, list []Expr, not bool) (Expr, error) {
 	if len(list) == 0 {
-		return nil, errors.New("IN needs at least one value in its list")
+		return nil, errors.New("IN requires at least one value in its list")
 	}
 	all := append([]Expr{e}, list...)
 	if slices.ContainsFunc(all, isJSON) {
@@ -233,12 +234,12 @@ func NewIn(e Expr, list []Expr, not bool) (Expr, error) {
 	return &In{Arg: all[0], List: all[1:], Not: not}, nil
 }
 
-// Null is the constant NULL of type t.
+// Null returns a NULL constant of type t.
 func Null(t types.Type) *Literal { return &Literal{T: t} }
 
-// Constant is a literal of the type that its Go value says: bool, int (INT),
-// int64, float64, string, []byte, arrow.Date32, arrow.Timestamp or an interval;
-// nil is NULL. Anything else is NULL too: build such a Literal by hand.
+// Constant returns a literal whose type is inferred from v, which may be a bool, int (INT), int64,
+// float64, string, []byte, arrow.Date32, arrow.Timestamp or interval. Any other value, including
+// nil, becomes NULL, so construct literals of other types directly.
 func Constant(v any) *Literal {
 	t := types.NULL
 	switch x := v.(type) {
@@ -266,7 +267,8 @@ func Constant(v any) *Literal {
 	return &Literal{Value: v, T: t}
 }
 
-// MustBuild is an expression of parts whose types are known to fit. An error is a fault of the program.
+// MustBuild returns e and panics if err is not nil. Use it when the operand types are known to be
+// valid.
 func MustBuild(e Expr, err error) Expr {
 	if err != nil {
 		panic("internal: " + err.Error())
@@ -274,10 +276,10 @@ func MustBuild(e Expr, err error) Expr {
 	return e
 }
 
-// MustCall is NewCall for arguments that are known to fit.
+// MustCall is like NewCall but panics on error.
 func MustCall(fn string, args ...Expr) Expr { return MustBuild(NewCall(fn, args...)) }
 
-// MustAggregate is NewAgg for arguments that are known to fit.
+// MustAggregate is like NewAgg but panics on error.
 func MustAggregate(fn string, filter Expr, args ...Expr) *AggCall {
 	call, err := NewAgg(fn, args, false, filter, nil)
 	if err != nil {
@@ -286,8 +288,7 @@ func MustAggregate(fn string, filter Expr, args ...Expr) *AggCall {
 	return call
 }
 
-// NewStruct builds the struct literal {names[i]: values[i], …}. It is a call of
-// struct_pack, whose error it returns.
+// NewStruct builds the struct literal {names[i]: values[i], …} as a call to struct_pack.
 func NewStruct(names []string, values []Expr) (Expr, error) {
 	args := make([]Expr, 0, 2*len(names))
 	for i, n := range names {
@@ -296,7 +297,7 @@ func NewStruct(names []string, values []Expr) (Expr, error) {
 	return NewCall("struct_pack", args...)
 }
 
-// HasFields reports whether x.name can be asked of a type: of a STRUCT, of JSON, and of lists of those.
+// HasFields reports whether t supports field access (x.name). STRUCT, JSON, and lists of either do.
 func HasFields(t types.Type) bool {
 	for t.Kind == types.List {
 		t = *t.Elem

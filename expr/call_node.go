@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// callNode applies a function.
+// A callNode evaluates a function call.
 type callNode struct {
 	name     string
 	o        *functions.Overload
@@ -17,19 +17,20 @@ type callNode struct {
 	t        types.Type
 	zone     string
 	volatile bool
-	// listShared is set in a lambda's body, if the first argument is the same for all elements of a list, and the kernel can read it so.
+	// listShared is set inside a lambda body if the first argument is the same for all elements of
+	// a list and the kernel can read it without a copy per element.
 	listShared bool
-	// dict is the only argument that is not constant, if it is a column of text
-	// and the function may run on each value of a dictionary once; else -1.
+	// dict is the index of the only non-constant argument if that argument is a string column and
+	// the function can be evaluated once per dictionary value. Otherwise it is -1.
 	dict int
 	memo functions.Memo
 	last *dictionaryMask
-	// column is the name of the only argument that is not constant, if it is a
-	// column, for messages; else "".
+	// column is the column name to show in error messages. It is empty unless the only non-constant
+	// argument is a column.
 	column string
 }
 
-// dictionaryMask is a condition already computed for the values of a dictionary.
+// A dictionaryMask caches the result of a condition for each value of a dictionary.
 type dictionaryMask struct {
 	dict arrow.Array
 	mask []bool
@@ -100,7 +101,7 @@ func (c *callNode) evalArgument(f *frame, i int, a node) (vector, error) {
 func (c *callNode) runKernel(f *frame, args []vector, n int) (arrow.Array, error) {
 	f.ev.mem.Function = c.name
 	a, err := f.ev.checkMemory(c.o.Run(f.ev.mem, f.ev.env, &c.memo, args, n, c.t, c.zone))
-	if err == nil && f.ev.env.IsStopped() { // the function may have given up
+	if err == nil && f.ev.env.IsStopped() { // the kernel may have stopped early
 		a.Release()
 		return nil, functions.ErrStopped
 	}
@@ -114,8 +115,8 @@ func (c *callNode) runOnValues(f *frame, dict arrow.Array, args []vector) (arrow
 	return c.runKernel(f, with, dict.Len())
 }
 
-// runOnDictionary runs the function once a value and spreads the results by
-// code; text that comes out stays a dictionary.
+// runOnDictionary evaluates the function once per dictionary value and maps the results to the
+// rows. String results stay dictionary-encoded.
 func (c *callNode) runOnDictionary(f *frame, d *array.Dictionary, args []vector) (arrow.Array, error) {
 	vals, err := c.runOnValues(f, d.Dictionary(), args)
 	if err != nil {
@@ -140,7 +141,8 @@ func (c *callNode) runOnDictionary(f *frame, d *array.Dictionary, args []vector)
 	return vec.Take(f.ev.mem, vals, idx)
 }
 
-// filter decides rows of a dictionary by their codes, one decision a value.
+// filter implements filterNode. For a dictionary-encoded column, it evaluates the condition once
+// per dictionary value and selects rows by their codes.
 func (c *callNode) filter(f *frame, dst []int32) ([]int32, error) {
 	if c.dict < 0 || c.t.Kind != types.Bool {
 		return filterByValue(c, f, dst)
@@ -178,7 +180,8 @@ func (c *callNode) filter(f *frame, dst []int32) ([]int32, error) {
 	return dst, nil
 }
 
-// dictionaryConditions is the condition for each value of dict, remembered while dict stays the same.
+// dictionaryConditions evaluates the condition for each value of dict. The result is cached until
+// the dictionary changes.
 func (c *callNode) dictionaryConditions(f *frame, dict arrow.Array) ([]bool, error) {
 	if c.last != nil && vec.SameValues(c.last.dict, dict) {
 		return c.last.mask, nil
@@ -188,7 +191,7 @@ func (c *callNode) dictionaryConditions(f *frame, dict arrow.Array) ([]bool, err
 		if i == c.dict {
 			continue
 		}
-		v, err := a.eval(f) // a constant, which never fails
+		v, err := a.eval(f) // evaluating a constant cannot fail
 		if err != nil {
 			return nil, err
 		}

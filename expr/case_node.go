@@ -7,15 +7,15 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// columnAssembler puts a column together from parts that were computed for some of the rows.
+// A columnAssembler builds a column from partial results, each computed for a subset of the rows.
 type columnAssembler struct {
 	f     *frame
 	parts []arrow.Array
-	at    []int32 // of each row: its position in the parts laid end to end, -1 for NULL
+	at    []int32 // per row, the index into the concatenated parts; -1 for NULL
 	size  int32
 }
 
-func newPieces(f *frame) *columnAssembler {
+func newColumnAssembler(f *frame) *columnAssembler {
 	p := &columnAssembler{f: f, at: make([]int32, f.n)}
 	for i := range p.at {
 		p.at[i] = -1
@@ -23,7 +23,7 @@ func newPieces(f *frame) *columnAssembler {
 	return p
 }
 
-// add places v, computed for the rows in pos, taking it over.
+// add records v as the result for the rows in pos. It takes ownership of v.
 func (p *columnAssembler) add(v vector, pos []int32) {
 	for i, r := range pos {
 		if v.IsConstant {
@@ -52,10 +52,10 @@ func (p *columnAssembler) finish(t types.Type) (vector, error) {
 	return vector{Arr: a}, err
 }
 
-// caseNode is CASE: each branch on the rows that reach it.
+// A caseNode evaluates CASE. Each branch is evaluated only for the rows that reach it.
 type caseNode struct {
 	conditions, thens []node
-	els               node // nil: NULL
+	els               node // nil means ELSE NULL
 	t                 types.Type
 }
 
@@ -68,7 +68,7 @@ func (c *caseNode) close() {
 }
 
 func (c *caseNode) eval(f *frame) (vector, error) {
-	out := newPieces(f)
+	out := newColumnAssembler(f)
 	defer out.release()
 	left := vec.RowIndexes(f.n)
 	for i := range c.conditions {
@@ -82,7 +82,7 @@ func (c *caseNode) eval(f *frame) (vector, error) {
 		if len(hit) == 0 {
 			continue
 		}
-		if len(hit) == f.n { // all in one branch: nothing to put together
+		if len(hit) == f.n { // fast path: all rows take this branch
 			return c.thens[i].eval(f)
 		}
 		if err := evalRows(c.thens[i], f, hit, out); err != nil {
@@ -101,7 +101,7 @@ func (c *caseNode) eval(f *frame) (vector, error) {
 	return out.finish(c.t)
 }
 
-// evalRows computes n for the rows of f at pos.
+// evalRows evaluates n for the rows of f at positions pos and adds the result to out.
 func evalRows(n node, f *frame, pos []int32, out *columnAssembler) error {
 	g := f.sub(pos)
 	defer g.release()
@@ -113,7 +113,7 @@ func evalRows(n node, f *frame, pos []int32, out *columnAssembler) error {
 	return nil
 }
 
-// filterRows returns those of the positions pos of f for which n is true.
+// filterRows returns the positions in pos for which n is true.
 func filterRows(n node, f *frame, pos []int32) ([]int32, error) {
 	if len(pos) == f.n {
 		return filter(n, f, f.ev.positions(f.n))
@@ -127,8 +127,8 @@ func filterRows(n node, f *frame, pos []int32) ([]int32, error) {
 	return hit, err
 }
 
-// withoutPositions returns the positions of all that are not in some; both ascend, and
-// some is part of all.
+// withoutPositions returns the positions in all that are not in some. Both slices must be sorted,
+// and some must be a subset of all.
 func withoutPositions(all, some []int32) []int32 {
 	out := make([]int32, 0, len(all)-len(some))
 	for _, p := range all {
@@ -141,7 +141,7 @@ func withoutPositions(all, some []int32) []int32 {
 	return out
 }
 
-// lazyNode makes the node of a function that computes its arguments itself.
+// lazyNode returns the node for a function that evaluates its arguments lazily.
 func lazyNode(name string, args []node, t types.Type) node {
 	if name == "if" {
 		return &caseNode{conditions: args[:1], thens: args[1:2], els: args[2], t: t}
@@ -149,8 +149,8 @@ func lazyNode(name string, args []node, t types.Type) node {
 	return &coalesceNode{args: args, t: t}
 }
 
-// coalesceNode is the first argument that is not NULL; a later one is computed
-// only for the rows that need it.
+// A coalesceNode returns its first non-NULL argument. Each argument is evaluated only for the rows
+// that are still NULL.
 type coalesceNode struct {
 	args []node
 	t    types.Type
@@ -177,7 +177,7 @@ func (c *coalesceNode) eval(f *frame) (vector, error) {
 		}
 		return (&coalesceNode{args: c.args[1:], t: c.t}).eval(f)
 	}
-	out := newPieces(f)
+	out := newColumnAssembler(f)
 	defer out.release()
 	var left []int32
 	out.add(first, vec.RowIndexes(f.n))
@@ -197,7 +197,7 @@ func (c *coalesceNode) eval(f *frame) (vector, error) {
 	return out.finish(c.t)
 }
 
-// fill computes a for the rows in left and returns those that are still NULL.
+// fill evaluates a for the rows in left and returns the rows that are still NULL.
 func (c *coalesceNode) fill(a node, f *frame, left []int32, out *columnAssembler) ([]int32, error) {
 	g := f.sub(left)
 	defer g.release()

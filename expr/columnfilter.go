@@ -13,8 +13,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// columnFilter is a column compared with a constant: the condition that filters
-// are made of. As a filter it reads the input in place, under any selection.
+// A columnFilter compares a column with a constant, which is the most common kind of filter. It
+// reads the input column in place, even when there is a selection vector.
 type columnFilter struct {
 	*callNode
 	op    functions.CompareOp
@@ -23,8 +23,9 @@ type columnFilter struct {
 	value any
 }
 
-// newColumnFilter recognises such a comparison, or returns nil. Integers and
-// floats that are widened for it are compared as they are.
+// newColumnFilter returns a columnFilter if the call compares a column with a constant, and nil
+// otherwise. It skips a widening cast of an integer or float column and compares the original
+// values.
 func newColumnFilter(name string, c *callNode, e *Call) node {
 	op, ok := functions.CompareOps[name]
 	if !ok {
@@ -91,8 +92,8 @@ func filterNulls(f *frame, valid vec.Validity, want bool, dst []int32) []int32 {
 	return dst
 }
 
-// pick writes the positions that satisfy the comparison to out, NULL rows
-// possibly among them. ok is false for a layout that it does not know.
+// pick writes the positions that satisfy the comparison to out. They may include NULL rows. ok is
+// false if the array layout is not supported.
 func (n *columnFilter) pick(a arrow.Array, f *frame, out []int32) (found int, ok bool) {
 	switch k := n.value.(type) {
 	case int64:
@@ -151,7 +152,7 @@ func (n *columnFilter) pickText(a arrow.Array, f *frame, k []byte, out []int32) 
 }
 
 func (n *columnFilter) pickInt(a arrow.Array, f *frame, k int64, out []int32) (int, bool) {
-	// Every comparison asks whether a value lies in one range, or outside it.
+	// Every comparison reduces to a test for whether the value is inside or outside a range.
 	lo, hi, outside := int64(math.MinInt64), int64(math.MaxInt64), false
 	switch n.op {
 	case functions.OpEq:
@@ -180,7 +181,8 @@ func (n *columnFilter) pickInt(a arrow.Array, f *frame, k int64, out []int32) (i
 	return 0, false
 }
 
-// pickInts writes first and counts after, so that the loop has no branch to mispredict.
+// pickInts always writes the position and conditionally advances the index, which avoids branch
+// mispredictions.
 func pickInts[T int8 | int16 | int32 | int64](vals []T, sel []int32, lo, hi int64, outside bool, out []int32) int {
 	width := uint64(hi) - uint64(lo)
 	if outside { // the complement of a range is a range too, modulo 2^64
@@ -208,7 +210,8 @@ func pickInts[T int8 | int16 | int32 | int64](vals []T, sel []int32, lo, hi int6
 	return j
 }
 
-// rescaledConstant returns a constant at the scale of a column. ok is false if the column has no such values.
+// rescaledConstant converts k to the scale of column a. ok is false if a is not a decimal column or
+// k cannot be represented exactly at that scale.
 func rescaledConstant(a arrow.Array, k decimal128.Num, scale int) (_ decimal128.Num, ok bool) {
 	if a.DataType().ID() != arrow.DECIMAL128 {
 		return k, false
@@ -222,11 +225,11 @@ func rescaledConstant(a arrow.Array, k decimal128.Num, scale int) (_ decimal128.
 	return out, ok && back == k
 }
 
-// pickDecimals subtracts without a branch to mispredict.
+// pickDecimals compares by subtraction to avoid branch mispredictions.
 func pickDecimals(vals []decimal128.Num, sel []int32, k decimal128.Num, op functions.CompareOp, out []int32) int {
 	const sign = 1 << 63
 	equal, not := op == functions.OpEq || op == functions.OpNe, uint64(0)
-	if op == functions.OpLe || op == functions.OpGt { // below the next number
+	if op == functions.OpLe || op == functions.OpGt { // x <= k is equivalent to x < k+1
 		k = k.Add(decimal128.FromU64(1))
 	}
 	if op == functions.OpNe || op == functions.OpGe || op == functions.OpGt {
@@ -252,7 +255,7 @@ func pickDecimals(vals []decimal128.Num, sel []int32, k decimal128.Num, op funct
 	return j
 }
 
-// pickFloats orders NaN above all other numbers, equal to itself.
+// pickFloats treats NaN as equal to itself and greater than all other numbers.
 func pickFloats[T float32 | float64](vals []T, sel []int32, k float64, op functions.CompareOp, out []int32) int {
 	n := len(out)
 	at := func(i int) float64 {

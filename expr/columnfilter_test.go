@@ -11,12 +11,13 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestComparedColumns compares columns of each type with constants, from either side: below, equal, above and NULL.
+// TestComparedColumns compares columns of each type with a constant on either side. The rows are
+// less than, equal to and greater than the constant, or NULL.
 func TestComparedColumns(t *testing.T) {
 	mem := checked(t)
 	for _, tc := range []struct {
 		t      types.Type
-		values [3]any // rising
+		values [3]any // in ascending order
 	}{
 		{types.BOOL, [3]any{false, true, true}},
 		{types.INT8, [3]any{int64(-7), int64(0), int64(100)}}, {types.INT16, [3]any{int64(-7), int64(0), int64(100)}},
@@ -27,7 +28,7 @@ func TestComparedColumns(t *testing.T) {
 		{types.DATE, [3]any{arrow.Date32(-1), arrow.Date32(0), arrow.Date32(9)}}, {types.TIMESTAMP, [3]any{arrow.Timestamp(-1), arrow.Timestamp(0), arrow.Timestamp(9)}},
 		{types.INTERVAL, [3]any{arrow.MonthDayNanoInterval{Days: 29}, arrow.MonthDayNanoInterval{Months: 1}, arrow.MonthDayNanoInterval{Months: 1, Nanoseconds: 1}}},
 	} {
-		order := []int{0, 1, 2, -1, 1} // the rows; -1: NULL
+		order := []int{0, 1, 2, -1, 1} // index into values for each row; -1 for NULL
 		var parts []arrow.Array
 		for _, v := range order {
 			value := any(nil)
@@ -45,7 +46,7 @@ func TestComparedColumns(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		rank := func(i int) int { // of equal values the first
+		rank := func(i int) int { // equal values share the rank of the first
 			return slices.IndexFunc(tc.values[:], func(v any) bool { return Equal(&Literal{Value: v, T: tc.t}, &Literal{Value: tc.values[i], T: tc.t}) })
 		}
 		for op, holds := range map[string]func(a, b int) bool{

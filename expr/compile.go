@@ -11,13 +11,14 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// compile turns the tree into nodes. The constants it lays out are released by close.
+// compile converts an expression tree to nodes. The nodes own the arrays for their constants and
+// release them in close.
 func (ev *Evaluator) compile(e Expr) (node, error) {
 	if len(ev.lambdas) == ev.onceAt || !isEqualForList(e) {
 		return ev.compileNode(e)
 	}
 	around := ev.onceAt
-	ev.onceAt = len(ev.lambdas) // its parts are computed once with it
+	ev.onceAt = len(ev.lambdas) // subexpressions are already evaluated once per list
 	n, err := ev.compileNode(e)
 	ev.onceAt = around
 	if err != nil {
@@ -33,7 +34,7 @@ func (ev *Evaluator) compileNode(e Expr) (node, error) {
 	case *Literal:
 		a, err := vec.FromLiteral(ev.mem, e.Value, e.T, 1)
 		if err != nil {
-			return nil, fmt.Errorf("a constant of the expression is broken: %w", err)
+			return nil, fmt.Errorf("invalid constant in expression: %w", err)
 		}
 		return &constNode{arr: a}, nil
 	case *Call:
@@ -70,7 +71,7 @@ func (ev *Evaluator) compileNode(e Expr) (node, error) {
 	case *Element:
 		return ev.compileElement(e)
 	}
-	return nil, fmt.Errorf("an expression of kind %T cannot be evaluated", e)
+	return nil, fmt.Errorf("cannot evaluate an expression of type %T", e)
 }
 
 func (ev *Evaluator) compileAll(es []Expr) ([]node, error) {
@@ -132,7 +133,8 @@ func (ev *Evaluator) compileCall(e *Call) (node, error) {
 	return c, nil
 }
 
-// onlyColumn returns the place of the one column among constants, or -1.
+// onlyColumn returns the index of the column if args consists of exactly one column and any number
+// of constants. Otherwise it returns -1.
 func onlyColumn(args []node) int {
 	at := -1
 	for i, a := range args {
@@ -150,7 +152,7 @@ func onlyColumn(args []node) int {
 	return at
 }
 
-// columnNode is a column of the input.
+// A columnNode reads an input column.
 type columnNode struct {
 	id int
 	t  types.Type
@@ -165,7 +167,6 @@ func (c *columnNode) eval(f *frame) (vector, error) {
 }
 func (c *columnNode) close() {}
 
-// constNode is a literal.
 type constNode struct{ arr arrow.Array }
 
 func (c *constNode) eval(*frame) (vector, error) {
@@ -180,13 +181,12 @@ func (c *constNode) close() {
 	}
 }
 
-// castNode converts.
 type castNode struct {
 	arg      node
 	from, to types.Type
 	try      bool
 	zone     string
-	column   string // the only one that arg reads, for messages; or ""
+	column   string // for error messages; empty unless arg reads exactly one column
 }
 
 func (c *castNode) eval(f *frame) (vector, error) {
@@ -207,20 +207,21 @@ func (c *castNode) eval(f *frame) (vector, error) {
 }
 func (c *castNode) close() { c.arg.close() }
 
-// emptyVector is what a constant amounts to where no row asks for it, so that a
-// failing one does not fail.
+// emptyVector returns a vector with no rows. It replaces a constant expression that no row reaches,
+// so that an error in the expression is not raised.
 func emptyVector(f *frame, t types.Type) (vector, error) {
 	a, err := vec.FromLiteral(f.ev.mem, nil, t, 0)
 	return vector{Arr: a}, err
 }
 
-// nullVector is the constant NULL.
+// nullVector returns a constant NULL vector of type t.
 func nullVector(f *frame, t types.Type) (vector, error) {
 	a, err := vec.FromLiteral(f.ev.mem, nil, t, 1)
 	return vector{Arr: a, IsConstant: true}, err
 }
 
-// nameOfOnlyColumn returns "" if e reads several columns, or none.
+// nameOfOnlyColumn returns the name of the column that e reads, or "" unless e reads exactly one
+// column.
 func nameOfOnlyColumn(e Expr) (name string) {
 	id, several := -1, false
 	Walk(e, func(e Expr) bool {

@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// compileLambda compiles a lambda; while its body is, ev.lambdas has it.
+// compileLambda compiles a lambda. The lambda is pushed on ev.lambdas while its body is compiled.
 func (ev *Evaluator) compileLambda(e *Lambda) (node, error) {
 	list, err := ev.compile(e.List)
 	if err != nil {
@@ -24,19 +24,20 @@ func (ev *Evaluator) compileLambda(e *Lambda) (node, error) {
 	return &lambdaNode{fn: e.Fn, list: list, body: body, t: e.T, places: len(e.Names) == 2, alone: alone}, nil
 }
 
-// compileElement checks that the element is one of a lambda around it.
+// compileElement compiles a reference to a lambda parameter and checks that it matches an enclosing
+// lambda.
 func (ev *Evaluator) compileElement(e *Element) (node, error) {
 	at := len(ev.lambdas) - 1 - e.Depth
 	if e.Depth < 0 || at < 0 {
-		return nil, errors.New("an element is read outside of its lambda")
+		return nil, errors.New("lambda parameter is used outside of its lambda")
 	}
 	l := ev.lambdas[at]
 	want := types.INT
 	if !e.Place {
-		want, _ = ElementType(l.List) // NewLambda has checked it
+		want, _ = ElementType(l.List) // already validated by NewLambda
 	}
 	if !e.T.Equal(want) || e.Place && len(l.Names) != 2 {
-		return nil, fmt.Errorf("an element of a lambda is read as %s, and it is %s", e.T, want)
+		return nil, fmt.Errorf("lambda parameter is read as %s but has type %s", e.T, want)
 	}
 	return &elementNode{depth: e.Depth, place: e.Place}, nil
 }

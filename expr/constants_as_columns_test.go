@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// checkConstants evaluates expressions of constants, and once more over columns that hold these, and with little memory.
+// checkConstants evaluates constant expressions. It then evaluates each one again with the
+// constants replaced by columns, and with memory requests failing.
 func checkConstants(t *testing.T, tests []struct{ src, want string }) {
 	t.Helper()
 	for _, tt := range tests {
@@ -25,7 +26,8 @@ func checkConstants(t *testing.T, tests []struct{ src, want string }) {
 	}
 }
 
-// checkResult evaluates an expression, and returns it if it has the value that is wanted. A result that begins with ERROR is the text of an error.
+// checkResult evaluates src and returns the expression if its value is want. If want starts with
+// ERROR, the rest of it is the expected error message.
 func checkResult(t *testing.T, src, want string) Expr {
 	t.Helper()
 	e, err := tryParse(src)
@@ -46,14 +48,15 @@ func checkResult(t *testing.T, src, want string) Expr {
 	return e
 }
 
-// checkOverColumns puts columns in the place of constants, all at once and each alone, as plain columns and with texts as dictionaries. The result stays.
+// checkOverColumns checks that the result does not change when constants are replaced by columns,
+// both all together and one at a time. String columns are also tested with dictionary encoding.
 func checkOverColumns(t *testing.T, e Expr, want string) {
 	t.Helper()
-	const rows, before = 3, 2 // before: values in front of the rows, so that the columns begin within their memory
+	const rows, before = 3, 2 // the leading values give the columns a nonzero offset
 	mem := checked(t)
 	for only := -1; ; only++ {
 		in := Input{Rows: rows}
-		var texts []int // columns of text
+		var texts []int // indexes of the string columns
 		found := 0
 		over := Rewrite(e, func(x Expr) Expr {
 			l, ok := x.(*Literal)
@@ -76,7 +79,7 @@ func checkOverColumns(t *testing.T, e Expr, want string) {
 		})
 		if wire, err := MarshalExpr(over); err != nil {
 			t.Fatal(err)
-		} else if over, err = UnmarshalExpr(wire); err == nil { // else a function needs the constant
+		} else if over, err = UnmarshalExpr(wire); err == nil { // decoding fails if a function requires a constant argument
 			checkAllRows(t, over, in, want)
 			if len(texts) > 0 {
 				coded := Input{Rows: rows}

@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/test/messages"
 )
 
-// TestDamagedWire damages each part of expressions and aggregates of all kinds in their JSON: it is refused, or reads back as it is.
+// TestDamagedWire corrupts each part of the JSON encoding of expressions and aggregates. The result
+// must either be rejected or round-trip unchanged.
 func TestDamagedWire(t *testing.T) {
 	cols := []types.Field{{Name: "i", Type: types.INT}, {Name: "s", Type: types.STRING}, {Name: "l", Type: types.ListOf(types.INT)}, {Name: "d", Type: types.DATE}}
 	var wires [][]byte

@@ -5,22 +5,21 @@ import (
 	"testing"
 )
 
-// TestFormats checks strptime and strftime against what DuckDB 2.0 gives,
-// except where a comment says otherwise.
+// TestFormats checks strptime and strftime against results from DuckDB 2.0, except where noted.
 func TestFormats(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{"strftime('0044-03-15 (BC)'::DATE, '%Y %y')", "-43 43"},
 		{"strftime(TIMESTAMP '2024-12-30 12:34:56.789012', '%a %b %j %U %W %V %G %u %w %p %I %g %n')", "Mon Dec 365 52 53 01 2025 1 1 PM 12 789 789012000"},
 		{"strftime(TIMESTAMP '2026-01-02 03:04:05', '%-d.%-m.%-y %-j %-H %-I %-M %-S %%')", "2.1.26 2 3 3 4 5 %"},
 		{"strftime(TIMESTAMP '2026-01-02 03:04:05', '%c|%x|%X|%T')", "2026-01-02 03:04:05|2026-01-02|03:04:05|03:04:05"},
-		{"strftime(DATE '2026-01-02', '%Z')", "UTC"}, // in DuckDB only of TIMESTAMPTZ, which TIMESTAMP here is
+		{"strftime(DATE '2026-01-02', '%Z')", "UTC"}, // DuckDB does this only for TIMESTAMPTZ, its equivalent of our TIMESTAMP
 		{"strftime(DATE '2026-01-02', '%-a')", "ERROR: %-a is no specifier"},
 		{"strftime(DATE '2026-01-02', '')", "ERROR: the format is empty"},
 
 		{"strptime('12', '%I')", "1900-01-01 12:00:00"},
 		{"strptime('12:00 Etc/GMT+10 2026-07-01', '%H:%M %Z %Y-%m-%d')", "2026-07-01 22:00:00"}, {"strptime('2026-07-01 12:00 Etc/GMT-9', '%Y-%m-%d %H:%M %Z')", "2026-07-01 03:00:00"},
 		{"strptime('12:00 UTC{x', '%H:%M %Z{x')", "1900-01-01 12:00:00"}, {"try_strptime('12:00 {', '%H:%M %Z{')", "NULL"}, {"try_strptime('2026-01-02 10:00 x05:30', '%Y-%m-%d %H:%M %z')", "NULL"},
-		// The fifth week of 2026 begins with Monday, January 26.
+		// Week 5 of 2026 starts on Monday, January 26.
 		{"strptime('2026 2026 05 1', '%G %Y %V %u')", "2026-01-26 00:00:00"}, {"strptime('2026 032 2026', '%Y %j %G')", "2026-02-01 00:00:00"},
 		{"strptime('2026 05', '%Y %V')", "ERROR: %V is the week of a year %G, not of %Y"}, {"strptime('2026 2026 05 032', '%Y %G %V %j')", "ERROR: the format gives the day in more than one way"},
 		{"strptime('12 AM', '%I %p')", "1900-01-01 00:00:00"},
@@ -30,11 +29,11 @@ func TestFormats(t *testing.T) {
 		{"try_strptime('1.1234', '%S.%g')", "NULL"},
 		{"try_strptime('1.1234567', '%S.%f')", "NULL"},
 		{"try_strptime('1.', '%S.%f')", "NULL"},
-		{"strptime('1.123456789', '%S.%n')", "1900-01-01 00:00:01.123456"}, // nanoseconds are cut off
+		{"strptime('1.123456789', '%S.%n')", "1900-01-01 00:00:01.123456"}, // nanoseconds are truncated
 		{"strptime('10:11:12', '%T')", "1900-01-01 10:11:12"},
 		{"strptime('2026   1', '%Y %m')", "2026-01-01 00:00:00"},
 		{"try_strptime('20261', '%Y %m')", "NULL"},
-		// Days by weeks and by the day of the year.
+		// Dates specified by week number or by day of the year.
 		{"strptime('0', '%U')", "1899-12-31 00:00:00"},
 		{"strptime('0', '%W')", "1899-12-25 00:00:00"},
 		{"strptime('53', '%V')", "1900-12-31 00:00:00"},
@@ -47,14 +46,14 @@ func TestFormats(t *testing.T) {
 		{"strptime('2026 5 3', '%Y %U %d')", "2026-01-03 00:00:00"},
 		{"strptime('2026 2025', '%G %Y')", "2025-01-01 00:00:00"},
 		{"strptime('2024-366', '%Y-%j')", "2024-12-31 00:00:00"},
-		{"try_strptime('2023-366', '%Y-%j')", "NULL"}, // in DuckDB the next year's first
+		{"try_strptime('2023-366', '%Y-%j')", "NULL"}, // DuckDB returns January 1 of the next year
 		{"try_strptime('0', '%V')", "NULL"},
 		{"try_strptime('54', '%U')", "NULL"},
 		{"try_strptime('7', '%w')", "NULL"},
 		{"try_strptime('0', '%u')", "NULL"},
-		{"strptime('2026 5', '%Y %V')", "ERROR: %V is the week of a year %G"}, // in DuckDB text fails, not the format
+		{"strptime('2026 5', '%Y %V')", "ERROR: %V is the week of a year %G"}, // DuckDB rejects the input rather than the format
 		{"strptime('5 6', '%U %j')", "ERROR: more than one way"},
-		// Zones.
+		// Time zones.
 		{"strptime('2026-01-31 +01:30', '%Y-%m-%d %z')", "2026-01-30 22:30:00"},
 		{"strptime('2026-07-31 europe/berlin', '%Y-%m-%d %Z')", "2026-07-30 22:00:00"},
 		{"strptime('2026-03-29 02:30 Europe/Berlin', '%Y-%m-%d %H:%M %Z')", "2026-03-29 01:30:00"},
@@ -71,7 +70,7 @@ func TestFormats(t *testing.T) {
 	})
 }
 
-// TestGivenByDuckDB checks what a comparison with DuckDB 2.0 found.
+// TestGivenByDuckDB covers cases found by differential testing against DuckDB 2.0.
 func TestGivenByDuckDB(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{"date_diff('week', DATE '2026-01-04', DATE '2026-01-05')", "0"},
@@ -111,7 +110,8 @@ func TestGivenByDuckDB(t *testing.T) {
 	})
 }
 
-// TestReadZonesAndNames reads offsets, names of zones, days and months, and refuses what is nearly so.
+// TestReadZonesAndNames checks the parsing of UTC offsets and of zone, weekday and month names,
+// including near misses that must be rejected.
 func TestReadZonesAndNames(t *testing.T) {
 	var tests []struct{ src, want string }
 	for text, want := range map[string]string{

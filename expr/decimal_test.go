@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// randomDecimal is a DECIMAL literal, often at the edges of its type.
+// randomDecimal returns a random DECIMAL literal, biased toward the limits of its type.
 func randomDecimal(r *rand.Rand) (*Literal, *big.Int) {
 	p := []int{1, 2, 5, 9, 18, 19, 30, 37, 38}[r.IntN(9)]
 	s := []int{0, 1, p / 2, p}[r.IntN(4)]
@@ -37,7 +37,7 @@ func randomDecimal(r *rand.Rand) (*Literal, *big.Int) {
 
 func power10(n int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }
 
-// point writes v with scale digits after the point.
+// point formats v with scale digits after the decimal point.
 func point(v *big.Int, scale int) string {
 	s := new(big.Int).Abs(v).String()
 	if scale > 0 {
@@ -59,8 +59,8 @@ func halfAway(v, by *big.Int) *big.Int {
 	return q
 }
 
-// TestDecimalsExactly holds that DECIMALs give the digits that math/big gives,
-// in the types that the language reference says, or an error: never others.
+// TestDecimalsExactly checks that DECIMAL arithmetic either matches math/big exactly or fails with
+// an error, and that the result types match the language reference.
 func TestDecimalsExactly(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 5))
 	errors, results := 0, 0
@@ -73,7 +73,7 @@ func TestDecimalsExactly(t *testing.T) {
 		whole := max(x.T.Precision-xs, y.T.Precision-ys)
 		var e Expr
 		var err error
-		var want *big.Int // nil: an error
+		var want *big.Int // nil if an error is expected
 		var typ types.Type
 		op := []string{"+", "-", "*", "%", "cast", "round", "<", "="}[r.IntN(8)]
 		switch op {
@@ -145,7 +145,7 @@ func TestDecimalsExactly(t *testing.T) {
 	}
 }
 
-// TestDecimalEdges has results of DuckDB 2.0.
+// TestDecimalEdges checks edge cases against results from DuckDB 2.0.
 func TestDecimalEdges(t *testing.T) {
 	nines := strings.Repeat("9", 38) + "::DECIMAL(38,0)"
 	nines = "'" + strings.Repeat("9", 38) + "'" + nines[38:]

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestDatesOfParts has the first and last value of each part of a date, and what lies beyond.
+// TestDatesOfParts checks the minimum, maximum and out-of-range values of each date part.
 func TestDatesOfParts(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{"make_date(2026, 12, 1)", "2026-12-01"}, {"make_date(2024, 2, 29)", "2024-02-29"}, {"make_date(5000000, 1, 1)", "5000000-01-01"}, {"make_date(5000001, 1, 2)", "ERROR: there is no date of year 5000001, month 1, day 2"},
@@ -20,9 +20,10 @@ func TestDatesOfParts(t *testing.T) {
 		{"make_timestamp(2026, 1, 2, 3, -1, 0)", "ERROR: there is no time"}, {"make_timestamp(2026, 1, 2, -1, 0, 0)", "ERROR: there is no time"}, {"make_timestamp(2026, 1, 2, 3, 4, 60)", "ERROR: there is no time"}, {"make_timestamp(2026, 1, 2, 3, 4, -1)", "ERROR: there is no time"},
 		{"time_bucket(INTERVAL '1 month 1 hour', DATE '2026-01-02')", "ERROR: the width of a bucket is in months, or in days and less, and above zero"}, {"time_bucket(INTERVAL '1 month 1 day', DATE '2026-01-02')", "ERROR: in months, or in days"},
 		{"time_bucket(INTERVAL '-1 month', DATE '2026-01-02')", "ERROR: in months, or in days"}, {"time_bucket(INTERVAL '0 days', DATE '2026-01-02')", "ERROR: the width of a bucket is above zero"}, {"time_bucket(INTERVAL '-1 day', DATE '2026-01-02')", "ERROR: above zero"},
-		{"time_bucket(INTERVAL '7 days', TIMESTAMP '2026-01-07 10:00:00')", "2026-01-05 00:00:00"}, {"time_bucket(INTERVAL '5 months', TIMESTAMP '2000-07-07')", "2000-06-01 00:00:00"}, // from a Monday on, and from January 2000
+		{"time_bucket(INTERVAL '7 days', TIMESTAMP '2026-01-07 10:00:00')", "2026-01-05 00:00:00"}, {"time_bucket(INTERVAL '5 months', TIMESTAMP '2000-07-07')", "2000-06-01 00:00:00"}, // week buckets start on a Monday; month buckets start at January 2000
 		{"date_part('quarter', INTERVAL '4 months')", "2"}, {"date_part('quarter', INTERVAL '2 months')", "1"}, {"date_part('quarter', INTERVAL '11 months')", "4"},
-		// Weeks of a year begin with its first Sunday, or its first Monday. 2026 begins with a Thursday.
+		// Week 1 starts on the first Sunday (%U) or Monday (%W) of the year. January 1, 2026 is a
+		// Thursday.
 		{"strftime(DATE '2026-01-03', '%U %W')", "00 00"}, {"strftime(DATE '2026-01-04', '%U %W')", "01 00"}, {"strftime(DATE '2026-01-05', '%U %W')", "01 01"}, {"strftime(DATE '2026-01-11', '%U %W')", "02 01"}, {"strftime(DATE '2026-01-12', '%U %W')", "02 02"},
 		{"strftime(DATE '2024-01-01', '%U %W')", "00 01"}, {"strftime(DATE '2023-01-01', '%U %W')", "01 00"},
 		{"strptime('1:30 px 2026-01-02', '%I:%M %p %Y-%m-%d')", "ERROR: does not have the form"}, {"strptime('2 Jxn 2026', '%d %b %Y')", "ERROR: does not have the form"}, {"strptime('2 MAY 2026', '%d %b %Y')", "2026-05-02 00:00:00"},
@@ -30,7 +31,7 @@ func TestDatesOfParts(t *testing.T) {
 	})
 }
 
-// TestSpellingsOfNumbers: digits may stand in groups, and have another base.
+// TestSpellingsOfNumbers checks the parsing of numbers with digit separators and base prefixes.
 func TestSpellingsOfNumbers(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{"'9_000_999'::INT", "9000999"}, {"'1__0'::INT", "ERROR: cannot read"}, {"'_1'::INT", "ERROR: cannot read"}, {"'1_'::INT", "ERROR: cannot read"}, {"'1_0.5_5'::FLOAT", "10.55"}, {"'1_x'::INT", "ERROR: cannot read"},
@@ -41,7 +42,8 @@ func TestSpellingsOfNumbers(t *testing.T) {
 	})
 }
 
-// TestPatternsInParts: texts between % stand in their order, the first and the last of them at the ends.
+// TestPatternsInParts checks that the literal parts of a LIKE pattern must match in order, and that
+// the first and last parts are anchored.
 func TestPatternsInParts(t *testing.T) {
 	for pattern, texts := range map[string]map[string]bool{
 		"a%b%c": {"abc": true, "axbxc": true, "xabc": false, "abcx": false, "acb": false, "ac": false}, "%a%b": {"ab": true, "xaxb": true, "abx": false, "b": false}, "a%b%": {"ab": true, "axbx": true, "xab": false, "a": false}, "aa%aa": {"aaa": false, "aaaa": true},
@@ -62,7 +64,7 @@ func TestPatternsInParts(t *testing.T) {
 	})
 }
 
-// TestSeriesAndJSON has series of no elements, and JSON within JSON.
+// TestSeriesAndJSON checks empty series and nested JSON.
 func TestSeriesAndJSON(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{"range(1, 4)", "[1,2,3]"}, {"range(5, 1, -2)", "[5,3]"}, {"range(5, 1)", "[]"}, {"range(1, 5, -1)", "[]"}, {"range(1, 1)", "[]"}, {"range(1, 5, 0)", "[]"}, {"generate_series(1, 1)", "[1]"}, {"generate_series(1, 1, -1)", "[1]"}, {"generate_series(5, 1, -2)", "[5,3,1]"}, {"generate_series(2, 1)", "[]"}, {"generate_series(1, 2, -1)", "[]"},
@@ -74,7 +76,8 @@ func TestSeriesAndJSON(t *testing.T) {
 	})
 }
 
-// TestSeriesOfTimes goes forward and backward, with the end and without it.
+// TestSeriesOfTimes checks ascending and descending timestamp series, with and without the end
+// value.
 func TestSeriesOfTimes(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{"range(DATE '2026-01-30', DATE '2026-02-01', INTERVAL '1 day')::STRING", `["2026-01-30T00:00:00Z","2026-01-31T00:00:00Z"]`},
@@ -88,7 +91,8 @@ func TestSeriesOfTimes(t *testing.T) {
 	})
 }
 
-// TestPatternsOfRows: each row is matched with its own pattern and escape character, whatever the row and the batch before had.
+// TestPatternsOfRows checks that each row is matched using its own pattern and escape character,
+// not those cached from a previous row or batch.
 func TestPatternsOfRows(t *testing.T) {
 	mem := checked(t)
 	cols := []types.Field{{Name: "s", Type: types.STRING}, {Name: "p", Type: types.STRING}, {Name: "e", Type: types.STRING}, {Name: "b", Type: types.BOOL}}

@@ -12,34 +12,36 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Env is the input of expressions apart from their columns.
+// Env holds the inputs of an expression other than its columns.
 type Env = functions.Env
 
-// RowError is a failure on one row, such as an overflow. Row is a position in the input's columns.
+// A RowError is an error in a single row, such as an overflow. Row is an index into the input
+// columns.
 type RowError = functions.RowError
 
 type vector = functions.Vector
 
-// Input is a batch of rows: Cols[i] is what Column{ID: i} refers to. The
-// evaluator borrows it.
+// Input is a batch of rows. Column{ID: i} refers to Cols[i]. The evaluator does not take ownership
+// of the columns.
 type Input struct {
 	Cols []arrow.Array
 	Rows int
 }
 
-// Evaluator runs one expression over batches. It is used by one goroutine at a
-// time; several evaluators of one expression may run at once.
+// An Evaluator evaluates one expression over batches of rows. It is not safe for concurrent use,
+// but multiple evaluators may share an expression.
 type Evaluator struct {
 	root node
 	mem  *vec.MeteredAllocator
 	env  *Env
-	old  [][]int32 // positions that are done with, for the next ones
+	old  [][]int32 // free list of position slices
 
-	lambdas []*Lambda // around the expression that is being compiled
-	onceAt  int       // how many lambdas are around a part that is computed once for each list, while that is compiled
+	lambdas []*Lambda // enclosing lambdas during compilation
+	onceAt  int       // lambda depth of the once-per-list subexpression being compiled
 }
 
-// positions returns an empty list with room for n, which may be given back.
+// positions returns an empty slice with capacity for n positions. The caller may recycle it with
+// reusePositions.
 func (ev *Evaluator) positions(n int) []int32 {
 	if last := len(ev.old) - 1; last >= 0 {
 		p := ev.old[last]
@@ -53,12 +55,13 @@ func (ev *Evaluator) positions(n int) []int32 {
 
 func (ev *Evaluator) reusePositions(p []int32) { ev.old = append(ev.old, p) }
 
-// NewEvaluator prepares e: constant patterns are compiled, constants laid out.
-// Memory of results comes from mem; if there is a budget behind it, the
-// evaluator asks that before it makes much more than it was given, and counts
-// for it until the next batch, or Close. env may be nil, which means an Env that
-// begins now. A constant argument that is wrong for every row (a bad regular
-// expression) is an error.
+// NewEvaluator prepares e for evaluation by compiling constant patterns and converting constants to
+// arrays. It returns an error if a constant argument is invalid for every row, such as a malformed
+// regular expression. A nil env means an Env with the current time.
+//
+// Results are allocated from mem. If mem has a budget, the evaluator reserves memory before it
+// produces output much larger than its input, and holds the reservation until the next batch or
+// Close.
 func NewEvaluator(e Expr, mem memory.Allocator, env *Env) (*Evaluator, error) {
 	if env == nil {
 		env = &Env{Now: time.Now()}
@@ -76,10 +79,10 @@ func NewEvaluator(e Expr, mem memory.Allocator, env *Env) (*Evaluator, error) {
 	return ev, nil
 }
 
-// Eval computes the expression for the rows that sel names, ascending positions
-// in in, or for all if sel is nil. The result has as many rows, in that order,
-// and belongs to the caller. A bare column without sel is shared, not copied.
-// A failure on a row is a *RowError.
+// Eval evaluates the expression for the rows of in at the ascending positions sel, or for all rows
+// if sel is nil. The result has one value per selected row, in the same order, and is owned by the
+// caller. If the expression is a plain column and sel is nil, the column is shared rather than
+// copied. An error in a row is returned as a *RowError.
 func (ev *Evaluator) Eval(in Input, sel []int32) (arrow.Array, error) {
 	f := ev.frame(in, sel)
 	defer f.release()
@@ -90,10 +93,11 @@ func (ev *Evaluator) Eval(in Input, sel []int32) (arrow.Array, error) {
 	return ev.checkMemory(f.expand(v))
 }
 
-// AllocatedBytes is how many bytes functions have asked for since the last batch came.
+// AllocatedBytes returns the number of bytes that functions have requested for the current batch.
 func (ev *Evaluator) AllocatedBytes() int64 { return ev.mem.Requested() }
 
-// checkMemory gives a column, if there was the memory for all of it.
+// checkMemory returns a and err, unless a memory request failed while a was built. In that case it
+// releases a and returns the memory error.
 func (ev *Evaluator) checkMemory(a arrow.Array, err error) (arrow.Array, error) {
 	if short := ev.mem.Err(); short != nil {
 		if err == nil {
@@ -104,8 +108,8 @@ func (ev *Evaluator) checkMemory(a arrow.Array, err error) (arrow.Array, error) 
 	return a, err
 }
 
-// Filter appends to dst the rows, of those that sel names (nil: all), for which
-// the BOOL expression is true; false and NULL are left out.
+// Filter appends to dst the rows in sel for which the BOOL expression is true, rather than false or
+// NULL. A nil sel selects all rows.
 func (ev *Evaluator) Filter(in Input, sel []int32, dst []int32) ([]int32, error) {
 	f := ev.frame(in, sel)
 	defer f.release()
@@ -134,19 +138,19 @@ func (ev *Evaluator) Close() {
 
 // node is a compiled expression.
 type node interface {
-	// eval computes the rows of f; the vector is the caller's to release.
+	// eval evaluates the node for the rows of f. The caller must release the vector.
 	eval(f *frame) (vector, error)
 	close()
 }
 
-// filterNode is a condition that finds its true rows without making a column.
-// It appends positions in f, ascending.
+// A filterNode is a condition that can select rows without materializing a BOOL column. Its filter
+// method appends positions in f in ascending order.
 type filterNode interface {
 	node
 	filter(f *frame, dst []int32) ([]int32, error)
 }
 
-// expand turns v into a column of f.n rows, taking v over.
+// expand converts v to a column of f.n rows. It takes ownership of v.
 func (f *frame) expand(v vector) (arrow.Array, error) {
 	if !v.IsConstant || f.n == 1 {
 		return v.Arr, nil
@@ -155,19 +159,19 @@ func (f *frame) expand(v vector) (arrow.Array, error) {
 	return vec.Take(f.ev.mem, v.Arr, make([]int32, f.n))
 }
 
-// frame is the rows that are being computed: all of the input, those of a
-// selection, or in a branch of CASE those that reach it.
+// A frame is the set of rows being evaluated: the whole input, a selection, or the rows that reach
+// a CASE branch.
 type frame struct {
 	ev       *Evaluator
 	in       Input
-	sel      []int32 // position in the input of each row; nil: the same
+	sel      []int32 // input position of each row; nil selects all rows
 	n        int
-	gathered []arrow.Array    // columns under sel, as they are first asked for
-	elements []lambdaElements // of the lambdas whose body is computed, the innermost last
+	gathered []arrow.Array    // input columns restricted to sel, built lazily
+	elements []lambdaElements // elements of the enclosing lambdas, innermost last
 }
 
 func (ev *Evaluator) frame(in Input, sel []int32) *frame {
-	ev.mem.ReturnAll() // the rows of the batch before are done with
+	ev.mem.ReturnAll() // the previous batch is no longer in use
 	f := &frame{ev: ev, in: in, sel: sel, n: in.Rows}
 	if sel != nil {
 		f.n = len(sel)
@@ -175,7 +179,7 @@ func (ev *Evaluator) frame(in Input, sel []int32) *frame {
 	return f
 }
 
-// sub is the frame of the rows at positions at, which it keeps.
+// sub returns a frame for the rows of f at positions at. The new frame may retain the slice.
 func (f *frame) sub(at []int32) *frame {
 	var own []lambdaElements
 	for _, e := range f.elements {
@@ -196,7 +200,7 @@ func (f *frame) release() {
 	f.gathered = nil
 }
 
-// row is the position in the input of row i.
+// row returns the input position of row i.
 func (f *frame) row(i int) int {
 	if f.sel == nil {
 		return i
@@ -204,7 +208,7 @@ func (f *frame) row(i int) int {
 	return int(f.sel[i])
 }
 
-// fail turns the row of a kernel's error into a row of the input.
+// fail converts the row number in a kernel's error to a position in the input.
 func (f *frame) fail(err error, konst bool) error {
 	var r *RowError
 	if !errors.As(err, &r) {
@@ -217,18 +221,19 @@ func (f *frame) fail(err error, konst bool) error {
 	return &RowError{Row: row, Err: r.Err}
 }
 
-// check makes sure that the input has the column that c reads, of its type.
+// check verifies that the input contains column c with the expected type.
 func (f *frame) check(c *columnNode) error {
 	if c.id < 0 || c.id >= len(f.in.Cols) {
-		return fmt.Errorf("the expression reads column %d of a batch of %d", c.id, len(f.in.Cols))
+		return fmt.Errorf("expression reads column %d, but the batch has %d columns", c.id, len(f.in.Cols))
 	}
 	if a := f.in.Cols[c.id]; a.Len() != f.in.Rows || !vec.HasLayoutOf(a.DataType(), c.t) {
-		return fmt.Errorf("the expression reads column %d as %s, and it is %d rows of Arrow %s", c.id, c.t, a.Len(), a.DataType())
+		return fmt.Errorf("expression reads column %d as %s, but the column has %d rows of Arrow type %s", c.id, c.t, a.Len(), a.DataType())
 	}
 	return nil
 }
 
-// column is the input's column id, which check has seen, under the frame's selection.
+// column returns input column id restricted to the frame's selection. The column must have been
+// validated by check.
 func (f *frame) column(id int) (arrow.Array, error) {
 	if f.sel == nil {
 		f.in.Cols[id].Retain()

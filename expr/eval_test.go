@@ -15,8 +15,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestConstants checks expressions of constants: results are DuckDB's, or
-// worked by hand where LANGUAGE.md differs (INT division, checked casts).
+// TestConstants checks constant expressions. The expected results match DuckDB, except where
+// LANGUAGE.md documents a difference (integer division and checked casts).
 func TestConstants(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		// Arithmetic and its limits.
@@ -50,7 +50,7 @@ func TestConstants(t *testing.T) {
 		{"round(1234, -2)", "1200"},
 		{"round(2.675e0, 1)", "2.7"},
 		{"ceil(-1.5)", "-1"},
-		// Rounding goes by the decimal number that was written, as PostgreSQL's does for NUMERIC.
+		// Rounding uses the shortest decimal representation, which matches NUMERIC in PostgreSQL.
 		{"round(6024674800199.314e0, 2)", "6024674800199.31"},
 		{"round(4.32e0, 15)", "4.32"},
 		{"round(90071992547409.93e0, 2) = 90071992547409.93e0", "true"},
@@ -69,7 +69,7 @@ func TestConstants(t *testing.T) {
 		{"round(50e0, -2)", "100.0"},
 		{"round(5e22, -23)", "1e+23"},
 		{"round('1.2345678901234567e-300'::FLOAT, 302)", "1.23e-300"},
-		{"round(1.7e308, -308)", "1.7e+308"}, // 2e308 is no FLOAT
+		{"round(1.7e308, -308)", "1.7e+308"}, // 2e308 would overflow FLOAT
 		{"round('nan'::FLOAT, 2)", "nan"},
 		{"round(1 / 0, 2)", "inf"},
 		{"round(2.5e0, 999999999999)", "2.5"},
@@ -94,7 +94,7 @@ func TestConstants(t *testing.T) {
 		{"'1e-7'::FLOAT::DECIMAL(18,2)", "0.00"},
 		{"1.15::FLOAT32::DECIMAL(4,1)", "1.2"},
 		{"round(1.15::FLOAT32, 1)", "1.2"},
-		// Quotients of DECIMALs are the nearest FLOAT.
+		// Dividing DECIMALs yields the nearest FLOAT.
 		{"round(1.15 / 2, 2)", "0.58"},
 		{"round(17.65 / 2, 2)", "8.83"},
 		{"round(0.35 / 10, 2)", "0.04"},
@@ -128,7 +128,7 @@ func TestConstants(t *testing.T) {
 		{"if(false, 1 // 0, 7)", "7"},
 		{"coalesce(NULL, NULL)", "NULL"},
 		{"nullif('a', 'b')", "a"},
-		// Literals take the type of their place.
+		// String literals are coerced to the type that the context requires.
 		{"DATE '2026-01-31' > '2026-01-30'", "true"},
 		{"typeof(coalesce(NULL, '1', 2))", "INT"},
 		{"case when true then '2026-01-31' else DATE '2026-02-01' end", "2026-01-31"},
@@ -152,7 +152,7 @@ func TestConstants(t *testing.T) {
 		{"1.50::STRING", "1.50"},
 		{"TIMESTAMP '2026-01-31 10:00:00Z'::STRING", "2026-01-31 10:00:00"},
 		{"TIMESTAMP '1969-12-31 23:00:00'::DATE", "1969-12-31"},
-		// A DATE is the one that is written, whatever the offset.
+		// A cast to DATE uses the date as written and ignores the UTC offset.
 		{"'2026-06-01T23:30:00-05:00'::DATE", "2026-06-01"},
 		{"'2026-06-02 00:30:00 CEST'::DATE", "2026-06-02"},
 		{"'2026-06-01T23:30:00-05:00'::TIMESTAMP", "2026-06-02 04:30:00"},
@@ -167,7 +167,7 @@ func TestConstants(t *testing.T) {
 		{"strptime('01.07.2026 12:00 CEST', '%d.%m.%Y %H:%M %Z')", "2026-07-01 10:00:00"},
 		{`'\x41b'::BYTES::STRING`, "Ab"},
 		{"[1, 2]::STRING", "[1,2]"},
-		// Text.
+		// Strings.
 		{"'a' || NULL", "NULL"},
 		{"'a' || 1", "a1"},
 		{"substr('hello', 0, 3)", "he"},
@@ -235,15 +235,14 @@ func TestConstants(t *testing.T) {
 		{"0.5e0::BOOL", "true"}, {"0e0::BOOL", "false"}, {"'nan'::FLOAT::BOOL", "true"},
 		{"round(2.5e0, 22)", "2.5"}, {"round(2.5e0, 23)", "2.5"}, {"round(2.5e0, 400)", "2.5"},
 		{"hash(-0.0e0) = hash(0.0e0)", "true"},
-		{"hash(1)", "-7995527694508729151"}, {"hash(1, 'a')", "4772358084175265697"}, {"hash('a', 1)", "-1880421365151134574"}, // users store them
+		{"hash(1)", "-7995527694508729151"}, {"hash(1, 'a')", "4772358084175265697"}, {"hash('a', 1)", "-1880421365151134574"}, // must stay stable because users store hashes
 		// Lists.
 		{"list_extract([1, 2], 3)", "NULL"},
 		{"[1, 2] || [3]", "[1,2,3]"},
 		{"list_contains([1, NULL], 3)", "false"},
 		{"length([1, NULL])", "2"},
 		{"[1, 2.5]", "[1.0,2.5]"},
-		// Mistakes.
-		// A group without a part in the match.
+		// Unmatched capture groups, then invalid expressions.
 		{"regexp_extract('b', '(a)|(b)', 1)", ""}, {"regexp_extract('b', '(a)|(b)', 2)", "b"},
 		{"lowr('a')", `ERROR: no function "lowr": did you mean "lower"?`},
 		{"lower(1)", "ERROR: lower does not take (INT): it takes (STRING)"},
@@ -265,7 +264,7 @@ var testCols = types.Schema{
 	{Name: "y", Type: types.BYTES},
 }
 
-// testInput is six rows of testCols; k and y are dictionaries.
+// testInput returns six rows of testCols. Columns k and y are dictionary-encoded.
 func testInput(t testing.TB, mem memory.Allocator) Input {
 	in := Input{Rows: 6}
 	for i, vals := range [][]string{
@@ -288,7 +287,7 @@ func testInput(t testing.TB, mem memory.Allocator) Input {
 	return in
 }
 
-// asDictionary replaces a text column by a dictionary of the same rows.
+// asDictionary dictionary-encodes a string column and releases the original.
 func asDictionary(t testing.TB, mem memory.Allocator, a arrow.Array, of types.Type) arrow.Array {
 	t.Helper()
 	defer a.Release()
@@ -310,12 +309,12 @@ func asDictionary(t testing.TB, mem memory.Allocator, a arrow.Array, of types.Ty
 	return vec.NewDictionary(mem, codes, dict, &nulls)
 }
 
-// TestColumns checks each condition and expression over all rows, over a
-// selection, and (conditions) as a filter; all ways must agree.
+// TestColumns checks that each expression has consistent results over all rows, over a selection
+// and, for conditions, as a filter.
 func TestColumns(t *testing.T) {
 	for _, tt := range []struct {
 		src  string
-		want string // of the six rows
+		want string // expected values for the six rows
 	}{
 		{"i + j", "11 22 NULL NULL 55 60"},
 		{"i * 2 - 1", "1 3 NULL -9 9 -1"},
@@ -434,7 +433,7 @@ func checkFilter(t *testing.T, mem memory.Allocator, e Expr, in Input, sel []int
 			want = append(want, r)
 		}
 	}
-	for range 2 { // the second time with what the evaluator remembers
+	for range 2 { // the second run uses the evaluator's caches
 		got, err := ev.Filter(in, sel, []int32{99})
 		if err != nil || !slices.Equal(got, want) {
 			t.Errorf("filter under %v: got %v, %v, want %v", sel, got, err, want)
@@ -446,7 +445,7 @@ func TestRowErrors(t *testing.T) {
 	for _, tt := range []struct {
 		src string
 		sel []int32
-		row int // -1: no error
+		row int // -1 if no error is expected
 	}{
 		{"10 // i", nil, 5},
 		{"10 // i", []int32{0, 5}, 5},
@@ -477,7 +476,7 @@ func TestRowErrors(t *testing.T) {
 	}
 }
 
-// TestShares checks that a bare column is not copied, and text stays encoded.
+// TestShares checks that a plain column is not copied and that strings stay dictionary-encoded.
 func TestShares(t *testing.T) {
 	mem := checked(t)
 	in := testInput(t, mem)
@@ -502,7 +501,7 @@ func TestShares(t *testing.T) {
 	}
 }
 
-// TestWrongBatch checks that a batch of other columns is an error, not a panic.
+// TestWrongBatch checks that a batch with the wrong columns causes an error rather than a panic.
 func TestWrongBatch(t *testing.T) {
 	mem := checked(t)
 	in := testInput(t, mem)

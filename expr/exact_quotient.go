@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// exactOperands returns what the operands of a division were before they became FLOATs, if one of them was a DECIMAL and both are known exactly.
+// exactOperands returns the operands of a division as they were before being cast to FLOAT. It
+// reports true only if both are exact and at least one is a DECIMAL.
 func exactOperands(e *Call) ([]Expr, bool) {
 	if e.Fn != "/" || e.T.Kind != types.Float64 {
 		return nil, false
@@ -37,7 +38,8 @@ func exactOperands(e *Call) ([]Expr, bool) {
 	return out, decimals
 }
 
-// shortestDecimal is the number as which a FLOAT constant was written.
+// shortestDecimal converts a FLOAT constant to the shortest DECIMAL that represents it, which
+// recovers the number as it was written.
 func shortestDecimal(l *Literal) (*Literal, bool) {
 	x, ok := l.Value.(float64)
 	if !ok || math.Abs(x) >= 1e16 || x != 0 && math.Abs(x) < 1e-4 {
@@ -55,7 +57,8 @@ func shortestDecimal(l *Literal) (*Literal, bool) {
 	return &Literal{Value: d, T: t}, ok
 }
 
-// constantQuotient divides constants of which one is a DECIMAL, before they become FLOATs.
+// constantQuotient divides two constants, at least one of which is a DECIMAL, without first casting
+// them to FLOAT.
 func constantQuotient(args []Expr) (Expr, bool) {
 	if len(args) != 2 || args[0].Type().Kind != types.Decimal && args[1].Type().Kind != types.Decimal {
 		return nil, false

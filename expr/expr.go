@@ -1,10 +1,10 @@
-// Package expr is typed expressions: how they are built and checked, written
-// down, and evaluated a batch at a time over Arrow columns.
+// Package expr builds, type-checks, serializes and evaluates typed expressions. Evaluation is
+// vectorized over batches of Arrow columns.
 //
-// An Expr is plain data with names and types bound. The function table (see
-// Functions) is the only list of what can be called: the planner resolves
-// against it, SHOW FUNCTIONS and the reference are printed from it. The
-// functions themselves are in expr/functions and expr/aggregates.
+// An Expr is plain data whose names and types are resolved. The function table (see Functions) is
+// the single source of callable functions: the planner resolves calls against it, and SHOW
+// FUNCTIONS and the function reference are generated from it. The functions are implemented in
+// expr/functions and expr/aggregates.
 package expr
 
 import "github.com/rainsql/rainsql/expr/types"
@@ -13,68 +13,68 @@ import "github.com/rainsql/rainsql/expr/types"
 // shared. The set of nodes is closed: Column, Literal, Call, Cast, Case,
 // Logic, In, Lambda and Element.
 type Expr interface {
-	// Type is the type of the expression's value.
+	// Type returns the type of the expression's value.
 	Type() types.Type
 	node()
 }
 
-// Column refers to a column of the input. In a logical plan ID is the column's
-// identity, unique in the plan; in a stage it is the position in the operator's input.
+// A Column refers to an input column. In a logical plan, ID identifies the column uniquely within
+// the plan. In a stage, ID is the column's position in the operator's input.
 type Column struct {
 	ID   int
 	Name string // for messages and EXPLAIN only
 	T    types.Type
 }
 
-// Literal is a constant. Value is nil for NULL, or by type: bool, int64 (all
-// INTs), float64 (both FLOATs), decimal128.Num, string, []byte, arrow.Date32,
-// arrow.Timestamp (µs UTC), arrow.MonthDayNanoInterval, []any (LIST: element
-// values; STRUCT: field values).
+// A Literal is a constant. Value is nil for NULL. Otherwise its Go type depends on T: bool, int64
+// (all integer types), float64 (both float types), decimal128.Num, string, []byte, arrow.Date32,
+// arrow.Timestamp (microseconds, UTC), arrow.MonthDayNanoInterval, or []any (the elements of a LIST
+// or the fields of a STRUCT).
 type Literal struct {
 	Value any
 	T     types.Type
-	Wall  bool // a TIMESTAMP of a text or date without a zone, which InZone gives one
+	Wall  bool // TIMESTAMP from a zoneless string or date; InZone applies the zone
 }
 
-// Call applies a function of the table. Fn is its canonical name; operators
-// are functions too ("+", "=", "like", "not"). Args have exactly the types of
-// the overload: NewCall inserts the casts.
+// A Call is a call to a function in the function table. Fn is the canonical name. Operators such as
+// "+", "=", "like" and "not" are also functions. Args have exactly the parameter types of the
+// overload, because NewCall inserts casts.
 type Call struct {
 	Fn   string
 	Args []Expr
 	T    types.Type
-	Zone string // by which it goes, see InZone; "": UTC
+	Zone string // time zone set by InZone; "" means UTC
 }
 
-// Cast converts its argument. Where a value does not fit it is an error, or
-// NULL if Try.
+// A Cast converts its argument to type T. A value that cannot be converted causes an error, or
+// becomes NULL if Try is set.
 type Cast struct {
 	Arg  Expr
 	T    types.Type
 	Try  bool
-	Zone string // as that of Call
+	Zone string // time zone set by InZone; "" means UTC
 }
 
 // When is one branch of a Case.
 type When struct{ If, Then Expr }
 
-// Case is CASE WHEN … END. A branch is evaluated only on the rows that reach
-// it. Else nil means NULL. Every Then and Else has type T.
+// A Case is a CASE WHEN … END expression. Each branch is evaluated only for the rows that reach it.
+// A nil Else means NULL. Else and every Then have type T.
 type Case struct {
 	Whens []When
 	Else  Expr
 	T     types.Type
 }
 
-// Logic is a conjunction (Or false) or disjunction in three-valued logic. Args
-// are BOOL, two or more; a later one is evaluated only on rows that the earlier
-// ones leave undecided, so that x <> 0 AND 1 // x > 0 is safe.
+// Logic is an AND, or an OR if Or is set, in three-valued logic. It has two or more BOOL arguments.
+// Evaluation short-circuits per row, so x <> 0 AND 1 // x > 0 is safe.
 type Logic struct {
 	Or   bool
 	Args []Expr
 }
 
-// In is Arg [NOT] IN (List): all of one type. NULL as SQL has it.
+// In is the expression Arg [NOT] IN (List). All operands have the same type. NULLs follow SQL
+// semantics.
 type In struct {
 	Arg  Expr
 	List []Expr

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// eachOperand calls visit with copies of e in each of which f has replaced one operand, at any depth.
+// eachOperand calls visit once for each operand of e, at any depth, with a copy of e in which f has
+// replaced that operand.
 func eachOperand(e Expr, f func(Expr) Expr, visit func(Expr)) {
 	args := children(e)
 	for i, a := range args {
@@ -23,7 +24,8 @@ func eachOperand(e Expr, f func(Expr) Expr, visit func(Expr)) {
 	}
 }
 
-// examples are the example of every function, and expressions of the other kinds, with their results.
+// examples maps expressions to their expected results. It includes each function's example and the
+// other kinds of expression nodes.
 func examples(t *testing.T) map[string]string {
 	t.Helper()
 	list := map[string]string{
@@ -38,7 +40,8 @@ func examples(t *testing.T) map[string]string {
 	return list
 }
 
-// TestFailedOperands: an error in any operand of any function is one of the whole expression, unless the operand is not needed.
+// TestFailedOperands checks that an error in any operand fails the whole expression, unless the
+// operand is not needed.
 func TestFailedOperands(t *testing.T) {
 	tried, failed := 0, 0
 	for src, want := range examples(t) {
@@ -72,7 +75,7 @@ func TestFailedOperands(t *testing.T) {
 	}
 }
 
-// refusing is a budget that refuses one request.
+// refusing is a memory budget that rejects exactly one request.
 type refusing struct{ left int }
 
 func (r *refusing) Hold(_ string, more, _ int64) error {
@@ -85,17 +88,19 @@ func (r *refusing) Hold(_ string, more, _ int64) error {
 	return nil
 }
 
-// refuseEachRequest refuses each of the first requests for memory of an expression, in turn, and returns how many there are. The error is told, or the result is right.
+// refuseEachRequest evaluates e repeatedly, rejecting a different memory request each time. Each
+// run must either report the error or return the correct result. It returns the number of requests
+// tested.
 func refuseEachRequest(t *testing.T, e Expr, want string) (requests int) {
 	t.Helper()
 	defer func(bytes int64) { vec.UnmeteredBytes = bytes }(vec.UnmeteredBytes)
 	vec.UnmeteredBytes = -1
-	const most = 20 // a long list asks again and again
+	const most = 20 // long lists make many requests
 	for at := 1; at <= most; at++ {
 		budget := &refusing{left: at}
 		got, err := show(t, &vec.Limited{Allocator: checked(t), Budget: budget}, e, Input{Rows: 1}, nil)
 		if budget.left > 0 {
-			break // there were fewer
+			break // all requests have been tested
 		}
 		requests++
 		if !errors.Is(err, errRefused) && (err != nil || got[0] != want) {

@@ -16,7 +16,7 @@ func filter(n node, f *frame, dst []int32) ([]int32, error) {
 	return filterByValue(n, f, dst)
 }
 
-// filterByValue computes the condition as a column and picks its true rows.
+// filterByValue evaluates the condition as a column and selects the rows that are true.
 func filterByValue(n node, f *frame, dst []int32) ([]int32, error) {
 	v, err := n.eval(f)
 	if err != nil {
@@ -44,13 +44,14 @@ func filterByValue(n node, f *frame, dst []int32) ([]int32, error) {
 	return dropNulls(dst, out[:j], valid, nil), nil
 }
 
-// grow makes room for n positions after dst.
+// grow ensures that dst has capacity for n more positions. It returns dst and the spare capacity.
 func grow(dst []int32, n int) (old, room []int32) {
 	dst = slices.Grow(dst, n)
 	return dst, dst[len(dst) : len(dst)+n]
 }
 
-// dropNulls appends to dst, whose spare room found is, the positions whose row is not NULL.
+// dropNulls appends to dst the positions in found whose rows are not NULL. found must be the spare
+// capacity of dst, as returned by grow.
 func dropNulls(dst, found []int32, valid vec.Validity, sel []int32) []int32 {
 	if valid.None() {
 		return dst[:len(dst)+len(found)]
@@ -61,7 +62,7 @@ func dropNulls(dst, found []int32, valid vec.Validity, sel []int32) []int32 {
 			r = sel[p]
 		}
 		if valid.Valid(int(r)) {
-			dst = append(dst, p) // never ahead of what is read
+			dst = append(dst, p) // safe in place: writes never overtake reads
 		}
 	}
 	return dst

@@ -11,13 +11,14 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Fold computes constants and drops parts that cannot matter: true AND x is x,
-// false AND x is false, a CASE loses branches that are never taken. A constant
-// that fails is left as it is, to fail on the rows that reach it, if any; so is
-// one that takes much time or memory, or that ctx ends, since only a query that
-// runs has limits for them.
+// Fold evaluates constant subexpressions and removes dead code: true AND x becomes x, false AND x
+// becomes false, and unreachable CASE branches are dropped.
+//
+// A constant whose evaluation fails is left unchanged, so that it fails only if a row reaches it. A
+// constant is also left unchanged if ctx is canceled or evaluation takes too much time or memory,
+// because query limits apply only during execution.
 func Fold(ctx context.Context, e Expr) (Expr, error) {
-	f := &folder{ctx: ctx}
+	f := &constantFolder{ctx: ctx}
 	defer f.end()
 	return Rewrite(e, f.node), nil
 }
@@ -27,24 +28,24 @@ const (
 	foldMemory = 16 << 20
 )
 
-// folder computes the constants of one expression.
-type folder struct {
+// A constantFolder folds the constants of one expression.
+type constantFolder struct {
 	ctx    context.Context
-	env    *Env // nil: there was nothing to compute yet
+	env    *Env // nil until the first constant is evaluated
 	cancel context.CancelFunc
-	made   int // bytes of the strings and lists that have been computed
+	made   int // total bytes of folded strings and lists
 }
 
-func (f *folder) end() {
+func (f *constantFolder) end() {
 	if f.cancel != nil {
 		f.cancel()
 	}
 }
 
-// foldBudget bounds the memory of a constant's functions.
+// foldBudget limits the memory used to evaluate a constant.
 type foldBudget struct{}
 
-// Hold implements vec.Budget. Its error is not shown: the constant stays as it was.
+// Hold implements vec.Budget. Its error only prevents folding and is never shown to the user.
 func (foldBudget) Hold(_ string, _, all int64) error {
 	if all > foldMemory {
 		return functions.ErrStopped
@@ -52,7 +53,7 @@ func (foldBudget) Hold(_ string, _, all int64) error {
 	return nil
 }
 
-func (f *folder) node(e Expr) Expr {
+func (f *constantFolder) node(e Expr) Expr {
 	switch x := e.(type) {
 	case *Column, *Literal, *Element:
 		return e
@@ -78,7 +79,7 @@ func (f *folder) node(e Expr) Expr {
 	return f.foldIfConstant(e)
 }
 
-func (f *folder) foldIfConstant(e Expr) Expr {
+func (f *constantFolder) foldIfConstant(e Expr) Expr {
 	if f.made > foldMemory || !IsConstant(e) {
 		return e
 	}
@@ -90,7 +91,7 @@ func (f *folder) foldIfConstant(e Expr) Expr {
 	return v
 }
 
-// maxFoldedValue keeps what repeat('x', 1000000) makes out of plans.
+// maxFoldedValue keeps large values, such as repeat('x', 1000000), out of plans.
 const maxFoldedValue = 64 << 10
 
 func valueSize(v any) int {
@@ -105,7 +106,7 @@ func valueSize(v any) int {
 	return 0
 }
 
-func (f *folder) evalConstant(e Expr) (*Literal, error) {
+func (f *constantFolder) evalConstant(e Expr) (*Literal, error) {
 	if f.env == nil {
 		var ctx context.Context
 		ctx, f.cancel = context.WithTimeout(f.ctx, foldTime)
@@ -124,8 +125,9 @@ func (f *folder) evalConstant(e Expr) (*Literal, error) {
 	return &Literal{Value: vec.ValueAt(a, 0), T: e.Type()}, nil
 }
 
-// foldLogic drops arguments that decide nothing and cuts after one that decides
-// all: those before it stay if they can fail, since they run first.
+// foldLogic drops constant arguments that cannot affect the result, and all arguments after a
+// constant that determines it. Earlier arguments that can fail are kept, because they are evaluated
+// first.
 func foldLogic(l *Logic) Expr {
 	var args []Expr
 	for _, a := range l.Args {

@@ -11,15 +11,15 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// FuncError is the error of a call that cannot be built. The planner adds the position: of
-// the argument Arg where that is 0 or more, else of the whole call.
+// A FuncError describes an invalid function call. The planner adds the source position of argument
+// Arg, or of the whole call if Arg is negative.
 type FuncError struct {
-	Fn      string       // as the user wrote it
-	Args    []types.Type // the types of the arguments
-	Accepts []string     // the signatures that exist; nil for an unknown function
-	Suggest string       // a function of a similar name, or ""
-	Arg     int          // the argument at fault, or -1
-	Err     error        // the fault of the argument, if more is known
+	Fn      string       // function name as the user wrote it
+	Args    []types.Type // argument types
+	Accepts []string     // accepted signatures; nil for an unknown function
+	Suggest string       // function with a similar name, or ""
+	Arg     int          // index of the invalid argument, or -1
+	Err     error        // underlying error, if any
 }
 
 // Error returns the message and the hint.
@@ -45,7 +45,7 @@ func (e *FuncError) ErrorKind() errkind.Kind {
 	return errkind.UndefinedFunction
 }
 
-// Unwrap returns the fault of the argument.
+// Unwrap returns the underlying error.
 func (e *FuncError) Unwrap() error { return e.Err }
 
 // comparison lists the operators whose signatures would not help a user.
@@ -63,12 +63,12 @@ func (e *FuncError) Explain() (msg, hint string) {
 	case e.Err != nil:
 		return e.Err.Error(), ""
 	case e.Accepts == nil && e.Suggest != "":
-		return fmt.Sprintf("no function %q", e.Fn), fmt.Sprintf("did you mean %q?", e.Suggest)
+		return fmt.Sprintf("function %q does not exist", e.Fn), fmt.Sprintf("did you mean %q?", e.Suggest)
 	case e.Accepts == nil:
-		return fmt.Sprintf("no function %q", e.Fn), "SHOW FUNCTIONS lists what there is"
+		return fmt.Sprintf("function %q does not exist", e.Fn), "run SHOW FUNCTIONS to list the available functions"
 	}
 	if comparison[e.Fn] && len(e.Args) == 2 {
-		return fmt.Sprintf("%s and %s cannot be compared", e.Args[0], e.Args[1]), "CAST one of them"
+		return fmt.Sprintf("cannot compare %s with %s", e.Args[0], e.Args[1]), "cast one side to the type of the other"
 	}
 	args := make([]string, len(e.Args))
 	for i, a := range e.Args {
@@ -83,12 +83,12 @@ func (e *FuncError) Explain() (msg, hint string) {
 	if len(takes) > most {
 		takes = append(takes[:most], "…")
 	}
-	return fmt.Sprintf("%s does not take (%s): it takes %s",
-		e.Fn, strings.Join(args, ", "), strings.Join(takes, " or ")), "CAST what has another type"
+	return fmt.Sprintf("%s does not accept (%s): expected %s",
+		e.Fn, strings.Join(args, ", "), strings.Join(takes, " or ")), "cast the arguments to one of these types"
 }
 
-// TextForNumber returns the place of an argument that is text where all that the
-// call takes is numbers, or is next to a number in a comparison; else -1.
+// TextForNumber returns the index of a string argument that was passed where only numbers are
+// accepted, or that is compared with a number. It returns -1 if there is no such argument.
 func (e *FuncError) TextForNumber() int {
 	at, numbers := -1, 0
 	for i, t := range e.Args {

@@ -20,12 +20,12 @@ var (
 	aggEntries = sync.OnceValue(functions.Aggregates)
 )
 
-// An initializer for table would be a cycle, because bindListAggregate looks up functions.
+// table is assigned in init to avoid an initialization cycle: bindListAggregate looks up functions.
 func init() {
 	table = sync.OnceValue(func() map[string]*functions.Entry { return functions.Scalars(bindListAggregate) })
 }
 
-// lookup finds a scalar function by any of its names, in any case.
+// lookup finds a scalar function by name or alias, ignoring case.
 func lookup(name string) (*functions.Entry, bool) {
 	if e, ok := table()[name]; ok {
 		return e, true
@@ -60,10 +60,11 @@ func IsAggregate(name string) bool { return aggEntries()[strings.ToLower(name)] 
 // IsDatePart reports whether name is a date part, such as month.
 func IsDatePart(name string) bool { return functions.IsDatePart(name) }
 
-// HasField reports whether a STRUCT has a field with the name, in any case.
+// HasField reports whether the STRUCT type t has a field with the given name, ignoring case.
 func HasField(t types.Type, name string) bool { return functions.HasField(t, name) }
 
-// functionsElsewhere has the names that other engines give to functions, where ours are too far to be found by their letters.
+// functionsElsewhere maps function names used by other engines to their rainsql equivalents. It
+// covers names that are too different to be suggested by edit distance.
 var functionsElsewhere = map[string]string{
 	"approx_percentile": "approx_quantile", "percentile": "quantile_cont", "percentile_approx": "approx_quantile",
 	"charindex": "position", "locate": "position",
@@ -77,7 +78,8 @@ var functionsElsewhere = map[string]string{
 	"timestamp_diff": "date_diff", "datetime_diff": "date_diff", "timestamp_trunc": "date_trunc", "datetime_trunc": "date_trunc",
 }
 
-// suggestFunction returns the function that is meant by a name, or whose name is nearest to it, or "".
+// suggestFunction returns the equivalent or most similarly named function for an unknown name, or
+// "" if there is no good match.
 func suggestFunction(name string) string {
 	if f := functionsElsewhere[strings.ToLower(name)]; f != "" {
 		return f

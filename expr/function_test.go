@@ -4,7 +4,7 @@ import (
 	"testing"
 )
 
-// TestExamples runs the example of every function of the table.
+// TestExamples runs the documented example of every scalar function.
 func TestExamples(t *testing.T) {
 	for _, f := range Functions() {
 		if f.Aggregate {

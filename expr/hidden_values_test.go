@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestHiddenValues: what lies in memory under a NULL changes no result.
+// TestHiddenValues checks that the value stored in a NULL slot does not affect any result.
 func TestHiddenValues(t *testing.T) {
 	mem := checked(t)
 	x := types.Field{Name: "x", Type: types.INT}

@@ -11,15 +11,15 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// inNode is arg [NOT] IN (list). Constants are looked up in a set; other
-// expressions are compared in turn, on the rows that have not matched.
+// An inNode evaluates arg [NOT] IN (list). Constants are looked up in a set. Other list items are
+// compared one at a time against the rows that have not matched yet.
 type inNode struct {
 	arg   node
 	kind  types.Kind
 	ints  map[int64]struct{}
 	texts map[string]struct{}
-	rest  []node // list values that no set holds
-	null  bool   // the list has a NULL: no match is NULL
+	rest  []node // list items that are not in a set
+	null  bool   // the list contains NULL, so a failed match yields NULL
 	not   bool
 }
 
@@ -34,7 +34,7 @@ func (ev *Evaluator) compileIn(e *In) (node, error) {
 		case l.Value == nil:
 			n.null = true
 		default:
-			if !n.remember(l.Value) {
+			if !n.addToSet(l.Value) {
 				rest = append(rest, x)
 			}
 		}
@@ -47,8 +47,8 @@ func (ev *Evaluator) compileIn(e *In) (node, error) {
 	return n, nil
 }
 
-// remember puts a constant in a set, where its type has one.
-func (n *inNode) remember(v any) bool {
+// addToSet adds a constant to the set for its type and reports whether such a set exists.
+func (n *inNode) addToSet(v any) bool {
 	switch v := v.(type) {
 	case int64:
 		n.addInt(v)
@@ -127,10 +127,10 @@ func (n *inNode) eval(f *frame) (vector, error) {
 	return vector{Arr: out.Finish()}, nil
 }
 
-// fewInts is how many constants are quicker to compare one by one than to hash.
+// fewInts is the largest number of constants for which a linear search is faster than hashing.
 const fewInts = 8
 
-// lookUp marks the rows of v that are in a set.
+// lookUp marks the rows of v whose values are in a set.
 func (n *inNode) lookUp(v vector, found []bool) {
 	mask := v.Mask()
 	if v.Arr.Len() == 0 {
@@ -173,7 +173,7 @@ func (n *inNode) lookUp(v vector, found []bool) {
 	}
 }
 
-// compare looks for one list value among the rows left, and returns those it is not in.
+// compare compares list item x with the rows in left and returns the rows that do not match.
 func (n *inNode) compare(x node, v vector, f *frame, left []int32, found, unknown []bool) ([]int32, error) {
 	g := f.sub(left)
 	defer g.release()

@@ -5,14 +5,15 @@ import (
 	"math"
 )
 
-// Index maps the hash of expressions to positions in a list, so that finding a duplicate does not
-// compare every pair. The zero value is empty.
+// An Index maps expression hashes to positions in a list, so that duplicates can be found without
+// comparing every pair. The zero value is an empty index.
 type Index struct {
 	seed      maphash.Seed
 	positions map[uint64][]int
 }
 
-// Candidates returns the positions that were added with equal expressions, and possibly others.
+// Candidates returns the positions that were added with expressions equal to exprs. The result may
+// include false positives.
 func (x *Index) Candidates(exprs ...Expr) []int {
 	if x.positions == nil {
 		return nil

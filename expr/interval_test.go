@@ -2,7 +2,7 @@ package expr
 
 import "testing"
 
-// TestTimes checks dates and intervals against what DuckDB 2.0 gives.
+// TestTimes checks dates and intervals against results from DuckDB 2.0.
 func TestTimes(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{"epoch_ms(TIMESTAMP '1970-01-01 00:00:00.0015')", "2"},
@@ -38,7 +38,7 @@ func TestTimes(t *testing.T) {
 		{"INTERVAL '1 month' * 2147483648", "ERROR: does not fit INTERVAL"},
 		{"INTERVAL '2 months' * 9223372036854775807", "ERROR: does not fit INTERVAL"},
 		{"INTERVAL '2 days' * 9223372036854775807", "ERROR: does not fit INTERVAL"},
-		{"INTERVAL '1 second' * 9223372036", "2562047:47:16"}, // 9223372036 s and a bit are 2^63 ns
+		{"INTERVAL '1 second' * 9223372036", "2562047:47:16"}, // 2^63 ns is just over 9223372036 s
 		{"INTERVAL '1 second' * 9223372037", "ERROR: does not fit INTERVAL"},
 		{"INTERVAL '1 month' / 2", "15 days"},
 		{"INTERVAL '1 day' / 0", "ERROR: division by zero"},
@@ -51,7 +51,7 @@ func TestTimes(t *testing.T) {
 		{"time_bucket(INTERVAL '10 minutes', TIMESTAMP '2026-01-31 10:27:00', TIMESTAMP '2026-01-01 00:03:00')", "2026-01-31 10:23:00"},
 		{"time_bucket(INTERVAL '1 month', TIMESTAMP '2026-01-31 10:27:00', TIMESTAMP '2000-01-15 00:00')", "2026-01-01 00:00:00"},
 		{"time_bucket(INTERVAL '1 month', TIMESTAMP '2026-01-31 10:27:00', INTERVAL '5 days')", "2026-01-06 00:00:00"},
-		{"list_var_pop([1e200, 2e200])", "nan"}, // to DuckDB inf; there is one answer, however rows are parted
+		{"list_var_pop([1e200, 2e200])", "nan"}, // DuckDB returns inf; NaN does not depend on how the rows are partitioned
 		{"list_var_pop([1e308, 1e308])", "0.0"},
 		{"list_stddev_samp([1e308, -1e308])", "nan"},
 		{"upper('straße')", "STRAẞE"},

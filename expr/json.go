@@ -9,7 +9,8 @@ import (
 
 func isJSON(e Expr) bool { return e.Type().Kind == types.Json }
 
-// callWithJSON applies a function to arguments of which some are JSON. Each is treated as the value that it encodes.
+// callWithJSON resolves a call in which some arguments are JSON. Each JSON argument is treated as
+// the value that it encodes.
 func callWithJSON(e *functions.Entry, name string, args []Expr) (Expr, error) {
 	args = slices.Clone(args)
 	switch op, compares := functions.CompareOps[e.Name]; {
@@ -26,7 +27,7 @@ func callWithJSON(e *functions.Entry, name string, args []Expr) (Expr, error) {
 	if err == nil {
 		return call, nil
 	}
-	for i, a := range args { // a function of lists
+	for i, a := range args { // retry with the JSON arguments cast to lists
 		if isJSON(a) {
 			args[i] = &Cast{Arg: a, T: types.ListOf(types.JSON)}
 		}
@@ -37,7 +38,8 @@ func callWithJSON(e *functions.Entry, name string, args []Expr) (Expr, error) {
 	return nil, err
 }
 
-// compareWithJSON compares JSON with text as text, with numbers as a number, and with other types as a value of theirs.
+// compareWithJSON resolves a comparison with a JSON operand. JSON is compared with a string as a
+// string, with a number as a number, and with any other type by casting it to that type.
 func compareWithJSON(e *functions.Entry, name string, op functions.CompareOp, args []Expr) (Expr, error) {
 	if !isJSON(args[0]) {
 		args[0], args[1] = args[1], args[0]
@@ -64,7 +66,7 @@ func compareWithJSON(e *functions.Entry, name string, op functions.CompareOp, ar
 	return resolveCall(e, name, args)
 }
 
-// castToText converts arguments that are to be compared with JSON.
+// castToText casts args to STRING so that they can be compared with JSON.
 func castToText(args []Expr) (err error) {
 	for i, a := range args {
 		if args[i], err = NewCast(a, types.STRING, false); err != nil {
@@ -74,7 +76,7 @@ func castToText(args []Expr) (err error) {
 	return nil
 }
 
-// SortedBy returns the expression by whose values those of e are ordered: e itself, but for JSON.
+// SortedBy returns the sort key for e. This is e itself unless e has type JSON.
 func SortedBy(e Expr) Expr {
 	if !isJSON(e) {
 		return e
@@ -82,7 +84,8 @@ func SortedBy(e Expr) Expr {
 	return &Call{Fn: "json_order", Args: []Expr{e}, T: types.BYTES}
 }
 
-// ParseJSON converts a text that is JSON to the value that it says. With try a text that is none becomes NULL.
+// ParseJSON builds an expression that parses a string as JSON. If try is set, invalid JSON yields
+// NULL instead of an error.
 func ParseJSON(e Expr, try bool) (Expr, error) {
 	if try {
 		return NewCall("try_parse_json", e)

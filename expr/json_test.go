@@ -4,8 +4,8 @@ import (
 	"testing"
 )
 
-// TestJSON checks results of DuckDB 2.0, but for what json.go says differs:
-// numbers keep their digits, and what is no JSON by RFC 8259 is refused.
+// TestJSON checks JSON functions against results from DuckDB 2.0, with two intended differences:
+// numbers keep their original digits, and input that violates RFC 8259 is rejected.
 func TestJSON(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{`json_extract('{"a": {"b": [1, 2.50, "x"]}}', '$.a')`, `{"b":[1,2.50,"x"]}`},
@@ -73,7 +73,8 @@ func TestJSON(t *testing.T) {
 	})
 }
 
-// TestValuesOfJSON reads parts of JSON as its members, and compares it as the manual of the language says.
+// TestValuesOfJSON checks that field access and comparisons on JSON values behave as the language
+// reference describes.
 func TestValuesOfJSON(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{`struct_extract(parse_json('{"a": {"b": 1}}'), 'a')`, `{"b": 1}`},

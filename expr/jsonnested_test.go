@@ -9,14 +9,15 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestNestedCasts reads JSON as LIST and STRUCT. Where DuckDB 2.0 does, it gives the same; that refuses keys that the type lacks.
+// TestNestedCasts casts JSON to LIST and STRUCT. The results match DuckDB 2.0, except that DuckDB
+// rejects keys that are not in the target type.
 func TestNestedCasts(t *testing.T) {
 	list, pair := types.ListOf(types.INT), types.StructOf(types.Field{Name: "a", Type: types.INT}, types.Field{Name: "b", Type: types.ListOf(types.STRING)})
 	for _, tt := range []struct {
 		text string
 		to   types.Type
 		want string
-		try  string // in place of an error
+		try  string // result of TRY_CAST when CAST fails
 	}{
 		{"[1, 2]", list, "[1,2]", ""},
 		{` [1, "2", null, 1.5] `, list, "[1,2,null,2]", ""},
@@ -61,7 +62,8 @@ func TestNestedCasts(t *testing.T) {
 	}
 }
 
-// The row of an error is that of the text, however deep the value at fault is in it.
+// TestNestedCastRow checks that an error refers to the input row, however deeply the invalid value
+// is nested.
 func TestNestedCastRow(t *testing.T) {
 	mem := checked(t)
 	in := Input{Rows: 4, Cols: nil}

@@ -7,11 +7,12 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestKeptArguments: functions keep the last pattern, path, format or zone that they have read. That of a row must not serve for the next.
+// TestKeptArguments checks that a pattern, path, format or zone cached for one row is not wrongly
+// reused for the next.
 func TestKeptArguments(t *testing.T) {
 	for _, tt := range []struct {
 		src         string
-		first, last string // the argument x of two rows
+		first, last string // values of x in the two rows
 		want        [2]string
 	}{
 		{`json_extract('{"a": 1, "b": 2}', x)`, "$.a", "$.b", [2]string{"1", "2"}},

@@ -6,10 +6,12 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// A list of pairs, such as the attributes of OpenTelemetry, the variables of a container or the tags of a machine in a
-// cloud, is a LIST of STRUCTs with a key and a value. l['k'] is the value of the first pair with that key.
+// A key-value list is a LIST of STRUCTs that have a key field and a value field. Examples are
+// OpenTelemetry attributes, container environment variables and cloud instance tags. For such a
+// list, l['k'] is the value of the first pair whose key is 'k'.
 
-// keyAndValueFields tells which fields of a STRUCT are its key and its value; ok is false if that is not clear.
+// keyAndValueFields returns the indexes of the key and value fields of a STRUCT. ok is false if
+// either is missing or ambiguous.
 func keyAndValueFields(t types.Type) (key, value int, ok bool) {
 	key, value = -1, -1
 	for i, f := range t.Fields {
@@ -29,7 +31,7 @@ func keyAndValueFields(t types.Type) (key, value int, ok bool) {
 	return key, value, key >= 0 && value >= 0 && t.Fields[key].Type.Kind == types.String
 }
 
-// hasPairs reports a list of pairs, or a list of such lists.
+// hasPairs reports whether t is a key-value list, possibly nested in other lists.
 func hasPairs(t types.Type) bool {
 	if t.Kind != types.List {
 		return false
@@ -38,7 +40,8 @@ func hasPairs(t types.Type) bool {
 	return ok || hasPairs(*t.Elem)
 }
 
-// lookUpPair returns the value of the first pair with a key; for a list of lists, those of each.
+// lookUpPair builds an expression for the value of the first pair with the given key. For a list of
+// lists, the lookup is applied to each inner list.
 func lookUpPair(list, key Expr) Expr {
 	elem := *list.Type().Elem
 	e, inner := &Element{Name: "pair", T: elem}, shiftLambdaDepth(key, 1)
@@ -50,17 +53,18 @@ func lookUpPair(list, key Expr) Expr {
 	}
 	k, v, _ := keyAndValueFields(elem)
 	found := each("list_filter", list, MustCall("=", fieldAt(e, k), inner))
-	return MustCall("list_extract", each("list_transform", found, setField(fieldAt(e, v))), Constant(1))
+	return MustCall("list_extract", each("list_transform", found, unwrapTypedValue(fieldAt(e, v))), Constant(1))
 }
 
 func fieldAt(s Expr, i int) Expr {
 	return MustCall("struct_extract", s, Constant(s.Type().Fields[i].Name))
 }
 
-// setField returns the one field that is set of a STRUCT such as {stringValue, intValue}, by which OpenTelemetry tells the type
-// of a value. If the fields have no common type it is JSON. Any other value stays as it is.
-// An intValue is an INT also where it is a text, as protobuf writes 64 bits in JSON.
-func setField(value Expr) Expr {
+// unwrapTypedValue extracts the non-NULL field of a STRUCT such as {stringValue, intValue}, which
+// is how OpenTelemetry represents a typed value. The result is JSON if the fields have no common
+// type. A string intValue is cast to INT, because protobuf encodes 64-bit integers as JSON strings.
+// Any other kind of value is returned unchanged.
+func unwrapTypedValue(value Expr) Expr {
 	t := value.Type()
 	if t.Kind != types.Struct {
 		return value

@@ -9,17 +9,18 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Lambda computes Body for each element of the LIST that List is. The values are the elements of the result of
-// list_transform, and tell which elements stay in that of list_filter.
+// A Lambda evaluates Body for each element of List. For list_transform, the results are the
+// elements of the new list. For list_filter, they determine which elements are kept.
 type Lambda struct {
 	Fn         string // list_transform or list_filter
 	List, Body Expr
-	Names      []string // of the element, and of its place if Body may read that: for messages and EXPLAIN only
+	Names      []string // element name and optional index name; for messages and EXPLAIN only
 	T          types.Type
 }
 
-// Element is the element that the body of a Lambda is computed for, or its place in the list, from 1. Depth counts the
-// lambdas that lie between: 0 is the innermost one around it. So equal lambdas are equal trees.
+// An Element refers to a parameter of an enclosing Lambda: the current list element, or its 1-based
+// index if Place is set. Depth identifies the lambda, with 0 for the innermost. Because references
+// do not depend on names, equivalent lambdas have equal trees.
 type Element struct {
 	Depth int
 	Place bool
@@ -27,22 +28,23 @@ type Element struct {
 	T     types.Type
 }
 
-// Type returns the type of the list.
+// Type returns the type of the resulting list.
 func (e *Lambda) Type() types.Type { return e.T }
 
-// Type returns the type of the list's elements, or INT.
+// Type returns the element type, or INT for an index.
 func (e *Element) Type() types.Type { return e.T }
 
 func (*Lambda) node()  {}
 func (*Element) node() {}
 
-// TakesLambda reports whether a function of this name has a lambda as its second argument.
+// TakesLambda reports whether the named function takes a lambda as its second argument.
 func TakesLambda(name string) bool {
 	e, ok := lambdaFunction(name)
 	return ok && e.TakesLambda
 }
 
-// lambdaFunction is lookup that also knows list_filter as filter, which the lists of functions leave to the verb.
+// lambdaFunction is like lookup but also accepts "filter" as an alias of list_filter. The function
+// table omits that alias because FILTER is a verb.
 func lambdaFunction(name string) (*functions.Entry, bool) {
 	if strings.EqualFold(name, "filter") {
 		name = "list_filter"
@@ -50,7 +52,7 @@ func lambdaFunction(name string) (*functions.Entry, bool) {
 	return lookup(name)
 }
 
-// ElementType returns the type of the elements that a lambda over list gets.
+// ElementType returns the type of the element parameter of a lambda over list.
 func ElementType(list Expr) (types.Type, error) {
 	switch t := list.Type(); t.Kind {
 	case types.List:
@@ -58,12 +60,12 @@ func ElementType(list Expr) (types.Type, error) {
 	case types.Null:
 		return types.NULL, nil
 	default:
-		return t, fmt.Errorf("a lambda goes over the elements of a LIST, and this is %s", t)
+		return t, fmt.Errorf("a lambda can only be applied to a LIST, not %s", t)
 	}
 }
 
-// NewLambda builds the call of a function for which TakesLambda is true. names are those of the lambda's parameters, one or
-// two: the element, and its place.
+// NewLambda builds a call to a function for which TakesLambda is true. names holds the lambda's
+// parameter names: the element and, optionally, its index.
 func NewLambda(fn string, list Expr, names []string, body Expr) (Expr, error) {
 	f, _ := lambdaFunction(fn)
 	elem, err := ElementType(list)
@@ -85,7 +87,8 @@ func NewLambda(fn string, list Expr, names []string, body Expr) (Expr, error) {
 	return l, nil
 }
 
-// readsElement reports that e reads an element of a lambda around it, depth lambdas being a part of e.
+// readsElement reports whether e reads a parameter of an enclosing lambda. The innermost depth
+// lambdas are ignored.
 func readsElement(e Expr, depth int) bool {
 	switch e := e.(type) {
 	case *Element:
@@ -96,8 +99,9 @@ func readsElement(e Expr, depth int) bool {
 	return slices.ContainsFunc(children(e), func(c Expr) bool { return readsElement(c, depth) })
 }
 
-// Substitute puts expressions in the place of columns, by their IDs. Those may read the elements of lambdas around e, which
-// lie further out where e has a lambda of its own around the column.
+// Substitute replaces columns in e, identified by ID, with the given expressions. A replacement may
+// refer to parameters of lambdas that enclose e. The depth of such a reference is adjusted when the
+// column appears inside a lambda within e.
 func Substitute(e Expr, replacements map[int]Expr) Expr { return substitute(e, replacements, 0) }
 
 func substitute(e Expr, replacements map[int]Expr, depth int) Expr {
@@ -109,7 +113,8 @@ func substitute(e Expr, replacements map[int]Expr, depth int) Expr {
 	})
 }
 
-// shiftLambdaDepth is e as it reads behind so many lambdas more.
+// shiftLambdaDepth adjusts the lambda parameter references in e so that e can be nested inside the
+// given number of additional lambdas.
 func shiftLambdaDepth(e Expr, levels int) Expr {
 	if levels == 0 {
 		return e
@@ -124,7 +129,7 @@ func shiftLambdaDepth(e Expr, levels int) Expr {
 	})
 }
 
-// rewriteWithDepth is Rewrite for a function that wants to know how many lambdas lie around a node.
+// rewriteWithDepth is like Rewrite but also passes f the number of lambdas that enclose each node.
 func rewriteWithDepth(e Expr, depth int, f func(e Expr, depth int) Expr) Expr {
 	old := children(e)
 	args, changed := make([]Expr, len(old)), false

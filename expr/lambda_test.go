@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestLambdas checks lambdas over constants against what DuckDB 2.0 gives.
+// TestLambdas checks lambdas over constants against results from DuckDB 2.0.
 func TestLambdas(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{"list_transform([1, 2, NULL], x -> x + 1)", "[2,3,null]"},
@@ -31,7 +31,7 @@ func TestLambdas(t *testing.T) {
 	})
 }
 
-// TestLambdasOverRows reads columns within lambdas, on all rows and on some.
+// TestLambdasOverRows checks lambdas that read columns, with and without a selection.
 func TestLambdasOverRows(t *testing.T) {
 	for _, tt := range []struct{ src, want string }{
 		{"list_transform([i, j], x -> x + i)", "[2,11] [4,22] [null,null] [-8,null] [10,55] [0,60]"},
@@ -82,7 +82,7 @@ func TestLambdasOverRows(t *testing.T) {
 	}
 }
 
-// TestSubstitute puts an element of a lambda around an expression into a lambda of that expression.
+// TestSubstitute substitutes a parameter of an outer lambda into the body of an inner lambda.
 func TestSubstitute(t *testing.T) {
 	body := parse(t, "list_transform([1, 2], y -> y * j)", types.Field{Name: "j", Type: types.INT})
 	outer := Substitute(body, map[int]Expr{0: &Element{Name: "x", T: types.INT}})
@@ -95,7 +95,8 @@ func TestSubstitute(t *testing.T) {
 	}
 }
 
-// An element has a meaning only within a lambda, and only the type that the list gives it.
+// TestStrayElements checks that a lambda parameter is rejected outside its lambda or with the wrong
+// type.
 func TestStrayElements(t *testing.T) {
 	for _, src := range []string{
 		`{"element":0,"name":"x","t":"INT"}`,
@@ -113,8 +114,9 @@ func TestStrayElements(t *testing.T) {
 	}
 }
 
-// TestLongLists: long lists are computed in parts, which does not show in the result. What is the same for all elements is computed once: the longest one here
-// would take hours otherwise.
+// TestLongLists checks that evaluating long lists in chunks does not affect the result. It also
+// checks that subexpressions shared by all elements are evaluated only once; otherwise the longest
+// case would take hours.
 func TestLongLists(t *testing.T) {
 	for _, tt := range []struct{ src, want string }{
 		{"list_sum(list_transform(range(30000), x -> x + 1))", "450015000"},

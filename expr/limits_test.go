@@ -13,8 +13,9 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestArithmeticAtItsLimits compares operators on INTs at and around their limits with package big: of two columns, and of a column and a constant on
-// either side. A result beyond 64 bits is an error.
+// TestArithmeticAtItsLimits compares INT operators near the limits of int64 with math/big, using
+// two columns and a column with a constant on either side. A result that overflows 64 bits must be
+// an error.
 func TestArithmeticAtItsLimits(t *testing.T) {
 	const least, most = math.MinInt64, math.MaxInt64
 	values := []int64{least, least + 1, -1 << 32, -1<<31 - 1, -3_037_000_500, -2, -1, 0, 1, 2, 3, 3_037_000_499, 3_037_000_500, 1 << 31, 1 << 32, 1 << 62, most / 2, most/2 + 1, most - 1, most}

@@ -11,14 +11,15 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// lambdaElements are the elements of all lists of a batch, one after the other: the rows of a lambda's body.
+// lambdaElements holds the concatenated elements of all lists in a batch. Each element is one row
+// for the lambda body.
 type lambdaElements struct {
 	values arrow.Array
-	places arrow.Array // of each in its list, from 1; nil where the body does not ask
-	at     []int32     // of each row of a frame: its element; nil: the same
+	places arrow.Array // 1-based index of each element in its list; nil if unused
+	at     []int32     // element index for each frame row; nil means identity
 }
 
-// of is the elements of the rows at positions at.
+// of returns the elements for the rows at positions at.
 func (e lambdaElements) of(at []int32) lambdaElements {
 	if e.at != nil {
 		own := make([]int32, len(at))
@@ -31,7 +32,7 @@ func (e lambdaElements) of(at []int32) lambdaElements {
 	return e
 }
 
-// elementNode is an element that a lambda's body reads.
+// An elementNode reads a lambda parameter.
 type elementNode struct {
 	depth int
 	place bool
@@ -53,13 +54,13 @@ func (e *elementNode) eval(f *frame) (vector, error) {
 
 func (*elementNode) close() {}
 
-// lambdaNode computes its body once for the elements of all lists of a batch.
+// A lambdaNode evaluates a lambda body over the elements of all lists in a batch together.
 type lambdaNode struct {
 	fn         string
 	list, body node
 	t          types.Type
-	places     bool // the body may ask for the places of elements
-	alone      bool // the body reads nothing but the element: lists that are equal give equal ones
+	places     bool // the lambda has an index parameter
+	alone      bool // the body depends only on the element, so equal lists have equal results
 }
 
 func (l *lambdaNode) close() {
@@ -105,13 +106,14 @@ func (l *lambdaNode) eval(f *frame) (vector, error) {
 	return vector{Arr: a, IsConstant: konst}, err
 }
 
-// elementFrame is the frame whose rows are the elements of the first n lists, and where the elements of each list begin and end.
+// elementFrame returns a frame whose rows are the elements of the first n lists, along with the
+// offsets of each list in that frame.
 func (l *lambdaNode) elementFrame(f *frame, lists *functions.ListReader, n int) (*frame, []int32, error) {
 	offs, total := make([]int32, 1, n+1), 0
 	for i := range n {
 		from, to := lists.At(i)
 		if total += to - from; total > functions.MaxBatchElements {
-			return nil, nil, f.fail(&RowError{Row: i, Err: fmt.Errorf("the lists would have more than %d elements together", functions.MaxBatchElements)}, false)
+			return nil, nil, f.fail(&RowError{Row: i, Err: fmt.Errorf("the lists would contain more than %d elements in total", functions.MaxBatchElements)}, false)
 		}
 		offs = append(offs, int32(total))
 	}
@@ -153,7 +155,7 @@ func (l *lambdaNode) elementFrame(f *frame, lists *functions.ListReader, n int) 
 	return inner, offs, nil
 }
 
-// release frees the elements; those of a frame are its maker's.
+// release frees the elements. The code that creates a frame owns the frame's elements.
 func (e lambdaElements) release() {
 	e.values.Release()
 	if e.places != nil {
@@ -161,11 +163,12 @@ func (e lambdaElements) release() {
 	}
 }
 
-// maxElementsAtOnce is for how many elements a body is computed at once: what it makes on the way, such as a list for each, then
-// fits the memory, however long the lists are together.
+// maxElementsAtOnce is the number of elements for which a lambda body is evaluated at a time. It
+// bounds the memory for intermediate results, such as a list per element, regardless of the total
+// length of the lists.
 const maxElementsAtOnce = 8 << 10
 
-// values are the elements of the resulting lists, to which it adapts offs.
+// values returns the elements of the result lists and updates offs to match.
 func (l *lambdaNode) values(f *frame, offs []int32) (arrow.Array, error) {
 	if f.n == 0 {
 		return vec.FromLiteral(f.ev.mem, nil, *l.t.Elem, 0)
@@ -217,7 +220,8 @@ func (l *lambdaNode) values(f *frame, offs []int32) (arrow.Array, error) {
 	return vec.Take(f.ev.mem, own, kept)
 }
 
-// eachPart calls do with the rows of a lambda's frame, in parts of which none has more than maxElementsAtOnce.
+// eachPart splits a lambda's frame into chunks of at most maxElementsAtOnce rows and calls do for
+// each chunk.
 func (f *frame) eachPart(do func(part *frame, from int) error) error {
 	if f.n <= maxElementsAtOnce {
 		return do(f, 0)
@@ -241,7 +245,7 @@ func (f *frame) eachPart(do func(part *frame, from int) error) error {
 	return nil
 }
 
-// slice is the frame of the rows from up to to. Its elements are to be released.
+// slice returns a frame for the rows in [from, to). The caller must release its elements.
 func (f *frame) slice(from, to int) *frame {
 	part := &frame{ev: f.ev, in: f.in, sel: f.sel[from:to], n: to - from}
 	for _, e := range f.elements {

@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestInZone compares dates in the zone of a session with those of package time, most of them near a change of the clocks. Days have 23 to 25 hours then, or
-// in Samoa's 2011 none.
+// TestInZone compares date functions in a session time zone with package time, mostly near daylight
+// saving transitions. Such days last 23 to 25 hours, and Samoa skipped a whole day in 2011.
 func TestInZone(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	names := []string{"Europe/Berlin", "America/New_York", "America/Havana", "America/Sao_Paulo", "Australia/Lord_Howe", "Pacific/Apia", "Asia/Kolkata", "Asia/Beirut", "Africa/Casablanca"}
@@ -59,7 +59,7 @@ func TestInZone(t *testing.T) {
 			}
 		}
 		next := time.Date(at.Year(), at.Month(), at.Day()+1, at.Hour(), at.Minute(), at.Second(), 0, loc)
-		if next.Hour() == at.Hour() && next.Minute() == at.Minute() { // package time chooses otherwise where the clocks leap
+		if next.Hour() == at.Hour() && next.Minute() == at.Minute() { // package time resolves skipped local times differently
 			if got := eval("strftime(t + INTERVAL '1 day', '%Y-%m-%d %H:%M:%S')", at, zone); got != next.Format("2006-01-02 15:04:05") {
 				t.Errorf("a day after %s in %s: %s, not %s", at, zone, got, next)
 			}
@@ -67,7 +67,8 @@ func TestInZone(t *testing.T) {
 	}
 }
 
-// TestCalendarAcrossChangeOfClocks: months and days are those of the calendar, and hours those that pass. Berlin's clocks go forward on 29 March 2026.
+// TestCalendarAcrossChangeOfClocks checks that months and days follow the calendar while hours
+// measure elapsed time. Daylight saving time starts in Berlin on March 29, 2026.
 func TestCalendarAcrossChangeOfClocks(t *testing.T) {
 	for src, want := range map[string]string{
 		"hour(TIMESTAMP '2026-03-01 12:00:00' + INTERVAL '1 month')":                         "12",

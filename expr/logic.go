@@ -4,8 +4,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// logicNode is a chain of AND or of OR in three-valued logic. An argument is
-// computed only for the rows that those before it leave undecided.
+// A logicNode evaluates AND or OR in three-valued logic. Each argument is evaluated only for the
+// rows whose result is still undecided.
 type logicNode struct {
 	or   bool
 	args []node
@@ -16,7 +16,7 @@ func (l *logicNode) close() { closeAll(l.args) }
 func (l *logicNode) eval(f *frame) (vector, error) {
 	out := vec.NewBools(f.ev.mem, f.n)
 	defer out.Release()
-	unknown := make([]bool, f.n) // met a NULL, not decided
+	unknown := make([]bool, f.n) // undecided rows that have seen a NULL
 	left := vec.RowIndexes(f.n)
 	for _, a := range l.args {
 		if len(left) == 0 {
@@ -39,7 +39,8 @@ func (l *logicNode) eval(f *frame) (vector, error) {
 	return vector{Arr: out.Finish()}, nil
 }
 
-// evalArgument computes one argument for the undecided rows and returns those that it leaves so: true under AND, false under OR, or NULL.
+// evalArgument evaluates one argument for the undecided rows and returns the rows that remain
+// undecided: those where it is NULL, true for AND, or false for OR.
 func (l *logicNode) evalArgument(a node, f *frame, left []int32, unknown []bool, out *vec.BoolBuilder) ([]int32, error) {
 	g := f
 	if len(left) < f.n {
@@ -60,7 +61,7 @@ func (l *logicNode) evalArgument(a node, f *frame, left []int32, unknown []bool,
 		switch {
 		case valid.Null(i):
 			unknown[p] = true
-		case bits.At(i) == l.or: // decided
+		case bits.At(i) == l.or: // this argument decides the row
 			if l.or {
 				out.SetTrue(int(p))
 			}
@@ -71,8 +72,8 @@ func (l *logicNode) evalArgument(a node, f *frame, left []int32, unknown []bool,
 	return still, nil
 }
 
-// filter narrows the rows argument by argument (AND), or gathers those that
-// each argument finds among the rest (OR).
+// filter implements filterNode. For AND, each argument narrows the selection. For OR, each argument
+// adds matches from the rows not yet selected.
 func (l *logicNode) filter(f *frame, dst []int32) ([]int32, error) {
 	if l.or {
 		return l.filterAny(f, dst)

@@ -6,7 +6,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// MarshalAgg writes an aggregate call as JSON, its expressions as MarshalExpr does.
+// MarshalAgg encodes an aggregate call as JSON. Its expressions are encoded as by MarshalExpr.
 func MarshalAgg(c *AggCall) ([]byte, error) {
 	w := &wireWriter{}
 	w.raw(`{"agg":`)
@@ -39,7 +39,8 @@ func MarshalAgg(c *AggCall) ([]byte, error) {
 	return w.b, w.err
 }
 
-// UnmarshalAgg reads what MarshalAgg writes, as strictly as UnmarshalExpr.
+// UnmarshalAgg decodes the output of MarshalAgg. It validates its input as strictly as
+// UnmarshalExpr.
 func UnmarshalAgg(data []byte) (*AggCall, error) {
 	v, err := decodeJSON(data)
 	if err != nil {
@@ -54,7 +55,7 @@ func UnmarshalAgg(data []byte) (*AggCall, error) {
 	}
 	name, ok := o["agg"].(string)
 	if !ok {
-		return nil, fmt.Errorf("an aggregate's name is missing")
+		return nil, fmt.Errorf("aggregate name is missing")
 	}
 	args, err := readExprs(o["args"], 0)
 	if err != nil {
@@ -85,14 +86,15 @@ func UnmarshalAgg(data []byte) (*AggCall, error) {
 	return c, c.checkUnchanged(name, args, filter, t)
 }
 
-// checkUnchanged reports, as an error, a call that lacked conversions.
+// checkUnchanged returns an error if resolving the decoded call changed it, for example by
+// inserting a cast.
 func (c *AggCall) checkUnchanged(name string, args []Expr, filter Expr, t types.Type) error {
 	if c.Fn != name || !c.T.Equal(t) || c.Filter != filter {
-		return fmt.Errorf("%s does not give %s here", name, t)
+		return fmt.Errorf("%s does not return %s for these arguments", name, t)
 	}
 	for i, a := range c.Args {
 		if a != args[i] {
-			return fmt.Errorf("argument %d of %s lacks a conversion to %s", i+1, name, a.Type())
+			return fmt.Errorf("argument %d of %s is missing a cast to %s", i+1, name, a.Type())
 		}
 	}
 	return nil

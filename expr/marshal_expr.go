@@ -13,11 +13,11 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// maxDepth bounds the nesting of an expression that comes over the wire.
+// maxDepth is the maximum nesting depth of a decoded expression.
 const maxDepth = 2000
 
-// MarshalExpr writes e as JSON, exactly: INTs of 64 bits, DECIMALs, NaN and
-// bytes survive. It fails for a Literal whose Value is not of its type.
+// MarshalExpr encodes e as JSON. The encoding is lossless, including for 64-bit integers, DECIMALs,
+// NaN and bytes. MarshalExpr fails if the Value of a Literal does not match its type.
 func MarshalExpr(e Expr) ([]byte, error) {
 	w := &wireWriter{}
 	w.expr(e)
@@ -31,8 +31,7 @@ type wireWriter struct {
 
 func (w *wireWriter) raw(s string) { w.b = append(w.b, s...) }
 
-// str writes a JSON string; text that is not UTF-8, which JSON cannot hold,
-// goes as {"b64": …}.
+// str writes s as a JSON string, or as {"b64": …} if s is not valid UTF-8.
 func (w *wireWriter) str(s string) {
 	if !utf8.ValidString(s) {
 		w.raw(`{"b64":"`)
@@ -58,7 +57,8 @@ func (w *wireWriter) list(es []Expr) {
 	w.raw("]")
 }
 
-// zone is a field that versions before SET timezone refuse.
+// zone writes the time zone field unless name is empty. Versions that predate SET timezone reject
+// this field.
 func (w *wireWriter) zone(name string) {
 	if name != "" {
 		w.raw(`,"zone":`)
@@ -151,7 +151,7 @@ func (w *wireWriter) expr(e Expr) {
 		}
 		w.typed(e.T)
 	default:
-		w.err = fmt.Errorf("an expression of kind %T has no wire form", e)
+		w.err = fmt.Errorf("cannot encode an expression of type %T", e)
 	}
 }
 
@@ -189,11 +189,11 @@ func (w *wireWriter) value(v any, t types.Type) {
 			case t.Kind == types.Struct && i < len(t.Fields):
 				w.value(x, t.Fields[i].Type)
 			default:
-				w.err = fmt.Errorf("a list of values is no %s", t)
+				w.err = fmt.Errorf("a list of values is not a valid %s", t)
 			}
 		}
 		w.raw("]")
 	default:
-		w.err = fmt.Errorf("a constant of Go type %T is no %s", v, t)
+		w.err = fmt.Errorf("a constant of Go type %T is not a valid %s", v, t)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// wireLiterals are constants that a careless codec would change.
+// wireLiterals returns constants that a lossy encoding would corrupt.
 func wireLiterals() []*Literal {
 	return []*Literal{
 		Null(types.STRING), Null(types.ListOf(types.INT)), Constant(true),

@@ -17,11 +17,11 @@ import (
 func readInt(v any, lo, hi int64) (int64, error) {
 	n, ok := v.(json.Number)
 	if !ok {
-		return 0, fmt.Errorf("expected a whole number, not %T", v)
+		return 0, fmt.Errorf("expected an integer, not %T", v)
 	}
 	i, err := strconv.ParseInt(string(n), 10, 64)
 	if err != nil || i < lo || i > hi {
-		return 0, fmt.Errorf("%s is no whole number from %d to %d", n, lo, hi)
+		return 0, fmt.Errorf("%s is not an integer between %d and %d", n, lo, hi)
 	}
 	return i, nil
 }
@@ -36,14 +36,14 @@ func readText(v any) (string, error) {
 			return string(b), err
 		}
 	}
-	return "", fmt.Errorf("expected a text, not %T", v)
+	return "", fmt.Errorf("expected a string, not %T", v)
 }
 
 var intRange = map[types.Kind]int64{
 	types.Int8: math.MaxInt8, types.Int16: math.MaxInt16, types.Int32: math.MaxInt32, types.Int64: math.MaxInt64, types.Date: math.MaxInt32, types.Timestamp: math.MaxInt64, types.Datetime: math.MaxInt64,
 }
 
-// readValue reads a constant of type t in the form of Literal.Value.
+// readValue decodes a constant of type t into the representation used by Literal.Value.
 func readValue(v any, t types.Type) (any, error) {
 	if v == nil {
 		return nil, nil
@@ -72,10 +72,10 @@ func readValue(v any, t types.Type) (any, error) {
 		}
 		f, err := strconv.ParseFloat(s, 64)
 		if err != nil {
-			return nil, fmt.Errorf("%q is no FLOAT", s)
+			return nil, fmt.Errorf("%q is not a valid FLOAT", s)
 		}
 		if t.Kind == types.Float32 && f == f && float64(float32(f)) != f {
-			return nil, fmt.Errorf("%q is no FLOAT32", s)
+			return nil, fmt.Errorf("%q is not a valid FLOAT32", s)
 		}
 		return f, nil
 	case types.Decimal:
@@ -106,13 +106,13 @@ func readValue(v any, t types.Type) (any, error) {
 	case types.List, types.Struct:
 		return readNested(v, t)
 	}
-	return nil, fmt.Errorf("a constant is no %s", t)
+	return nil, fmt.Errorf("constant is not a valid %s", t)
 }
 
 func readInterval(v any) (any, error) {
 	parts, ok := v.([]any)
 	if !ok || len(parts) != 3 {
-		return nil, fmt.Errorf("an INTERVAL is three numbers")
+		return nil, fmt.Errorf("an INTERVAL must be encoded as three numbers")
 	}
 	var n [3]int64
 	for i, hi := range []int64{math.MaxInt32, math.MaxInt32, math.MaxInt64} {
@@ -127,7 +127,7 @@ func readInterval(v any) (any, error) {
 func readNested(v any, t types.Type) (any, error) {
 	parts, ok := v.([]any)
 	if !ok || t.Kind == types.Struct && len(parts) != len(t.Fields) {
-		return nil, fmt.Errorf("a constant is no %s", t)
+		return nil, fmt.Errorf("constant is not a valid %s", t)
 	}
 	out := make([]any, len(parts))
 	for i, p := range parts {

@@ -8,14 +8,15 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestMoments holds variances and what follows from them, of random numbers in two parts, against their definitions.
+// TestMoments checks variance and related statistics against their definitions, using random
+// numbers split into two parts.
 func TestMoments(t *testing.T) {
 	r := rand.New(rand.NewPCG(23, 24))
 	x := types.Field{Name: "x", Type: types.FLOAT}
 	for range 200 {
 		numbers := make([]float64, 2+r.IntN(9))
 		for i := range numbers {
-			numbers[i] = float64(i) + r.Float64() // no two are equal, so that nothing is divided by 0
+			numbers[i] = float64(i) + r.Float64() // distinct values avoid division by zero
 		}
 		n := float64(len(numbers))
 		var sx, sy, product float64

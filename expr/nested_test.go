@@ -7,8 +7,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// checkConstants compares what expressions of constants print, or their errors.
-// TestNested checks structs and lists of constants against what DuckDB 2.0 gives.
+// TestNested checks constant structs and lists against results from DuckDB 2.0.
 func TestNested(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		// Structs.
@@ -29,7 +28,7 @@ func TestNested(t *testing.T) {
 		{"{a: 1} in ({a: 2}, {a: 1})", "true"},
 		{"hash({a: -0.0e0}) = hash({a: 0.0e0})", "true"},
 		{"hash([1, NULL]) = hash([1.0::INT, NULL])", "true"},
-		// Lists: equality, order, and what is empty.
+		// List equality, list ordering and empty lists.
 		{"[1, NULL] = [1, NULL]", "true"},
 		{"[1, NULL] < [1, 2]", "false"},
 		{"[NULL] > [1]", "true"},
@@ -41,7 +40,7 @@ func TestNested(t *testing.T) {
 		{"case when true then [] else ['x'] end", "[]"},
 		{"coalesce(NULL, [])", "[]"},
 		{"[] = [1]", "false"},
-		// Elements.
+		// Element access.
 		{"list_extract([1, 2, 3], 0)", "NULL"},
 		{"list_extract([1, 2, 3], -3)", "1"},
 		{"list_extract([1, 2, 3], -4)", "NULL"},
@@ -72,7 +71,7 @@ func TestNested(t *testing.T) {
 		{"list_slice([1, 2, 3], 1, 9223372036854775807, 9223372036854775807)", "[1]"},
 		{"list_slice([1, 2, 3, 4, 5], 1, 5, 0)", "ERROR: step of a slice is 0"},
 		{"list_slice('hellö', -2, -1)", "lö"},
-		// Order.
+		// Sorting.
 		{"list_sort([3, NULL, 1])", "[1,3,null]"},
 		{"list_sort([3, NULL, 1], 'DESC', 'NULLS FIRST')", "[null,3,1]"},
 		{"list_sort([3, NULL, 1], 'desc')", "[3,1,null]"},
@@ -94,7 +93,7 @@ func TestNested(t *testing.T) {
 		{"flatten([[1, 2], NULL, [3, NULL]])", "[1,2,3,null]"},
 		{"flatten([NULL, NULL])", "[]"},
 		{"flatten([1])", "ERROR: list of lists"},
-		// Sets.
+		// Set operations.
 		{"list_distinct([0.0e0, -0.0e0, 'nan', 'nan'])", `[0.0,"NaN"]`},
 		{"list_unique([1, NULL, 1, 2])", "2"},
 		{"list_has_any([1, NULL], [NULL])", "false"},
@@ -143,7 +142,7 @@ func TestNested(t *testing.T) {
 	})
 }
 
-// TestNestedColumns works on rows of testCols; see testInput.
+// TestNestedColumns checks nested values built from the rows of testInput.
 func TestNestedColumns(t *testing.T) {
 	in := testInput(t, checked(t))
 	defer releaseInput(in)
@@ -182,7 +181,7 @@ func releaseInput(in Input) {
 	}
 }
 
-// TestZones checks clocks of zones; DuckDB 2.0 with its ICU gives the same.
+// TestZones checks time zone conversions. The results match DuckDB 2.0 with the ICU extension.
 func TestZones(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{"timezone('Europe/Berlin', TIMESTAMP '2026-01-01 12:00:00')", "2026-01-01 13:00:00"},
@@ -190,7 +189,7 @@ func TestZones(t *testing.T) {
 		{"timezone('UTC', TIMESTAMP '2026-07-01 12:00:00')", "2026-07-01 12:00:00"},
 		{"timezone('Asia/Kathmandu', TIMESTAMP '2026-07-01 12:00:00')", "2026-07-01 17:45:00"},
 		{"timezone('America/New_York', DATE '2026-07-01')", "2026-06-30 20:00:00"},
-		// Clocks are set forward at 01:00 UTC on 2026-03-29, back on 2026-10-25.
+		// Daylight saving time starts at 01:00 UTC on 2026-03-29 and ends on 2026-10-25.
 		{"timezone('Europe/Berlin', TIMESTAMP '2026-03-29 00:59:59.999999')", "2026-03-29 01:59:59.999999"},
 		{"timezone('Europe/Berlin', TIMESTAMP '2026-03-29 01:00:00')", "2026-03-29 03:00:00"},
 		{"timezone('Europe/Berlin', TIMESTAMP '2026-10-25 00:30:00')", "2026-10-25 02:30:00"},
@@ -204,10 +203,10 @@ func TestZones(t *testing.T) {
 		{"timezone('', now())", "ERROR: no time zone ''"},
 		{"timezone('../../etc/passwd', now())", "ERROR: no time zone"},
 		{"to_utc_timestamp(TIMESTAMP '2026-07-01 14:00:00', 'Europe/Berlin')", "2026-07-01 12:00:00"},
-		{"to_utc_timestamp(TIMESTAMP '2026-03-29 02:30:00', 'Europe/Berlin')", "2026-03-29 01:30:00"}, // leapt over
-		{"to_utc_timestamp(TIMESTAMP '2026-10-25 02:30:00', 'Europe/Berlin')", "2026-10-25 01:30:00"}, // twice there
+		{"to_utc_timestamp(TIMESTAMP '2026-03-29 02:30:00', 'Europe/Berlin')", "2026-03-29 01:30:00"}, // skipped local time
+		{"to_utc_timestamp(TIMESTAMP '2026-10-25 02:30:00', 'Europe/Berlin')", "2026-10-25 01:30:00"}, // ambiguous local time
 		{"to_utc_timestamp(TIMESTAMP '2026-10-25 01:59:00', 'Europe/Berlin')", "2026-10-24 23:59:00"},
-		{"to_utc_timestamp(TIMESTAMP '2011-12-30 12:00:00', 'Pacific/Apia')", "2011-12-30 22:00:00"}, // a day leapt over
+		{"to_utc_timestamp(TIMESTAMP '2011-12-30 12:00:00', 'Pacific/Apia')", "2011-12-30 22:00:00"}, // skipped day
 	})
 	in := testInput(t, checked(t))
 	defer releaseInput(in)

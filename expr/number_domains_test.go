@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestNumberDomains compares functions of numbers with package math, and has those with a domain refuse what is outside of it.
+// TestNumberDomains compares numeric functions with package math and checks that arguments outside
+// a function's domain are rejected.
 func TestNumberDomains(t *testing.T) {
 	xs := []float64{-1e300, -20, -1.0000001, -1, -0.5, -1e-300, 0, 1e-300, 0.5, 1, 1.0000001, 2, 20, 700, 1e300}
 	positive := func(x float64) bool { return x > 0 }
@@ -20,7 +21,7 @@ func TestNumberDomains(t *testing.T) {
 	for _, f := range []struct {
 		src    string
 		math   func(float64) float64
-		domain func(float64) bool // nil: all numbers
+		domain func(float64) bool // nil if defined for all numbers
 	}{
 		{"sqrt(x)", math.Sqrt, func(x float64) bool { return x >= 0 }}, {"ln(x)", math.Log, positive}, {"log2(x)", math.Log2, positive}, {"log10(x)", math.Log10, positive},
 		{"log(3, x)", func(x float64) float64 { return math.Log(x) / math.Log(3) }, positive},

@@ -7,11 +7,13 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// oncePerList is a part of a lambda's body that is the same for all elements of a list, as list_sum(l) is in list_transform(l, x -> x / list_sum(l)).
-// For each element by itself, the list would be copied as often as it has elements.
+// oncePerList wraps a subexpression of a lambda body that is the same for all elements of a list,
+// such as list_sum(l) in list_transform(l, x -> x / list_sum(l)). Evaluating it per element would
+// copy the list once for every element.
 type oncePerList struct{ node }
 
-// isEqualForList reports whether a call within the body of a lambda reads a LIST from outside of it, and nothing that differs between its elements.
+// isEqualForList reports whether e is a call in a lambda body that should be evaluated once per
+// list. See isListFromOutside.
 func isEqualForList(e Expr) bool {
 	switch e.(type) {
 	case *Call, *Lambda:
@@ -20,7 +22,8 @@ func isEqualForList(e Expr) bool {
 	return false
 }
 
-// isListFromOutside reports whether e, in the body of a lambda, reads a LIST that is the same for all elements, and nothing that differs between them.
+// isListFromOutside reports whether e, which is part of a lambda body, reads a LIST from outside
+// the lambda and does not depend on the current element.
 func isListFromOutside(e Expr) bool {
 	return readsListFromOutside(e) && !readsOwnElement(e, 0) && !Volatile(e)
 }
@@ -33,7 +36,8 @@ func readsListFromOutside(e Expr) bool {
 	return slices.ContainsFunc(children(e), readsListFromOutside)
 }
 
-// readsOwnElement reports whether e reads the element, or its place, of the lambda next around it, depth lambdas being a part of e.
+// readsOwnElement reports whether e reads a parameter of its innermost enclosing lambda. depth is
+// the number of lambdas entered during the recursion.
 func readsOwnElement(e Expr, depth int) bool {
 	switch e := e.(type) {
 	case *Element:
@@ -54,7 +58,7 @@ func (o oncePerList) eval(f *frame) (vector, error) {
 	return vector{Arr: a}, err
 }
 
-// evalOncePerList computes one value for the elements of each list, which share it.
+// evalOncePerList evaluates n once per list and shares the result among the list's elements.
 func evalOncePerList(n node, f *frame) (vector, error) {
 	first, list := make([]int32, 0, f.n), make([]int32, f.n)
 	for i := range f.n {
@@ -75,7 +79,7 @@ func evalOncePerList(n node, f *frame) (vector, error) {
 	return v, err
 }
 
-// areOfOneList reports whether two rows of a lambda's body differ in the lambda's own element alone.
+// areOfOneList reports whether rows i and j of a lambda body are elements of the same list.
 func (f *frame) areOfOneList(i, j int) bool {
 	for _, e := range f.elements[:len(f.elements)-1] {
 		if e.at == nil || e.at[i] != e.at[j] {

@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// How tightly operators bind, loosest first.
+// Operator precedence levels, from lowest to highest.
 const (
 	bindOr = iota + 1
 	bindAnd
@@ -31,7 +31,7 @@ var infix = map[string]int{
 	"+": bindSum, "-": bindSum, "*": bindProduct, "/": bindProduct, "//": bindProduct, "%": bindProduct,
 }
 
-// String writes e as RQL with no more parentheses than needed.
+// String formats e as RQL, using only the necessary parentheses.
 func String(e Expr) string {
 	var p printer
 	p.expr(e, 0)
@@ -42,7 +42,7 @@ type printer struct{ b strings.Builder }
 
 func (p *printer) write(s string) { p.b.WriteString(s) }
 
-// expr writes e, in parentheses if it binds more loosely than min.
+// expr writes e, in parentheses if its precedence is lower than min.
 func (p *printer) expr(e Expr, min int) {
 	b := precedence(e)
 	if b < min {
@@ -112,7 +112,7 @@ func (p *printer) call(e *Call, b int) {
 	if prec, ok := infix[e.Fn]; ok && len(e.Args) == 2 {
 		left := prec
 		if prec == bindCompare {
-			left++ // comparisons do not chain
+			left++ // comparisons are not associative
 		}
 		p.expr(e.Args[0], left)
 		p.write(" " + strings.ToUpper(e.Fn) + " ")
@@ -224,8 +224,8 @@ func quoteText(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") 
 
 func (p *printer) literal(l *Literal) { p.write(literalText(l)) }
 
-// literalText writes a constant so that it reads back with its type, but for
-// narrow integers, which say INT.
+// literalText formats a constant so that parsing it yields the same type. Narrow integers are the
+// exception: they parse as INT.
 func literalText(l *Literal) string {
 	switch v := l.Value.(type) {
 	case nil:
@@ -237,7 +237,7 @@ func literalText(l *Literal) string {
 	case float64:
 		s := string(text.AppendFloat(nil, v))
 		switch {
-		case v != v || v-v != 0: // nan, inf
+		case v != v || v-v != 0: // NaN or infinity
 			return quoteText(s) + "::" + l.T.String()
 		case strings.ContainsRune(s, 'e'):
 			return s

@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// sortedWithNaN orders numbers as aggregates do: NaN comes last.
+// sortedWithNaN sorts numbers as aggregates do, with NaN last.
 func sortedWithNaN(x []float64) []float64 {
 	return slices.SortedFunc(slices.Values(x), func(a, b float64) int {
 		if a != a || b != b {
@@ -32,7 +32,8 @@ func b2i(b bool) int {
 	return 0
 }
 
-// TestQuantiles holds quantiles of random numbers, in one go and put together of several states, against those of the sorted numbers.
+// TestQuantiles checks quantiles of random numbers, computed directly and by merging states,
+// against a reference that sorts the numbers.
 func TestQuantiles(t *testing.T) {
 	r := rand.New(rand.NewPCG(21, 22))
 	x := types.Field{Name: "x", Type: types.FLOAT}
@@ -71,7 +72,8 @@ func medianOf(sorted []float64) float64 {
 	return (sorted[n/2-1] + sorted[n/2]) / 2
 }
 
-// aggregateInParts aggregates numbers, those from one on in an accumulator of their own, whose state is merged.
+// aggregateInParts aggregates numbers[:from] and numbers[from:] in separate accumulators and merges
+// them.
 func aggregateInParts(t *testing.T, c *AggCall, numbers []float64, from int) float64 {
 	t.Helper()
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)

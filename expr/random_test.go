@@ -15,12 +15,12 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// generator makes random expressions over testCols.
+// A generator creates random expressions over testCols.
 type generator struct{ r *rand.Rand }
 
 func (g generator) pick(es ...Expr) Expr { return es[g.r.IntN(len(es))] }
 
-// leaf is a column or constant of about type t.
+// leaf returns a column or constant of the same kind as t.
 func (g generator) leaf(t types.Type) Expr {
 	var es []Expr
 	for i, f := range testCols {
@@ -79,7 +79,7 @@ func (g generator) arg(param string, t types.Type, depth int) Expr {
 	return g.leaf(t)
 }
 
-// expr is a CASE, a cast or a call that gives about t, or nil.
+// expr returns a CASE, cast or call whose type is similar to t, or nil.
 func (g generator) expr(t types.Type, depth int) Expr {
 	switch g.r.IntN(4) {
 	case 0:
@@ -122,9 +122,9 @@ func (g generator) call(f Function, o functions.Overload) (Expr, error) {
 	return NewCall(f.Name, args...)
 }
 
-// TestRandomCalls calls every overload of every function with random arguments
-// and holds that a batch gives what its rows give one by one, that the result
-// has the type announced, and that the wire form means the same.
+// TestRandomCalls calls every overload of every function with random arguments. It checks that
+// batch and row-by-row evaluation agree, that the result has the declared type, and that the
+// expression survives serialization.
 func TestRandomCalls(t *testing.T) {
 	g := generator{rand.New(rand.NewPCG(7, 7))}
 	tried, failed := 0, 0
@@ -140,7 +140,7 @@ func TestRandomCalls(t *testing.T) {
 			for range 60 {
 				call, err := g.call(f, o)
 				if err != nil {
-					continue // a constant that does not fit its place
+					continue // a constant cannot be coerced to its parameter type
 				}
 				tried++
 				if !checkRows(t, call, in) {

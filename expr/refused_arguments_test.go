@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestRefusedArguments has an argument for each message of a function that only this test needs.
+// TestRefusedArguments covers the argument errors that no other test triggers.
 func TestRefusedArguments(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{`'\x4'::BYTES`, `ERROR: a \ in BYTES is written \x5C`},
@@ -74,7 +74,8 @@ func TestRefusedArguments(t *testing.T) {
 	})
 }
 
-// TestUnreadableTexts: the error of a text that is no value of a type tells how it can be read.
+// TestUnreadableTexts checks that the error for a failed string cast suggests how to parse the
+// string.
 func TestUnreadableTexts(t *testing.T) {
 	checkConstants(t, []struct{ src, want string }{
 		{"'13/2/2026'::DATE", "ERROR: cannot read '13/2/2026' as DATE; write strptime(x, '%d/%m/%Y')::DATE, TRY_CAST makes it NULL"},

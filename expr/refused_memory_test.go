@@ -15,7 +15,7 @@ import (
 
 var errRefused = errors.New("there is no more memory")
 
-// nothing is a budget without memory.
+// nothing is a memory budget that rejects every request.
 type nothing struct{}
 
 func (nothing) Hold(_ string, more, _ int64) error {
@@ -25,9 +25,10 @@ func (nothing) Hold(_ string, more, _ int64) error {
 	return nil
 }
 
-// TestRefusedMemory: functions that need much memory beside their result do without it where it is refused.
+// TestRefusedMemory checks that functions do not allocate large scratch space after their memory
+// request is rejected.
 func TestRefusedMemory(t *testing.T) {
-	const most = 2 << 20 // bytes, of which a function may take one without asking
+	const most = 2 << 20 // bytes; a function may allocate 1 MiB without a request
 	distinct := func(n int) string {
 		var b strings.Builder
 		for i := range n {

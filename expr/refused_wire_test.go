@@ -5,15 +5,16 @@ import (
 	"testing"
 )
 
-// TestRefusedWire reads expressions that no planner writes, and wants of each the reason why it is refused.
+// TestRefusedWire decodes invalid expressions that the planner never produces and checks each error
+// message.
 func TestRefusedWire(t *testing.T) {
 	const one, text, yes, list = `{"lit":1,"t":"INT"}`, `{"lit":"a","t":"STRING"}`, `{"lit":true,"t":"BOOL"}`, `{"lit":[1],"t":"LIST<INT>"}`
 	deep := strings.Repeat(`{"fn":"not","args":[`, 2500) + yes + strings.Repeat(`],"t":"BOOL"}`, 2500)
 	for src, want := range map[string]string{
 		`{`:       "the expression is not JSON",
-		one + one: "there is something after the expression",
+		one + one: "unexpected data after the expression",
 		`[]`:      "expected an object, not []interface {}",
-		`{}`:      "an expression of unknown kind",
+		`{}`:      "unknown kind of expression",
 		deep:      "nested deeper than 2000",
 
 		`{"col":-1,"name":"x","t":"INT"}`:         "-1 is no whole number from 0 to 2147483647",
@@ -43,14 +44,14 @@ func TestRefusedWire(t *testing.T) {
 		`{"lit":1,"t":"BYTES"}`:                      "a constant is no BYTES",
 		`{"lit":"?","t":"BYTES"}`:                    "illegal base64",
 		`{"lit":1,"t":"STRING"}`:                     "expected a text",
-		`{"lit":[1,2],"t":"INTERVAL"}`:               "an INTERVAL is three numbers",
+		`{"lit":[1,2],"t":"INTERVAL"}`:               "an INTERVAL must be encoded as three numbers",
 		`{"lit":[1,2147483648,3],"t":"INTERVAL"}`:    "2147483648 is no whole number",
 		`{"lit":1,"t":"LIST<INT>"}`:                  "a constant is no LIST<INT>",
 		`{"lit":["x"],"t":"LIST<INT>"}`:              "expected a whole number",
 		`{"lit":[1],"t":"STRUCT<a INT, b INT>"}`:     "a constant is no STRUCT<a INT, b INT>",
 		`{"lit":[1,"x"],"t":"STRUCT<a INT, b INT>"}`: "expected a whole number",
 
-		`{"fn":7,"args":[],"t":"INT"}`:                                                      "a function's name is missing",
+		`{"fn":7,"args":[],"t":"INT"}`:                                                      "function name is missing",
 		`{"fn":"lower","t":"STRING"}`:                                                       "expected a list of expressions",
 		`{"fn":"lower","args":[7],"t":"STRING"}`:                                            "expected an object",
 		`{"fn":"lower","args":[` + text + `]}`:                                              "the type is missing",
@@ -60,7 +61,7 @@ func TestRefusedWire(t *testing.T) {
 		`{"fn":"lower","args":[],"t":"STRING"}`:                                             "lower does not take ()",
 		`{"fn":"lower","args":[` + text + `],"t":"INT"}`:                                    "lower does not give INT here",
 		`{"fn":"sqrt","args":[` + one + `],"t":"FLOAT"}`:                                    "argument 1 of sqrt lacks a conversion to FLOAT",
-		`{"fn":"hour","args":[{"lit":1,"t":"TIMESTAMP"}],"t":"INT","zone":1}`:               "the time zone is no text",
+		`{"fn":"hour","args":[{"lit":1,"t":"TIMESTAMP"}],"t":"INT","zone":1}`:               "time zone must be a string",
 		`{"fn":"hour","args":[{"lit":1,"t":"TIMESTAMP"}],"t":"INT","zone":"Mars/Base"}`:     "there is no time zone 'Mars/Base'",
 		`{"fn":"regexp_matches","args":[` + text + `,{"lit":"(","t":"STRING"}],"t":"BOOL"}`: "missing closing )",
 
@@ -68,9 +69,9 @@ func TestRefusedWire(t *testing.T) {
 		`{"cast":1,"t":"FLOAT"}`:                                             "expected an object",
 		`{"cast":` + one + `}`:                                               "the type is missing",
 		`{"cast":` + one + `,"t":"FLOAT","try":1}`:                           `"try" is not true or false`,
-		`{"cast":` + one + `,"t":"FLOAT","zone":1}`:                          "the time zone is no text",
+		`{"cast":` + one + `,"t":"FLOAT","zone":1}`:                          "time zone must be a string",
 		`{"cast":{"lit":0,"t":"DATE"},"t":"BOOL"}`:                           "DATE",
-		`{"case":[],"t":"INT"}`:                                              "a CASE has no branches",
+		`{"case":[],"t":"INT"}`:                                              "CASE has no branches",
 		`{"case":[[` + yes + `,` + one + `]]}`:                               "the type is missing",
 		`{"case":[[` + yes + `,` + one + `]],"t":"INT","x":1}`:               `unknown field "x"`,
 		`{"case":[7],"t":"INT"}`:                                             "expected a list of expressions",
@@ -84,7 +85,7 @@ func TestRefusedWire(t *testing.T) {
 		`{"and":[` + yes + `]}`:                                "and needs two conditions",
 		`{"or":[` + yes + `,` + one + `]}`:                     "or takes conditions, not INT",
 		`{"or":[` + yes + `,` + yes + `],"x":1}`:               `unknown field "x"`,
-		`{"in":` + one + `,"list":[]}`:                         "the list of IN is empty",
+		`{"in":` + one + `,"list":[]}`:                         "IN list is empty",
 		`{"in":1,"list":[]}`:                                   "expected an object",
 		`{"in":` + one + `,"list":1}`:                          "expected a list of expressions",
 		`{"in":` + one + `,"list":[` + one + `],"x":1}`:        `unknown field "x"`,
@@ -117,7 +118,7 @@ func TestRefusedWire(t *testing.T) {
 		`{`:  "the expression is not JSON",
 		`[]`: "expected an object",
 		`{"agg":"sum","args":[` + one + `],"t":"INT","x":1}`:                                                `unknown field "x"`,
-		`{"agg":7,"args":[` + one + `],"t":"INT"}`:                                                          "an aggregate's name is missing",
+		`{"agg":7,"args":[` + one + `],"t":"INT"}`:                                                          "aggregate name is missing",
 		`{"agg":"sum","args":1,"t":"INT"}`:                                                                  "expected a list of expressions",
 		`{"agg":"sum","args":[` + one + `],"distinct":1,"t":"INT"}`:                                         `"distinct" is not true or false`,
 		`{"agg":"sum","args":[` + one + `],"filter":1,"t":"INT"}`:                                           "expected an object",

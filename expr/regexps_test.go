@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// randomPattern is a regular expression that package regexp accepts.
+// randomPattern returns a random valid regular expression.
 func randomPattern(r *rand.Rand) string {
 	pieces := []string{"a", "b", "ab", "c", ".", "é", "[ab]", "[^a]", `\d`, `\w`, `\s`, "^", "$", `\b`, `\B`, "(a|b)", "(?:ab|c)", "(b+)", "(?i:AB)", "x", " ", `\A`, `\z`}
 	after := []string{"", "", "", "", "", "*", "+", "?", "*?", "{2}", "{1,2}"}
@@ -29,7 +29,8 @@ func randomPattern(r *rand.Rand) string {
 	}
 }
 
-// TestRegularExpressions compares functions of regular expressions with package regexp, for random patterns over random texts.
+// TestRegularExpressions compares the regular expression functions with package regexp, using
+// random patterns and strings.
 func TestRegularExpressions(t *testing.T) {
 	r := rand.New(rand.NewPCG(15, 16))
 	pieces := []string{"a", "b", "ab", "c", "é", "1", " ", "x", "aab", "B"}
@@ -80,7 +81,8 @@ func replaceFirst(re *regexp.Regexp, s, with string) string {
 	return s[:at[0]] + with + s[at[1]:]
 }
 
-// TestOptionsOfPatterns has options alone and together, over a text of the lines A and b.
+// TestOptionsOfPatterns checks regular expression options, alone and in combination, on the string
+// "A\nb".
 func TestOptionsOfPatterns(t *testing.T) {
 	var tests []struct{ src, want string }
 	for _, c := range []struct{ pattern, holds, fails string }{

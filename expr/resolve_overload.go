@@ -9,12 +9,12 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// NewCall applies the function called name to args: it picks the overload that
-// needs the fewest conversions and inserts them. A string literal takes the type
-// of its place (ts > '2026-01-01'). The error is a *FuncError.
+// NewCall builds a call to the named function. It picks the overload that needs the fewest casts
+// and inserts them. A string literal is coerced to the parameter type, as in ts > '2026-01-01'. The
+// error is a *FuncError.
 //
-// Some names have a node or form of their own and give that: and, or, in
-// (argument, then the list), between.
+// The names "and", "or", "in" and "between" produce specialized nodes instead of a Call. The
+// arguments of "in" are the value followed by the list.
 func NewCall(name string, args ...Expr) (Expr, error) {
 	switch strings.ToLower(name) {
 	case "and", "or":
@@ -46,7 +46,7 @@ func NewCall(name string, args ...Expr) (Expr, error) {
 			return q, nil
 		}
 	case "round", "trunc", "floor", "ceil":
-		if len(args) == 2 && args[0].Type().Kind == types.Float32 { // its own digits count, not those that it gets as a FLOAT
+		if len(args) == 2 && args[0].Type().Kind == types.Float32 { // round the FLOAT32's shortest decimal form; widening it would add digits
 			printed := MustBuild(NewCast(args[0], types.STRING, false))
 			args = []Expr{MustBuild(NewCast(printed, types.FLOAT, false)), args[1]}
 		}
@@ -111,7 +111,7 @@ func resolveCall(e *functions.Entry, name string, args []Expr) (Expr, error) {
 	return &Call{Fn: e.Name, Args: out, T: t}, nil
 }
 
-// overloadOf finds the overload that c was built for.
+// overloadOf returns the function and overload that c resolves to.
 func overloadOf(c *Call) (*functions.Entry, *functions.Overload, error) {
 	e, ok := lookup(c.Fn)
 	if !ok {
@@ -129,7 +129,7 @@ func isTextLiteral(a Expr) bool {
 	return ok && l.T.Kind == types.String && l.Value != nil
 }
 
-// describeArgs returns what overload resolution needs to know about expressions.
+// describeArgs converts expressions to the form used by overload resolution.
 func describeArgs(args []Expr) []functions.Arg {
 	out := make([]functions.Arg, len(args))
 	for i, a := range args {
@@ -141,12 +141,11 @@ func describeArgs(args []Expr) []functions.Arg {
 	return out
 }
 
-// ConvertArgument converts an expression to a type as an argument is converted to that of
-// its parameter: unasked only where nothing is lost, and a string literal to
-// whatever type it reads as. The error names the part that does not fit.
+// ConvertArgument coerces e to type t using the rules for function arguments: only lossless casts
+// are implicit, and a string literal is converted to any type it can be parsed as.
 func ConvertArgument(e Expr, t types.Type) (Expr, error) {
 	if _, ok := functions.ConversionCost(describeArgs([]Expr{e})[0], t); !ok {
-		return nil, fmt.Errorf("%s is wanted, and this is %s", t, e.Type())
+		return nil, fmt.Errorf("expected %s, found %s", t, e.Type())
 	}
 	return coerce(e, t)
 }

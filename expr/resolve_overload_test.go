@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestImplicitConversions: values are widened unasked, and become nothing else.
+// TestImplicitConversions checks that only widening casts are implicit.
 func TestImplicitConversions(t *testing.T) {
 	numbers := []types.Type{types.INT8, types.INT16, types.INT32, types.INT, types.DecimalOf(38, 3), types.FLOAT}
 	all := append(slices.Clone(numbers), types.FLOAT32, types.BOOL, types.STRING, types.BYTES, types.DATE, types.DATETIME, types.TIMESTAMP, types.INTERVAL)

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestPrintedSize: no value is longer as JSON than the memory that is asked for.
+// TestPrintedSize checks that the memory requested for a value's JSON form is at least its actual
+// size.
 func TestPrintedSize(t *testing.T) {
 	mem := checked(t)
 	in := testInput(t, mem)

@@ -15,12 +15,12 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// The tests write expressions as text. This reader knows just enough of RQL for
-// that; the real one lives in package parser, which may not be imported here.
+// A reader parses the subset of RQL that these tests use. The real parser is in package parser,
+// which this package must not import.
 type reader struct {
 	toks []string
 	cols types.Schema
-	over []types.Schema // the parameters of the lambdas around
+	over []types.Schema // parameters of the enclosing lambdas
 }
 
 func parse(t testing.TB, src string, cols ...types.Field) Expr {
@@ -242,7 +242,7 @@ func (r *reader) primary() Expr {
 	return &Column{ID: i, Name: r.cols[i].Name, T: r.cols[i].Type}
 }
 
-// lambda reads f(list, x -> body) or f(list, (x, i) -> body) behind f.
+// lambda parses the arguments of f(list, x -> body) or f(list, (x, i) -> body).
 func (r *reader) lambda(fn string) Expr {
 	r.next()
 	list := r.expr(0)
@@ -296,7 +296,7 @@ func number(t string) Expr {
 	return must(Constant(f), err)
 }
 
-// show evaluates e over in and prints each row, as results are shown.
+// show evaluates e over in and formats each row as in query output.
 func show(t testing.TB, mem memory.Allocator, e Expr, in Input, sel []int32) ([]string, error) {
 	t.Helper()
 	ev, err := NewEvaluator(e, mem, nil)
@@ -334,7 +334,7 @@ func checked(t testing.TB) *memory.CheckedAllocator {
 	return mem
 }
 
-// sliced is rows from up to to of in; its columns are to be released.
+// sliced returns the rows of in in the range [from, to). The caller must release the columns.
 func sliced(in Input, from, to int) Input {
 	out := Input{Rows: to - from}
 	for _, c := range in.Cols {

@@ -7,7 +7,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// TestStopWithinRow: a function whose work on one row may take hours ends soon after its query does.
+// TestStopWithinRow checks that a function that could run for hours on one row stops soon after its
+// query is canceled.
 func TestStopWithinRow(t *testing.T) {
 	for _, src := range []string{
 		"regexp_matches(repeat('a', 10000000), '((a{0,100}){0,10}){0,1}b')",
@@ -34,7 +35,7 @@ func TestStopWithinRow(t *testing.T) {
 			time.AfterFunc(50*time.Millisecond, func() { close(stop) })
 			begin := time.Now()
 			a, err := ev.Eval(Input{Rows: 1}, nil)
-			if err == nil { // it was sooner
+			if err == nil { // evaluation finished before it was canceled
 				a.Release()
 			}
 			if took := time.Since(begin); took > 10*time.Second {

@@ -2,7 +2,8 @@ package expr
 
 import "testing"
 
-// TestElsewhere: the names of other engines are none of ours, and lead to functions that there are.
+// TestElsewhere checks that functionsElsewhere maps names that are not rainsql functions to names
+// that are.
 func TestElsewhere(t *testing.T) {
 	for name, ours := range functionsElsewhere {
 		if IsFunction(name) || IsAggregate(name) {

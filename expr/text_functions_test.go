@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// textReferences say with package strings what functions of two texts a and b and a number n give.
+// textReferences holds reference implementations of string functions, based on package strings.
+// Each takes two strings a and b and an integer n.
 var textReferences = map[string]func(a, b string, n int) any{
 	"a || b":                func(a, b string, _ int) any { return a + b },
 	"a = b":                 func(a, b string, _ int) any { return a == b },
@@ -38,7 +39,7 @@ var textReferences = map[string]func(a, b string, n int) any{
 	"hex(a)":                func(a, _ string, _ int) any { return strings.ToUpper(hex.EncodeToString([]byte(a))) },
 	"decode(unhex(hex(a)))": func(a, _ string, _ int) any { return a },
 	"url_encode(a)":         func(a, _ string, _ int) any { return percentEncoded(a) },
-	"url_decode(a)":         func(a, _ string, _ int) any { return a }, // there is no % in it
+	"url_decode(a)":         func(a, _ string, _ int) any { return a }, // the test strings contain no %
 	"strpos(a, b)": func(a, b string, _ int) any {
 		return utf8.RuneCountInString(a[:max(0, strings.Index(a, b))]) + min(1, strings.Index(a, b)+1)
 	},
@@ -57,7 +58,8 @@ var textReferences = map[string]func(a, b string, n int) any{
 	"translate(a, 'ab', 'x')":   func(a, _ string, _ int) any { return strings.NewReplacer("a", "x", "b", "").Replace(a) },
 }
 
-// translated has for each character of from the one of to at its place, or none behind the end of to.
+// translated replaces each character of a that is in from with the corresponding character of to,
+// or deletes it if to is too short.
 func translated(a string, from, to []rune) string {
 	return strings.Map(func(r rune) rune {
 		switch i := slices.Index(from, r); {
@@ -77,7 +79,8 @@ func replaceUnlessEmpty(a, b, with string) string {
 	return strings.ReplaceAll(a, b, with)
 }
 
-// clampTo is how many characters left and right take: all but -n of them if n is negative.
+// clampTo returns the number of characters that left and right keep. A negative n keeps all but -n
+// characters.
 func clampTo(r []rune, n int) int {
 	if n < 0 {
 		n = max(0, len(r)+n)
@@ -102,7 +105,8 @@ func percentEncoded(a string) (out string) {
 	return out
 }
 
-// TestTextFunctions compares functions of texts with package strings: for every character of ASCII, and for random texts.
+// TestTextFunctions compares string functions with package strings, using every ASCII character and
+// random strings.
 func TestTextFunctions(t *testing.T) {
 	r := rand.New(rand.NewPCG(8, 9))
 	pieces := []string{"a", "b", "ab", "B", "Z", " ", "é", "日本", "😀", "z", "0", "9", "/", "a longer piece of text", "\u0080", "\u07ff", "\u0800", "\uffff", "\U00010000", "\U0010ffff"}
@@ -120,7 +124,7 @@ func TestTextFunctions(t *testing.T) {
 			a = string(rune(i)) + a
 		}
 		if i%3 == 0 && a != "" {
-			b = string([]rune(a)[r.IntN(utf8.RuneCountInString(a)):]) // so that it is found
+			b = string([]rune(a)[r.IntN(utf8.RuneCountInString(a)):]) // make b a substring of a
 		}
 		a = strings.ReplaceAll(a, "%", "$")
 		as, bs, ns, numbers = append(as, a), append(bs, b), append(ns, fmt.Sprint(n)), append(numbers, n)

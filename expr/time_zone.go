@@ -9,7 +9,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// InZone puts a time zone into the parts of e in which a TIMESTAMP meets a calendar, or a text without a zone. Without it they go by UTC.
+// InZone sets the time zone on the parts of e that depend on it: calendar operations on a
+// TIMESTAMP, and conversions between TIMESTAMP and values without a zone. Expressions use UTC by
+// default.
 func InZone(e Expr, zone string) Expr {
 	toUTC := functions.WallClockToUTC(zone)
 	return Rewrite(e, func(e Expr) Expr {
@@ -21,7 +23,7 @@ func InZone(e Expr, zone string) Expr {
 				}
 			}
 		case *Cast:
-			if shown, ok := e.Arg.(*Call); ok && shown.Fn == "timezone" { // it has another zone, see atTimeZone
+			if shown, ok := e.Arg.(*Call); ok && shown.Fn == "timezone" { // AT TIME ZONE supplies the zone; see atTimeZone
 				return e
 			}
 			if functions.HasTimestamps(e.T) || functions.HasTimestamps(e.Arg.Type()) {
@@ -30,7 +32,7 @@ func InZone(e Expr, zone string) Expr {
 				return &c
 			}
 		case *Call:
-			if meetsCalendar(e) {
+			if dependsOnZone(e) {
 				c := *e
 				c.Zone = zone
 				return &c
@@ -40,8 +42,8 @@ func InZone(e Expr, zone string) Expr {
 	})
 }
 
-// meetsCalendar reports whether the result of a call depends on the zone.
-func meetsCalendar(c *Call) bool {
+// dependsOnZone reports whether the result of c depends on the time zone.
+func dependsOnZone(c *Call) bool {
 	f, ok := lookup(c.Fn)
 	if !ok || !f.UsesTimeZone {
 		return false
@@ -49,7 +51,7 @@ func meetsCalendar(c *Call) bool {
 	moments := functions.HasTimestamps(c.T) || c.Fn == "current_date"
 	for _, a := range c.Args {
 		moments = moments || functions.HasTimestamps(a.Type())
-		if iv, ok := a.(*Literal); ok && iv.T.Kind == types.Interval { // times without days are the same everywhere
+		if iv, ok := a.(*Literal); ok && iv.T.Kind == types.Interval { // an interval without months or days is independent of the zone
 			v, ok := iv.Value.(arrow.MonthDayNanoInterval)
 			if ok && v.Months == 0 && v.Days == 0 {
 				return false
@@ -59,8 +61,8 @@ func meetsCalendar(c *Call) bool {
 	return moments
 }
 
-// atTimeZone is x AT TIME ZONE z. In the tree, what the clocks show is a TIMESTAMP that becomes a DATETIME, as servers of earlier versions know only
-// TIMESTAMPs.
+// atTimeZone builds x AT TIME ZONE z. The local time is computed as a TIMESTAMP and then cast to
+// DATETIME, because older servers support only TIMESTAMP.
 func atTimeZone(e *functions.Entry, name string, args []Expr) (Expr, error) {
 	if args[1].Type().Kind == types.Datetime {
 		back, _ := lookup("to_utc_timestamp")
@@ -78,10 +80,10 @@ func atTimeZone(e *functions.Entry, name string, args []Expr) (Expr, error) {
 	return NewCast(shown, types.DATETIME, false)
 }
 
-// CheckZone returns an error if there is no time zone with that name.
+// CheckZone returns an error if the named time zone does not exist.
 func CheckZone(name string) error { return functions.CheckZone(name) }
 
-// ZoneName returns the name of a time zone as the IANA database spells it.
+// ZoneName returns the canonical IANA spelling of a time zone name.
 func ZoneName(name string) (string, error) { return functions.ZoneName(name) }
 
 // ZoneNames returns the time zones that AT TIME ZONE accepts, sorted.

@@ -52,7 +52,8 @@ func TestString(t *testing.T) {
 	}
 }
 
-// TestLiteralsAsText: a constant of each type is written so that it reads back as one.
+// TestLiteralsAsText checks that a constant of each type is formatted so that it parses with the
+// same type.
 func TestLiteralsAsText(t *testing.T) {
 	fields := types.StructOf(types.Field{Name: "a", Type: types.INT}, types.Field{Name: "b c", Type: types.ListOf(types.DATE)})
 	for _, tt := range []struct {
@@ -140,7 +141,8 @@ func TestRewriteShares(t *testing.T) {
 	}
 }
 
-// TestNamesInQuotes has each character of ASCII at the beginning of a name, and behind it.
+// TestNamesInQuotes checks identifier quoting with each ASCII character in the first and second
+// position.
 func TestNamesInQuotes(t *testing.T) {
 	plain := regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 	for c := range 128 {
@@ -156,7 +158,8 @@ func TestNamesInQuotes(t *testing.T) {
 	}
 }
 
-// TestEqual: of these expressions each is equal to itself, built anew, and to no other.
+// TestEqual checks that each expression equals a separately parsed copy of itself and no other
+// expression.
 func TestEqual(t *testing.T) {
 	sources := []string{
 		"i", "j", "1", "2", "1.0", "1e0", "0e0", "'nan'::FLOAT", "NULL", "'a'", "'b'", "true", "DATE '1970-01-02'", "TIMESTAMP '1970-01-02'", "[1, NULL]", "[1, 2]",
@@ -185,7 +188,8 @@ func TestEqual(t *testing.T) {
 	}
 }
 
-// TestTextForNumber: the place of a text where a call takes numbers, and of none if it may be something else that is wrong.
+// TestTextForNumber checks that TextForNumber finds a string passed in place of a number, and
+// returns -1 if the error could have another cause.
 func TestTextForNumber(t *testing.T) {
 	for src, want := range map[string]int{
 		"s + 1": 0, "1 * s": 1, "s + s": -1, "sqrt(s)": 0, "round(s, 1)": 0, "round(1.5, s)": 1, "s = 1": 0, "1 < s": 1, "s = b": -1, "s + b": -1, "i + d": -1, "lpad(1, 2, 3)": -1, "upper(b)": -1, "nothing(s)": -1, "year(s)": -1, "s > d": -1, "i + b": -1,

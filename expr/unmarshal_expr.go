@@ -11,10 +11,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// UnmarshalExpr reads what MarshalExpr writes, and trusts nothing: functions,
-// arity, types and values are checked as if it were built anew, unknown fields
-// and nesting past 2,000 are refused. Whatever it returns can be evaluated
-// without a panic.
+// UnmarshalExpr decodes the output of MarshalExpr and treats it as untrusted. It validates
+// functions, argument counts, types and values as the constructors do, and rejects unknown fields
+// and nesting deeper than 2,000 levels. Evaluating a decoded expression never panics.
 func UnmarshalExpr(data []byte) (Expr, error) {
 	v, err := decodeJSON(data)
 	if err != nil {
@@ -28,15 +27,15 @@ func decodeJSON(data []byte) (any, error) {
 	dec.UseNumber()
 	var v any
 	if err := dec.Decode(&v); err != nil {
-		return nil, fmt.Errorf("the expression is not JSON: %w", err)
+		return nil, fmt.Errorf("expression is not valid JSON: %w", err)
 	}
 	if _, err := dec.Token(); err != io.EOF {
-		return nil, fmt.Errorf("there is something after the expression")
+		return nil, fmt.Errorf("unexpected data after the expression")
 	}
 	return v, nil
 }
 
-// wireObject is a JSON object of which every field must be read.
+// A wireObject is a decoded JSON object in which unknown fields are an error.
 type wireObject map[string]any
 
 func readObject(v any) (wireObject, error) {
@@ -47,7 +46,7 @@ func readObject(v any) (wireObject, error) {
 	return m, nil
 }
 
-// only reports fields other than these.
+// only returns an error if o has a field that is not in names.
 func (o wireObject) only(names ...string) error {
 	for k := range o {
 		known := false
@@ -76,7 +75,7 @@ func (o wireObject) flag(name string) (bool, error) {
 	}
 	b, ok := v.(bool)
 	if !ok {
-		return false, fmt.Errorf("%q is not true or false", name)
+		return false, fmt.Errorf("%q must be true or false", name)
 	}
 	return b, nil
 }
@@ -88,7 +87,7 @@ func (o wireObject) zone() (string, error) {
 	}
 	name, ok := v.(string)
 	if !ok {
-		return "", fmt.Errorf("the time zone is no text")
+		return "", fmt.Errorf("time zone must be a string")
 	}
 	return name, CheckZone(name)
 }
@@ -110,7 +109,7 @@ func readExprs(v any, depth int) ([]Expr, error) {
 
 func readExpr(v any, depth int) (Expr, error) {
 	if depth > maxDepth {
-		return nil, fmt.Errorf("the expression is nested deeper than %d", maxDepth)
+		return nil, fmt.Errorf("expression is nested more than %d levels deep", maxDepth)
 	}
 	o, err := readObject(v)
 	if err != nil {
@@ -126,7 +125,7 @@ func readExpr(v any, depth int) (Expr, error) {
 			return read(o, depth)
 		}
 	}
-	return nil, fmt.Errorf("an expression of unknown kind")
+	return nil, fmt.Errorf("unknown kind of expression")
 }
 
 func readColumn(o wireObject, _ int) (Expr, error) {
@@ -163,7 +162,7 @@ func readCall(o wireObject, depth int) (Expr, error) {
 	}
 	name, ok := o["fn"].(string)
 	if !ok {
-		return nil, fmt.Errorf("a function's name is missing")
+		return nil, fmt.Errorf("function name is missing")
 	}
 	args, err := readExprs(o["args"], depth)
 	if err != nil {
@@ -177,18 +176,18 @@ func readCall(o wireObject, depth int) (Expr, error) {
 	if !ok || f.Name != name {
 		return nil, &FuncError{Fn: name, Suggest: suggestFunction(name), Arg: -1}
 	}
-	// Built anew it must come out the same: no conversion is missing.
+	// Resolving the call again must not change it, which shows that no cast is missing.
 	e, err := resolveCall(f, name, args)
 	if err != nil {
 		return nil, err
 	}
 	c, ok := e.(*Call)
 	if !ok || !c.T.Equal(t) {
-		return nil, fmt.Errorf("%s does not give %s here", name, t)
+		return nil, fmt.Errorf("%s does not return %s for these arguments", name, t)
 	}
 	for i, a := range c.Args {
 		if a != args[i] {
-			return nil, fmt.Errorf("argument %d of %s lacks a conversion to %s", i+1, name, a.Type())
+			return nil, fmt.Errorf("argument %d of %s is missing a cast to %s", i+1, name, a.Type())
 		}
 	}
 	c.Zone, err = o.zone()
@@ -228,7 +227,7 @@ func readCase(o wireObject, depth int) (Expr, error) {
 	}
 	list, ok := o["case"].([]any)
 	if !ok || len(list) == 0 {
-		return nil, fmt.Errorf("a CASE has no branches")
+		return nil, fmt.Errorf("CASE has no branches")
 	}
 	c := &Case{T: t}
 	for _, x := range list {
@@ -237,7 +236,7 @@ func readCase(o wireObject, depth int) (Expr, error) {
 			return nil, err
 		}
 		if len(pair) != 2 || pair[0].Type().Kind != types.Bool || !pair[1].Type().Equal(t) {
-			return nil, fmt.Errorf("a branch of CASE is not a condition and a %s", t)
+			return nil, fmt.Errorf("a CASE branch must consist of a condition and a result of type %s", t)
 		}
 		c.Whens = append(c.Whens, When{If: pair[0], Then: pair[1]})
 	}
@@ -246,7 +245,7 @@ func readCase(o wireObject, depth int) (Expr, error) {
 			return nil, err
 		}
 		if !c.Else.Type().Equal(t) {
-			return nil, fmt.Errorf("the ELSE of CASE is not %s", t)
+			return nil, fmt.Errorf("the ELSE branch of CASE must have type %s", t)
 		}
 	}
 	return c, nil
@@ -265,11 +264,11 @@ func readLogic(o wireObject, depth int) (Expr, error) {
 		return nil, err
 	}
 	if len(args) < 2 {
-		return nil, fmt.Errorf("%s needs two conditions", name)
+		return nil, fmt.Errorf("%s requires at least two conditions", name)
 	}
 	for _, a := range args {
 		if a.Type().Kind != types.Bool {
-			return nil, fmt.Errorf("%s takes conditions, not %s", name, a.Type())
+			return nil, fmt.Errorf("%s requires BOOL arguments, not %s", name, a.Type())
 		}
 	}
 	return &Logic{Or: name == "or", Args: args}, nil
@@ -292,11 +291,11 @@ func readIn(o wireObject, depth int) (Expr, error) {
 		return nil, err
 	}
 	if len(list) == 0 {
-		return nil, fmt.Errorf("the list of IN is empty")
+		return nil, fmt.Errorf("IN list is empty")
 	}
 	for _, x := range list {
 		if !x.Type().Equal(arg.Type()) {
-			return nil, fmt.Errorf("IN compares %s with %s", arg.Type(), x.Type())
+			return nil, fmt.Errorf("IN cannot compare %s with %s", arg.Type(), x.Type())
 		}
 	}
 	return &In{Arg: arg, List: list, Not: not}, nil
@@ -309,7 +308,7 @@ func readLambda(o wireObject, depth int) (Expr, error) {
 	fn, _ := o["lambda"].(string)
 	texts, _ := o["names"].([]any)
 	if !TakesLambda(fn) || len(texts) != 1 && len(texts) != 2 {
-		return nil, fmt.Errorf("a lambda of %d parameters for %q", len(texts), fn)
+		return nil, fmt.Errorf("invalid lambda with %d parameters for function %q", len(texts), fn)
 	}
 	names := make([]string, len(texts))
 	for i, n := range texts {
@@ -335,12 +334,13 @@ func readLambda(o wireObject, depth int) (Expr, error) {
 		return nil, err
 	}
 	if l := e.(*Lambda); l.Fn != fn || l.List != list || l.Body != body || !l.T.Equal(t) {
-		return nil, fmt.Errorf("%s does not give %s here", fn, t)
+		return nil, fmt.Errorf("%s does not return %s for these arguments", fn, t)
 	}
 	return e, nil
 }
 
-// readElement reads an element. That it has a lambda around it, and its type, is checked before anything is evaluated.
+// readElement decodes a reference to a lambda parameter. Its depth and type are validated later,
+// when the expression is compiled.
 func readElement(o wireObject, _ int) (Expr, error) {
 	if err := o.only("element", "name", "place", "t"); err != nil {
 		return nil, err

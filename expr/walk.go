@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// children returns the operands of e in the order they are written.
+// children returns the operands of e in source order.
 func children(e Expr) []Expr {
 	switch e := e.(type) {
 	case *Call:
@@ -35,8 +35,8 @@ func children(e Expr) []Expr {
 	return nil
 }
 
-// Walk calls f with e and, where f returns true, with what is below, from the
-// top down and in the order of the text.
+// Walk traverses e in preorder, calling f for each node. It skips the children of a node for which
+// f returns false.
 func Walk(e Expr, f func(Expr) bool) {
 	if !f(e) {
 		return
@@ -46,8 +46,8 @@ func Walk(e Expr, f func(Expr) bool) {
 	}
 }
 
-// Rewrite rebuilds e from the bottom up, putting f(node) in place of each node.
-// What f leaves alone is shared with e, which does not change. f must keep types.
+// Rewrite rebuilds e bottom-up, replacing each node with f(node). It does not modify e, and
+// unchanged subtrees are shared with e. f must preserve types.
 func Rewrite(e Expr, f func(Expr) Expr) Expr {
 	old := children(e)
 	if len(old) == 0 {
@@ -65,7 +65,8 @@ func Rewrite(e Expr, f func(Expr) Expr) Expr {
 	return f(e)
 }
 
-// withChildren is a copy of e over other operands, as children lists them.
+// withChildren returns a copy of e with new operands, given in the order that children returns
+// them.
 func withChildren(e Expr, args []Expr) Expr {
 	switch e := e.(type) {
 	case *Call:
@@ -91,7 +92,7 @@ func withChildren(e Expr, args []Expr) Expr {
 	return e
 }
 
-// Columns returns the IDs of the columns that e reads, each once, ascending.
+// Columns returns the sorted, distinct IDs of the columns that e reads.
 func Columns(e Expr) []int {
 	var ids []int
 	Walk(e, func(e Expr) bool {
@@ -104,8 +105,8 @@ func Columns(e Expr) []int {
 	return slices.Compact(ids)
 }
 
-// Equal reports that a and b are the same expression, node by node: columns by
-// ID, constants by type and value (NaN equals NaN, 0.0 is not -0.0).
+// Equal reports whether a and b are structurally equal. Columns are compared by ID, and constants
+// by type and value. NaN equals NaN, and 0.0 differs from -0.0.
 func Equal(a, b Expr) bool {
 	if a == nil || b == nil {
 		return a == nil && b == nil
@@ -166,7 +167,7 @@ func equalValues(a, b any) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-// CanFail reports that some values of its columns make e an error.
+// CanFail reports whether evaluating e can fail for some input values.
 func CanFail(e Expr) bool {
 	fails := false
 	Walk(e, func(e Expr) bool {
@@ -182,11 +183,12 @@ func CanFail(e Expr) bool {
 	return fails
 }
 
-// Volatile reports that e may give different values for equal rows: it calls
-// random(). What is constant within a query, such as now(), is not volatile.
+// Volatile reports whether e may return different values for equal rows, as random() does. A
+// function that is constant within a query, such as now(), is not volatile.
 func Volatile(e Expr) bool { return callsAny(e, func(f *functions.Entry) bool { return f.Volatile }) }
 
-// ChangesBetweenQueries reports that e may give different values for equal rows in two queries: it calls random() or now(), say.
+// ChangesBetweenQueries reports whether e may return different values for equal rows in different
+// queries, as random() and now() do.
 func ChangesBetweenQueries(e Expr) bool {
 	return callsAny(e, func(f *functions.Entry) bool { return f.Volatile || f.Stable })
 }
@@ -203,8 +205,8 @@ func callsAny(e Expr, is func(*functions.Entry) bool) bool {
 	return found
 }
 
-// IsConstant reports that e reads no column and gives the same value for every
-// row of every query.
+// IsConstant reports whether e reads no columns and has the same value for every row of every
+// query.
 func IsConstant(e Expr) bool {
 	if ChangesBetweenQueries(e) {
 		return false
@@ -219,7 +221,7 @@ func IsConstant(e Expr) bool {
 	return constant
 }
 
-// isTrue and isFalse recognise constant conditions.
+// isTrue reports whether e is the constant true.
 func isTrue(e Expr) bool  { return isBool(e, true) }
 func isFalse(e Expr) bool { return isBool(e, false) }
 

@@ -13,7 +13,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// aggregateExamples are the example of every aggregate function over a column x, and those with DISTINCT and ORDER BY.
+// aggregateExamples returns the documented example of every aggregate function, plus calls with
+// DISTINCT and ORDER BY. All of them read column x.
 func aggregateExamples() (list []string) {
 	for _, f := range Functions() {
 		if f.Aggregate {
@@ -23,7 +24,7 @@ func aggregateExamples() (list []string) {
 	return append(list, "sum(DISTINCT x)", "count(DISTINCT x)", "list(x ORDER BY x DESC)", "string_agg(x::STRING, '-' ORDER BY x)", "list(DISTINCT x)")
 }
 
-// aggregatedValues are three of each type that aggregates treat in a way of its own.
+// aggregatedValues has three values of each type that aggregates handle specially.
 var aggregatedValues = []struct {
 	t      types.Type
 	values []string
@@ -32,7 +33,8 @@ var aggregatedValues = []struct {
 	{types.STRING, []string{"a", "a text of more than twelve bytes", ""}}, {types.TIMESTAMP, []string{"2026-01-01", "2026-01-02 03:04:05", "1969-01-01"}}, {types.BOOL, []string{"true", "false", "true"}},
 }
 
-// TestWrongStates hands accumulators rows and states that are not theirs, as a server of another version may: all are refused.
+// TestWrongStates checks that accumulators reject inputs and states of the wrong shape, such as a
+// server of another version might send.
 func TestWrongStates(t *testing.T) {
 	mem := checked(t)
 	others := []arrow.Array{
@@ -63,7 +65,7 @@ func TestWrongStates(t *testing.T) {
 			ofAnotherType := func(what string, call func([]uint32, []arrow.Array) error, cols []arrow.Array) {
 				for i, col := range cols {
 					for _, other := range others {
-						if id := col.DataType().ID(); other.DataType().ID() != id || id == arrow.BINARY_VIEW { // that of a sketch is damaged
+						if id := col.DataType().ID(); other.DataType().ID() != id || id == arrow.BINARY_VIEW { // the BYTES column is a corrupt sketch
 							wrong := slices.Clone(cols)
 							wrong[i] = other
 							refuses(fmt.Sprintf("%v as %s %d", other, what, i), call, wrong)
@@ -76,7 +78,7 @@ func TestWrongStates(t *testing.T) {
 				refuses(fmt.Sprintf("no state %d", i), acc.Merge, slices.Delete(slices.Clone(states), i, i+1))
 			}
 			refuses("one state more", acc.Merge, append(slices.Clone(states), others[0]))
-			if c.Fn != "count_if" { // reads any bits
+			if c.Fn != "count_if" { // count_if does not check its input type
 				args := inputsOf(t, mem, c, Input{Cols: []arrow.Array{x}, Rows: 3})
 				ofAnotherType("input", acc.Update, args)
 				vec.ReleaseAll(args)
@@ -90,7 +92,8 @@ func TestWrongStates(t *testing.T) {
 	}
 }
 
-// TestAggregatesWithoutMemory refuses each request for memory in the life of an accumulator, in turn: the error is told.
+// TestAggregatesWithoutMemory rejects each of an accumulator's memory requests in turn and checks
+// that the error is reported.
 func TestAggregatesWithoutMemory(t *testing.T) {
 	defer func(bytes int64) { vec.UnmeteredBytes = bytes }(vec.UnmeteredBytes)
 	vec.UnmeteredBytes = -1
@@ -101,7 +104,7 @@ func TestAggregatesWithoutMemory(t *testing.T) {
 		if err != nil {
 			return
 		}
-		// life adds rows in two accumulators, merges them, and returns the result.
+		// life adds rows to two accumulators, merges them, and returns the result.
 		life := func(mem memory.Allocator) (_ string, err error) {
 			plain := memory.DefaultAllocator
 			col := makeColumn(t, plain, of.t, of.values[0], of.values[1], of.values[2], "NULL", of.values[1])

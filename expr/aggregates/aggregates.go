@@ -1,5 +1,6 @@
-// Package aggregates computes aggregate functions: one file has the states of each family, and functions.go the list of them. It knows the types of
-// arguments, not the expressions that give them.
+// Package aggregates implements the aggregate functions. Each family of aggregates has its own
+// file, and functions.go lists them all. The package depends only on the types of arguments, not on
+// the expressions that produce them.
 package aggregates
 
 import (
@@ -12,18 +13,18 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Call is a call of an aggregate function.
+// A Call describes a call to an aggregate function.
 type Call struct {
 	Fn       string
-	T        types.Type   // of the result
-	Args     []types.Type // of the arguments; none in count(*)
-	Second   *any         // the value of the second argument, if it is a constant
-	Distinct bool         // each value of a group once
+	T        types.Type   // result type
+	Args     []types.Type // argument types; empty for count(*)
+	Second   *any         // value of the second argument, if it is a constant
+	Distinct bool         // aggregate only the distinct values of each group
 	OrderBy  []vec.SortOrder
-	Inputs   []types.Type // of the columns for Update: the arguments, then the sort keys
+	Inputs   []types.Type // types of the columns passed to Update: arguments, then sort keys
 }
 
-// rowType is a row of the inputs, as states that keep whole rows hold it.
+// rowType returns the STRUCT type in which states store whole input rows.
 func (c *Call) rowType() types.Type {
 	fields := make([]types.Field, len(c.Inputs))
 	for i, t := range c.Inputs {
@@ -32,33 +33,34 @@ func (c *Call) rowType() types.Type {
 	return types.StructOf(fields...)
 }
 
-// Accumulator computes one aggregate for many groups at once. It is used by one
-// goroutine at a time. Its results do not depend on how the rows are cut into
-// batches, but for rounding of FLOAT sums.
+// An Accumulator computes one aggregate for many groups. It is not safe for concurrent use. Its
+// results do not depend on how the rows are divided into batches, except for rounding in FLOAT
+// sums.
 type Accumulator interface {
-	// Resize makes the groups 0 to groups-1, keeping those there are; new ones
-	// are empty. It never makes fewer.
+	// Resize grows the accumulator to the given number of groups. Existing groups are kept and new
+	// groups are empty. It never shrinks the accumulator.
 	Resize(groups int)
-	// Update adds rows: row i belongs to groups[i]. args are the columns of
-	// Call.Inputs, as many rows each, without those that the Filter keeps
-	// out. They are borrowed.
+	// Update adds row i of args to group groups[i]. args are equally long columns that match
+	// Call.Inputs, and the caller has already applied any FILTER clause. Update does not take
+	// ownership of args.
 	Update(groups []uint32, args []arrow.Array) error
-	// Merge adds states that State made for the same call, here or elsewhere:
-	// row i goes into groups[i]. They are borrowed.
+	// Merge merges row i of state into group groups[i]. The states must come from State for the
+	// same call, possibly on another server. Merge does not take ownership of state.
 	Merge(groups []uint32, state []arrow.Array) error
-	// State returns the state of the groups, a row a group, in columns of
-	// StateTypes. The caller owns them; the accumulator stays as it is.
+	// State returns one row per group, in columns that match StateTypes. The caller owns the
+	// columns. The accumulator is not modified.
 	State() ([]arrow.Array, error)
-	// Result returns the value of each group, which the caller owns; the
-	// accumulator stays as it is.
+	// Result returns the value of each group. The caller owns the column. The accumulator is not
+	// modified.
 	Result() (arrow.Array, error)
-	// Bytes estimates the memory held.
+	// Bytes estimates the memory that the accumulator uses.
 	Bytes() int64
-	// Release frees it. It is idempotent; nothing may be called afterwards.
+	// Release frees the accumulator's memory. It is idempotent. No other method may be called
+	// afterward.
 	Release()
 }
 
-// StateTypes is the types of the columns of Accumulator.State.
+// StateTypes returns the types of the columns that Accumulator.State returns.
 func (f *Function) StateTypes(c *Call) []types.Type {
 	if c.Distinct || len(c.OrderBy) > 0 || f.states == nil {
 		return []types.Type{types.ListOf(c.rowType())}
@@ -66,7 +68,8 @@ func (f *Function) StateTypes(c *Call) []types.Type {
 	return f.states(c)
 }
 
-// New makes an accumulator without groups. Results come from mem, as does memory that grows with the rows.
+// New returns an empty accumulator for c. Results, and any state that grows with the number of
+// rows, are allocated from mem.
 func (f *Function) New(c *Call, mem memory.Allocator) (Accumulator, error) {
 	mem = vec.WithFunction(mem, c.Fn)
 	if c.Distinct {
@@ -80,7 +83,7 @@ func (f *Function) New(c *Call, mem memory.Allocator) (Accumulator, error) {
 	}
 	if len(c.OrderBy) > 0 || f.make == nil {
 		if f.collect == nil {
-			return nil, fmt.Errorf("%s cannot be ordered", c.Fn)
+			return nil, fmt.Errorf("%s does not support ORDER BY", c.Fn)
 		}
 		finish, err := f.collect(c)
 		if err != nil {

@@ -10,9 +10,9 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// groupedRows is all rows of all groups: those of group g are rows
-// order[bounds[g]:bounds[g+1]] of cols, sorted if the call says so, else in
-// their order in the input.
+// groupedRows holds the rows of all groups. The rows of group g are the indexes
+// order[bounds[g]:bounds[g+1]] into cols. They are sorted if the call has an ORDER BY, and in input
+// order otherwise.
 type groupedRows struct {
 	mem    memory.Allocator
 	cols   []arrow.Array
@@ -23,19 +23,19 @@ type groupedRows struct {
 func (c *groupedRows) groups() int        { return len(c.bounds) - 1 }
 func (c *groupedRows) rows(g int) []int32 { return c.order[c.bounds[g]:c.bounds[g+1]] }
 
-// resultFunc computes the result of a group from its rows.
+// A resultFunc computes the result of each group from its rows.
 type resultFunc func(c *groupedRows) (arrow.Array, error)
 
-// collector keeps the rows of all groups for aggregates that need them together.
+// A collector buffers all input rows, for aggregates that need a whole group to compute a result.
 type collector struct {
 	call   *Call
 	finish resultFunc
 	mem    memory.Allocator
-	result *vec.MeteredAllocator // the memory of results, until Release
+	result *vec.MeteredAllocator // allocator for results; its reservation lasts until Release
 	n      int
-	of     vec.ZeroedSlice[uint32] // of each row: its group
+	of     vec.ZeroedSlice[uint32] // group of each row
 	chunks [][]arrow.Array
-	held   int64 // bytes of the chunks, of which there may be very many
+	held   int64 // total size of chunks, cached because there may be many
 }
 
 func newCollector(c *Call, finish resultFunc, mem memory.Allocator) *collector {
@@ -70,7 +70,7 @@ func (c *collector) Update(groups []uint32, args []arrow.Array) error {
 	return nil
 }
 
-// gather puts the chunks together and the rows in order; release frees cols.
+// gather concatenates the chunks and orders the rows by group. The caller must release the result.
 func (c *collector) gather(sorted bool) (*groupedRows, error) {
 	out := &groupedRows{mem: c.mem, bounds: make([]int32, c.n+1), order: make([]int32, len(c.of.V))}
 	in := c.call.Inputs
@@ -111,7 +111,7 @@ func (c *collector) gather(sorted bool) (*groupedRows, error) {
 
 func (c *groupedRows) release() { vec.ReleaseAll(c.cols) }
 
-// sort orders the rows of each group by the keys, which are columns from on.
+// sort sorts the rows of each group by the key columns, which start at index from.
 func (c *groupedRows) sort(from int, keys []vec.SortOrder) {
 	compare := vec.NewComparator(c.cols[from:], c.cols[from:], keys)
 	for g := range c.groups() {
@@ -150,7 +150,7 @@ func (c *collector) State() ([]arrow.Array, error) {
 	return []arrow.Array{list}, nil
 }
 
-// rowLists is a LIST of STRUCTs a group: its rows.
+// rowLists returns the rows of each group as a LIST of STRUCTs.
 func rowLists(call *Call, all *groupedRows) (arrow.Array, error) {
 	fields := make([]arrow.Array, 0, len(all.cols))
 	defer func() { vec.ReleaseAll(fields) }()
@@ -168,7 +168,7 @@ func rowLists(call *Call, all *groupedRows) (arrow.Array, error) {
 	return vec.NewList(all.mem, rows, all.bounds, nil), nil
 }
 
-// unpackRows undoes rowLists: the columns, and the group of each row.
+// unpackRows is the inverse of rowLists. It returns the columns and the group of each row.
 func unpackRows(groups []uint32, state []arrow.Array, width int) ([]arrow.Array, []uint32, error) {
 	if err := checkStates(state, arrow.LIST); err != nil {
 		return nil, nil, err

@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// collectList makes a list of each group's values, NULLs among them; a group
-// without rows is NULL.
+// collectList builds a list of each group's values, including NULLs. The result for an empty group
+// is NULL.
 func collectList(*Call) (resultFunc, error) {
 	return func(c *groupedRows) (arrow.Array, error) {
 		vals, err := vec.Take(c.mem, c.cols[0], c.order)
@@ -27,7 +27,8 @@ func collectList(*Call) (resultFunc, error) {
 	}, nil
 }
 
-// collectText joins each group's texts, a row's separator standing before it.
+// collectText concatenates each group's strings. The separator from a row is placed before that
+// row's string.
 func collectText(agg *Call) (resultFunc, error) {
 	return func(c *groupedRows) (arrow.Array, error) {
 		texts, comma := vec.Strings(c.cols[0]), []byte(",")
@@ -68,7 +69,8 @@ func collectText(agg *Call) (resultFunc, error) {
 	}, nil
 }
 
-// collectPick makes the value of one row of each group; pick returns -1 for NULL.
+// collectPick returns the value of the row that pick selects from each group. If pick returns -1,
+// the result is NULL.
 func collectPick(pick func(c *groupedRows, rows []int32) int32) func(*Call) (resultFunc, error) {
 	return func(*Call) (resultFunc, error) {
 		return func(c *groupedRows) (arrow.Array, error) {
@@ -96,17 +98,17 @@ func pickFirstValue(c *groupedRows, rows []int32) int32 {
 	return -1
 }
 
-// values are the rows that are not NULL, sorted by value.
+// values returns the non-NULL rows, sorted by value.
 func (c *groupedRows) values(rows []int32, compare func(i, j int) int, valid vec.Validity) []int32 {
 	rows = slices.DeleteFunc(rows, func(r int32) bool { return valid.Null(int(r)) })
 	slices.SortStableFunc(rows, func(a, b int32) int { return compare(int(a), int(b)) })
 	return rows
 }
 
-// pickMode picks the most frequent value, and among those the one that comes first in rows.
+// pickMode picks the most frequent value. Ties go to the value that appears first in rows.
 func pickMode(c *groupedRows, rows []int32) int32 {
 	compare, valid := vec.Comparer(c.cols[0], c.cols[0]), vec.ValidityOf(c.cols[0])
-	var positions []int // in rows
+	var positions []int // indexes into rows
 	for i, row := range rows {
 		if valid.Valid(int(row)) {
 			positions = append(positions, i)
@@ -131,7 +133,7 @@ func pickMode(c *groupedRows, rows []int32) int32 {
 	return rows[best]
 }
 
-// pickArg picks the first row whose second argument is greatest (sign 1) or least (sign -1).
+// pickArg picks the first row with the largest (sign 1) or smallest (sign -1) second argument.
 func pickArg(sign int) func(c *groupedRows, rows []int32) int32 {
 	return func(c *groupedRows, rows []int32) int32 {
 		compare, value, key := vec.Comparer(c.cols[1], c.cols[1]), vec.ValidityOf(c.cols[0]), vec.ValidityOf(c.cols[1])

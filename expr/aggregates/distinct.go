@@ -9,27 +9,29 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// distinctAccumulator passes each row of a group to another accumulator once: two rows are
-// the same if their arguments are, sort keys aside.
+// A distinctAccumulator removes duplicate rows within each group and passes the rest to another
+// accumulator. Rows are compared by their arguments only, ignoring sort keys.
 type distinctAccumulator struct {
 	call   *Call
 	inner  Accumulator
 	mem    memory.Allocator
 	n      int
-	first  map[uint64]int32 // hash of group and arguments: a row of rows
+	first  map[uint64]int32 // maps a hash of group and arguments to an index into rows
 	rows   []distinctRow
-	chunks [][]arrow.Array // what the rows were, all inputs
+	chunks [][]arrow.Array // all input columns of the distinct rows
 
-	// Merged states have each row once already. They are entered into first only if many rows are to be compared with them.
+	// indexed reports whether first is up to date. Rows from merged states are already distinct, so
+	// they are indexed only when many rows must be compared with them.
 	indexed bool
-	groups  uint32 // those from here on have no rows
-	scans   int    // how often all rows were compared with a few new ones instead
+	groups  uint32 // groups with this index or higher have no rows
+	scans   int    // number of full scans done in place of index lookups
 }
 
-// mostScans bounds the comparisons after which an index is cheaper.
+// mostScans is the number of full scans after which building the index is cheaper.
 const mostScans = 4
 
-// distinctRow is a row that was passed on; next is another of the same hash, or -1.
+// A distinctRow locates a row that was passed to the inner accumulator. next is the next row with
+// the same hash, or -1.
 type distinctRow struct {
 	group uint32
 	chunk int32
@@ -77,7 +79,7 @@ func hashRows(rows int, group func(i int) uint32, keys []arrow.Array) []uint64 {
 	return hashes
 }
 
-// addNewRows keeps rows that are new and passes them on.
+// addNewRows stores the new rows and passes them to the inner accumulator.
 func (d *distinctAccumulator) addNewRows(groups []uint32, args []arrow.Array, newRows []int32) error {
 	chunk, err := takeCompact(d.mem, args, newRows)
 	if err != nil {
@@ -98,7 +100,7 @@ func (d *distinctAccumulator) addNewRows(groups []uint32, args []arrow.Array, ne
 	return nil
 }
 
-// index enters all rows into first.
+// index adds all rows to the hash index d.first.
 func (d *distinctAccumulator) index() {
 	if d.indexed {
 		return
@@ -115,7 +117,8 @@ func (d *distinctAccumulator) index() {
 	})
 }
 
-// eachChunk hashes the rows of each chunk, which are in d.rows in that order.
+// eachChunk calls f with the row hashes of each chunk. from is the index in d.rows of the chunk's
+// first row.
 func (d *distinctAccumulator) eachChunk(f func(from int, hashes []uint64, keys []arrow.Array)) {
 	from := 0
 	for _, chunk := range d.chunks {
@@ -126,7 +129,8 @@ func (d *distinctAccumulator) eachChunk(f func(from int, hashes []uint64, keys [
 	}
 }
 
-// newRowsUnindexed is newRows for a few rows and many that are not indexed: these are looked up among the new ones.
+// newRowsUnindexed is like newRows but avoids indexing a large number of stored rows for a small
+// batch. It indexes the batch instead and scans the stored rows.
 func (d *distinctAccumulator) newRowsUnindexed(groups []uint32, hashes []uint64, keys []arrow.Array) (newRows []int32) {
 	d.scans++
 	same := sameRow(keys, keys)
@@ -154,10 +158,10 @@ func (d *distinctAccumulator) newRowsUnindexed(groups []uint32, hashes []uint64,
 	return newRows
 }
 
-// newRows returns the rows of the batch that are new, and enters them. They will
-// be the next chunk, in this order.
+// newRows returns the rows of the batch that have not been seen and adds them to the index. The
+// caller must store them, in this order, as the next chunk.
 func (d *distinctAccumulator) newRows(groups []uint32, hashes []uint64, keys []arrow.Array) []int32 {
-	compare := make([]func(i, j int) bool, len(d.chunks)+1) // with each chunk, and the batch itself
+	compare := make([]func(i, j int) bool, len(d.chunks)+1) // one comparator per chunk, plus one for the batch itself
 	var fresh []int32
 	for i, g := range groups {
 		head, ok := d.first[hashes[i]]
@@ -209,7 +213,7 @@ func sameRow(a, b []arrow.Array) func(i, j int) bool {
 	}
 }
 
-// mergeChunks makes one chunk of all, so that there are never many to compare with.
+// mergeChunks concatenates all chunks into one, which limits the number of comparators.
 func (d *distinctAccumulator) mergeChunks() error {
 	all := make([]arrow.Array, 0, len(d.chunks[0]))
 	for k := range d.chunks[0] {
@@ -221,7 +225,7 @@ func (d *distinctAccumulator) mergeChunks() error {
 		all = append(all, a)
 	}
 	for i := range d.rows {
-		d.rows[i].chunk, d.rows[i].row = 0, int32(i) // rows are entered in the order of the chunks
+		d.rows[i].chunk, d.rows[i].row = 0, int32(i) // d.rows is in chunk order
 	}
 	d.drop()
 	d.chunks = [][]arrow.Array{all}
@@ -267,7 +271,8 @@ func (d *distinctAccumulator) Merge(groups []uint32, state []arrow.Array) error 
 	return d.addNewRows(of, cols, all)
 }
 
-// firstStates reports whether states are of groups that have no rows yet, one of each, as a step before has them in its order.
+// firstStates reports whether groups is strictly increasing and contains only groups that have no
+// rows yet. Such states can be stored without checking for duplicates.
 func (d *distinctAccumulator) firstStates(groups []uint32) bool {
 	next := d.groups
 	for _, g := range groups {

@@ -6,22 +6,22 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Function is an aggregate function.
+// A Function describes an aggregate function.
 type Function struct {
 	Name, Description string
-	Example, Result   string   // an expression over x, which is 1, 2 and 3, and what it gives
-	Signatures        []string // as the function table of package expr has them
+	Example, Result   string   // example over x = 1, 2, 3, and its result
+	Signatures        []string // same format as in the scalar function table
 	Aliases           []string
-	Split             bool // states of parts may be merged in any order
-	Free              bool // the order of rows does not matter, though all of them are needed at once
-	Distinct          bool // DISTINCT changes the result
-	Ordered           bool // ORDER BY does
-	BoolAsInt         bool // takes BOOL as 0 and 1
+	Split             bool // partial states can be merged in any order
+	Free              bool // needs all rows together, but in any order
+	Distinct          bool // DISTINCT affects the result
+	Ordered           bool // ORDER BY affects the result
+	BoolAsInt         bool // accepts BOOL as 0 or 1
 
 	states func(c *Call) []types.Type
 	make   func(c *Call, mem memory.Allocator) (Accumulator, error)
-	// collect finishes groups whose rows were all kept; it serves ORDER BY, and
-	// aggregates that have no states of their own.
+	// collect computes results from buffered rows. It is used with ORDER BY and for aggregates that
+	// have no specialized state.
 	collect func(c *Call) (resultFunc, error)
 }
 
@@ -33,20 +33,20 @@ func stateOf(ts ...types.Type) func(*Call) []types.Type {
 	return func(*Call) []types.Type { return ts }
 }
 
-// withGroupState makes an aggregate that keeps a small state for each group.
+// withGroupState configures f to keep a small state for each group.
 func (f *Function) withGroupState(states func(*Call) []types.Type, make func(*Call, memory.Allocator) (Accumulator, error)) *Function {
 	f.Split, f.states, f.make = true, states, make
 	return f
 }
 
-// withKeptRow makes an aggregate whose state is one row of the input.
+// withKeptRow configures f to keep one input row for each group.
 func (f *Function) withKeptRow(states func(*Call) []types.Type, better func(c *Call) keepRule) *Function {
 	f.states = states
 	f.make = func(c *Call, mem memory.Allocator) (Accumulator, error) { return newKeeper(c, better(c), mem), nil }
 	return f
 }
 
-// withCollectedRows makes an aggregate that keeps all rows.
+// withCollectedRows configures f to buffer all input rows.
 func (f *Function) withCollectedRows(finish func(c *Call) (resultFunc, error)) *Function {
 	f.Ordered, f.collect = true, finish
 	return f
@@ -64,39 +64,39 @@ func (f *Function) withAliases(alias ...string) *Function {
 
 func argTypes(c *Call) []types.Type { return c.Args }
 
-// Functions lists all aggregate functions.
+// Functions returns all aggregate functions.
 func Functions() []*Function {
 	return append(append([]*Function{
-		agg("count", "rows, or those where the argument is not NULL", "count(*)", "3", " -> INT", "any -> INT").
+		agg("count", "number of rows, or number of non-NULL values of the argument", "count(*)", "3", " -> INT", "any -> INT").
 			withGroupState(stateOf(types.INT), newCount),
-		agg("count_if", "rows for which the condition is true", "count_if(x > 1)", "2", "BOOL -> INT").withAliases("countif").withGroupState(stateOf(types.INT), newCountIf),
+		agg("count_if", "number of rows for which the condition is true", "count_if(x > 1)", "2", "BOOL -> INT").withAliases("countif").withGroupState(stateOf(types.INT), newCountIf),
 		sumEntry(), avgEntry(),
-		agg("product", "the product", "product(x)", "6.0", "FLOAT -> FLOAT").withGroupState(stateOf(types.FLOAT), newProduct),
-		agg("min", "the least value", "min(x)", "1", "T -> T").withGroupState(argTypes, newExtreme(-1)).ignoreDistinct(),
-		agg("max", "the greatest value", "max(x)", "3", "T -> T").withGroupState(argTypes, newExtreme(1)).ignoreDistinct(),
-		agg("bool_and", "whether all are true", "bool_and(x > 0)", "true", "BOOL -> BOOL").withAliases("every").withGroupState(stateOf(types.BOOL), newBoolAgg(false)).ignoreDistinct(),
-		agg("bool_or", "whether any is true", "bool_or(x > 2)", "true", "BOOL -> BOOL").withAliases("some").withGroupState(stateOf(types.BOOL), newBoolAgg(true)).ignoreDistinct(),
-		agg("any_value", "a value that is not NULL, whichever is met first", "any_value(x)", "1", "T -> T").withAliases("arbitrary").
+		agg("product", "product of all values", "product(x)", "6.0", "FLOAT -> FLOAT").withGroupState(stateOf(types.FLOAT), newProduct),
+		agg("min", "minimum value", "min(x)", "1", "T -> T").withGroupState(argTypes, newExtreme(-1)).ignoreDistinct(),
+		agg("max", "maximum value", "max(x)", "3", "T -> T").withGroupState(argTypes, newExtreme(1)).ignoreDistinct(),
+		agg("bool_and", "true if all values are true", "bool_and(x > 0)", "true", "BOOL -> BOOL").withAliases("every").withGroupState(stateOf(types.BOOL), newBoolAgg(false)).ignoreDistinct(),
+		agg("bool_or", "true if any value is true", "bool_or(x > 2)", "true", "BOOL -> BOOL").withAliases("some").withGroupState(stateOf(types.BOOL), newBoolAgg(true)).ignoreDistinct(),
+		agg("any_value", "an arbitrary non-NULL value: the first one encountered", "any_value(x)", "1", "T -> T").withAliases("arbitrary").
 			withKeptRow(keepStates, keepFirstValue).withCollectedRows(collectPick(pickFirstValue)).withPartialStates().ignoreDistinct(),
-		agg("first", "the value of the first row", "first(x)", "1", "T -> T").withKeptRow(keepStates, keepFirst).withCollectedRows(collectPick(pickFirst)).ignoreDistinct(),
-		agg("last", "the value of the last row", "last(x)", "3", "T -> T").withKeptRow(keepStates, keepLast).withCollectedRows(collectPick(pickLast)).ignoreDistinct(),
-		agg("arg_min", "the first argument where the second is least", "arg_min(x, -x)", "3", "any, any -> any").withAliases("argmin", "min_by").
+		agg("first", "value from the first row", "first(x)", "1", "T -> T").withKeptRow(keepStates, keepFirst).withCollectedRows(collectPick(pickFirst)).ignoreDistinct(),
+		agg("last", "value from the last row", "last(x)", "3", "T -> T").withKeptRow(keepStates, keepLast).withCollectedRows(collectPick(pickLast)).ignoreDistinct(),
+		agg("arg_min", "value of the first argument in the row where the second argument is smallest", "arg_min(x, -x)", "3", "any, any -> any").withAliases("argmin", "min_by").
 			withKeptRow(keepStates, keepArg(-1)).withCollectedRows(collectPick(pickArg(-1))).withPartialStates().ignoreDistinct(),
-		agg("arg_max", "the first argument where the second is greatest", "arg_max(x, -x)", "1", "any, any -> any").withAliases("argmax", "max_by").
+		agg("arg_max", "value of the first argument in the row where the second argument is largest", "arg_max(x, -x)", "1", "any, any -> any").withAliases("argmax", "max_by").
 			withKeptRow(keepStates, keepArg(1)).withCollectedRows(collectPick(pickArg(1))).withPartialStates().ignoreDistinct(),
-		agg("list", "all values, NULLs too, as a list", "list(x)", "[1,2,3]", "T -> LIST<T>").withAliases("array_agg").withCollectedRows(collectList),
-		agg("string_agg", "all texts joined, by the second argument or a comma", "string_agg(x::STRING, '-')", "1-2-3", "STRING -> STRING", "STRING, STRING -> STRING").
+		agg("list", "collects all values, including NULLs, into a list", "list(x)", "[1,2,3]", "T -> LIST<T>").withAliases("array_agg").withCollectedRows(collectList),
+		agg("string_agg", "concatenates strings with a separator (a comma by default)", "string_agg(x::STRING, '-')", "1-2-3", "STRING -> STRING", "STRING, STRING -> STRING").
 			withAliases("listagg", "group_concat").withCollectedRows(collectText),
-		agg("median", "the middle value, or the mean of the two in the middle", "median(x)", "2.0", "FLOAT -> FLOAT", "TIMESTAMP -> TIMESTAMP", "INTERVAL -> INTERVAL").free(newQuantiles),
-		agg("quantile_cont", "the value below which such a part of the values lies, interpolated", "quantile_cont(x, 0.25)", "1.5", "FLOAT, FLOAT -> FLOAT", "TIMESTAMP, FLOAT -> TIMESTAMP", "INTERVAL, FLOAT -> INTERVAL").withAliases("percentile_cont").
-			free(newQuantiles),
-		agg("quantile_disc", "quantile_cont, but always one of the values; a negative part counts from the greatest", "quantile_disc(x, 0.5)", "2", "T, FLOAT -> T").withAliases("quantile", "percentile_disc").
-			free(newRankedValues),
-		agg("mode", "the most frequent value, of several the one met first", "mode(x)", "1", "T -> T").
+		agg("median", "median: the middle value, or the average of the two middle values", "median(x)", "2.0", "FLOAT -> FLOAT", "TIMESTAMP -> TIMESTAMP", "INTERVAL -> INTERVAL").withUnorderedValues(newQuantiles),
+		agg("quantile_cont", "continuous quantile (percentile) at a fraction from 0 to 1, with linear interpolation", "quantile_cont(x, 0.25)", "1.5", "FLOAT, FLOAT -> FLOAT", "TIMESTAMP, FLOAT -> TIMESTAMP", "INTERVAL, FLOAT -> INTERVAL").withAliases("percentile_cont").
+			withUnorderedValues(newQuantiles),
+		agg("quantile_disc", "discrete quantile (percentile), which is always one of the input values; a negative fraction counts from the largest value", "quantile_disc(x, 0.5)", "2", "T, FLOAT -> T").withAliases("quantile", "percentile_disc").
+			withUnorderedValues(newRankedValues),
+		agg("mode", "most frequent value; ties go to the value encountered first", "mode(x)", "1", "T -> T").
 			withValueCounts(newMode).withCollectedRows(collectPick(pickMode)),
-		agg("approx_count_distinct", "about how many different values there are, within 2 %", "approx_count_distinct(x)", "3", "any -> INT").
+		agg("approx_count_distinct", "approximate number of distinct values (HyperLogLog), typically within 2%", "approx_count_distinct(x)", "3", "any -> INT").
 			withGroupState(stateOf(types.BYTES), newHyperLogLog).ignoreDistinct(),
-		agg("approx_quantile", "about quantile_cont, from a sketch of constant size", "approx_quantile(x, 0.5)", "2.0", "FLOAT, FLOAT -> FLOAT").
+		agg("approx_quantile", "approximate quantile (percentile), computed in constant memory with a t-digest", "approx_quantile(x, 0.5)", "2.0", "FLOAT, FLOAT -> FLOAT").
 			withGroupState(stateOf(types.BYTES), newDigest),
 	}, momentEntries()...), pairEntries()...)
 }
@@ -106,26 +106,28 @@ func (f *Function) withPartialStates() *Function {
 	return f
 }
 
-// free makes an aggregate that needs all rows at once, whose order does not matter.
-func (f *Function) free(make func(*Call, memory.Allocator) (Accumulator, error)) *Function {
+// withUnorderedValues configures f as an aggregate that needs all values of a group together, in
+// any order.
+func (f *Function) withUnorderedValues(make func(*Call, memory.Allocator) (Accumulator, error)) *Function {
 	f.Free = true
 	return f.withValueCounts(make)
 }
 
-// withValueCounts makes an aggregate that needs all values of a group at once, each with its number.
+// withValueCounts configures f to buffer all values of a group, each with a count of its
+// occurrences.
 func (f *Function) withValueCounts(make func(*Call, memory.Allocator) (Accumulator, error)) *Function {
 	f.states, f.make = valueCounts, make
 	return f
 }
 
 func sumEntry() *Function {
-	e := agg("sum", "the sum; of INTs exact, an error if it does not fit INT", "sum(x)", "6", "INT -> INT", "DECIMAL -> DECIMAL", "FLOAT -> FLOAT", "INTERVAL -> INTERVAL")
+	e := agg("sum", "sum of all values; an INT sum is exact, and overflow is an error", "sum(x)", "6", "INT -> INT", "DECIMAL -> DECIMAL", "FLOAT -> FLOAT", "INTERVAL -> INTERVAL")
 	e.BoolAsInt = true
 	return e.withGroupState(sumStates, newSum)
 }
 
 func avgEntry() *Function {
-	e := agg("avg", "the mean", "avg(x)", "2.0", "INT -> FLOAT", "DECIMAL -> FLOAT", "FLOAT -> FLOAT", "INTERVAL -> INTERVAL").withAliases("mean")
+	e := agg("avg", "average (arithmetic mean)", "avg(x)", "2.0", "INT -> FLOAT", "DECIMAL -> FLOAT", "FLOAT -> FLOAT", "INTERVAL -> INTERVAL").withAliases("mean")
 	e.BoolAsInt = true
 	return e.withGroupState(func(c *Call) []types.Type {
 		if c.Args[0].Kind == types.Interval {
@@ -141,10 +143,10 @@ func momentEntries() []*Function {
 			withGroupState(stateOf(types.INT, types.FLOAT, types.FLOAT), newMoments(of))
 	}
 	return []*Function{
-		entry("var_samp", "variance of a sample", "1.0", varSamp, "variance"),
-		entry("var_pop", "variance of all there are", "0.6666666666666666", varPop),
-		entry("stddev_samp", "standard deviation of a sample", "1.0", squareRootOf(varSamp), "stddev"),
-		entry("stddev_pop", "standard deviation of all there are", "0.816496580927726", squareRootOf(varPop)),
+		entry("var_samp", "sample variance", "1.0", varSamp, "variance"),
+		entry("var_pop", "population variance", "0.6666666666666666", varPop),
+		entry("stddev_samp", "sample standard deviation", "1.0", squareRootOf(varSamp), "stddev"),
+		entry("stddev_pop", "population standard deviation", "0.816496580927726", squareRootOf(varPop)),
 	}
 }
 
@@ -155,8 +157,8 @@ func pairEntries() []*Function {
 			withGroupState(stateOf(types.INT, f, f, f, f, f), newPairMoments(of))
 	}
 	return []*Function{
-		entry("corr", "correlation of both", "1.0", correlation),
-		entry("covar_pop", "covariance of all there are", "0.6666666666666666", covarPop),
-		entry("covar_samp", "covariance of a sample", "1.0", covarSamp),
+		entry("corr", "Pearson correlation coefficient", "1.0", correlation),
+		entry("covar_pop", "population covariance", "0.6666666666666666", covarPop),
+		entry("covar_samp", "sample covariance", "1.0", covarSamp),
 	}
 }

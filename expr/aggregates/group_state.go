@@ -13,8 +13,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// stateAccumulator is an accumulator that keeps an S for each group, whose zero value is
-// the empty group. The functions are loops over rows or groups.
+// A stateAccumulator keeps a value of type S for each group. The zero value of S is an empty group.
+// Each function field processes all rows or groups in one call.
 type stateAccumulator[S any] struct {
 	mem    memory.Allocator
 	groups vec.ZeroedSlice[S]
@@ -22,7 +22,7 @@ type stateAccumulator[S any] struct {
 	merge  func(s []S, groups []uint32, state []arrow.Array) error
 	state  func(mem memory.Allocator, s []S) ([]arrow.Array, error)
 	result func(mem memory.Allocator, s []S) (arrow.Array, error)
-	size   func(s S) int // memory of a group beside S itself, which has pointers to it; nil: none
+	size   func(s S) int // heap memory referenced by an S; nil if S has no pointers
 }
 
 func (f *stateAccumulator[S]) Resize(n int) {
@@ -59,12 +59,13 @@ func (f *stateAccumulator[S]) Bytes() int64 {
 	return n
 }
 
-// perGroup makes a fixed-width column of a value a group; ok false is NULL.
+// perGroup builds a fixed-width column with one value per group. The value is NULL if f returns
+// false.
 func perGroup[T vec.FixedWidth, S any](mem memory.Allocator, t types.Type, s []S, f func(S) (v T, ok bool)) arrow.Array {
 	return eachGroup(mem, t, len(s), func(g int) (T, bool) { return f(s[g]) })
 }
 
-// eachGroup is perGroup for states that are not in one slice.
+// eachGroup is like perGroup for states that are not stored in a single slice.
 func eachGroup[T vec.FixedWidth](mem memory.Allocator, t types.Type, n int, f func(g int) (v T, ok bool)) arrow.Array {
 	b := vec.NewFixedBuilder[T](mem, t.Arrow(), n)
 	for i := range n {
@@ -77,9 +78,9 @@ func eachGroup[T vec.FixedWidth](mem memory.Allocator, t types.Type, n int, f fu
 	return b.Finish()
 }
 
-var errStates = errors.New("the states are not those of this aggregate")
+var errStates = errors.New("state columns do not match this aggregate")
 
-// checkStates guards Merge against columns of another aggregate.
+// checkStates returns an error unless the state columns have the expected Arrow types.
 func checkStates(state []arrow.Array, want ...arrow.Type) error {
 	if len(state) != len(want) {
 		return errStates
@@ -115,7 +116,7 @@ func newCountIf(_ *Call, mem memory.Allocator) (Accumulator, error) {
 	}), nil
 }
 
-// newCountAccumulator makes an accumulator whose state is a number that only grows.
+// newCountAccumulator returns an accumulator whose state is a counter.
 func newCountAccumulator(mem memory.Allocator, update func(s []int64, groups []uint32, args []arrow.Array) error) Accumulator {
 	f := &stateAccumulator[int64]{mem: mem, update: update}
 	f.merge = func(s []int64, groups []uint32, state []arrow.Array) error {
@@ -135,7 +136,7 @@ func newCountAccumulator(mem memory.Allocator, update func(s []int64, groups []u
 	return f
 }
 
-// oneState is the state of an aggregate whose state is its result.
+// oneState returns the state function for an aggregate whose state is its result.
 func oneState[S any](result func(memory.Allocator, []S) (arrow.Array, error)) func(memory.Allocator, []S) ([]arrow.Array, error) {
 	return func(mem memory.Allocator, s []S) ([]arrow.Array, error) {
 		a, err := result(mem, s)
@@ -146,13 +147,13 @@ func oneState[S any](result func(memory.Allocator, []S) (arrow.Array, error)) fu
 	}
 }
 
-// extremeState is the least or greatest value of a group so far.
+// extremeState is the running minimum or maximum of a group.
 type extremeState[T any] struct {
 	v    T
 	seen bool
 }
 
-// newExtreme makes min (sign -1) and max (1).
+// newExtreme returns the constructor for min (sign -1) or max (sign 1).
 func newExtreme(sign int) func(c *Call, mem memory.Allocator) (Accumulator, error) {
 	return func(c *Call, mem memory.Allocator) (Accumulator, error) {
 		switch c.T.Kind {
@@ -208,7 +209,7 @@ func extremeOf[T vec.FixedWidth](t types.Type, mem memory.Allocator, better func
 	return f
 }
 
-// newBoolAgg makes bool_and, and bool_or where one true value decides.
+// newBoolAgg returns the constructor for bool_and, or for bool_or if isOr is set.
 func newBoolAgg(isOr bool) func(c *Call, mem memory.Allocator) (Accumulator, error) {
 	return func(c *Call, mem memory.Allocator) (Accumulator, error) {
 		f := &stateAccumulator[extremeState[bool]]{mem: mem}
@@ -244,7 +245,7 @@ func newBoolAgg(isOr bool) func(c *Call, mem memory.Allocator) (Accumulator, err
 	}
 }
 
-// newProduct multiplies in FLOAT, as DuckDB does.
+// newProduct returns the accumulator for product, which uses FLOAT arithmetic as DuckDB does.
 func newProduct(_ *Call, mem memory.Allocator) (Accumulator, error) {
 	f := &stateAccumulator[extremeState[float64]]{mem: mem}
 	f.update = func(s []extremeState[float64], groups []uint32, args []arrow.Array) error {

@@ -38,7 +38,8 @@ func splitByChunks(groups []uint32, chunks [][]arrow.Array) []Rows {
 
 func (c *collector) heldRows() ([]Rows, bool) { return splitByChunks(c.of.V, c.chunks), true }
 
-// Rows that were merged from states carry a count, which Update cannot take.
+// heldRows reports false if any rows were merged from states, because those rows have counts that
+// Update cannot accept.
 func (v *valueCollector) heldRows() ([]Rows, bool) {
 	if len(v.times) > 0 {
 		return nil, false
@@ -54,16 +55,16 @@ func (d *distinctAccumulator) heldRows() ([]Rows, bool) {
 	return splitByChunks(groups, d.chunks), true
 }
 
-// The rows are copied into group order.
+// scratchBytes accounts for copying the rows into group order.
 func (c *collector) scratchBytes() int64 { return c.Bytes() }
 
-// The chunks are concatenated, and the index is copied as it grows.
+// scratchBytes accounts for concatenating the chunks and growing the index.
 func (d *distinctAccumulator) scratchBytes() int64 { return d.Bytes() }
 
-// The kept rows are copied whenever replaced ones are dropped.
+// scratchBytes accounts for copying the live rows during compaction.
 func (k *rowKeeper) scratchBytes() int64 { return k.Bytes() }
 
-// Sketches are serialized for State.
+// scratchBytes accounts for serializing sketches in State.
 func (f *stateAccumulator[S]) scratchBytes() int64 {
 	if f.size == nil {
 		return 0

@@ -13,18 +13,18 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// A hyperLogLog counts different hashes. While there are few it keeps them all
-// and is exact; then it keeps, for each of 4,096 registers, the longest run of
-// zeros met, which is right within 1.6 % most of the time.
+// A hyperLogLog estimates the number of distinct hashes. For a small number it stores the hashes
+// themselves and is exact. Beyond that it stores the longest run of zeros seen in each of 4,096
+// registers, which has a standard error of 1.6%.
 const (
 	hllBits  = 12
 	hllRegs  = 1 << hllBits
-	hllExact = 256 // hashes kept before the registers are
+	hllExact = 256 // maximum hashes stored before switching to registers
 )
 
 type hyperLogLog struct {
 	few  []uint64 // sorted
-	regs []byte   // nil while few serves
+	regs []byte   // nil while the hashes are stored in few
 }
 
 func (h *hyperLogLog) add(x uint64) {
@@ -57,7 +57,7 @@ func (h *hyperLogLog) set(x uint64) {
 	}
 }
 
-// count is the estimator of Ertl (2017), which needs no corrections at either end.
+// count returns the estimate of Ertl (2017), which needs no correction for small or large counts.
 func (h *hyperLogLog) count() int64 {
 	if h.regs == nil {
 		return int64(len(h.few))
@@ -108,8 +108,8 @@ func hllTau(x float64) float64 {
 	}
 }
 
-// bytes is the state: the hashes, eight bytes each, or the registers, one more
-// byte than a whole number of hashes.
+// bytes serializes the sketch as either 8-byte hashes or the registers. The registers are followed
+// by an extra byte, so the length distinguishes the two forms.
 func (h *hyperLogLog) bytes() []byte {
 	if h.regs != nil {
 		return append(slices.Clone(h.regs), 1)
@@ -166,7 +166,8 @@ func newHyperLogLog(c *Call, mem memory.Allocator) (Accumulator, error) {
 	return f, nil
 }
 
-// mergeBytes and stateBytes carry sketches as BYTES.
+// mergeBytes returns a merge function for sketches serialized as BYTES. It is the counterpart of
+// stateBytes.
 func mergeBytes[S any](merge func(s *S, b []byte) error) func(s []S, groups []uint32, state []arrow.Array) error {
 	return func(s []S, groups []uint32, state []arrow.Array) error {
 		if len(state) != 1 || !vec.HasLayoutOf(state[0].DataType(), types.BYTES) {

@@ -11,13 +11,13 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// keepRule selects the row of a group that a keeper keeps. The result is column 0.
+// A keepRule specifies which row of a group a rowKeeper keeps. Column 0 of that row is the result.
 type keepRule struct {
-	plain bool  // the state is the one column as it is: NULL is never kept
-	valid []int // columns in which a row must not be NULL to be considered
-	key   int   // the column that decides, if sign is not 0:
-	sign  int   // 1 for the greatest, -1 for the least; of equals the first
-	last  bool  // without a key: the last row, not the first
+	plain bool  // the state is the value column itself; NULL is never kept
+	valid []int // rows with NULL in any of these columns are ignored
+	key   int   // column to compare if sign is not 0
+	sign  int   // 1 for the maximum, -1 for the minimum; the first row wins ties
+	last  bool  // if sign is 0, keep the last row instead of the first
 }
 
 func keepFirst(*Call) keepRule      { return keepRule{} }
@@ -33,21 +33,22 @@ func keepArg(sign int) func(*Call) keepRule {
 
 func keepStates(c *Call) []types.Type { return []types.Type{c.rowType()} }
 
-// rowKeeper keeps one row for each group. Rows that win are copied to chunks;
-// chunks with too many rows that have been replaced are rewritten.
+// A rowKeeper keeps one row for each group. Selected rows are copied into chunks, which are
+// compacted when they contain too many replaced rows.
 type rowKeeper struct {
 	call   *Call
 	rule   keepRule
 	mem    memory.Allocator
-	ref    []int64 // of each group: chunk<<32 | row, or -1
-	slot   []int32 // scratch, of each group: the batch's best row, or -1
+	ref    []int64 // per group, chunk<<32 | row, or -1
+	slot   []int32 // scratch: per group, the best row in the batch, or -1
 	chunks [][]arrow.Array
 	rows   int
 }
 
 const maxChunks = 64
 
-// maxBytesBeforeRewrite keeps a few groups with long values from holding many replaced rows.
+// maxBytesBeforeRewrite triggers compaction by size, so that a few groups with large values do not
+// retain many replaced rows.
 const maxBytesBeforeRewrite = 1 << 20
 
 func newKeeper(c *Call, rule keepRule, mem memory.Allocator) *rowKeeper {
@@ -96,15 +97,15 @@ func (k *rowKeeper) Update(groups []uint32, args []arrow.Array) error {
 		k.ref[g] = int64(len(k.chunks))<<32 | int64(i)
 	}
 	k.chunks, k.rows = append(k.chunks, chunk), k.rows+len(rows)
-	replaced := k.rows - 2*len(k.ref) // beyond one replaced row per group
+	replaced := k.rows - 2*len(k.ref) // replaced rows in excess of one per group
 	if len(k.chunks) > maxChunks || replaced > 1024 || replaced > 0 && k.Bytes() > maxBytesBeforeRewrite {
 		return k.rewrite()
 	}
 	return nil
 }
 
-// candidates finds the best row of the batch for each group, in slot, and
-// returns the groups that have one.
+// candidates stores the batch's best row for each group in k.slot and returns the groups that have
+// such a row.
 func (k *rowKeeper) candidates(groups []uint32, args []arrow.Array) []uint32 {
 	var touched []uint32
 	valid := make([]vec.Validity, len(k.rule.valid))
@@ -149,7 +150,7 @@ func takeCompact(mem memory.Allocator, cols []arrow.Array, rows []int32) ([]arro
 	return out, nil
 }
 
-// gather returns column col of the kept row of each group, NULL where there is none.
+// gather returns column col of each group's row, or NULL for a group without a row.
 func (k *rowKeeper) gather(col int) (arrow.Array, error) {
 	if len(k.chunks) == 0 {
 		return vec.FromLiteral(k.mem, nil, k.call.Inputs[col], len(k.ref))
@@ -174,7 +175,7 @@ func (k *rowKeeper) gather(col int) (arrow.Array, error) {
 	return vec.Take(k.mem, all, idx)
 }
 
-// rewrite makes one chunk of the rows that are still kept: row g is of group g.
+// rewrite compacts the live rows into one chunk in which row g belongs to group g.
 func (k *rowKeeper) rewrite() error {
 	chunk := make([]arrow.Array, 0, len(k.chunks[0]))
 	for col := range k.chunks[0] {
@@ -277,7 +278,7 @@ func (k *rowKeeper) Release() {
 	k.ref, k.slot = nil, nil
 }
 
-// checkInputs guards against columns that are not those of the call.
+// checkInputs returns an error unless args match the input types of c.
 func checkInputs(c *Call, args []arrow.Array) error {
 	in := c.Inputs
 	if len(args) != len(in) {

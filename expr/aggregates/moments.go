@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// moments are the count, the mean and the sum of squared deviations from it
-// (Welford); two of them join exactly (Chan).
+// moments holds the count, mean and sum of squared deviations for Welford's algorithm. Two values
+// are merged with Chan's formula.
 type moments struct {
 	n        int64
 	mean, m2 float64
@@ -22,7 +22,7 @@ func (m *moments) merge(o moments) {
 		return
 	}
 	if m.n == 0 {
-		*m = o // without a division that rounds
+		*m = o // copy to avoid rounding in the division
 		return
 	}
 	n := m.n + o.n
@@ -32,7 +32,8 @@ func (m *moments) merge(o moments) {
 	m.n = n
 }
 
-// nanIfInfinite hides which infinity a sum beyond all FLOATs became: that depends on the order in which its parts were merged.
+// nanIfInfinite maps infinities to NaN, because the outcome of an overflow depends on the order in
+// which states were merged.
 func nanIfInfinite(v float64) float64 {
 	if math.IsInf(v, 0) {
 		return math.NaN()
@@ -105,7 +106,7 @@ func newMoments(of func(moments) (float64, bool)) func(*Call, memory.Allocator) 
 	}
 }
 
-// pairMoments are moments of two variables and of both together.
+// pairMoments holds the moments and the co-moment of two variables.
 type pairMoments struct {
 	n                  int64
 	mx, my, xx, yy, xy float64
@@ -155,13 +156,14 @@ func covarSamp(m pairMoments) (float64, bool) {
 	return nanIfInfinite(m.xy / float64(m.n-1)), true
 }
 
-// correlation is NaN where one variable does not vary.
+// correlation returns the Pearson correlation coefficient, which is NaN if either variable is
+// constant.
 func correlation(m pairMoments) (float64, bool) {
 	if m.n < 1 {
 		return 0, false
 	}
 	both := math.Sqrt(m.xx * m.yy)
-	if both == 0 || math.IsInf(both, 0) { // the product is beyond FLOATs, the roots may not be
+	if both == 0 || math.IsInf(both, 0) { // the product overflowed or underflowed, but the square roots may not
 		both = math.Sqrt(m.xx) * math.Sqrt(m.yy)
 	}
 	return nanIfInfinite(m.xy / both), true

@@ -13,10 +13,11 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// quantiles makes quantile_cont and median. T is that of the column, FLOAT, TIMESTAMP or DATETIME.
+// quantiles implements quantile_cont and median. T is float64 for FLOAT, and int64 for TIMESTAMP
+// and DATETIME.
 type quantiles[T int64 | float64] struct {
 	*valueCollector
-	part float64 // of the values of a group that lie below its result
+	part float64 // quantile fraction, from 0 to 1
 	mix  func(lo, hi T, part float64) T
 }
 
@@ -44,7 +45,7 @@ func interpolateFloats(lo, hi, part float64) float64 {
 		return lo
 	}
 	if math.IsInf(lo, 0) || math.IsInf(hi, 0) {
-		return float64(lo*(1-part)) + float64(hi*part) // the difference of infinities is no number
+		return float64(lo*(1-part)) + float64(hi*part) // subtracting infinities would yield NaN
 	}
 	return lo + float64((hi-lo)*part)
 }
@@ -54,7 +55,7 @@ func (q *quantiles[T]) Result() (arrow.Array, error) {
 	if len(q.times) > 0 {
 		return mixedOfCounts(q.valueCollector, q.part, q.mix)
 	}
-	ends := make([]int32, q.n+1) // of the values of each group that were written so far
+	ends := make([]int32, q.n+1) // next write position for each group
 	for _, g := range q.of.V {
 		ends[g+1]++
 	}
@@ -82,7 +83,8 @@ func (q *quantiles[T]) Result() (arrow.Array, error) {
 	return eachGroup(q.mem, q.call.T, q.n, func(g int) (T, bool) { return q.quantile(all.V[from[g]:ends[g]]) }), nil
 }
 
-// intervalQuantiles makes quantile_cont and median of INTERVALs, which are ordered by their length.
+// intervalQuantiles implements quantile_cont and median for INTERVALs, which are ordered by
+// duration.
 type intervalQuantiles struct {
 	*valueCollector
 	part float64
@@ -93,7 +95,8 @@ func (q *intervalQuantiles) Result() (arrow.Array, error) {
 	return mixedOfCounts(q.valueCollector, q.part, vec.InterpolateIntervals)
 }
 
-// mixedOfCounts is the result of a quantile where rows stand for several.
+// mixedOfCounts computes an interpolated quantile from rows that may each represent several
+// occurrences of a value.
 func mixedOfCounts[T vec.FixedWidth](q *valueCollector, part float64, mix func(lo, hi T, part float64) T) (arrow.Array, error) {
 	all, err := q.gather(false)
 	if err != nil {
@@ -113,7 +116,8 @@ func mixedOfCounts[T vec.FixedWidth](q *valueCollector, part float64, mix func(l
 	}), nil
 }
 
-// quantile is the result of the values of one group, whose order it changes; ok is false if there are none.
+// quantile computes the result for one group and reorders vals in the process. ok is false if vals
+// is empty.
 func (q *quantiles[T]) quantile(vals []T) (v T, ok bool) {
 	if len(vals) == 0 {
 		return 0, false
@@ -124,7 +128,8 @@ func (q *quantiles[T]) quantile(vals []T) (v T, ok bool) {
 	return q.mix(low, next, at-float64(lo)), true
 }
 
-// selectNthAndNext returns the k-th smallest value and the one after it, or the last twice. NaN is greater than all numbers.
+// selectNthAndNext returns the k-th smallest value and its successor. The largest value is its own
+// successor. NaN is greater than all numbers.
 func selectNthAndNext[T int64 | float64](vals []T, k int) (v, next T) {
 	numbers := 0
 	for i, x := range vals {
@@ -148,7 +153,8 @@ func selectNthAndNext[T int64 | float64](vals []T, k int) (v, next T) {
 	return v, next
 }
 
-// newRankedValues makes quantile_disc. As in DuckDB, a negative part counts from the greatest value.
+// newRankedValues returns the accumulator for quantile_disc. As in DuckDB, a negative fraction
+// counts from the largest value.
 func newRankedValues(c *Call, mem memory.Allocator) (Accumulator, error) {
 	part, err := quantileOf(c, -1)
 	if err != nil {
@@ -165,17 +171,18 @@ func newRankedValues(c *Call, mem memory.Allocator) (Accumulator, error) {
 	}), nil
 }
 
-// quantileOf reads the part that a quantile asks for, a constant from least to 1.
+// quantileOf returns the fraction argument of a quantile, which must be a constant between least
+// and 1.
 func quantileOf(c *Call, least float64) (float64, error) {
 	if len(c.Args) < 2 {
 		return 0.5, nil // the median
 	}
 	if c.Second == nil {
-		return 0, errors.New("the part that a quantile takes must be a constant from 0 to 1")
+		return 0, errors.New("the quantile fraction must be a constant from 0 to 1")
 	}
 	q, ok := (*c.Second).(float64)
 	if !ok || !(q >= least && q <= 1) {
-		return 0, fmt.Errorf("the part that a quantile takes is from 0 to 1, not %v", *c.Second)
+		return 0, fmt.Errorf("the quantile fraction must be from 0 to 1, not %v", *c.Second)
 	}
 	return q, nil
 }

@@ -5,14 +5,14 @@ import (
 	"slices"
 )
 
-// selectNth orders vals so far that the k-th smallest stands at k, none before it is
-// greater, and none behind it smaller: quickselect (Hoare's FIND), with a sort
-// of what is left where its luck runs out. NaN must not be among them.
+// selectNth partitions vals around the k-th smallest value, which it moves to index k and returns.
+// It uses quickselect and falls back to sorting if the pivots are consistently bad. vals must not
+// contain NaN.
 func selectNth[T cmp.Ordered](vals []T, k int) T {
 	lo, hi := 0, len(vals)-1
 	for rounds := 0; hi-lo > 32; rounds++ {
 		if rounds > 60 {
-			break // partitions keep missing: the sort's worst case is the better one
+			break // bad pivots: sorting has a better worst case
 		}
 		pivot := median(vals[lo], vals[lo+(hi-lo)/2], vals[hi])
 		i, j := lo, hi

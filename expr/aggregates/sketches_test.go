@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestDistinctHashes: up to 256 different hashes are counted one by one, more within 5 %, put together of several states or not.
+// TestDistinctHashes checks that counts are exact up to 256 distinct hashes and within 5% beyond
+// that, and that merging sketches does not change them.
 func TestDistinctHashes(t *testing.T) {
 	r := rand.New(rand.NewPCG(31, 32))
 	for _, n := range []int{0, 1, 255, 256, 257, 400, 1000, 4000, 10_000, 50_000, 200_000} {
@@ -34,7 +35,8 @@ func TestDistinctHashes(t *testing.T) {
 	}
 }
 
-// TestSeries compares the sums of Ertl's estimator with what they are defined as in "New cardinality estimation algorithms for HyperLogLog sketches".
+// TestSeries compares the series in Ertl's estimator with their definitions in "New cardinality
+// estimation algorithms for HyperLogLog sketches".
 func TestSeries(t *testing.T) {
 	for _, x := range []float64{0, 0.001, 0.25, 0.5, 0.9, 0.999} {
 		sigma, tau := x, 1-x
@@ -54,7 +56,7 @@ func TestSeries(t *testing.T) {
 	}
 }
 
-// TestDigests: quantiles of few values are exact, those of many near to it.
+// TestDigests checks that quantiles are exact for small inputs and close for large ones.
 func TestDigests(t *testing.T) {
 	r := rand.New(rand.NewPCG(33, 34))
 	for _, n := range []int{1, 2, 3, 10, 399, 400, 2000, 30_000} {

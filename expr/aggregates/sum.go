@@ -10,8 +10,9 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// sumStates is the state of a sum: 128 bits as a DECIMAL of the values' scale,
-// or a FLOAT and what rounding lost; NULL means no values. That of INTERVALs is their parts, and how many there were.
+// sumStates returns the state types of a sum. An exact sum is a 128-bit DECIMAL with the scale of
+// the input, and a FLOAT sum is a value and a compensation term. In both cases NULL means that
+// there were no values. An INTERVAL sum has its three components and a count.
 func sumStates(c *Call) []types.Type {
 	switch t := c.Args[0]; t.Kind {
 	case types.Float64:
@@ -34,7 +35,7 @@ func newSum(c *Call, mem memory.Allocator) (Accumulator, error) {
 	case types.Decimal:
 		return newExactSums(c, mem, false, func(s *exactSums) (arrow.Array, error) {
 			if !s.isDecimal() {
-				return nil, errkind.OutOfRange.Errorf("sum: the result does not fit %s: CAST the values to FLOAT", c.T)
+				return nil, errkind.OutOfRange.Errorf("sum: the result is out of range for %s: cast the values to FLOAT", c.T)
 			}
 			return eachGroup(mem, c.T, s.groups, func(g int) (decimal128.Num, bool) { return s.num(g), s.has(g) }), nil
 		}), nil
@@ -42,7 +43,7 @@ func newSum(c *Call, mem memory.Allocator) (Accumulator, error) {
 	return newExactSums(c, mem, false, func(s *exactSums) (arrow.Array, error) {
 		for g, high := range s.high.V {
 			if high != 0 {
-				return nil, errkind.OutOfRange.Errorf("sum: %s does not fit INT (64 bits): CAST the values to DECIMAL or FLOAT", s.num(g).BigInt())
+				return nil, errkind.OutOfRange.Errorf("sum: %s is out of range for INT (64 bits): cast the values to DECIMAL or FLOAT", s.num(g).BigInt())
 			}
 		}
 		return eachGroup(mem, c.T, s.groups, func(g int) (int64, bool) { return s.low.V[g], s.has(g) }), nil

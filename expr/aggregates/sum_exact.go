@@ -13,18 +13,18 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// exactSums adds INTs and DECIMALs in 128 bits. The sum of group g is high[g]·2⁶⁴ + low[g]. Nearly all sums fit low, and high is made with the
-// first that does not.
+// exactSums sums INTs and DECIMALs in 128 bits. The sum of group g is high[g]·2⁶⁴ + low[g]. Nearly
+// all sums fit in low, so high is allocated on the first overflow.
 type exactSums struct {
 	valueTally
-	sum    types.Type // in the state
+	sum    types.Type // type of the sum in the state
 	low    vec.ZeroedSlice[int64]
-	high   vec.ZeroedSlice[int64] // empty: all are 0
-	over   bool                   // a sum has left 128 bits
+	high   vec.ZeroedSlice[int64] // empty if all are 0
+	over   bool                   // a sum has overflowed 128 bits
 	result func(s *exactSums) (arrow.Array, error)
 }
 
-var errSum = errkind.OutOfRange.New("the sum does not fit 128 bits: CAST the values to FLOAT")
+var errSum = errkind.OutOfRange.New("the sum overflows 128 bits: cast the values to FLOAT")
 
 func newExactSums(c *Call, mem memory.Allocator, counted bool, result func(s *exactSums) (arrow.Array, error)) *exactSums {
 	return &exactSums{sum: sumStates(c)[0], valueTally: valueTally{mem: mem, counted: counted}, result: result}
@@ -57,7 +57,7 @@ func (s *exactSums) addDecimal(g uint32, v decimal128.Num) {
 	}
 }
 
-// carry adds to the upper half of a sum.
+// carry adds v to the upper 64 bits of group g's sum.
 func (s *exactSums) carry(g uint32, v int64) {
 	if len(s.high.V) == 0 {
 		s.high.Resize(s.mem, len(s.low.V))
@@ -88,7 +88,7 @@ func (s *exactSums) Update(groups []uint32, args []arrow.Array) error {
 	case arrow.NULL:
 		return nil
 	default:
-		return fmt.Errorf("cannot add up a column of Arrow %s", args[0].DataType())
+		return fmt.Errorf("cannot sum a column of Arrow type %s", args[0].DataType())
 	}
 	s.valueTally.add(groups, valid)
 	return nil
@@ -112,8 +112,9 @@ func (s *exactSums) addInts(groups []uint32, vals []int64, valid vec.Validity) {
 	}
 }
 
-// addInts adds up to the first sum that leaves 64 bits, and returns its place, or how many there are. It is a short loop, of which the processor runs many
-// turns at once while it waits for sums that are in no near cache.
+// addInts adds vals to the sums until one overflows 64 bits. It returns the index of that value, or
+// len(groups) if there is no overflow. The loop is kept short so that the CPU can overlap the cache
+// misses of many iterations.
 func addInts(sums []int64, groups []uint32, vals []int64) int {
 	vals = vals[:len(groups)]
 	if len(sums) == 1 {
@@ -130,7 +131,7 @@ func addInts(sums []int64, groups []uint32, vals []int64) int {
 	return len(groups)
 }
 
-// addAllInts is addInts for one sum, which stays in a register.
+// addAllInts is like addInts for a single sum, which it keeps in a register.
 func addAllInts(s *int64, vals []int64) int {
 	old := *s
 	for i, v := range vals {
@@ -164,7 +165,8 @@ func (s *exactSums) addDecimals(groups []uint32, a arrow.Array, valid vec.Validi
 	}
 }
 
-// addSmall adds up to the first value or sum that does not fit 64 bits, and returns its place, or how many there are.
+// addSmall adds vals to the sums until a value or sum does not fit in 64 bits. It returns the index
+// of that value, or len(groups) if all of them fit.
 func addSmall(sums []int64, groups []uint32, vals []decimal128.Num) int {
 	vals = vals[:len(groups)]
 	for i, g := range groups {
@@ -190,7 +192,7 @@ func (s *exactSums) Merge(groups []uint32, state []arrow.Array) error {
 	return nil
 }
 
-// isDecimal tells whether all sums have at most the digits of a DECIMAL.
+// isDecimal reports whether all sums fit in the maximum DECIMAL precision.
 func (s *exactSums) isDecimal() bool {
 	for g, high := range s.high.V {
 		if high != 0 && !s.num(g).FitsInPrecision(types.MaxPrecision) {

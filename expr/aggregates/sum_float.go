@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// floatSum adds with the error of each step kept (Knuth's TwoSum), so that the result
-// hardly depends on the order.
+// floatSum is a compensated sum (Knuth's TwoSum). Tracking the rounding error makes the result
+// nearly independent of the order of the values.
 type floatSum struct{ sum, rest float64 }
 
 func (s *floatSum) add(v float64) { s.sum, s.rest = twoSum(s.sum, s.rest, v) }
@@ -20,7 +20,8 @@ func twoSum(old, rest, v float64) (sum, more float64) {
 	return sum, rest + ((old - (sum - added)) + (v - added))
 }
 
-// addAll has four sums, of which each takes every fourth value, as each step waits for the one before.
+// addAll adds vals using four independent sums, which breaks the dependency between consecutive
+// additions.
 func (s *floatSum) addAll(vals []float64) {
 	var a, b, c, d, restA, restB, restC, restD float64
 	for ; len(vals) >= 4; vals = vals[4:] {
@@ -37,7 +38,6 @@ func (s *floatSum) addAll(vals []float64) {
 	}
 }
 
-// merge adds another sum.
 func (s *floatSum) merge(o floatSum) {
 	s.add(o.sum)
 	s.rest += o.rest
@@ -47,10 +47,10 @@ func (s floatSum) value() float64 {
 	if v := s.sum + s.rest; v-v == 0 {
 		return v
 	}
-	return s.sum // infinite or NaN: the error of infinity is NaN
+	return s.sum // infinite or NaN; the compensation term of an infinite sum is NaN
 }
 
-// floatSums adds FLOATs.
+// floatSums is the accumulator for sum and avg of FLOATs.
 type floatSums struct {
 	valueTally
 	sums   vec.ZeroedSlice[floatSum]
@@ -88,7 +88,8 @@ func (s *floatSums) Update(groups []uint32, args []arrow.Array) error {
 	return nil
 }
 
-// addFloats is a short loop, of which the processor runs many turns at once while it waits for sums that are in no near cache.
+// addFloats adds each value to its group's sum. The loop is kept short so that the CPU can overlap
+// the cache misses of many iterations.
 func addFloats(sums []floatSum, groups []uint32, vals []float64) {
 	vals = vals[:len(groups)]
 	if len(sums) == 1 {

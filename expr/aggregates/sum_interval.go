@@ -9,19 +9,20 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// intervalSum adds INTERVALs part by part, in wide fields: a month is no fixed number of days, nor a day of hours.
+// intervalSum sums the components of INTERVALs separately in 64-bit fields, because months and days
+// do not have a fixed length.
 type intervalSum struct{ months, days, micros, count int64 }
 
 const microsPerDay = 24 * 3600 * 1_000_000
 
 func (s *intervalSum) add(o intervalSum) {
 	s.months, s.days, s.micros, s.count = s.months+o.months, s.days+o.days, s.micros+o.micros, s.count+o.count
-	if most := int64(1) << 61; s.micros > most || s.micros < -most { // 73,000 years of hours: before they overflow they become days
+	if most := int64(1) << 61; s.micros > most || s.micros < -most { // about 73,000 years; carry into days to avoid overflow
 		s.days, s.micros = s.days+s.micros/microsPerDay, s.micros%microsPerDay
 	}
 }
 
-// newIntervalSums makes sum and, if mean, avg.
+// newIntervalSums returns the accumulator for sum, or for avg if mean is set.
 func newIntervalSums(c *Call, mem memory.Allocator, mean bool) Accumulator {
 	f := &stateAccumulator[intervalSum]{mem: mem}
 	f.update = func(s []intervalSum, groups []uint32, args []arrow.Array) error {
@@ -65,14 +66,15 @@ func newIntervalSums(c *Call, mem memory.Allocator, mean bool) Accumulator {
 			if mean {
 				n = g.count
 			}
-			// Whole quotients first: a FLOAT would round sums of long times.
+			// Only the remainder of the microseconds is divided as a float, because a large sum
+			// would lose precision.
 			v, fits := vec.IntervalOf(float64(g.months)/float64(n), float64(g.days)/float64(n), float64(g.micros%n)/float64(n))
 			if !fits {
 				over = true
 				return v, false
 			}
 			whole := g.micros / n
-			if most := int64(1) << 52; whole > most || whole < -most { // 142 years: more than half of what fits
+			if most := int64(1) << 52; whole > most || whole < -most { // about 142 years, roughly half the range of the nanoseconds field
 				days := int64(v.Days) + whole/microsPerDay
 				whole, v.Days = whole%microsPerDay, int32(days)
 				over = over || int64(v.Days) != days
@@ -82,7 +84,7 @@ func newIntervalSums(c *Call, mem memory.Allocator, mean bool) Accumulator {
 		})
 		if over {
 			out.Release()
-			return nil, errkind.OutOfRange.Errorf("%s: the result does not fit INTERVAL", c.Fn)
+			return nil, errkind.OutOfRange.Errorf("%s: the result is out of range for INTERVAL", c.Fn)
 		}
 		return out, nil
 	}

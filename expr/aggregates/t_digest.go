@@ -11,11 +11,10 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// A digest is a merging t-digest: values are gathered into at most about a
-// hundred centroids, fine at both ends and coarse in the middle. Up to
-// digestBuffer values it holds them all.
+// A tDigest is a merging t-digest. It summarizes values in at most about 100 centroids, with the
+// highest resolution at the tails. It is exact for up to digestBuffer values.
 type tDigest struct {
-	cents    []centroid // those before sorted ascend; the rest is yet to be merged in
+	cents    []centroid // cents[:sorted] is sorted; the rest have not been merged yet
 	sorted   int
 	min, max float64
 }
@@ -48,7 +47,7 @@ func (d *tDigest) sort() {
 	}
 }
 
-// compress joins neighbours as far as the scale function k1 allows.
+// compress merges adjacent centroids as far as the scale function k1 allows.
 func (d *tDigest) compress() {
 	d.sort()
 	total := 0.0
@@ -76,7 +75,7 @@ func (d *tDigest) compress() {
 	d.cents, d.sorted = out, len(out)
 }
 
-// quantile interpolates between the middles of the centroids.
+// quantile interpolates between the centers of the centroids.
 func (d *tDigest) quantile(q float64) (float64, bool) {
 	if len(d.cents) == 0 {
 		return 0, false
@@ -86,7 +85,7 @@ func (d *tDigest) quantile(q float64) (float64, bool) {
 	for _, c := range d.cents {
 		total += c.weight
 	}
-	at := float64(q * (total - 1)) // as quantile_cont counts: from the first value to the last
+	at := float64(q * (total - 1)) // same rank definition as quantile_cont
 	prev, prevAt, before := d.min, 0.0, 0.0
 	for _, c := range d.cents {
 		mid := before + float64((c.weight-1)/2)

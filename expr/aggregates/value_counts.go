@@ -11,20 +11,24 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// The state of aggregates for which it only matters how often each value came has each value once, with its number, in the order in which they came first.
+// Some aggregates depend only on how often each value occurs. Their state lists each distinct value
+// with its count, in order of first occurrence.
 
-// valueCounts is the type of that state.
+// valueCounts returns the type of a state that lists values with their counts.
 func valueCounts(c *Call) []types.Type {
 	return []types.Type{types.ListOf(types.StructOf(types.Field{Name: "c0", Type: c.Inputs[0]}, types.Field{Name: "times", Type: types.INT}))}
 }
 
-// valueCollector is a collector with that state. Rows that were merged stand for several.
+// A valueCollector is a collector whose state lists values with their counts. A row merged from
+// such a state can represent several input rows.
 type valueCollector struct {
 	*collector
-	times []int64 // of each row, how many it stands for; shorter than the rows: the others stand for themselves
+	times []int64 // count for each row; rows beyond its length have count 1
 }
 
-// newValueCollector makes a collector whose result is one of the values of each group. pick gets these in ascending order, each once, and at least one.
+// newValueCollector returns a collector whose result for each group is the value that pick selects.
+// pick receives the group's distinct values in ascending order, and is not called for an empty
+// group.
 func newValueCollector(c *Call, mem memory.Allocator, pick func(values []valueRun) valueRun) *valueCollector {
 	v := &valueCollector{}
 	v.collector = newCollector(c, func(c *groupedRows) (arrow.Array, error) {
@@ -41,7 +45,7 @@ func newValueCollector(c *Call, mem memory.Allocator, pick func(values []valueRu
 	return v
 }
 
-// rowCountOf returns how many input rows a kept row stands for.
+// rowCountOf returns the number of input rows that a stored row represents.
 func (v *valueCollector) rowCountOf(row int32) int64 {
 	if int(row) < len(v.times) {
 		return v.times[row]
@@ -66,7 +70,7 @@ func (v *valueCollector) Merge(groups []uint32, state []arrow.Array) error {
 	for len(v.times) < len(v.of.V) {
 		v.times = append(v.times, 1)
 	}
-	args := make([]arrow.Array, len(v.call.Inputs)) // the others are constants, which the call has
+	args := make([]arrow.Array, len(v.call.Inputs)) // the other inputs are constants stored in the call
 	defer func() { vec.ReleaseAll(args) }()
 	args[0] = cols[0]
 	args[0].Retain()
@@ -83,15 +87,16 @@ func (v *valueCollector) Merge(groups []uint32, state []arrow.Array) error {
 	return nil
 }
 
-// valueRun is a value of a group: the row in which it came first, and its number.
+// A valueRun is a distinct value in a group, given by the row of its first occurrence and its
+// count.
 type valueRun struct {
 	row   int32
 	times int64
 }
 
-// runs returns the values of a group in ascending order, without NULL.
+// runs returns the distinct non-NULL values of a group in ascending order.
 func (v *valueCollector) runs(c *groupedRows, rows []int32, compare func(i, j int) int, valid vec.Validity) (list []valueRun) {
-	for _, row := range c.values(rows, compare, valid) { // a stable sort
+	for _, row := range c.values(rows, compare, valid) { // the sort is stable, so the first occurrence comes first
 		if n := len(list); n > 0 && compare(int(list[n-1].row), int(row)) == 0 {
 			list[n-1].times += v.rowCountOf(row)
 			continue
@@ -101,14 +106,14 @@ func (v *valueCollector) runs(c *groupedRows, rows []int32, compare func(i, j in
 	return list
 }
 
-// newMode makes mode.
 func newMode(c *Call, mem memory.Allocator) (Accumulator, error) {
 	return newValueCollector(c, mem, func(values []valueRun) valueRun {
 		return slices.MaxFunc(values, func(a, b valueRun) int { return cmp.Or(cmp.Compare(a.times, b.times), cmp.Compare(b.row, a.row)) })
 	}), nil
 }
 
-// valuesOfRank returns the value of a rank, from 0, and the one after it, or the last twice.
+// valuesOfRank returns the values at the 0-based positions rank and rank+1. The last value is its
+// own successor.
 func valuesOfRank(values []valueRun, rank int64) (v, next valueRun) {
 	for i, r := range values {
 		if rank < r.times {

@@ -8,15 +8,15 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// valueTally knows which groups have had a value, and counts the values if that is asked. Without a count it takes a bit a group: sums of many groups
-// wait for memory, not for the processor.
+// valueTally tracks which groups have a value and, if counted is set, how many. Without counts it
+// needs only one bit per group, which matters because summing many groups is memory-bound.
 type valueTally struct {
 	mem     memory.Allocator
 	counted bool
-	counts  vec.ZeroedSlice[int64]  // with counted
-	had     vec.ZeroedSlice[uint64] // without: a bit for each group
+	counts  vec.ZeroedSlice[int64]  // used if counted is set
+	had     vec.ZeroedSlice[uint64] // one bit per group; used if counted is not set
 	groups  int
-	empty   int // groups without a value, without counted
+	empty   int // number of groups without a value; used if counted is not set
 }
 
 func (t *valueTally) resize(n int) {
@@ -32,7 +32,7 @@ func (t *valueTally) resize(n int) {
 	}
 }
 
-// add notes a value for each group, but where it is NULL.
+// add records the non-NULL rows of a batch.
 func (t *valueTally) add(groups []uint32, valid vec.Validity) {
 	if t.counted {
 		countRows(t.counts.V, groups, valid)
@@ -50,7 +50,7 @@ func (t *valueTally) add(groups []uint32, valid vec.Validity) {
 	}
 }
 
-// countRows counts the rows of each group that are not NULL.
+// countRows adds the number of non-NULL rows in each group to counts.
 func countRows(counts []int64, groups []uint32, valid vec.Validity) {
 	none := valid.None()
 	if none && len(counts) == 1 {
@@ -64,7 +64,7 @@ func countRows(counts []int64, groups []uint32, valid vec.Validity) {
 	}
 }
 
-// merge adds the counts of a state's rows that are not NULL.
+// merge adds the counts from the non-NULL rows of a state.
 func (t *valueTally) merge(groups []uint32, valid vec.Validity, counts arrow.Array) {
 	if !t.counted {
 		t.add(groups, valid)
@@ -77,7 +77,7 @@ func (t *valueTally) merge(groups []uint32, valid vec.Validity, counts arrow.Arr
 	}
 }
 
-// has tells whether a group has had a value.
+// has reports whether group g has a value.
 func (t *valueTally) has(g int) bool {
 	if t.counted {
 		return t.counts.V[g] > 0
@@ -85,7 +85,7 @@ func (t *valueTally) has(g int) bool {
 	return t.empty == 0 || t.had.V[g>>6]>>(g&63)&1 == 1
 }
 
-// state is the column of the counts; nil without counted.
+// state returns the column of counts, or nil if values are not counted.
 func (t *valueTally) state() []arrow.Array {
 	if !t.counted {
 		return nil
@@ -93,7 +93,8 @@ func (t *valueTally) state() []arrow.Array {
 	return []arrow.Array{eachGroup(t.mem, types.INT, t.groups, func(g int) (int64, bool) { return t.counts.V[g], true })}
 }
 
-// checkSums guards merge against columns of another aggregate.
+// checkSums returns an error unless state consists of sum columns of the given types, followed by
+// the counts if there are any.
 func (t *valueTally) checkSums(state []arrow.Array, sums ...arrow.Type) error {
 	if t.counted {
 		sums = append(sums, arrow.INT64)

@@ -12,12 +12,12 @@ import (
 )
 
 var (
-	errZeroDivision = errkind.DivisionByZero.New("division by zero: guard it, as in CASE WHEN x <> 0 THEN … END, or use /, which gives inf")
-	errOverflow     = errkind.OutOfRange.New("the result does not fit INT (64 bits): CAST an operand to FLOAT or DECIMAL")
+	errZeroDivision = errkind.DivisionByZero.New("division by zero: check the divisor with CASE WHEN x <> 0 THEN … END, or use /, which returns inf")
+	errOverflow     = errkind.OutOfRange.New("the result is out of range for INT (64 bits): cast an operand to FLOAT or DECIMAL")
 )
 
-// nullsOf marks in b every row where an operand is NULL. A constant NULL never
-// gets as far as a kernel.
+// nullsOf marks in b every row in which an operand is NULL. Constant NULL operands are handled
+// before the kernel runs.
 func (c *kernelCall) nullsOf(b *vec.Nulls) {
 	for _, a := range c.args {
 		if !a.IsConstant {
@@ -26,9 +26,9 @@ func (c *kernelCall) nullsOf(b *vec.Nulls) {
 	}
 }
 
-// intKernel makes a kernel of an operation on INTs. fast computes all rows,
-// NULL ones too, and reports whether one of them may have overflowed; only then
-// does exact look at the rows that are not NULL.
+// intKernel builds a kernel for an INT operation. fast computes all rows, including NULL ones, and
+// reports whether any may have overflowed. Only in that case does exact recompute the non-NULL
+// rows.
 func intKernel(sign string, fast func(z []int64, x, y *column[int64]) bool, exact func(x, y int64) (int64, bool)) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		b := vec.NewFixedBuilder[int64](c.mem, c.t.Arrow(), c.n)
@@ -52,9 +52,8 @@ func intKernel(sign string, fast func(z []int64, x, y *column[int64]) bool, exac
 	}
 }
 
-// The loops below have a form for two columns (or two constants, of one row)
-// and one for a column with a constant: without the masking of indexes they run
-// at the speed of memory.
+// The loops below have one version for two columns (or two constants) and another for a column and
+// a constant. This avoids masking the index, so they run at memory speed.
 
 func addFast(z []int64, x, y *column[int64]) bool {
 	var over int64
@@ -77,7 +76,7 @@ func addFast(z []int64, x, y *column[int64]) bool {
 	return over < 0
 }
 
-// columnAndConstant takes a column and a constant apart, whichever side they are on.
+// columnAndConstant returns the column operand and the constant operand, regardless of their order.
 func columnAndConstant[T vec.FixedWidth](x, y *column[T]) (v []T, k T) {
 	if x.mask == 0 {
 		x, y = y, x
@@ -127,7 +126,7 @@ func subInts(x, y int64) (int64, bool) {
 	return s, (x^y)&(x^s) >= 0
 }
 
-// mulFast suspects every factor that needs more than 32 bits.
+// mulFast multiplies x and y. It reports a possible overflow if any factor needs more than 32 bits.
 func mulFast(z []int64, x, y *column[int64]) bool {
 	const half = 1 << 31
 	var wide uint64
@@ -157,7 +156,7 @@ func mulInts(x, y int64) (int64, bool) {
 	return -int64(lo), hi == 0 && lo <= 1<<63
 }
 
-// absInt is the magnitude, right for the smallest INT too.
+// absInt returns the absolute value of x, even for math.MinInt64.
 func absInt(x int64) uint64 {
 	if x < 0 {
 		return -uint64(x)
@@ -175,7 +174,7 @@ func divInts(x, y int64) (int64, error) {
 	return x / y, nil
 }
 
-// modKernel has a loop of its own for a constant divisor above 0, which cannot fail.
+// modKernel implements %. It has a fast path for a positive constant divisor, which cannot fail.
 func modKernel(c *kernelCall) (arrow.Array, error) {
 	x, y := fixed[int64](c.args[0]), fixed[int64](c.args[1])
 	if y.mask != 0 || x.mask == 0 || y.Null(0) || y.v[0] <= 0 {
@@ -223,7 +222,7 @@ func negInt(x int64) (int64, error) {
 	return -x, nil
 }
 
-// floatKernel makes a kernel of an operation on FLOATs, which never fails.
+// floatKernel builds a kernel for a FLOAT operation that cannot fail.
 func floatKernel(loop func(z []float64, x, y *column[float64])) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		b := vec.NewFixedBuilder[float64](c.mem, c.t.Arrow(), c.n)

@@ -24,7 +24,7 @@ func CheckCast(from, to types.Type) error {
 	case from.Kind == types.Struct && to.Kind == types.Struct:
 		at, ok := types.FieldSources(from, to)
 		if !ok {
-			return fmt.Errorf("no %s converts to %s", from, to)
+			return fmt.Errorf("cannot cast %s to %s", from, to)
 		}
 		for i, f := range to.Fields {
 			if at[i] >= 0 {
@@ -37,7 +37,7 @@ func CheckCast(from, to types.Type) error {
 	case castKernel(from, to, false) != nil:
 		return nil
 	}
-	return fmt.Errorf("no %s converts to %s", from, to)
+	return fmt.Errorf("cannot cast %s to %s", from, to)
 }
 
 // CastCanFail reports whether the conversion fails for some values.
@@ -70,15 +70,15 @@ func CastCanFail(from, to types.Type) bool {
 	case from.Kind == types.Decimal && to.Kind == types.Decimal:
 		narrower := 0
 		if to.Scale < from.Scale {
-			narrower = 1 // rounding up may need a digit more
+			narrower = 1 // rounding up may need an extra digit
 		}
 		return from.Precision-from.Scale+narrower > to.Precision-to.Scale
 	}
 	return true
 }
 
-// Cast converts a column in any layout from one type to another, in a time zone ("" is UTC). A
-// value that does not fit is a *RowError, or NULL if try is set.
+// Cast converts a column in any layout from one type to another, using the given time zone (""
+// means UTC). A value that cannot be converted causes a *RowError, or becomes NULL if try is set.
 func Cast(mem memory.Allocator, a arrow.Array, from, to types.Type, try bool, zone string) (arrow.Array, error) {
 	switch {
 	case from.Equal(to):
@@ -93,7 +93,7 @@ func Cast(mem memory.Allocator, a arrow.Array, from, to types.Type, try bool, zo
 	}
 	run := castKernel(from, to, try)
 	if run == nil {
-		return nil, fmt.Errorf("no %s converts to %s", from, to)
+		return nil, fmt.Errorf("cannot cast %s to %s", from, to)
 	}
 	c := &kernelCall{mem: mem, n: a.Len(), args: []Vector{{Arr: a, zone: zone}}, t: to, memo: &Memo{}}
 	if d, ok := a.(*array.Dictionary); ok && d.Dictionary().Len() <= a.Len() && !to.IsNested() {
@@ -105,8 +105,8 @@ func Cast(mem memory.Allocator, a arrow.Array, from, to types.Type, try bool, zo
 	return run(c)
 }
 
-// castDictionary converts each value once. It returns nothing where a row does
-// not convert, so that the plain way finds the error.
+// castDictionary converts each dictionary value once. If a row cannot be converted, it returns nil,
+// nil so that the row-by-row path reports the error.
 func castDictionary(c *kernelCall, d *array.Dictionary, run kernel, try bool) (arrow.Array, error) {
 	vals, err := run(&kernelCall{mem: c.mem, n: d.Dictionary().Len(), args: []Vector{{Arr: d.Dictionary(), zone: c.args[0].zone}}, t: c.t, memo: c.memo})
 	if err != nil {
@@ -139,7 +139,7 @@ func castList(mem memory.Allocator, a arrow.Array, from, to types.Type, try bool
 	if err != nil {
 		var r *RowError
 		if errors.As(err, &r) {
-			row, _ := slices.BinarySearch(offs, int32(r.Row)+1) // the first list that ends behind the element
+			row, _ := slices.BinarySearch(offs, int32(r.Row)+1) // first list that ends after the element
 			err = &RowError{Row: row - 1, Err: r.Err}
 		}
 		return nil, err
@@ -163,7 +163,8 @@ func castStruct(mem memory.Allocator, a arrow.Array, from, to types.Type, try bo
 	return vec.WithFields(mem, s, fields, names), nil
 }
 
-// castField converts field k of a struct, or makes one of NULLs for -1; what stands under a struct that is NULL does not count.
+// castField converts field k of a struct, or returns NULLs if k is -1. Field values in rows where
+// the struct is NULL are ignored.
 func castField(mem memory.Allocator, s *array.Struct, k int, of, to types.Type, try bool, zone string) (arrow.Array, error) {
 	if k < 0 {
 		return vec.FromLiteral(mem, nil, to, s.Len())
@@ -187,7 +188,7 @@ func castField(mem memory.Allocator, s *array.Struct, k int, of, to types.Type, 
 	return Cast(mem, f, from, to, try, zone)
 }
 
-// conversionKernel makes the kernel of a conversion; with try what fails is NULL.
+// conversionKernel builds a cast kernel from f. If try is set, errors become NULL.
 func conversionKernel[A, R any](a argumentReader[A], r resultWriter[R], try bool, f func(A) (R, error)) kernel {
 	if try {
 		g := f
@@ -202,8 +203,8 @@ func conversionKernel[A, R any](a argumentReader[A], r resultWriter[R], try bool
 	return tryUnaryKernel(a, r, f)
 }
 
-// castKernel returns the kernel from one type that is not nested to another, or
-// nil where there is none.
+// castKernel returns the kernel that casts a non-nested type to another type, or nil if there is no
+// such cast.
 func castKernel(from, to types.Type, try bool) kernel {
 	switch to.Kind {
 	case types.String:
@@ -232,7 +233,7 @@ func castKernel(from, to types.Type, try bool) kernel {
 		return parseKernel(to, try)
 	case types.Date:
 		if to.HasClock() {
-			return toMoments(dateIn, dateToTimestamp)
+			return toTimestamps(dateIn, dateToTimestamp)
 		}
 	case types.Timestamp, types.Datetime:
 		if to.Kind == types.Date {

@@ -23,7 +23,7 @@ func boolAsInt(v Vector) func(i int) int64 {
 	}
 }
 
-// IntReader reads an integer of any width.
+// IntReader returns a function that reads integers of any width from v.
 func IntReader(v Vector) func(i int) int64 {
 	switch v.Arr.DataType().ID() {
 	case arrow.INT8:
@@ -39,7 +39,7 @@ func IntReader(v Vector) func(i int) int64 {
 	return fixedIn[int64](v)
 }
 
-// wideFloatIn reads a float of either width.
+// wideFloatIn reads a FLOAT32 or FLOAT as a float64.
 func wideFloatIn(v Vector) func(i int) float64 {
 	if v.Arr.DataType().ID() == arrow.FLOAT32 {
 		x := fixedIn[float32](v)
@@ -48,7 +48,8 @@ func wideFloatIn(v Vector) func(i int) float64 {
 	return fixedIn[float64](v)
 }
 
-// shortFloatIn reads a FLOAT32 as the number that it is printed as: 1.15, not 1.149999976158142.
+// shortFloatIn reads a FLOAT32 as its shortest decimal representation, such as 1.15 instead of
+// 1.149999976158142.
 func shortFloatIn(v Vector) func(i int) float64 {
 	x := fixedIn[float32](v)
 	return func(i int) float64 {
@@ -58,7 +59,7 @@ func shortFloatIn(v Vector) func(i int) float64 {
 }
 
 func rangeError(v any, t types.Type) error {
-	return &HintError{errkind.OutOfRange, fmt.Sprintf("%v does not fit %s", v, t), "TRY_CAST makes it NULL"}
+	return &HintError{errkind.OutOfRange, fmt.Sprintf("%v is out of range for %s", v, t), "use TRY_CAST to return NULL instead"}
 }
 
 func fromIntKernel(from, to types.Type, try bool, read argumentReader[int64]) kernel {
@@ -89,8 +90,8 @@ func fromIntKernel(from, to types.Type, try bool, read argumentReader[int64]) ke
 	return nil
 }
 
-// widenKernel makes INT of a narrower integer, which every query over narrow
-// columns does: in a loop of its own.
+// widenKernel returns the kernel that casts a narrower integer to INT. It uses specialized loops
+// because every query over narrow columns needs this cast.
 func widenKernel(from types.Type, read argumentReader[int64]) kernel {
 	switch from.Kind {
 	case types.Int8:
@@ -103,7 +104,8 @@ func widenKernel(from types.Type, read argumentReader[int64]) kernel {
 	return unaryKernel(read, intOut, func(x int64) int64 { return x })
 }
 
-// floatKernelOf makes FLOAT of an integer, as / does of every operand.
+// floatKernelOf returns the kernel that casts an integer to FLOAT, which / applies to every integer
+// operand.
 func floatKernelOf(from types.Type) kernel {
 	switch from.Kind {
 	case types.Int8:
@@ -118,7 +120,7 @@ func floatKernelOf(from types.Type) kernel {
 	return unaryKernel(boolAsInt, floatOut, func(x int64) float64 { return float64(x) })
 }
 
-// widenAll converts numbers of which every one fits.
+// widenAll is the kernel for numeric casts that cannot fail.
 func widenAll[T int8 | int16 | int32 | int64, R int64 | float64](c *kernelCall) (arrow.Array, error) {
 	b := vec.NewFixedBuilder[R](c.mem, c.t.Arrow(), c.n)
 	c.nullsOf(&b.Nulls)

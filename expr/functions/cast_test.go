@@ -15,8 +15,9 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestCastCanFail casts the least and greatest values of each type, and some between, to each other type. The optimiser lets a cast overtake a condition if
-// CastCanFail says that it never fails.
+// TestCastCanFail casts the minimum, maximum and some intermediate values of each type to every
+// other type. CastCanFail must be accurate because the optimizer moves casts that cannot fail ahead
+// of conditions.
 func TestCastCanFail(t *testing.T) {
 	digits := func(n int) []any {
 		most := decimal128.GetMaxValue(int32(n))
@@ -63,7 +64,7 @@ func TestCastCanFail(t *testing.T) {
 				failing++
 			case !can:
 				safe++
-			case from.t.Kind != types.Decimal || to.t.Kind == types.Decimal: // of DECIMALs as INT or FLOAT32 none is known to be safe
+			case from.t.Kind != types.Decimal || to.t.Kind == types.Decimal: // CastCanFail is conservative for DECIMAL to INT or FLOAT32
 				t.Errorf("%s to %s never fails", from.t, to.t)
 			}
 		}
@@ -73,7 +74,8 @@ func TestCastCanFail(t *testing.T) {
 	}
 }
 
-// TestRowsOfFailedCasts: the error of an element belongs to the row of its list, not to one of the lists before it.
+// TestRowsOfFailedCasts checks that the error for a list element refers to the row that contains
+// the element.
 func TestRowsOfFailedCasts(t *testing.T) {
 	mem := checked(t)
 	wide := func(n ...int64) (list []any) {

@@ -20,7 +20,7 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// printKernel makes text of any type, in the form that results are shown in.
+// printKernel returns the kernel that casts any type to STRING, in the same format as query output.
 func printKernel(from types.Type) kernel {
 	if from.HasClock() {
 		return printWith(wallIn, text.AppendTimestampSpace)
@@ -46,21 +46,22 @@ func printWith[T any](read argumentReader[T], f func([]byte, T) []byte) kernel {
 	}
 }
 
-// parsingKernel makes the kernel of a conversion from text; blanks around it do not matter.
+// parsingKernel builds a kernel that casts from STRING. It ignores leading and trailing whitespace.
 func parsingKernel[T any](to types.Type, r resultWriter[T], try bool, parse func([]byte) (T, bool)) kernel {
 	return conversionKernel(bytesIn, r, try, func(s []byte) (T, error) {
 		v, ok := parse(bytes.Trim(s, " \t\r\n"))
 		switch {
 		case ok:
 			return v, nil
-		case try: // it becomes NULL, and nothing reads the reason
+		case try: // the result is NULL, so skip building a message
 			return v, strconv.ErrSyntax
 		}
 		return v, parseError(s, to)
 	})
 }
 
-// parseKernel reads text as another type, or is nil.
+// parseKernel returns the kernel that casts STRING to the given type, or nil if there is no such
+// cast.
 func parseKernel(to types.Type, try bool) kernel {
 	switch to.Kind {
 	case types.Bool:
@@ -87,7 +88,7 @@ func parseKernel(to types.Type, try bool) kernel {
 	case types.Date:
 		return parsingKernel(to, dateOut, try, text.ParseDay)
 	case types.Timestamp:
-		return parseMoments(to, try)
+		return parseTimestamps(to, try)
 	case types.Datetime:
 		return parsingKernel(to, stampOut, try, text.ParseDatetime)
 	case types.Interval:
@@ -98,8 +99,8 @@ func parseKernel(to types.Type, try bool) kernel {
 	return nil
 }
 
-// withDigitGroups makes parse read digits in groups, 1_000, as number literals have
-// them; a _ stands between two digits.
+// withDigitGroups wraps parse to accept underscores between digits, as in the numeric literal
+// 1_000.
 func withDigitGroups[T any](parse func([]byte) (T, bool)) func([]byte) (T, bool) {
 	return func(s []byte) (T, bool) {
 		v, ok := parse(s)
@@ -119,8 +120,8 @@ func withDigitGroups[T any](parse func([]byte) (T, bool)) func([]byte) (T, bool)
 	}
 }
 
-// parseInt also reads 0xff and 0b11, and rounds a number with a fraction or an
-// exponent, as DuckDB does.
+// parseInt parses an integer. Like DuckDB, it also accepts 0xff and 0b11, and rounds a number with
+// a fraction or an exponent.
 func parseInt(s []byte) (int64, bool) {
 	if v, ok := text.ParseInt(s); ok {
 		return v, true
@@ -141,7 +142,8 @@ func parseNarrow[T int8 | int16 | int32](s []byte) (T, bool) {
 	return T(v), ok && int64(T(v)) == v
 }
 
-// unescape reads BYTES as they are printed: \xNN is a byte, all else stands for itself.
+// unescape parses the string form of BYTES, in which \xNN encodes one byte and all other characters
+// are literal.
 func unescape(s []byte) ([]byte, error) {
 	if bytes.IndexByte(s, '\\') < 0 {
 		return s, nil
@@ -153,12 +155,12 @@ func unescape(s []byte) ([]byte, error) {
 			continue
 		}
 		if i+3 >= len(s) || s[i+1] != 'x' {
-			return nil, fmt.Errorf(`a \ in BYTES is written \x5C, and any byte as \x and two hexadecimal digits`)
+			return nil, fmt.Errorf(`invalid escape in BYTES: write a backslash as \x5C, and any other byte as \x followed by two hexadecimal digits`)
 		}
 		hi, ok1 := unhex(s[i+2])
 		lo, ok2 := unhex(s[i+3])
 		if !ok1 || !ok2 {
-			return nil, fmt.Errorf(`\x%s in BYTES is not two hexadecimal digits`, s[i+2:i+4])
+			return nil, fmt.Errorf(`invalid escape \x%s in BYTES: expected two hexadecimal digits`, s[i+2:i+4])
 		}
 		out = append(out, hi<<4|lo)
 		i += 3
@@ -178,7 +180,7 @@ func unhex(b byte) (byte, bool) {
 	return 0, false
 }
 
-// textOf appends any operand as text.
+// textOf returns a function that appends the string form of row i of v.
 func (c *kernelCall) textOf(v Vector) func(dst []byte, i int) ([]byte, error) {
 	if dt := v.Arr.DataType(); vec.IsText(dt) && !vec.IsBytes(dt) {
 		x := textIn(v)
@@ -192,7 +194,7 @@ func (c *kernelCall) textOf(v Vector) func(dst []byte, i int) ([]byte, error) {
 	return func(dst []byte, i int) ([]byte, error) { return print(dst, i&mask) }
 }
 
-// parseError is the error of text that is no value of t, with advice.
+// parseError returns the error, with a hint, for a string that cannot be cast to t.
 func parseError(s []byte, t types.Type) error {
 	const most = 60
 	shown := s
@@ -204,36 +206,37 @@ func parseError(s []byte, t types.Type) error {
 	}
 	msg, trimmed := fmt.Sprintf("cannot read '%s' as %s", shown, t), bytes.TrimSpace(s)
 	if t.IsNumeric() && text.IsNullWord(trimmed) {
-		hint := fmt.Sprintf("TRY_CAST makes it NULL, as does (null = '%s') behind the name of a csv", trimmed)
+		hint := fmt.Sprintf("use TRY_CAST to return NULL instead, or add (null = '%s') after the CSV file name", trimmed)
 		return &HintError{errkind.InvalidText, msg, hint}
 	}
-	return &HintError{errkind.InvalidText, msg, parseHint(trimmed, t) + "TRY_CAST makes it NULL"}
+	return &HintError{errkind.InvalidText, msg, parseHint(trimmed, t) + "use TRY_CAST to return NULL instead"}
 }
 
 func parseHint(s []byte, t types.Type) string {
 	if name, offset := text.AmbiguousZone(s); name != "" && t.IsTemporal() {
-		return fmt.Sprintf("%s is the name of several zones: write the offset, as in replace(x, '%s', '%s'), ", name, name, offset)
+		return fmt.Sprintf("the time zone abbreviation %s is ambiguous: substitute the UTC offset, as in replace(x, '%s', '%s'), or ", name, name, offset)
 	}
 	switch {
 	case t.Kind == types.Date:
-		return cmp.Or(spelledHint(s, "::DATE"), "write YYYY-MM-DD, strptime reads other forms, ")
+		return cmp.Or(spelledHint(s, "::DATE"), "use the format YYYY-MM-DD, parse other formats with strptime, or ")
 	case t.HasClock():
-		return cmp.Or(spelledHint(s, ""), "write YYYY-MM-DD hh:mm:ss, strptime reads other forms, ")
+		return cmp.Or(spelledHint(s, ""), "use the format YYYY-MM-DD hh:mm:ss, parse other formats with strptime, or ")
 	case t.Kind == types.Interval:
-		return "write 10 minutes or 1 month, "
+		return "write an interval such as '10 minutes' or '1 month', or "
 	case !t.IsNumeric() || len(s) > 60:
 		return ""
 	case forms().thousands.Match(s):
-		return fmt.Sprintf("with thousands separators write replace(x, ',', '')::%s, ", t)
+		return fmt.Sprintf("remove the thousands separators with replace(x, ',', '')::%s, or ", t)
 	case forms().european.Match(s):
-		return fmt.Sprintf("with dots for thousands and a decimal comma write replace(replace(x, '.', ''), ',', '.')::%s, ", t)
+		return fmt.Sprintf("convert the thousands separators and the decimal comma with replace(replace(x, '.', ''), ',', '.')::%s, or ", t)
 	case forms().comma.Match(s):
-		return fmt.Sprintf("with a decimal comma write replace(x, ',', '.')::%s, ", t)
+		return fmt.Sprintf("convert the decimal comma with replace(x, ',', '.')::%s, or ", t)
 	}
 	return ""
 }
 
-// spelledHint returns the strptime call for a date in a common format, or "".
+// spelledHint suggests strptime calls that can parse s if it is in a common date format. Otherwise
+// it returns "".
 func spelledHint(s []byte, cast string) string {
 	var fit []string
 	for _, date := range []string{"%d.%m.%Y", "%d/%m/%Y", "%m/%d/%Y", "%d-%m-%Y", "%m-%d-%Y", "%Y/%m/%d", "%Y%m%d", "%Y%m%d%H%M", "%Y%m%d%H%M%S", "%d %B %Y", "%B %d, %Y", "%d-%b-%Y", "%d.%m.%y", "%d/%m/%y", "%m/%d/%y"} {
@@ -243,7 +246,7 @@ func spelledHint(s []byte, cast string) string {
 				continue
 			}
 			at, ok := parseTime(string(s), f.parts, nil, text.ZoneOf(""))
-			if ok && len(fit) < 2 && timeOf(at).Year() >= 1000 { // %Y also reads 26, as that year
+			if ok && len(fit) < 2 && timeOf(at).Year() >= 1000 { // %Y would also accept 26 as the year 26
 				fit = append(fit, fmt.Sprintf("strptime(x, '%s')%s", date+clock, cast))
 			}
 		}
@@ -251,10 +254,10 @@ func spelledHint(s []byte, cast string) string {
 	if len(fit) == 0 {
 		return ""
 	}
-	return "write " + strings.Join(fit, " or ") + ", "
+	return "parse it with " + strings.Join(fit, " or ") + ", or "
 }
 
-// numberForms are numbers as people write them and RQL does not.
+// numberForms matches locale-specific number formats that RQL does not accept.
 type numberForms struct{ thousands, european, comma *regexp.Regexp }
 
 var forms = sync.OnceValue(func() *numberForms {

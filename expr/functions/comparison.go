@@ -47,19 +47,19 @@ func (op CompareOp) Holds(c int) bool {
 	return c >= 0
 }
 
-// Mirror returns the comparison with its operands exchanged.
+// Mirror returns the equivalent operator for swapped operands.
 func (op CompareOp) Mirror() CompareOp {
 	return [...]CompareOp{OpEq: OpEq, OpNe: OpNe, OpLt: OpGt, OpLe: OpGe, OpGt: OpLt, OpGe: OpLe}[op]
 }
 
-// outcomes is the set of three-way outcomes that satisfy op: bit 0 less, bit 1
-// equal, bit 2 greater.
+// outcomes returns a bit set of the comparison results that satisfy op: bit 0 for less, bit 1 for
+// equal and bit 2 for greater.
 func (op CompareOp) outcomes() uint {
 	return [...]uint{OpEq: 2, OpNe: 5, OpLt: 1, OpLe: 3, OpGt: 4, OpGe: 6}[op]
 }
 
-// compareKernel makes the kernel of a comparison. Both operands have one
-// logical type, except that DECIMALs may differ in scale.
+// compareKernel builds the kernel for a comparison. Both operands have the same logical type,
+// except that DECIMALs may differ in scale.
 func compareKernel(op CompareOp) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		b := vec.NewBools(c.mem, c.n)
@@ -102,7 +102,8 @@ func compareInts[T int8 | int16 | int32 | int64](x, y column[T], n int, set uint
 	}
 }
 
-// textEquality tells equal (0) from different text, without an order.
+// textEquality returns a function that returns 0 for equal strings and 1 otherwise. It does not
+// order them.
 func textEquality(x, y Vector) func(i, j int) int {
 	a, b := vec.Strings(x.Arr), vec.Strings(y.Arr)
 	if y.IsConstant {
@@ -122,7 +123,7 @@ func textEquality(x, y Vector) func(i, j int) int {
 	}
 }
 
-// distinctKernel is IS [NOT] DISTINCT FROM: NULL is a value like any other.
+// distinctKernel implements IS [NOT] DISTINCT FROM, which treats NULL as an ordinary value.
 func distinctKernel(want bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		b := vec.NewBools(c.mem, c.n)
@@ -137,7 +138,7 @@ func distinctKernel(want bool) kernel {
 	}
 }
 
-// nullKernel is IS [NOT] NULL.
+// nullKernel implements IS [NOT] NULL.
 func nullKernel(want bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		b := vec.NewBools(c.mem, c.n)
@@ -163,8 +164,8 @@ func notKernel(c *kernelCall) (arrow.Array, error) {
 	return b.Finish(), nil
 }
 
-// IntegerBound finds a DECIMAL constant that is compared with an integer, and returns its position
-// and an integer that compares the same. With it x > 1.5 runs on integers, as x > 1.
+// IntegerBound detects a comparison of an integer with a DECIMAL constant. It returns the index of
+// the constant and an equivalent integer bound, so that x > 1.5 can be evaluated as x > 1.
 func (op CompareOp) IntegerBound(args []Arg) (at int, bound int64, ok bool) {
 	if op >= OpNull || len(args) != 2 {
 		return 0, 0, false
@@ -180,12 +181,12 @@ func (op CompareOp) IntegerBound(args []Arg) (at int, bound int64, ok bool) {
 	q, rest := v.Div(decimal128.GetScaleMultiplier(scale))
 	switch {
 	case rest.Sign() == 0:
-	case op == OpLt || op == OpGe: // x < 1.5 is x < 2
+	case op == OpLt || op == OpGe: // x < 1.5 becomes x < 2
 		q = roundUp.drop(v, scale)
-	case op == OpLe || op == OpGt: // x <= 1.5 is x <= 1
+	case op == OpLe || op == OpGt: // x <= 1.5 becomes x <= 1
 		q = roundDown.drop(v, scale)
 	default:
-		return 0, 0, false // x = 1.5 is never true, as the exact comparison finds
+		return 0, 0, false // x = 1.5 is never true; leave it to the DECIMAL comparison
 	}
 	return at, int64(q.LowBits()), vec.IsSmall(q)
 }

@@ -16,14 +16,14 @@ const (
 	usDay    = 24 * usHour
 )
 
-// timeOf is the moment as the time package has it, in UTC.
+// timeOf converts t to a time.Time in UTC.
 func timeOf(t arrow.Timestamp) time.Time { return time.UnixMicro(int64(t)).UTC() }
 
-// dayTime is midnight of d.
+// dayTime returns midnight UTC on day d.
 func dayTime(d arrow.Date32) time.Time { return time.Unix(int64(d)*86400, 0).UTC() }
 
-// dateToTimestamp is the midnight of d. Days some 290,000 years away, which no
-// TIMESTAMP reaches, become the first or the last one.
+// dateToTimestamp returns midnight on day d. Dates outside the TIMESTAMP range of about ±290,000
+// years are clamped to that range.
 func dateToTimestamp(d arrow.Date32) arrow.Timestamp {
 	const most = math.MaxInt64 / usDay
 	if d == math.MaxInt32 || d == -math.MaxInt32 {
@@ -32,7 +32,7 @@ func dateToTimestamp(d arrow.Date32) arrow.Timestamp {
 	return arrow.Timestamp(max(-most, min(most, int64(d))) * usDay)
 }
 
-// timestampToDate is the day that t lies in.
+// timestampToDate returns the day that contains t.
 func timestampToDate(t arrow.Timestamp) arrow.Date32 {
 	if isInfinite(t) {
 		return arrow.Date32(t / math.MaxInt64 * math.MaxInt32)
@@ -40,11 +40,11 @@ func timestampToDate(t arrow.Timestamp) arrow.Date32 {
 	return arrow.Date32(floorDiv(int64(t), usDay))
 }
 
-// isInfinite reports whether t is how DuckDB stores infinity or -infinity in files. The extreme dates
-// mean the same.
+// isInfinite reports whether t is one of the values that DuckDB stores in files for infinity and
+// -infinity. The extreme DATE values have the same meaning.
 func isInfinite(t arrow.Timestamp) bool { return t == math.MaxInt64 || t == -math.MaxInt64 }
 
-// nullIfInfinite wraps a function of a timestamp that has no result for infinity.
+// nullIfInfinite wraps f so that it returns NULL for an infinite timestamp.
 func nullIfInfinite[R any](f func(arrow.Timestamp) R) func(arrow.Timestamp) (R, error) {
 	return func(t arrow.Timestamp) (none R, err error) {
 		if isInfinite(t) {
@@ -74,8 +74,8 @@ func divideRounded(a, b int64) int64 {
 	return q
 }
 
-// intervalMicros is the length of an interval whose months have 30 days, or the
-// most that INT holds.
+// intervalMicros returns the length of v in microseconds, assuming 30-day months. The result
+// saturates at the limits of int64.
 func intervalMicros(v arrow.MonthDayNanoInterval) int64 {
 	days := int64(v.Months)*30 + int64(v.Days)
 	us, ok := mulInts(days, usDay)
@@ -99,8 +99,8 @@ func addDays(d arrow.Date32, n int64) (arrow.Date32, error) {
 	return arrow.Date32(sum), nil
 }
 
-// addInterval adds months first, keeping to the month's last day, then days,
-// then the time.
+// addInterval adds the months of v first, clamping to the end of the month, then the days, and then
+// the time.
 func addInterval(t arrow.Timestamp, v arrow.MonthDayNanoInterval) (arrow.Timestamp, error) {
 	us := int64(t)
 	if v.Months != 0 {
@@ -123,7 +123,7 @@ func addInterval(t arrow.Timestamp, v arrow.MonthDayNanoInterval) (arrow.Timesta
 	return arrow.Timestamp(us), nil
 }
 
-// addDaysTo moves a moment by days; ok is false beyond all time.
+// addDaysTo adds days to a timestamp in microseconds. ok is false on overflow.
 func addDaysTo(us, days int64) (moved int64, ok bool) {
 	part, ok := mulInts(days, usDay)
 	if !ok {
@@ -132,7 +132,7 @@ func addDaysTo(us, days int64) (moved int64, ok bool) {
 	return addInts(us, part)
 }
 
-// addMonths moves a day by months; the 31st becomes the last of a shorter month.
+// addMonths adds months to a date, clamping the day to the end of a shorter month.
 func addMonths(d arrow.Date32, months int64) (arrow.Date32, bool) {
 	y, m, day := dayTime(d).Date()
 	total := int64(y)*12 + int64(m) - 1 + months
@@ -154,7 +154,7 @@ func subInterval(t arrow.Timestamp, v arrow.MonthDayNanoInterval) (arrow.Timesta
 	return addInterval(t, n)
 }
 
-var errIntervalRange = errkind.OutOfRange.New("the result does not fit INTERVAL")
+var errIntervalRange = errkind.OutOfRange.New("the result is out of range for INTERVAL")
 
 func negInterval(v arrow.MonthDayNanoInterval) (arrow.MonthDayNanoInterval, error) {
 	if v.Months == math.MinInt32 || v.Days == math.MinInt32 || v.Nanoseconds == math.MinInt64 {
@@ -187,7 +187,7 @@ func mulInterval(v arrow.MonthDayNanoInterval, n int64) (arrow.MonthDayNanoInter
 	return makeInterval(months, days, nanos, ok1 && ok2 && ok3)
 }
 
-// intervalBetween is b up to a in whole days and the time that is left, as DuckDB has it.
+// intervalBetween returns a - b as whole days plus the remaining time, as DuckDB does.
 func intervalBetween(a, b arrow.Timestamp) (arrow.MonthDayNanoInterval, error) {
 	us, ok := subInts(int64(a), int64(b))
 	return makeInterval(0, us/usDay, us%usDay*1000, ok)

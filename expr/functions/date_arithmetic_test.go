@@ -9,7 +9,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 )
 
-// TestTimesAtTheirBounds adds and subtracts days and nanoseconds of every size as package big does. A result that a TIMESTAMP has no room for is an error.
+// TestTimesAtTheirBounds compares the addition and subtraction of extreme intervals with math/big.
+// A result outside the TIMESTAMP range must be an error.
 func TestTimesAtTheirBounds(t *testing.T) {
 	times := []int64{math.MinInt64, math.MinInt64 + 1, -usDay, -1, 0, 1, usDay, math.MaxInt64 - 1, math.MaxInt64}
 	days := []int32{math.MinInt32, math.MinInt32 + 1, -106_751_992, -106_751_991, -1, 0, 1, 106_751_991, 106_751_992, math.MaxInt32}
@@ -21,7 +22,7 @@ func TestTimesAtTheirBounds(t *testing.T) {
 				v := arrow.MonthDayNanoInterval{Days: d, Nanoseconds: n}
 				for _, sign := range []int64{1, -1} {
 					moved := new(big.Int).Mul(big.NewInt(sign*usDay), big.NewInt(int64(d)))
-					between := !moved.IsInt64() // the days alone are longer than all time, or lead beyond it
+					between := !moved.IsInt64() // the intermediate result after adding the days overflows
 					moved.Add(moved, big.NewInt(at))
 					between = between || !moved.IsInt64()
 					part := new(big.Int).Mul(big.NewInt(sign), big.NewInt(n))
@@ -29,7 +30,7 @@ func TestTimesAtTheirBounds(t *testing.T) {
 					got, err := addInterval(arrow.Timestamp(at), v)
 					if sign < 0 {
 						got, err = subInterval(arrow.Timestamp(at), v)
-						between = between || d == math.MinInt32 || n == math.MinInt64 // has no opposite
+						between = between || d == math.MinInt32 || n == math.MinInt64 // cannot be negated
 					}
 					if fits := want.IsInt64() && !between; (err == nil) != fits || fits && int64(got) != want.Int64() {
 						t.Fatalf("%d and %d times %v: %d, %v; want %v", at, sign, v, got, err, want)
@@ -58,7 +59,8 @@ func TestTimesAtTheirBounds(t *testing.T) {
 	}
 }
 
-// TestTruncateAtBounds: the beginning of a span is no later than the moment, and the beginning of itself. Before the first moment there is none.
+// TestTruncateAtBounds checks that truncation is idempotent, never moves a timestamp forward, and
+// fails if the result is before the earliest TIMESTAMP.
 func TestTruncateAtBounds(t *testing.T) {
 	const year = 366 * usDay
 	for _, name := range []string{"millisecond", "second", "minute", "hour", "day", "week", "month", "quarter", "year", "isoyear", "decade", "century", "millennium"} {

@@ -14,18 +14,18 @@ import (
 
 func dateFormatFunctions() []*Entry {
 	return []*Entry{
-		newEntry("strptime", "the moment that a text of the given form says, or of the first that fits in a list of forms: %Y-%m-%d %H:%M:%S and so on", "strptime('31.01.2026', '%d.%m.%Y')", "2026-01-31 00:00:00").
+		newEntry("strptime", "parses a string as a timestamp using a format such as %Y-%m-%d %H:%M:%S, or the first matching format in a list", "strptime('31.01.2026', '%d.%m.%Y')", "2026-01-31 00:00:00").
 			addFailingOverload("STRING, STRING -> TIMESTAMP", readTimes(false, oneFormat)).setArgumentCheck(checkReading).
 			addFailingOverload("STRING, LIST<STRING> -> TIMESTAMP", readTimes(false, listOfFormats)).setArgumentCheck(checkReading),
-		newEntry("try_strptime", "strptime, or NULL where the text has another form", "try_strptime('x', '%Y')", "NULL").
+		newEntry("try_strptime", "like strptime, but returns NULL if the string does not match the format", "try_strptime('x', '%Y')", "NULL").
 			addFailingOverload("STRING, STRING -> TIMESTAMP", readTimes(true, oneFormat)).setArgumentCheck(checkReading).
 			addFailingOverload("STRING, LIST<STRING> -> TIMESTAMP", readTimes(true, listOfFormats)).setArgumentCheck(checkReading),
-		newEntry("strftime", "a moment in the given form", "strftime(DATE '2026-01-31', '%d.%m.%y')", "31.01.26").
+		newEntry("strftime", "formats a date or timestamp as a string", "strftime(DATE '2026-01-31', '%d.%m.%y')", "31.01.26").
 			addFailingOverload("TIMESTAMP, STRING -> STRING", printTimes).setArgumentCheck(checkFormat),
 	}
 }
 
-// noZone is that of a DATETIME: %z and %Z print nothing.
+// noZone is the location used for a DATETIME, for which %z and %Z print nothing.
 var noZone = time.FixedZone("", 0)
 
 func printTimes(c *kernelCall) (arrow.Array, error) {
@@ -45,25 +45,25 @@ func printTimes(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// timeFormat is a format, split.
+// A timeFormat is a parsed strftime or strptime format.
 type timeFormat struct {
 	parts  []formatPart
-	unread error // why no text can be read by it, which it may yet print
+	unread error // set if the format is valid for printing but not for parsing
 }
 
-// formatPart is a piece of a format: text, or a specifier.
+// A formatPart is either literal text or a format specifier.
 type formatPart struct {
 	text  string
 	spec  byte
-	short bool // %-d: without a leading zero
+	short bool // omit leading zeros, as in %-d
 }
 
-var errFormat = errors.New("%Y, %y, %m, %d, %H, %I, %M, %S, %f, %g, %n, %p, %a, %A, %b, %B, %j, %w, %u, %U, %W, %V, %G, %z, %Z, %c, %x, %X, %T and %% are, and %-d, %-m, %-y, %-j, %-H, %-I, %-M, %-S")
+var errFormat = errors.New("valid specifiers are %Y, %y, %m, %d, %H, %I, %M, %S, %f, %g, %n, %p, %a, %A, %b, %B, %j, %w, %u, %U, %W, %V, %G, %z, %Z, %c, %x, %X, %T, %%, %-d, %-m, %-y, %-j, %-H, %-I, %-M and %-S")
 
-// formatsOf has the specifiers that stand for formats of their own.
+// formatsOf maps shorthand specifiers to the formats that they expand to.
 var formatsOf = map[byte]string{'c': "%Y-%m-%d %H:%M:%S", 'x': "%Y-%m-%d", 'X': "%H:%M:%S", 'T': "%H:%M:%S"}
 
-// parseFormat splits a format.
+// parseFormat splits a format into literal text and specifiers.
 func parseFormat(format string) (*timeFormat, error) {
 	if format == "" {
 		return nil, errors.New("the format is empty")
@@ -82,12 +82,12 @@ func parseFormat(format string) (*timeFormat, error) {
 			rest = rest[1:]
 		}
 		if rest == "" {
-			return nil, fmt.Errorf("the format ends within a specifier: %w", errFormat)
+			return nil, fmt.Errorf("the format ends with an incomplete specifier: %w", errFormat)
 		}
 		p.spec, format = rest[0], rest[1:]
 		switch {
 		case p.short && strings.IndexByte("dmyjHIMS", p.spec) < 0:
-			return nil, fmt.Errorf("%%-%c is no specifier of a format: %w", p.spec, errFormat)
+			return nil, fmt.Errorf("invalid format specifier %%-%c: %w", p.spec, errFormat)
 		case p.spec == '%':
 			parts = append(parts, formatPart{text: "%"})
 			continue
@@ -99,14 +99,14 @@ func parseFormat(format string) (*timeFormat, error) {
 			parts = append(parts, inner.parts...)
 			continue
 		case strings.IndexByte("YymdHIMSfgpaAbhBjwuUWVGzZn", p.spec) < 0:
-			return nil, fmt.Errorf("%%%c is no specifier of a format: %w", p.spec, errFormat)
+			return nil, fmt.Errorf("invalid format specifier %%%c: %w", p.spec, errFormat)
 		}
 		parts = append(parts, p)
 	}
 	return &timeFormat{parts, checkReadableFormat(parts)}, nil
 }
 
-// checkFormat finds a bad constant format before anything runs.
+// checkFormat validates a constant format at planning time.
 func checkFormat(args []Arg) (int, error) {
 	if f, ok := constantText(args[1]); ok {
 		_, err := parseFormat(f)
@@ -115,18 +115,18 @@ func checkFormat(args []Arg) (int, error) {
 	return 0, nil
 }
 
-// format is the split format of a row, kept for the next.
+// format parses a format and caches the result for later rows.
 func (c *kernelCall) format(text string) (*timeFormat, error) {
 	const most = 64
 	m := c.memo
 	if f, ok := m.formats[text]; ok {
 		return f, nil
 	}
-	const partBytes = 200 // about what a character of a format takes, split and printed
+	const partBytes = 200 // approximate memory per format character, for parsing and output
 	if err := c.requestMemory(partBytes * len(text)); err != nil {
 		return nil, err
 	}
-	text = strings.Clone(text) // the format keeps parts of it, and its batch goes
+	text = strings.Clone(text) // the cached format outlives the batch that text points into
 	f, err := parseFormat(text)
 	if err != nil {
 		return nil, err
@@ -215,7 +215,7 @@ func appendTime(dst []byte, t time.Time, parts []formatPart) []byte {
 	return dst
 }
 
-// appendOffset prints +02 or +05:30.
+// appendOffset appends the UTC offset of t, such as +02 or +05:30.
 func appendOffset(dst []byte, t time.Time) []byte {
 	if _, ahead := t.Zone(); ahead%3600 == 0 {
 		return t.AppendFormat(dst, "-07")

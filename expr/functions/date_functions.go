@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// reinterpretMicros makes a TIMESTAMP of the INT of its microseconds, or the other way round: both lie in memory alike.
+// reinterpretMicros converts between a TIMESTAMP and an INT count of microseconds without copying,
+// because both have the same memory layout.
 func reinterpretMicros(c *kernelCall) (arrow.Array, error) {
 	d := c.args[0].Arr.Data()
 	same := array.NewData(c.t.Arrow(), d.Len(), d.Buffers(), nil, d.NullN(), d.Offset())
@@ -22,11 +23,24 @@ func reinterpretMicros(c *kernelCall) (arrow.Array, error) {
 	return array.MakeFromData(same), nil
 }
 
+// datePartDescriptions describes the date part functions whose names are not self-explanatory.
+var datePartDescriptions = [...]string{
+	partWeek:         "ISO 8601 week number, from 1 to 53",
+	partDayOfWeek:    "day of the week, from 0 (Sunday) to 6 (Saturday)",
+	partISODayOfWeek: "ISO 8601 day of the week, from 1 (Monday) to 7 (Sunday)",
+	partDayOfYear:    "day of the year, from 1 to 366",
+	partISOYear:      "ISO 8601 week-numbering year",
+	partYearWeek:     "ISO 8601 year and week number, as YYYYWW",
+	partMillisecond:  "milliseconds within the minute, including whole seconds",
+	partMicrosecond:  "microseconds within the minute, including whole seconds",
+	partEra:          "1 for the Common Era (AD), 0 for earlier dates (BC)",
+}
+
 func dateFunctions() []*Entry {
-	parts := newEntry("date_part", "a part of a date or interval as a number: extract(year FROM d); the epoch as FLOAT", "date_part('year', DATE '2026-01-31')", "2026").alias("extract", "datepart").
+	parts := newEntry("date_part", "extracts a field, such as year, from a date, timestamp or interval; also written extract(year FROM d); epoch is returned as FLOAT", "date_part('year', DATE '2026-01-31')", "2026").alias("extract", "datepart").
 		addFailingOverload("STRING, TIMESTAMP -> INT", partKernel(stampIn, inZone(partsOf), epochOf)).setResultType(partType).setArgumentCheck(checkPart).
 		addFailingOverload("STRING, INTERVAL -> INT", partKernel(intervalIn, tryBinaryKernel(textIn, intervalIn, intOut, intervalPart), intervalSeconds)).setResultType(partType).setArgumentCheck(checkIntervalPart)
-	trunc := newEntry("date_trunc", "the beginning of the year, month, week, day, hour … of a moment", "date_trunc('month', DATE '2026-01-31')", "2026-01-01").alias("datetrunc").
+	trunc := newEntry("date_trunc", "truncates a date, timestamp or interval to a unit such as year, month, week, day or hour", "date_trunc('month', DATE '2026-01-31')", "2026-01-01").alias("datetrunc").
 		addFailingOverload("STRING, DATE -> DATE", tryBinaryKernel(textIn, dateIn, dateOut, func(name string, d arrow.Date32) (arrow.Date32, error) {
 			p, err := parseUnit(name)
 			if err != nil {
@@ -35,29 +49,29 @@ func dateFunctions() []*Entry {
 			start, err := p.truncate(dateToTimestamp(d))
 			return timestampToDate(start), err
 		})).setArgumentCheck(checkUnit).
-		addFailingOverload("STRING, TIMESTAMP -> TIMESTAMP", inZone(truncateMoments)).setArgumentCheck(checkUnit).
+		addFailingOverload("STRING, TIMESTAMP -> TIMESTAMP", inZone(truncateTimestamps)).setArgumentCheck(checkUnit).
 		addFailingOverload("STRING, INTERVAL -> INTERVAL", tryBinaryKernel(textIn, intervalIn, intervalOut, truncateInterval)).setArgumentCheck(checkUnit)
 	out := []*Entry{
 		parts, trunc,
-		newEntry("date_diff", "boundaries of the unit between two moments; a week is every seven days", "date_diff('month', DATE '2026-01-31', DATE '2026-03-01')", "2").alias("datediff").
+		newEntry("date_diff", "number of unit boundaries between two timestamps; weeks are counted as periods of seven days", "date_diff('month', DATE '2026-01-31', DATE '2026-03-01')", "2").alias("datediff").
 			addFailingOverload("STRING, TIMESTAMP, TIMESTAMP -> INT", inZone(dateDifferenceKernel(func(p datePart, a, b arrow.Timestamp) (int64, error) {
 				if _, fits := subInts(int64(b), int64(a)); p == partMicrosecond && !fits {
 					return 0, errDateRange
 				}
 				return p.boundaries(a, b), nil
 			}))).setArgumentCheck(checkUnit),
-		newEntry("date_sub", "whole units between two moments", "date_sub('month', DATE '2026-01-31', DATE '2026-03-01')", "1").alias("datesub").
+		newEntry("date_sub", "number of complete units between two timestamps", "date_sub('month', DATE '2026-01-31', DATE '2026-03-01')", "1").alias("datesub").
 			addFailingOverload("STRING, TIMESTAMP, TIMESTAMP -> INT", inZone(dateDifferenceKernel(wholeUnits))).setArgumentCheck(checkUnit),
-		newEntry("date_add", "the moment an interval later", "date_add(DATE '2026-01-31', INTERVAL '1 month')", "2026-02-28 00:00:00").
-			addFailingOverload("TIMESTAMP, INTERVAL -> TIMESTAMP", inZone(addToMoments)),
-		newEntry("make_date", "a date of year, month and day", "make_date(2026, 1, 31)", "2026-01-31").
+		newEntry("date_add", "adds an interval to a date or timestamp", "date_add(DATE '2026-01-31', INTERVAL '1 month')", "2026-02-28 00:00:00").
+			addFailingOverload("TIMESTAMP, INTERVAL -> TIMESTAMP", inZone(addToTimestamps)),
+		newEntry("make_date", "creates a date from a year, month and day", "make_date(2026, 1, 31)", "2026-01-31").
 			addFailingOverload("INT, INT, INT -> DATE", tryTernaryKernel(intIn, intIn, intIn, dateOut, makeDate)),
-		newEntry("make_timestamp", "a timestamp of year, month, day, hour, minute and second, or of microseconds", "make_timestamp(2026, 1, 31, 10, 0, 0.5)", "2026-01-31 10:00:00.5").
+		newEntry("make_timestamp", "creates a timestamp from a year, month, day, hour, minute and second, or from microseconds since the Unix epoch", "make_timestamp(2026, 1, 31, 10, 0, 0.5)", "2026-01-31 10:00:00.5").
 			addFailingOverload("INT, INT, INT, INT, INT, FLOAT -> TIMESTAMP", makeTimestamp).
 			addOverload("INT -> TIMESTAMP", reinterpretMicros),
-		newEntry("to_timestamp", "the moment so many seconds after 1970", "to_timestamp(1.5)", "1970-01-01 00:00:01.5").
+		newEntry("to_timestamp", "converts seconds since the Unix epoch (1970-01-01 UTC) to a timestamp", "to_timestamp(1.5)", "1970-01-01 00:00:01.5").
 			addFailingOverload("FLOAT -> TIMESTAMP", tryUnaryKernel(floatIn, stampOut, fromSeconds)),
-		newEntry("epoch_ms", "milliseconds since 1970; of an INT, the moment", "epoch_ms(TIMESTAMP '1970-01-01 00:00:01')", "1000").
+		newEntry("epoch_ms", "milliseconds since the Unix epoch; given an INT, converts milliseconds to a timestamp", "epoch_ms(TIMESTAMP '1970-01-01 00:00:01')", "1000").
 			addOverload("TIMESTAMP -> INT", unaryKernel(stampIn, intOut, func(t arrow.Timestamp) int64 { return divideRounded(int64(t), 1000) })).
 			addOverload("INTERVAL -> INT", unaryKernel(intervalIn, intOut, func(v arrow.MonthDayNanoInterval) int64 { return intervalMicros(v) / 1000 })).
 			addFailingOverload("INT -> TIMESTAMP", tryUnaryKernel(intIn, stampOut, func(ms int64) (arrow.Timestamp, error) {
@@ -67,24 +81,24 @@ func dateFunctions() []*Entry {
 				}
 				return arrow.Timestamp(us), nil
 			})),
-		newEntry("epoch_us", "microseconds since 1970", "epoch_us(TIMESTAMP '1970-01-01 00:00:01')", "1000000").
+		newEntry("epoch_us", "microseconds since the Unix epoch", "epoch_us(TIMESTAMP '1970-01-01 00:00:01')", "1000000").
 			addOverload("TIMESTAMP -> INT", reinterpretMicros).
 			addOverload("INTERVAL -> INT", unaryKernel(intervalIn, intOut, intervalMicros)),
-		newEntry("epoch", "seconds since 1970, with their fraction", "epoch(TIMESTAMP '1970-01-01 00:00:01.5')", "1.5").
+		newEntry("epoch", "seconds since the Unix epoch (Unix time), including the fraction", "epoch(TIMESTAMP '1970-01-01 00:00:01.5')", "1.5").
 			addOverload("TIMESTAMP -> FLOAT", tryUnaryKernel(stampIn, floatOut, nullIfInfinite(epochOf))).
 			addOverload("INTERVAL -> FLOAT", unaryKernel(intervalIn, floatOut, intervalSeconds)),
-		newEntry("date", "the day of a moment", "date(TIMESTAMP '2026-01-31 10:20:00')", "2026-01-31").
+		newEntry("date", "date part of a timestamp", "date(TIMESTAMP '2026-01-31 10:20:00')", "2026-01-31").
 			addOverload("TIMESTAMP -> DATE", unaryKernel(wallIn, dateOut, timestampToDate)),
-		newEntry("last_day", "the last day of the month", "last_day(DATE '2024-02-10')", "2024-02-29").
+		newEntry("last_day", "last day of the month", "last_day(DATE '2024-02-10')", "2024-02-29").
 			addOverload("TIMESTAMP -> DATE", unaryKernel(wallIn, dateOut, func(t arrow.Timestamp) arrow.Date32 {
 				y, m, _ := timeOf(t).Date()
 				return arrow.Date32(floorDiv(time.Date(y, m, daysIn(y, m), 0, 0, 0, 0, time.UTC).Unix(), 86400))
 			})),
-		newEntry("dayname", "the name of the day of the week", "dayname(DATE '2026-01-31')", "Saturday").
+		newEntry("dayname", "English name of the day of the week", "dayname(DATE '2026-01-31')", "Saturday").
 			addOverload("TIMESTAMP -> STRING", tryUnaryKernel(wallIn, textOut, nullIfInfinite(func(t arrow.Timestamp) string { return timeOf(t).Weekday().String() }))),
-		newEntry("monthname", "the name of the month", "monthname(DATE '2026-01-31')", "January").
+		newEntry("monthname", "English name of the month", "monthname(DATE '2026-01-31')", "January").
 			addOverload("TIMESTAMP -> STRING", tryUnaryKernel(wallIn, textOut, nullIfInfinite(func(t arrow.Timestamp) string { return timeOf(t).Month().String() }))),
-		newEntry("time_bucket", "the start of the span of that width that the moment lies in; spans are aligned to 2000-01-03, of months to 2000-01-01, moved by an interval, or aligned to another moment", "time_bucket(INTERVAL '15 minutes', TIMESTAMP '2026-01-31 10:20:00')", "2026-01-31 10:15:00").
+		newEntry("time_bucket", "rounds a timestamp down to the start of a bucket of the given width; buckets are aligned to 2000-01-03 (2000-01-01 for months) unless the third argument specifies an offset or an origin", "time_bucket(INTERVAL '15 minutes', TIMESTAMP '2026-01-31 10:20:00')", "2026-01-31 10:15:00").
 			addFailingOverload("INTERVAL, TIMESTAMP -> TIMESTAMP", inZone(func(z *text.Zone) kernel {
 				return tryBinaryKernel(intervalIn, stampIn, stampOut, func(w arrow.MonthDayNanoInterval, t arrow.Timestamp) (arrow.Timestamp, error) {
 					return bucketIn(z, w, t, func(t arrow.Timestamp) (arrow.Timestamp, error) { return timeBucket(w, t) })
@@ -109,8 +123,8 @@ func dateFunctions() []*Entry {
 					})
 				})
 			})),
-		nowEntry("now", "when the query began", "now() = now()", "TIMESTAMP", nowStamp).alias("current_timestamp", "get_current_timestamp"),
-		nowEntry("current_date", "the day on which the query began", "current_date() = current_date()", "DATE", nowDate).alias("today"),
+		nowEntry("now", "current timestamp: the time at which the query started or, in a stream, the time at which the current epoch started", "now() = now()", "TIMESTAMP", nowStamp).alias("current_timestamp", "get_current_timestamp"),
+		nowEntry("current_date", "current date, taken from now()", "current_date() = current_date()", "DATE", nowDate).alias("today"),
 	}
 	for _, p := range []struct {
 		name  string
@@ -126,7 +140,8 @@ func dateFunctions() []*Entry {
 		{"millisecond", nil, partMillisecond, "30500"}, {"microsecond", nil, partMicrosecond, "30500000"},
 		{"decade", nil, partDecade, "202"}, {"century", nil, partCentury, "21"}, {"millennium", nil, partMillennium, "3"}, {"era", nil, partEra, "1"},
 	} {
-		e := newEntry(p.name, "the "+p.name+" of a moment", p.name+"(TIMESTAMP '2026-01-31 10:20:30.5')", p.shown).alias(p.alias...).
+		description := cmp.Or(datePartDescriptions[p.part], "extracts the "+p.name+" from a date or timestamp")
+		e := newEntry(p.name, description, p.name+"(TIMESTAMP '2026-01-31 10:20:30.5')", p.shown).alias(p.alias...).
 			addOverload("TIMESTAMP -> INT", tryUnaryKernel(wallIn, intOut, nullIfInfinite(p.part.extract)))
 		e.UsesTimeZone = true
 		if p.part.inIntervals() {
@@ -137,7 +152,7 @@ func dateFunctions() []*Entry {
 	return out
 }
 
-// checkPart finds a bad name of a part before anything runs.
+// checkPart validates a constant date part name at planning time.
 func checkPart(args []Arg) (int, error) {
 	if name, ok := constantText(args[0]); ok {
 		_, err := parsePart(name)
@@ -146,16 +161,16 @@ func checkPart(args []Arg) (int, error) {
 	return 0, nil
 }
 
-// parseUnit reads the name of a part that is a span of time.
+// parseUnit parses the name of a date part that is a unit of time.
 func parseUnit(name string) (datePart, error) {
 	p, err := parsePart(name)
 	if err == nil && (p == partEra || p == partTimezone) {
-		err = fmt.Errorf("'%s' is no unit of time: year, quarter, month, week, day, hour, minute, second and others are", name)
+		err = fmt.Errorf("'%s' is not a unit of time: use a unit such as year, quarter, month, week, day, hour, minute or second", name)
 	}
 	return p, err
 }
 
-// checkUnit finds a bad name of a unit before anything runs.
+// checkUnit validates a constant unit name at planning time.
 func checkUnit(args []Arg) (int, error) {
 	if name, ok := constantText(args[0]); ok {
 		_, err := parseUnit(name)
@@ -172,9 +187,9 @@ func intervalPart(name string, v arrow.MonthDayNanoInterval) (int64, error) {
 	return p.ofInterval(v), err
 }
 
-var errIntervalPart = errors.New("an INTERVAL has no such part: year, month, day, hour, minute, second, epoch and others it has")
+var errIntervalPart = errors.New("this date part is not supported for INTERVAL: use a part such as year, month, day, hour, minute, second or epoch")
 
-// inIntervals reports whether an INTERVAL has the part.
+// inIntervals reports whether p can be extracted from an INTERVAL.
 func (p datePart) inIntervals() bool {
 	switch p {
 	case partWeek, partDayOfWeek, partISODayOfWeek, partDayOfYear, partISOYear, partYearWeek, partEra, partTimezone:
@@ -192,7 +207,7 @@ func checkIntervalPart(args []Arg) (int, error) {
 	return 0, nil
 }
 
-// ofInterval is the part of v as a number; see inIntervals.
+// ofInterval extracts p from v. See inIntervals for the supported parts.
 func (p datePart) ofInterval(v arrow.MonthDayNanoInterval) int64 {
 	us := v.Nanoseconds / 1000
 	months := int64(v.Months)
@@ -225,9 +240,10 @@ func (p datePart) ofInterval(v arrow.MonthDayNanoInterval) int64 {
 	return months / 12
 }
 
-// wholeUnits counts full units: from the 31st to the next month's 1st is none.
+// wholeUnits counts the complete units from a to b. For example, January 31 to February 1 is 0
+// months.
 func wholeUnits(p datePart, a, b arrow.Timestamp) (int64, error) {
-	if a > b { // as many as the other way round
+	if a > b { // the result is antisymmetric
 		n, err := wholeUnits(p, b, a)
 		return -n, err
 	}
@@ -258,7 +274,7 @@ func wholeUnits(p datePart, a, b arrow.Timestamp) (int64, error) {
 
 func makeDate(y, m, d int64) (arrow.Date32, error) {
 	if y < -5_000_000 || y > 5_000_000 || m < 1 || m > 12 || d < 1 || d > int64(daysIn(int(y), time.Month(m))) {
-		return 0, fmt.Errorf("there is no date of year %d, month %d, day %d", y, m, d)
+		return 0, fmt.Errorf("invalid date: year %d, month %d, day %d", y, m, d)
 	}
 	return arrow.Date32(floorDiv(time.Date(int(y), time.Month(m), int(d), 0, 0, 0, 0, time.UTC).Unix(), 86400)), nil
 }
@@ -277,7 +293,7 @@ func makeTimestamp(c *kernelCall) (arrow.Array, error) {
 		}
 		h, m, s := x[3](i), x[4](i), sec(i)
 		if h < 0 || h > 23 || m < 0 || m > 59 || !(s >= 0 && s < 60) {
-			return 0, fmt.Errorf("there is no time of hour %d, minute %d, second %v", h, m, s)
+			return 0, fmt.Errorf("invalid time: hour %d, minute %d, second %v", h, m, s)
 		}
 		return inRange(z.Moment(dateToTimestamp(d) + arrow.Timestamp(h*usHour+m*usMinute) + arrow.Timestamp(math.Round(s*usSecond))))
 	})
@@ -299,7 +315,7 @@ func timeBucket(w arrow.MonthDayNanoInterval, t arrow.Timestamp) (arrow.Timestam
 	return bucketFrom(w, t, monday)
 }
 
-// bucketMoved has all spans begin so much later.
+// bucketMoved is like timeBucket but shifts all bucket boundaries by step.
 func bucketMoved(w arrow.MonthDayNanoInterval, t arrow.Timestamp, step arrow.MonthDayNanoInterval) (arrow.Timestamp, error) {
 	back, err := subInterval(t, step)
 	if err != nil {
@@ -312,11 +328,12 @@ func bucketMoved(w arrow.MonthDayNanoInterval, t arrow.Timestamp, step arrow.Mon
 	return addInterval(start, step)
 }
 
-// bucketFrom has a span begin at origin, or with its month.
+// bucketFrom is like timeBucket but aligns the buckets to origin, or to the start of origin's month
+// if the width is in months.
 func bucketFrom(w arrow.MonthDayNanoInterval, t, origin arrow.Timestamp) (arrow.Timestamp, error) {
 	if w.Months != 0 {
 		if w.Days != 0 || w.Nanoseconds != 0 || w.Months < 0 {
-			return 0, fmt.Errorf("the width of a bucket is in months, or in days and less, and above zero")
+			return 0, fmt.Errorf("the bucket width must be positive and cannot mix months with days or smaller units")
 		}
 		month := func(t arrow.Timestamp) int64 {
 			y, m, _ := timeOf(t).Date()
@@ -330,7 +347,7 @@ func bucketFrom(w arrow.MonthDayNanoInterval, t, origin arrow.Timestamp) (arrow.
 	days, ok := mulInts(int64(w.Days), usDay)
 	width, fits := addInts(days, w.Nanoseconds/1000)
 	if !ok || !fits || width <= 0 {
-		return 0, fmt.Errorf("the width of a bucket is above zero")
+		return 0, fmt.Errorf("the bucket width must be positive")
 	}
 	us, ok := bucket(width, int64(t), int64(origin))
 	if !ok {

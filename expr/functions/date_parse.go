@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// formats gives the formats of row i to try.
+// formats returns the formats to try for row i.
 type formats func(i int) []string
 
 func oneFormat(v Vector) (of formats, release func()) {
@@ -24,7 +24,7 @@ func oneFormat(v Vector) (of formats, release func()) {
 	}, func() {}
 }
 
-// listOfFormats leaves NULLs out.
+// listOfFormats reads formats from a list, skipping NULLs.
 func listOfFormats(v Vector) (of formats, release func()) {
 	l := NewListReader(v)
 	text, null := textIn(Vector{Arr: l.Elems}), vec.ValidityOf(l.Elems)
@@ -40,7 +40,7 @@ func listOfFormats(v Vector) (of formats, release func()) {
 	}, l.Release
 }
 
-// readTimes makes the kernel of strptime.
+// readTimes builds the kernel for strptime and try_strptime.
 func readTimes(nullIfInvalid bool, read func(Vector) (formats, func())) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		s := textIn(c.args[0])
@@ -63,19 +63,19 @@ func readTimes(nullIfInvalid bool, read func(Vector) (formats, func())) kernel {
 			}
 			switch {
 			case len(forms) == 0:
-				return 0, errors.New("the list has no format to read by")
+				return 0, errors.New("the list contains no formats")
 			case nullIfInvalid:
 				return 0, errNull
 			}
 			if whole := c.formatWithTime(s(i), forms[0], here); whole != "" {
-				return 0, fmt.Errorf("'%s' has a time of day, which '%s' lacks: '%s' reads it", s(i), forms[0], whole)
+				return 0, fmt.Errorf("'%s' includes a time of day, but the format '%s' does not: use '%s'", s(i), forms[0], whole)
 			}
-			return 0, fmt.Errorf("'%s' does not have the form '%s': try_strptime makes it NULL", s(i), strings.Join(forms, "' or '"))
+			return 0, fmt.Errorf("'%s' does not match the format '%s': use try_strptime to return NULL instead", s(i), strings.Join(forms, "' or '"))
 		})
 	}
 }
 
-// checkReading finds a bad constant format before anything runs.
+// checkReading validates constant strptime formats at planning time.
 func checkReading(args []Arg) (int, error) {
 	consts := args[1:]
 	if args[1].Elements != nil {
@@ -97,8 +97,9 @@ func checkReading(args []Arg) (int, error) {
 	return 0, nil
 }
 
-// checkReadableFormat tells by what a format gives the day: month and day count before
-// all else, and of the other ways there may be only one.
+// checkReadableFormat returns an error if a format specifies the day ambiguously. The month and day
+// of the month take precedence. Without them, the format may use only one other way to specify the
+// day.
 func checkReadableFormat(parts []formatPart) error {
 	has := func(specs string) bool {
 		return slices.ContainsFunc(parts, func(p formatPart) bool { return p.spec != 0 && strings.IndexByte(specs, p.spec) >= 0 })
@@ -107,7 +108,7 @@ func checkReadableFormat(parts []formatPart) error {
 		return nil
 	}
 	if has("V") && has("Yy") && !has("G") {
-		return errors.New("%V is the week of a year %G, not of %Y, which may begin in the middle of one")
+		return errors.New("%V is an ISO week number and must be used with the ISO year %G, not %Y")
 	}
 	ways := 0
 	for _, specs := range []string{"j", "U", "W", "GV"} {
@@ -116,28 +117,29 @@ func checkReadableFormat(parts []formatPart) error {
 		}
 	}
 	if ways > 1 {
-		return errors.New("the format gives the day in more than one way: keep one of %j, %U, %W, and %G with %V")
+		return errors.New("the format specifies the day in more than one way: use only one of %j, %U, %W, or %G with %V")
 	}
 	return nil
 }
 
-// parsedTime has the parts of a moment that have been read.
+// parsedTime holds the fields that strptime has parsed.
 type parsedTime struct {
 	year, month, day     int
 	yearDay, week        int
-	weekday              int  // from 0, Sunday; -1 if it was not read
-	isoYear              int  // that of the week, by ISO 8601
-	by                   byte // the specifier that the day goes by: 'd', 'j', 'U', 'W', 'V' or 0
+	weekday              int  // 0 for Sunday; -1 if not parsed
+	isoYear              int  // ISO 8601 week-numbering year
+	by                   byte // specifier that determines the day: 'd', 'j', 'U', 'W', 'V', 'G' or 0
 	hasYear              bool
 	hour, minute, second int
 	micros               int64
-	half                 byte  // 'a' or 'p'
-	ahead                int64 // of UTC, in microseconds
+	half                 byte  // 'a' for AM or 'p' for PM
+	ahead                int64 // offset east of UTC, in microseconds
 	hasZone              bool
-	zone                 string // a name
+	zone                 string // time zone name
 }
 
-// formatWithTime returns the format of a date with that of the time of day that a text has behind it; "": it has none.
+// formatWithTime tries to extend a date format with a time of day so that it matches value. It
+// returns the extended format, or "" if none matches.
 func (c *kernelCall) formatWithTime(value, form string, sessionZone *text.Zone) string {
 	for _, clock := range []string{" %H:%M", " %H:%M:%S", "T%H:%M:%S"} {
 		f, err := c.format(form + clock)
@@ -151,7 +153,8 @@ func (c *kernelCall) formatWithTime(value, form string, sessionZone *text.Zone) 
 	return ""
 }
 
-// parseTime reads a text. Without an offset or a zone it is a time in the session's zone.
+// parseTime parses s using a format. A time without an offset or zone is interpreted in the
+// session's time zone.
 func parseTime(s string, parts []formatPart, zone *cachedZone, sessionZone *text.Zone) (arrow.Timestamp, bool) {
 	c := parsedTime{year: 1900, month: 1, day: 1, week: 1, weekday: -1, isoYear: 1900}
 	s = strings.TrimSpace(s)
@@ -169,7 +172,7 @@ func parseTime(s string, parts []formatPart, zone *cachedZone, sessionZone *text
 	if strings.TrimSpace(s) != "" {
 		return 0, false
 	}
-	t, ok := c.moment()
+	t, ok := c.timestamp()
 	if ok && c.zone == "" && !c.hasZone {
 		return sessionZone.Moment(t)
 	}
@@ -183,11 +186,12 @@ func parseTime(s string, parts []formatPart, zone *cachedZone, sessionZone *text
 	return utc, err == nil
 }
 
-// skipText takes the text off s; blanks stand for any number of them, but one.
+// skipText removes the literal prefix text from s. Whitespace in text matches one or more
+// whitespace characters in s.
 func skipText(s, text string) (string, bool) {
 	for text != "" {
-		if bare := trimBlanks(text); len(bare) < len(text) {
-			rest := trimBlanks(s)
+		if bare := trimLeadingSpace(text); len(bare) < len(text) {
+			rest := trimLeadingSpace(s)
 			if len(rest) == len(s) {
 				return s, false
 			}
@@ -202,7 +206,7 @@ func skipText(s, text string) (string, bool) {
 	return s, true
 }
 
-func trimBlanks(s string) string { return strings.TrimLeft(s, " \t\n\v\f\r") }
+func trimLeadingSpace(s string) string { return strings.TrimLeft(s, " \t\n\v\f\r") }
 
 func digits(s string, maxDigits int) (v, n int) {
 	for n < len(s) && n < maxDigits && s[n] >= '0' && s[n] <= '9' {
@@ -237,7 +241,7 @@ func (c *parsedTime) read(s string, spec byte) (string, bool) {
 	case 'y':
 		c.hasYear = true
 		rest, ok := put(&c.year, 2, 0, 99)
-		if c.year += 1900; c.year < 1969 { // as POSIX has it
+		if c.year += 1900; c.year < 1969 { // POSIX rule for two-digit years
 			c.year += 100
 		}
 		return rest, ok
@@ -266,7 +270,7 @@ func (c *parsedTime) read(s string, spec byte) (string, bool) {
 	case 'M':
 		return put(&c.minute, 2, 0, 59)
 	case 'S':
-		return put(&c.second, 2, 0, 60) // 60 is a leap second, the first of the next minute
+		return put(&c.second, 2, 0, 60) // a leap second (60) rolls over to the next minute
 	case 'g':
 		return c.readFraction(s, 3)
 	case 'f':
@@ -294,7 +298,7 @@ func (c *parsedTime) read(s string, spec byte) (string, bool) {
 	return s, false
 }
 
-// readFraction reads the digits of a fraction; those beyond microseconds are cut off.
+// readFraction parses fractional seconds, truncating them to microseconds.
 func (c *parsedTime) readFraction(s string, maxDigits int) (string, bool) {
 	v, n := digits(s, maxDigits)
 	for i := n; i < 9; i++ {
@@ -304,7 +308,7 @@ func (c *parsedTime) readFraction(s string, maxDigits int) (string, bool) {
 	return s[n:], n > 0
 }
 
-// parseMonthOrDayName reads one of n names, in full or its first three letters.
+// parseMonthOrDayName parses one of n names, either in full or as a three-letter abbreviation.
 func parseMonthOrDayName(s string, full bool, n int, of func(int) string) (int, string, bool) {
 	for i := range n {
 		want := of(i)
@@ -339,9 +343,9 @@ func (c *parsedTime) readOffset(s string) (string, bool) {
 	return s[k:], n == 2 && (k == 0 || k == 2) && h < 24 && m < 60
 }
 
-// readZone reads the name of a time zone.
+// readZone parses a time zone name or abbreviation.
 func (c *parsedTime) readZone(s string) (string, bool) {
-	s = trimBlanks(s)
+	s = trimLeadingSpace(s)
 	n := strings.IndexFunc(s, func(r rune) bool {
 		return (r|32 < 'a' || r|32 > 'z') && (r < '0' || r > '9') && !strings.ContainsRune("_/+-", r)
 	})
@@ -358,7 +362,7 @@ func (c *parsedTime) readZone(s string) (string, bool) {
 	return s[n:], n > 0
 }
 
-func (c *parsedTime) moment() (arrow.Timestamp, bool) {
+func (c *parsedTime) timestamp() (arrow.Timestamp, bool) {
 	if c.half != 0 {
 		if c.hour > 12 {
 			return 0, false
@@ -379,7 +383,7 @@ func (c *parsedTime) moment() (arrow.Timestamp, bool) {
 	return arrow.Timestamp(t.UnixMicro() + c.micros - c.ahead), true
 }
 
-// toDay makes the year, month and day of a day of the year or of a week.
+// toDay computes the year, month and day from a day of the year or a week number.
 func (c *parsedTime) toDay() bool {
 	day := func(y, d int) time.Time { return time.Date(y, 1, d, 0, 0, 0, 0, time.UTC) }
 	var d time.Time
@@ -388,14 +392,14 @@ func (c *parsedTime) toDay() bool {
 		if d = day(c.year, c.yearDay); d.Year() != c.year {
 			return false
 		}
-	case 'U', 'W': // week 1 begins with the year's first Sunday, or Monday
+	case 'U', 'W': // week 1 starts on the year's first Sunday (%U) or Monday (%W)
 		first := time.Weekday(0)
 		if c.by == 'W' {
 			first = 1
 		}
 		start := int(first-day(c.year, 1).Weekday()+7) % 7
 		d = day(c.year, 1+start+(c.week-1)*7+c.after(int(first)))
-	default: // that of ISO 8601 is the week of January 4
+	default: // ISO 8601 week 1 contains January 4
 		monday := 4 - int(day(c.isoYear, 4).Weekday()+6)%7
 		d = day(c.isoYear, monday+(c.week-1)*7+c.after(1))
 	}
@@ -404,7 +408,7 @@ func (c *parsedTime) toDay() bool {
 	return true
 }
 
-// after is how many days the day lies behind the first of its week.
+// after returns the number of days from the start of the week to the parsed weekday.
 func (c *parsedTime) after(first int) int {
 	if c.weekday < 0 {
 		return 0

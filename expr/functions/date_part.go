@@ -8,7 +8,7 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 )
 
-// datePart is a unit of dates, by any of its names.
+// A datePart is a date or time field, such as year or minute.
 type datePart uint8
 
 const (
@@ -51,7 +51,7 @@ var datePartNames = map[string]datePart{
 	"era": partEra, "epoch": partEpoch, "timezone": partTimezone,
 }
 
-// months is how many months the unit is long; 0 if it is none of months.
+// months returns the length of the unit in months, or 0 if it is not a multiple of a month.
 func (p datePart) months() int64 {
 	switch p {
 	case partMonth:
@@ -76,7 +76,7 @@ func IsDatePart(name string) bool {
 	return err == nil
 }
 
-// parsePart reads the name of a unit, in any case, singular or plural.
+// parsePart parses the singular or plural name of a date part, ignoring case.
 func parsePart(name string) (datePart, error) {
 	name = strings.ToLower(name)
 	if p, ok := datePartNames[name]; ok {
@@ -91,10 +91,10 @@ func parsePart(name string) (datePart, error) {
 	case "millennia":
 		return partMillennium, nil
 	}
-	return 0, fmt.Errorf("no part of a date is called '%s': year, quarter, month, week, day, hour, minute, second and others are", name)
+	return 0, fmt.Errorf("unknown date part '%s': use a part such as year, quarter, month, week, day, hour, minute or second", name)
 }
 
-// extract is the part of t as a number.
+// extract returns field p of t.
 func (p datePart) extract(t arrow.Timestamp) int64 {
 	us := int64(t)
 	inDay := us - floorDiv(us, usDay)*usDay
@@ -159,7 +159,8 @@ func (p datePart) ofDay(d time.Time) int64 {
 	return int64(y)
 }
 
-// sinceOne numbers spans of n years, of which the first begins with year 1.
+// sinceOne returns the number of the n-year period that contains year y. Period 1 starts with year
+// 1.
 func sinceOne(y, n int) int64 {
 	if y > 0 {
 		return int64((y-1)/n + 1)
@@ -167,7 +168,7 @@ func sinceOne(y, n int) int64 {
 	return -int64(-y/n + 1)
 }
 
-// truncate returns the beginning of the span of t, which may lie before the first TIMESTAMP.
+// truncate rounds t down to the unit p. It fails if the result is before the earliest TIMESTAMP.
 func (p datePart) truncate(t arrow.Timestamp) (arrow.Timestamp, error) {
 	if unit := p.fixed(); unit > 0 {
 		us, ok := mulInts(floorDiv(int64(t), unit), unit)
@@ -176,7 +177,7 @@ func (p datePart) truncate(t arrow.Timestamp) (arrow.Timestamp, error) {
 	return midnight(p.firstDay(timeOf(t)))
 }
 
-// midnight returns the beginning of a day.
+// midnight returns the timestamp for the start of day.
 func midnight(day time.Time) (arrow.Timestamp, error) {
 	us, ok := addDaysTo(0, floorDiv(day.Unix(), 86400))
 	return inRange(arrow.Timestamp(us), ok)
@@ -205,8 +206,8 @@ func (p datePart) firstDay(d time.Time) time.Time {
 	return time.Date(y, 1, 1, 0, 0, 0, 0, time.UTC)
 }
 
-// boundaries counts the starts of spans that lie after a, up to b. Weeks are
-// seven days instead, as DuckDB counts them.
+// boundaries counts the unit boundaries in the range (a, b]. As in DuckDB, weeks are counted as
+// periods of seven days instead.
 func (p datePart) boundaries(a, b arrow.Timestamp) int64 {
 	if unit := p.fixed(); unit > 0 {
 		return floorDiv(int64(b), unit) - floorDiv(int64(a), unit)
@@ -233,7 +234,7 @@ func (p datePart) boundaries(a, b arrow.Timestamp) int64 {
 	return years
 }
 
-// fixed is the span in microseconds, or 0 where it varies.
+// fixed returns the length of the unit in microseconds, or 0 if its length varies.
 func (p datePart) fixed() int64 {
 	switch p {
 	case partMicrosecond:
@@ -252,7 +253,8 @@ func (p datePart) fixed() int64 {
 	return 0
 }
 
-// bucket is the start of the span of width from origin that t lies in.
+// bucket returns the start of the bucket that contains t. Buckets have the given width and are
+// aligned to origin.
 func bucket(width, t, origin int64) (int64, bool) {
 	d, ok := subInts(t, origin)
 	if !ok {

@@ -15,30 +15,31 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// decimalSum is the type of a + b and a - b: room for a carry, as in DuckDB.
+// decimalSum returns the result type of a + b and a - b. As in DuckDB, it has an extra digit for
+// the carry.
 func decimalSum(args []types.Type) (types.Type, error) {
 	a, b := args[0], args[1]
 	scale := max(a.Scale, b.Scale)
 	return types.DecimalOf(max(a.Precision-a.Scale, b.Precision-b.Scale)+scale+1, scale), nil
 }
 
-// decimalProduct is the type of a * b.
+// decimalProduct returns the result type of a * b.
 func decimalProduct(args []types.Type) (types.Type, error) {
 	a, b := args[0], args[1]
 	if a.Scale+b.Scale > types.MaxPrecision {
-		return types.Type{}, fmt.Errorf("%s * %s needs %d digits after the point, and a DECIMAL has at most %d: CAST one to fewer, or to FLOAT",
+		return types.Type{}, fmt.Errorf("%s * %s needs %d decimal places, but a DECIMAL has at most %d: cast an operand to a smaller scale or to FLOAT",
 			a, b, a.Scale+b.Scale, types.MaxPrecision)
 	}
 	return types.DecimalOf(a.Precision+b.Precision, a.Scale+b.Scale), nil
 }
 
-// decimalRemainder is the type of a % b.
+// decimalRemainder returns the result type of a % b.
 func decimalRemainder(args []types.Type) (types.Type, error) {
 	t, _ := types.CommonType(args[0], args[1])
 	return t, nil
 }
 
-// mulDecimals multiplies exactly; ok is false beyond 127 bits.
+// mulDecimals multiplies x and y exactly. It reports false if the product needs more than 127 bits.
 func mulDecimals(x, y decimal128.Num) (decimal128.Num, bool) {
 	if vec.IsSmall(x) && vec.IsSmall(y) {
 		a, b := int64(x.LowBits()), int64(y.LowBits())
@@ -60,8 +61,8 @@ func DecimalFromBig(v *big.Int) (decimal128.Num, bool) {
 	return decimal128.FromBigInt(v), true
 }
 
-// Rescale changes the digits after the point, rounding half away from zero
-// where they become fewer. ok is false if the value needs more than precision digits.
+// Rescale converts x from one scale to another, rounding half away from zero. It reports false if
+// the result needs more than precision digits.
 func Rescale(x decimal128.Num, from, to, precision int) (decimal128.Num, bool) {
 	ok := true
 	switch {
@@ -73,10 +74,12 @@ func Rescale(x decimal128.Num, from, to, precision int) (decimal128.Num, bool) {
 	return x, ok && x.FitsInPrecision(int32(precision))
 }
 
-// decimalKernel makes a kernel of an exact operation. f sees both operands as
-// they are, or with wide at the scale of the result; wide takes over where an
-// operand does not fit 38 digits at that scale, though the result may. fast, if
-// not nil, is tried first.
+// decimalKernel builds a kernel for an exact DECIMAL operation. If fast is not nil, it is tried
+// first on the whole batch. Otherwise f computes each row.
+//
+// If wide is not nil, the operands are converted to the result's scale before f is called. When a
+// rescaled operand exceeds 38 digits, wide computes the row instead, because the result may still
+// fit.
 func decimalKernel(sign string, fast fastDecimals, f func(x, y decimal128.Num) (decimal128.Num, error), wide func(x, y *big.Int) (*big.Int, error)) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		sx, sy := ScaleOf(c.args[0].Arr), ScaleOf(c.args[1].Arr)
@@ -111,13 +114,13 @@ func decimalKernel(sign string, fast fastDecimals, f func(x, y decimal128.Num) (
 			if err != nil || z.FitsInPrecision(int32(c.t.Precision)) {
 				return z, err
 			}
-			return p, errkind.OutOfRange.Errorf("%s %s %s: the result does not fit %s: CAST an operand to FLOAT",
+			return p, errkind.OutOfRange.Errorf("%s %s %s: the result is out of range for %s: cast an operand to FLOAT",
 				text.AppendDecimal(nil, x(i), sx), sign, text.AppendDecimal(nil, y(i), sy), c.t)
 		})
 	}
 }
 
-// scaledUp is x with so many digits more after the point.
+// scaledUp returns x multiplied by 10^digits.
 func scaledUp(x decimal128.Num, digits int) *big.Int {
 	v := x.BigInt()
 	return v.Mul(v, decimal128.GetScaleMultiplier(digits).BigInt())
@@ -135,7 +138,7 @@ func modBig(x, y *big.Int) (*big.Int, error) {
 // ScaleOf returns the scale of a DECIMAL column.
 func ScaleOf(a arrow.Array) int { return int(a.DataType().(*arrow.Decimal128Type).Scale) }
 
-// noDecimal stands for a result beyond every precision: it fits none.
+// noDecimal marks an overflowed result. It does not fit in any precision.
 var noDecimal = decimal128.New(math.MaxInt64, math.MaxUint64)
 
 func addDecimal(x, y decimal128.Num) (decimal128.Num, error) {
@@ -162,12 +165,13 @@ func modDecimal(x, y decimal128.Num) (decimal128.Num, error) {
 	return rest, nil
 }
 
-// decimalMap makes a kernel of a function of one DECIMAL that keeps its scale.
+// decimalMap builds a kernel for a unary DECIMAL function that preserves the scale.
 func decimalMap(f func(decimal128.Num) decimal128.Num) kernel {
 	return unaryKernel(fixedIn[decimal128.Num], fixedOut[decimal128.Num], f)
 }
 
-// floatToDecimal rounds the shortest decimal form of x, which is the number that was written, half away from zero at the scale of t.
+// floatToDecimal converts x to the DECIMAL type t. It rounds the shortest decimal representation of
+// x half away from zero.
 func floatToDecimal(x float64, t types.Type) (decimal128.Num, bool) {
 	if math.IsNaN(x) || math.IsInf(x, 0) {
 		return decimal128.Num{}, false
@@ -179,14 +183,15 @@ func floatToDecimal(x float64, t types.Type) (decimal128.Num, bool) {
 	return text.ParseDecimal(text.AppendFloat(nil, x), t.Precision, t.Scale)
 }
 
-// fastDecimals computes all rows of a batch whose operands fit 64 bits, NULL ones too. scales are those of x and y. It reports whether
-// all did and every result fits the type t: else the exact operation computes the batch again.
+// A fastDecimals function computes all rows of a batch, including NULL ones, assuming that the
+// operands fit in 64 bits. scales holds the scales of x and y. It returns false if an operand is
+// too large or a result does not fit in t, in which case the batch is recomputed on the slow path.
 type fastDecimals func(z []decimal128.Num, x, y *column[decimal128.Num], scales [2]int, t types.Type) bool
 
-// addSmall is a sum in 64 bits, or with sign -1 a difference.
+// addSmall returns the 64-bit fast path for addition, or for subtraction if sign is -1.
 func addSmall(sign int64) fastDecimals {
 	return func(z []decimal128.Num, x, y *column[decimal128.Num], scales [2]int, t types.Type) bool {
-		const mostDigits = 18 // 10^18 fits 64 bits
+		const mostDigits = 18 // 10^18 fits in 64 bits
 		dx, dy := t.Scale-scales[0], t.Scale-scales[1]
 		if min(dx, dy) < 0 || max(dx, dy) > mostDigits {
 			return false
@@ -214,9 +219,9 @@ func addSmall(sign int64) fastDecimals {
 	}
 }
 
-// mulSmall multiplies 64 by 64 bits.
+// mulSmall is the fast path for multiplying 64-bit operands.
 func mulSmall(z []decimal128.Num, x, y *column[decimal128.Num], _ [2]int, t types.Type) bool {
-	var upper int64 // has each bit that the upper half of some result has, as a magnitude
+	var upper int64 // bitwise OR of the magnitudes of the results' upper halves
 	xs, ys, xMask, yMask := x.v, y.v, x.mask, y.mask
 	for i := range z {
 		p, q := &xs[i&xMask], &ys[i&yMask]
@@ -225,7 +230,7 @@ func mulSmall(z []decimal128.Num, x, y *column[decimal128.Num], _ [2]int, t type
 			return false
 		}
 		hi, lo := bits.Mul64(uint64(a), uint64(b))
-		h := int64(hi) - a>>63&b - b>>63&a // the product of the numbers with their signs
+		h := int64(hi) - a>>63&b - b>>63&a // convert the unsigned product to a signed one
 		z[i] = decimal128.New(h, lo)
 		upper |= h ^ h>>63
 	}
@@ -240,9 +245,9 @@ func mulSmall(z []decimal128.Num, x, y *column[decimal128.Num], _ [2]int, t type
 	return true
 }
 
-// DecimalQuotient divides a DECIMAL by a DECIMAL, an INT or a constant. The expression tree casts
-// both operands to FLOAT, which servers of every version understand; this overload takes the exact
-// operands and rounds once.
+// DecimalQuotient divides a DECIMAL by a DECIMAL, an INT or a constant. For compatibility with all
+// server versions, the expression tree casts both operands to FLOAT. This overload uses the exact
+// operands instead and rounds only once.
 var DecimalQuotient = &Overload{run: func(c *kernelCall) (arrow.Array, error) {
 	x, y := decimalsOf(c.args[0]), decimalsOf(c.args[1])
 	sx, sy := exactScale(c.args[0]), exactScale(c.args[1])

@@ -10,12 +10,12 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// intervalFunctions make and measure intervals.
+// intervalFunctions returns the functions that create and measure intervals.
 func intervalFunctions() []*Entry {
 	out := []*Entry{
-		newEntry("age", "how long it is from the second moment to the first, in years, months, days and time", "age(DATE '2001-04-10', DATE '1957-06-13')", "43 years 9 months 27 days").
+		newEntry("age", "subtracts the second timestamp from the first, as an interval of years, months, days and time", "age(DATE '2001-04-10', DATE '1957-06-13')", "43 years 9 months 27 days").
 			addFailingOverload("TIMESTAMP, TIMESTAMP -> INTERVAL", tryBinaryKernel(wallIn, wallIn, intervalOut, age)),
-		newEntry("epoch_ns", "nanoseconds since 1970", "epoch_ns(TIMESTAMP '1970-01-01 00:00:01')", "1000000000").
+		newEntry("epoch_ns", "nanoseconds since the Unix epoch", "epoch_ns(TIMESTAMP '1970-01-01 00:00:01')", "1000000000").
 			addFailingOverload("TIMESTAMP -> INT", tryUnaryKernel(stampIn, intOut, func(t arrow.Timestamp) (int64, error) {
 				ns, ok := mulInts(int64(t), 1000)
 				if !ok {
@@ -35,7 +35,7 @@ func intervalFunctions() []*Entry {
 		{"weeks", 0, 7, 0, "14 days"}, {"days", 0, 1, 0, "2 days"},
 		{"hours", 0, 0, usHour * 1000, "02:00:00"}, {"minutes", 0, 0, usMinute * 1000, "00:02:00"}, {"microseconds", 0, 0, 1000, "00:00:00.000002"},
 	} {
-		out = append(out, newEntry("to_"+u.name, "so many "+u.name+" as an interval", "to_"+u.name+"(2)", u.shown).
+		out = append(out, newEntry("to_"+u.name, "converts a number of "+u.name+" to an interval", "to_"+u.name+"(2)", u.shown).
 			addFailingOverload("INT -> INTERVAL", tryUnaryKernel(intIn, intervalOut, func(n int64) (arrow.MonthDayNanoInterval, error) {
 				months, ok1 := mulInts(u.months, n)
 				days, ok2 := mulInts(u.days, n)
@@ -48,7 +48,7 @@ func intervalFunctions() []*Entry {
 		nanos float64
 		shown string
 	}{{"seconds", 1e9, "00:00:01.5"}, {"milliseconds", 1e6, "00:00:00.0015"}} {
-		out = append(out, newEntry("to_"+u.name, "so many "+u.name+" as an interval", "to_"+u.name+"(1.5)", u.shown).
+		out = append(out, newEntry("to_"+u.name, "converts a number of "+u.name+" to an interval", "to_"+u.name+"(1.5)", u.shown).
 			addFailingOverload("FLOAT -> INTERVAL", tryUnaryKernel(floatIn, intervalOut, func(x float64) (arrow.MonthDayNanoInterval, error) {
 				us := math.Round(x * u.nanos / 1000)
 				ok := us > math.MinInt64/1000 && us < math.MaxInt64/1000
@@ -61,8 +61,8 @@ func intervalFunctions() []*Entry {
 	return out
 }
 
-// age subtracts field by field, as PostgreSQL and DuckDB do: days are borrowed
-// from the month of the earlier moment.
+// age subtracts b from a field by field. As in PostgreSQL and DuckDB, days are borrowed from the
+// month of the earlier timestamp.
 func age(a, b arrow.Timestamp) (arrow.MonthDayNanoInterval, error) {
 	if a < b {
 		v, err := age(b, a)
@@ -84,7 +84,7 @@ func age(a, b arrow.Timestamp) (arrow.MonthDayNanoInterval, error) {
 	return makeInterval(months, days, us*1000, true)
 }
 
-// scaleInterval multiplies by a FLOAT; see vec.IntervalOf.
+// scaleInterval multiplies v by x. See vec.IntervalOf for how fractions are handled.
 func scaleInterval(v arrow.MonthDayNanoInterval, x float64) (arrow.MonthDayNanoInterval, error) {
 	return mapInterval(v, func(part float64) float64 { return part * x })
 }
@@ -101,7 +101,7 @@ func mapInterval(v arrow.MonthDayNanoInterval, f func(float64) float64) (arrow.M
 	months, fraction := math.Modf(f(float64(v.Months)))
 	days := f(float64(v.Days)) + math.Round(fraction*30*1e6)/1e6
 	micros := f(float64(v.Nanoseconds / 1000))
-	if days == math.Trunc(days) { // or else IntervalOf adds the fraction of a day before it rounds
+	if days == math.Trunc(days) { // otherwise IntervalOf rounds after adding the fractional day
 		micros = math.RoundToEven(micros)
 	}
 	out, ok := vec.IntervalOf(months, days, micros)
@@ -111,7 +111,7 @@ func mapInterval(v arrow.MonthDayNanoInterval, f func(float64) float64) (arrow.M
 	return out, nil
 }
 
-// truncateInterval drops what is less than the unit.
+// truncateInterval drops the components of v that are smaller than the named unit.
 func truncateInterval(name string, v arrow.MonthDayNanoInterval) (arrow.MonthDayNanoInterval, error) {
 	p, err := parsePart(name)
 	if err != nil {
@@ -131,21 +131,21 @@ func truncateInterval(name string, v arrow.MonthDayNanoInterval) (arrow.MonthDay
 	}
 	months := int32(p.months())
 	if months == 0 {
-		return v, fmt.Errorf("an INTERVAL is not cut to '%s'", name)
+		return v, fmt.Errorf("cannot truncate an INTERVAL to '%s'", name)
 	}
 	v.Days = 0
 	v.Months -= v.Months % months
 	return v, nil
 }
 
-// intervalSeconds is the length of an interval whose years have 365.25 days and
-// other months 30, as DuckDB's epoch has it.
+// intervalSeconds returns the length of v in seconds. Like DuckDB's epoch, it counts 365.25 days
+// per year and 30 days per remaining month.
 func intervalSeconds(v arrow.MonthDayNanoInterval) float64 {
 	days := float64(float64(v.Months/12)*365.25) + float64(float64(v.Months%12)*30) + float64(v.Days)
 	return float64(days*86400) + float64(v.Nanoseconds)/1e9
 }
 
-// partType is FLOAT for the epoch, which has a fraction, and else INT.
+// partType returns the result type of date_part: FLOAT for epoch and INT for all other parts.
 func partType(args []Arg) (types.Type, error) {
 	if name, ok := constantText(args[0]); ok {
 		if p, err := parsePart(name); err == nil && p == partEpoch {
@@ -155,7 +155,7 @@ func partType(args []Arg) (types.Type, error) {
 	return types.INT, nil
 }
 
-// partKernel makes the kernel of date_part for one kind of operand.
+// partKernel builds the date_part kernel for one operand type.
 func partKernel[T any](read argumentReader[T], whole kernel, epoch func(T) float64) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		if c.t.Kind != types.Float64 {

@@ -12,39 +12,39 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// jsonFunctions read and write JSON in a STRING. They take a value of type JSON as the text that it is. Of a text that is no
-// JSON they give NULL, except for parse_json.
+// jsonFunctions returns the functions that read and write JSON strings. An argument of type JSON is
+// treated as its JSON text. Invalid JSON yields NULL, except in parse_json.
 func jsonFunctions() []*Entry {
 	return []*Entry{
-		newEntry("json_extract", "the value at a path, as JSON: $.a.b[0], a pointer /a/b/0, a key or an index; with .* or [*] in it all such values as a list; NULL, as from all functions of JSON, if the text is no JSON", `json_extract('{"a": [1, {"b": "x"}]}', '$.a[1]')`, `{"b":"x"}`).alias("json_extract_path", "->").
+		newEntry("json_extract", "extracts JSON at a path, which is a JSONPath such as $.a.b[0], a JSON Pointer such as /a/b/0, a key or an index; a path with the wildcard .* or [*] returns a list of all matches; like most JSON functions, returns NULL for invalid JSON", `json_extract('{"a": [1, {"b": "x"}]}', '$.a[1]')`, `{"b":"x"}`).alias("json_extract_path", "->").
 			addFailingOverload("STRING, STRING -> STRING", extractJSON(text.AppendMinifiedJSON, false)).setResultType(pathType).setArgumentCheck(checkPath).
 			addFailingOverload("STRING, INT -> STRING", extractJSON(text.AppendMinifiedJSON, false)),
-		newEntry("json_extract_string", "json_extract, of which texts come without quotes and null as NULL", `json_extract_string('{"a": "x"}', '$.a')`, "x").alias("json_extract_path_text", "->>").
+		newEntry("json_extract_string", "like json_extract, but returns strings without quotes and JSON null as NULL", `json_extract_string('{"a": "x"}', '$.a')`, "x").alias("json_extract_path_text", "->>").
 			addFailingOverload("STRING, STRING -> STRING", extractJSON(appendJSONPlain, true)).setResultType(pathType).setArgumentCheck(checkPath).
 			addFailingOverload("STRING, INT -> STRING", extractJSON(appendJSONPlain, true)),
-		newEntry("json_value", "json_extract of what is neither an object nor an array", `json_value('{"a": [1]}', '$.a[0]')`, "1").
+		newEntry("json_value", "like json_extract, but returns only scalar values; NULL for an object or array", `json_value('{"a": [1]}', '$.a[0]')`, "1").
 			addFailingOverload("STRING, STRING -> STRING", jsonAt(textOut, func(v []byte) (string, error) {
-				if v == nil || v[0] == '{' || v[0] == '[' || v[0] == 'n' { // null
+				if v == nil || v[0] == '{' || v[0] == '[' || v[0] == 'n' { // 'n' starts null
 					return "", errNull
 				}
 				return string(v), nil
 			})).setArgumentCheck(checkOnePath),
-		newEntry("json_exists", "whether there is something at the path", `json_exists('{"a": null}', '$.a')`, "true").
+		newEntry("json_exists", "true if the path exists in the JSON", `json_exists('{"a": null}', '$.a')`, "true").
 			addFailingOverload("STRING, STRING -> BOOL", jsonAt(boolOut, func(v []byte) (bool, error) { return v != nil, nil })).setArgumentCheck(checkOnePath),
-		newEntry("json_valid", "whether the text is JSON", "json_valid('[1, 2]')", "true").
+		newEntry("json_valid", "true if the string is valid JSON", "json_valid('[1, 2]')", "true").
 			addOverload("STRING -> BOOL", unaryKernel(bytesIn, boolOut, func(s []byte) bool {
 				_, err := trimJSON(s)
 				return err == nil
 			})),
-		newEntry("json", "the JSON without blanks between its parts", "json('[1, 2]')", "[1,2]").alias("json_minify").
+		newEntry("json", "minifies JSON by removing insignificant whitespace", "json('[1, 2]')", "[1,2]").alias("json_minify").
 			addOverload("STRING -> STRING", jsonAt(bytesOut, func(v []byte) ([]byte, error) { return text.AppendMinifiedJSON(nil, v), nil })),
-		addPathOverloads(newEntry("json_type", "OBJECT, ARRAY, VARCHAR, BIGINT, UBIGINT, DOUBLE, BOOLEAN or NULL", "json_type('[1, 2]')", "ARRAY"), "STRING", jsonAt(textOut, func(v []byte) (string, error) {
+		addPathOverloads(newEntry("json_type", "type of a JSON value: OBJECT, ARRAY, VARCHAR, BIGINT, UBIGINT, DOUBLE, BOOLEAN or NULL", "json_type('[1, 2]')", "ARRAY"), "STRING", jsonAt(textOut, func(v []byte) (string, error) {
 			if v == nil {
 				return "", errNull
 			}
 			return jsonTypeOf(v), nil
 		})),
-		addPathOverloads(newEntry("json_array_length", "how many elements an array has; 0 of all else", "json_array_length('[1, 2]')", "2"), "INT", jsonAt(intOut, func(v []byte) (int64, error) {
+		addPathOverloads(newEntry("json_array_length", "number of elements in a JSON array; 0 if the value is not an array", "json_array_length('[1, 2]')", "2"), "INT", jsonAt(intOut, func(v []byte) (int64, error) {
 			switch {
 			case v == nil:
 				return 0, errNull
@@ -53,30 +53,32 @@ func jsonFunctions() []*Entry {
 			}
 			return int64(countJSONItems(v)), nil
 		})),
-		addPathOverloads(newEntry("json_keys", "the keys of an object, as a list; empty of all else", `json_keys('{"b": 1, "a": 2}')`, `["b","a"]`), "LIST<STRING>", jsonKeys),
-		newEntry("json_contains", "whether the second JSON is in the first at any level: equal, or a part of the elements or members", `json_contains('{"a": [1, 2]}', '{"a": [2]}')`, "true").
+		addPathOverloads(newEntry("json_keys", "list of the keys of a JSON object; empty if the value is not an object", `json_keys('{"b": 1, "a": 2}')`, `["b","a"]`), "LIST<STRING>", jsonKeys),
+		newEntry("json_contains", "true if the first JSON value contains the second at any depth; arrays and objects match if they are a subset", `json_contains('{"a": [1, 2]}', '{"a": [2]}')`, "true").
 			addOverload("STRING, STRING -> BOOL", containsJSON),
-		newEntry("to_json", "any value as JSON", "to_json({a: 1, b: ['x', NULL]})", `{"a":1,"b":["x",null]}`).alias("json_quote", "array_to_json", "row_to_json").
+		newEntry("to_json", "converts any value to a JSON string", "to_json({a: 1, b: ['x', NULL]})", `{"a":1,"b":["x",null]}`).alias("json_quote", "array_to_json", "row_to_json").
 			addOverload("any -> STRING", writeJSON),
-		newEntry("parse_json", "the JSON in a text as a value of type JSON; also text::JSON", `list_extract(parse_json('["a", 2]'), 2)`, "2").
+		newEntry("parse_json", "parses a string into a value of type JSON; also written s::JSON", `list_extract(parse_json('["a", 2]'), 2)`, "2").
 			addFailingOverload("STRING -> JSON", parseJSON),
-		newEntry("try_parse_json", "parse_json, and NULL of a text that is no JSON; also TRY_CAST(text AS JSON)", "try_parse_json('{')", "NULL").
+		newEntry("try_parse_json", "like parse_json, but returns NULL for invalid JSON; also written TRY_CAST(s AS JSON)", "try_parse_json('{')", "NULL").
 			addOverload("STRING -> JSON", tryParseJSON),
-		newEntry("json_order", "bytes that are ordered as JSON values are: booleans, numbers, texts, arrays, objects", "json_order(parse_json('9')) < json_order(parse_json('10'))", "true").
+		newEntry("json_order", "binary sort key for a JSON value; booleans sort first, then numbers, strings, arrays and objects", "json_order(parse_json('9')) < json_order(parse_json('10'))", "true").
 			addOverload("JSON -> BYTES", unaryKernel(bytesIn, bytesOut, func(v []byte) []byte { return vec.AppendJSONOrder(nil, v) })),
-		newEntry("json_object", "a JSON object of keys and values in turn", "json_object('a', 1, 'b', 'x')", `{"a":1,"b":"x"}`).
+		newEntry("json_object", "builds a JSON object from alternating keys and values", "json_object('a', 1, 'b', 'x')", `{"a":1,"b":"x"}`).
 			addNullOverload("any… -> STRING", writeObject).markCanFail().setResultType(objectType).addNullOverload(" -> STRING", writeObject),
-		newEntry("json_array", "a JSON array of the arguments", "json_array(1, 'x', NULL)", `[1,"x",null]`).
+		newEntry("json_array", "builds a JSON array from the arguments", "json_array(1, 'x', NULL)", `[1,"x",null]`).
 			addNullOverload("any… -> STRING", writeArray).addNullOverload(" -> STRING", writeArray),
 	}
 }
 
-// addPathOverloads adds the overloads of a function of JSON, and of the value at a path in it.
+// addPathOverloads adds two overloads of a JSON function: one for the whole document and one that
+// takes a path.
 func addPathOverloads(e *Entry, result string, run kernel) *Entry {
 	return e.addOverload("STRING -> "+result, run).addFailingOverload("STRING, STRING -> "+result, run).setArgumentCheck(checkOnePath)
 }
 
-// pathType is a list where a constant path has a wildcard.
+// pathType returns the result type of json_extract, which is a list if the path is a constant with
+// a wildcard.
 func pathType(args []Arg) (types.Type, error) {
 	if s, ok := constantText(args[1]); ok {
 		if p, err := parseJSONPath(s); err == nil && p.many {
@@ -108,10 +110,10 @@ func checkOnePath(args []Arg) (int, error) {
 	return 0, nil
 }
 
-var errWildcard = errors.New("a path with a wildcard leads to several values, and stands here only as a constant of json_extract and json_extract_string")
+var errWildcard = errors.New("a wildcard is only supported in a constant path passed to json_extract or json_extract_string")
 
-// path is the path of a row, kept for the next. A missing argument leads to the
-// whole value.
+// path returns a function that parses the path argument of a row and caches the most recent one.
+// Without a path argument, the path refers to the whole document.
 func (c *kernelCall) path() func(i int) (*jsonPath, error) {
 	switch {
 	case len(c.args) < 2:
@@ -128,7 +130,7 @@ func (c *kernelCall) path() func(i int) (*jsonPath, error) {
 	return func(i int) (*jsonPath, error) {
 		s := texts(i)
 		if c.memo.path == nil || c.memo.pattern != s {
-			s = strings.Clone(s) // the path keeps parts of it, and its batch goes
+			s = strings.Clone(s) // the cached path outlives the batch that s points into
 			p, err := parseJSONPath(s)
 			if err != nil {
 				return nil, err
@@ -142,7 +144,8 @@ func (c *kernelCall) path() func(i int) (*jsonPath, error) {
 	}
 }
 
-// jsonOrNull is the JSON in a text; errNull where that is none, so that one broken line of many ends no query.
+// jsonOrNull returns s without surrounding whitespace. It returns errNull if s is not valid JSON,
+// so that one malformed line does not fail the query.
 func jsonOrNull(s []byte) ([]byte, error) {
 	v, _ := text.TrimJSON(s)
 	if v == nil {
@@ -151,7 +154,8 @@ func jsonOrNull(s []byte) ([]byte, error) {
 	return v, nil
 }
 
-// jsonAt makes a kernel of a function of the value that the path leads to, or nil.
+// jsonAt builds a kernel that applies f to the value at the path, or to nil if the path does not
+// exist.
 func jsonAt[R any](r resultWriter[R], f func(v []byte) (R, error)) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		docs, path := bytesIn(c.args[0]), c.path()
@@ -170,7 +174,7 @@ func jsonAt[R any](r resultWriter[R], f func(v []byte) (R, error)) kernel {
 	}
 }
 
-// appendJSONPlain is the text that a string says, and other values as JSON.
+// appendJSONPlain appends a JSON string unquoted and any other value as minified JSON.
 func appendJSONPlain(dst, v []byte) []byte {
 	if v[0] == '"' {
 		return text.AppendJSONText(dst, v)
@@ -178,7 +182,7 @@ func appendJSONPlain(dst, v []byte) []byte {
 	return text.AppendMinifiedJSON(dst, v)
 }
 
-// extractJSON makes the kernel of json_extract; with plain, null is NULL.
+// extractJSON builds the kernel for json_extract. If plain is set, JSON null becomes NULL.
 func extractJSON(form func(dst, v []byte) []byte, plain bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		docs, path := bytesIn(c.args[0]), c.path()
@@ -237,7 +241,7 @@ func containsJSON(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// writeJSON prints each value.
+// writeJSON is the kernel that encodes each value as JSON.
 func writeJSON(c *kernelCall) (arrow.Array, error) {
 	if types.IsJSON(c.args[0].Arr.DataType()) {
 		return unaryKernel(bytesIn, bytesOut, func(v []byte) []byte { return text.AppendMinifiedJSON(nil, v) })(c)
@@ -252,17 +256,17 @@ func writeJSON(c *kernelCall) (arrow.Array, error) {
 
 func objectType(args []Arg) (types.Type, error) {
 	if len(args)%2 != 0 {
-		return types.Type{}, errors.New("json_object takes keys and values in turn")
+		return types.Type{}, errors.New("json_object requires alternating keys and values")
 	}
 	for i := 0; i < len(args); i += 2 {
 		if t := args[i].T; t.Kind != types.String {
-			return t, fmt.Errorf("a key of json_object is a STRING, not %s", t)
+			return t, fmt.Errorf("json_object keys must be STRING, not %s", t)
 		}
 	}
 	return types.STRING, nil
 }
 
-// printers append the arguments as JSON.
+// printers returns a function for each argument that appends its value as JSON.
 func (c *kernelCall) printers() []func(dst []byte, i int) ([]byte, error) {
 	out := make([]func(dst []byte, i int) ([]byte, error), len(c.args))
 	for k, a := range c.args {
@@ -279,7 +283,7 @@ func writeObject(c *kernelCall) (arrow.Array, error) {
 		for k := 0; k+1 < len(c.args); k += 2 {
 			key, value := c.args[k], c.args[k+1]
 			if key.Arr.IsNull(i & key.Mask()) {
-				return nil, errors.New("a key of json_object is NULL")
+				return nil, errors.New("json_object keys cannot be NULL")
 			}
 			if k > 0 {
 				buf = append(buf, ',')
@@ -314,7 +318,7 @@ func writeArray(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// textLists makes a list of texts a row: f appends those of row i.
+// textLists builds a column of string lists. f appends the elements of row i.
 func textLists(c *kernelCall, f func(b *vec.ViewBuilder, i int) error) (arrow.Array, error) {
 	b := vec.NewViewBuilder(c.mem, c.t.Elem.Arrow(), c.n)
 	defer b.Release()

@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// readsNested reports that JSON can be read as a LIST or STRUCT: all that it consists of can.
+// readsNested reports whether JSON can be cast to the given type, including all of its element and
+// field types.
 func readsNested(to types.Type) bool {
 	switch to.Kind {
 	case types.List:
@@ -22,7 +23,8 @@ func readsNested(to types.Type) bool {
 	return castKernel(types.JSON, to, false) != nil
 }
 
-// nestedJSONKernel reads values of type JSON as a LIST or STRUCT; it is nil where there is no such conversion.
+// nestedJSONKernel returns the kernel that casts JSON to a LIST or STRUCT, or nil if there is no
+// such cast.
 func nestedJSONKernel(to types.Type, try bool) kernel {
 	if !to.IsNested() || !readsNested(to) {
 		return nil
@@ -32,7 +34,8 @@ func nestedJSONKernel(to types.Type, try bool) kernel {
 	}
 }
 
-// nestedTextKernel reads texts that are JSON as a LIST or STRUCT; it is nil where there is no such conversion.
+// nestedTextKernel returns the kernel that casts a JSON string to a LIST or STRUCT, or nil if there
+// is no such cast.
 func nestedTextKernel(to types.Type, try bool) kernel {
 	if !readsNested(to) {
 		return nil
@@ -51,11 +54,12 @@ func nestedTextKernel(to types.Type, try bool) kernel {
 	}
 }
 
-// castNestedJSON converts docs, a column of type JSON, to a LIST or STRUCT. Keys that the type has not are left out, those
-// that an object has not are NULL. With try a part that does not fit is NULL, as in DuckDB.
+// castNestedJSON converts the JSON column docs to a LIST or STRUCT. Extra keys are ignored and
+// missing keys become NULL. If try is set, an element or field that cannot be converted becomes
+// NULL, as in DuckDB.
 func castNestedJSON(mem memory.Allocator, docs arrow.Array, to types.Type, try bool, zone string) (arrow.Array, error) {
 	if err := vec.RequestMemory(mem, 0); err != nil {
-		return nil, err // docs was made with too little memory, and has texts that are empty
+		return nil, err // a memory request failed while docs was built, so some of its strings are empty
 	}
 	if to.Kind == types.List {
 		return jsonToList(mem, docs, to, try, zone)
@@ -92,7 +96,7 @@ func jsonToList(mem memory.Allocator, docs arrow.Array, to types.Type, try bool,
 	if err != nil {
 		var r *RowError
 		if errors.As(err, &r) {
-			row, _ := slices.BinarySearch(offs, int32(r.Row)+1) // the first list that ends behind the element
+			row, _ := slices.BinarySearch(offs, int32(r.Row)+1) // first list that ends after the element
 			err = &RowError{Row: row - 1, Err: r.Err}
 		}
 		return nil, err
@@ -119,7 +123,7 @@ func jsonToStruct(mem memory.Allocator, docs arrow.Array, to types.Type, try boo
 			eachJSON(texts.At(i), func(key, value []byte) bool {
 				for k, f := range to.Fields {
 					if isJSONKey(key, f.Name) {
-						found[k] = value // the last of equal keys wins, as everywhere
+						found[k] = value // the last duplicate key wins
 					}
 				}
 				return true

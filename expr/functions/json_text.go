@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// jsonError names the place where a text stops being JSON.
+// jsonError returns the error for a JSON syntax error at offset at.
 func jsonError(s []byte, at int) error {
 	const most = 60
 	if len(s) > most {
@@ -18,12 +18,12 @@ func jsonError(s []byte, at int) error {
 		for cut > 0 && !utf8.RuneStart(s[cut]) {
 			cut--
 		}
-		return fmt.Errorf("no JSON from byte %d on: '%s…'", at+1, s[:cut])
+		return fmt.Errorf("invalid JSON at byte %d: '%s…'", at+1, s[:cut])
 	}
-	return fmt.Errorf("no JSON from byte %d on: '%s'", at+1, s)
+	return fmt.Errorf("invalid JSON at byte %d: '%s'", at+1, s)
 }
 
-// trimJSON checks that all of s is one JSON value, and returns it without the blanks around it.
+// trimJSON checks that s is exactly one JSON value and returns it without surrounding whitespace.
 func trimJSON(s []byte) ([]byte, error) {
 	v, at := text.TrimJSON(s)
 	if v == nil {
@@ -32,9 +32,9 @@ func trimJSON(s []byte) ([]byte, error) {
 	return v, nil
 }
 
-// The functions below work on JSON that trimJSON has passed.
+// The functions below assume that their input has been validated by trimJSON.
 
-// skipJSON returns the end of the value that begins at i.
+// skipJSON returns the end offset of the value that starts at offset i.
 func skipJSON(s []byte, i int) int {
 	depth := 0
 	for ; i < len(s); i++ {
@@ -49,7 +49,7 @@ func skipJSON(s []byte, i int) int {
 			if depth--; depth == 0 {
 				return i + 1
 			}
-			if depth < 0 { // the end of what the value stands in
+			if depth < 0 { // end of the enclosing array or object
 				return i
 			}
 		case ',', ' ', '\n', '\t', '\r':
@@ -70,8 +70,8 @@ func skipJSONString(s []byte, i int) int {
 	return min(i+1, len(s))
 }
 
-// eachJSON calls f with the members of an object (key as it is written, with
-// its quotes) or the elements of an array (key nil) until f returns false.
+// eachJSON calls f for each member of an object or element of an array, until f returns false. key
+// is the raw quoted key, or nil for an array element.
 func eachJSON(v []byte, f func(key, value []byte) bool) {
 	if len(v) == 0 || v[0] != '{' && v[0] != '[' {
 		return
@@ -93,7 +93,7 @@ func eachJSON(v []byte, f func(key, value []byte) bool) {
 	}
 }
 
-// isJSONKey reports whether a quoted key says want.
+// isJSONKey reports whether the quoted key decodes to want.
 func isJSONKey(quoted []byte, want string) bool {
 	if bytes.IndexByte(quoted, '\\') < 0 {
 		return string(quoted[1:len(quoted)-1]) == want
@@ -101,7 +101,7 @@ func isJSONKey(quoted []byte, want string) bool {
 	return string(text.AppendJSONText(nil, quoted)) == want
 }
 
-// jsonTypeOf names the type of a value as DuckDB does.
+// jsonTypeOf returns DuckDB's name for the type of v.
 func jsonTypeOf(v []byte) string {
 	switch v[0] {
 	case '{':
@@ -127,8 +127,8 @@ func jsonTypeOf(v []byte) string {
 	return "DOUBLE"
 }
 
-// jsonSearch looks for JSON in other JSON: at worst each value of one is
-// compared with each of the other. Once the query has ended nothing is found.
+// jsonSearch implements json_contains. It takes quadratic time in the worst case, so it stops and
+// reports no match if the query is canceled.
 type jsonSearch struct {
 	env   *Env
 	steps int
@@ -143,8 +143,8 @@ func (j *jsonSearch) ended() bool {
 	return j.over
 }
 
-// equal compares two values: objects without regard to the order of keys,
-// numbers with a point or exponent as FLOATs.
+// equal reports whether two JSON values are equal. Key order is ignored, and numbers with a decimal
+// point or exponent are compared as floats.
 func (j *jsonSearch) equal(a, b []byte) bool {
 	if bytes.Equal(a, b) {
 		return true
@@ -181,8 +181,8 @@ func countJSONItems(v []byte) (n int) {
 	return n
 }
 
-// covers reports that each member of small is in big: under its key in an
-// object, anywhere in an array.
+// covers reports whether every member of small has a match in big. The match must have the same key
+// in an object, but can be at any position in an array.
 func (j *jsonSearch) covers(big, small []byte, fits func(big, small []byte) bool) bool {
 	all := true
 	eachJSON(small, func(key, want []byte) bool {
@@ -204,7 +204,8 @@ func (j *jsonSearch) covers(big, small []byte, fits func(big, small []byte) bool
 	return all
 }
 
-// within reports that small is big, or a part of its members, at this level.
+// within reports whether small equals big or is a subset of big's members. It does not search
+// nested values for small.
 func (j *jsonSearch) within(big, small []byte) bool {
 	if j.equal(big, small) {
 		return true
@@ -212,7 +213,7 @@ func (j *jsonSearch) within(big, small []byte) bool {
 	return big[0] == small[0] && (big[0] == '{' || big[0] == '[') && j.covers(big, small, j.within)
 }
 
-// contains reports that small is within big, at any level.
+// contains reports whether small is within big or within any value nested in big.
 func (j *jsonSearch) contains(big, small []byte) bool {
 	if j.within(big, small) {
 		return true
@@ -225,16 +226,16 @@ func (j *jsonSearch) contains(big, small []byte) bool {
 	return found
 }
 
-// jsonPath leads from a JSON value to values in it.
+// A jsonPath selects values in a JSON document.
 type jsonPath struct {
 	steps []jsonStep
-	many  bool // a wildcard is in it: to any number of values
+	many  bool // has a wildcard, so it can match any number of values
 }
 
 type jsonStep struct {
 	kind  jsonStepKind
 	key   string
-	index int64 // negative ones count from the end
+	index int64 // a negative index counts from the end
 }
 
 type jsonStepKind uint8
@@ -242,12 +243,13 @@ type jsonStepKind uint8
 const (
 	stepKey      jsonStepKind = iota
 	stepIndex                 // [n]
-	stepEither                // of a pointer: a key, or an index
+	stepEither                // JSON Pointer token that is a key or an index
 	stepAllKeys               // .*
 	stepAllItems              // [*]
 )
 
-// parseJSONPath reads $.a."b c"[0].*[*], a JSON pointer /a/b/0, or else a key.
+// parseJSONPath parses a JSONPath such as $.a."b c"[0].*[*] or a JSON Pointer such as /a/b/0. Any
+// other string is a single key.
 func parseJSONPath(path string) (jsonPath, error) {
 	switch {
 	case path == "":
@@ -270,7 +272,7 @@ func parseJSONPath(path string) (jsonPath, error) {
 	for rest := path[1:]; rest != ""; {
 		step, left, ok := parseJSONStep(rest)
 		if !ok {
-			return p, fmt.Errorf("the JSON path '%s' is wrong at '%s': it is made of .key, .\"a key\", [0], [-1], .* and [*] behind a $", path, rest)
+			return p, fmt.Errorf(`invalid JSON path '%s' at '%s': expected $ followed by .key, ."a key", [0], [-1], .* or [*]`, path, rest)
 		}
 		p.many = p.many || step.kind == stepAllKeys || step.kind == stepAllItems
 		p.steps, rest = append(p.steps, step), left
@@ -311,10 +313,10 @@ func parseJSONStep(s string) (step jsonStep, rest string, ok bool) {
 	return step, s, false
 }
 
-// find calls f with each value that the path leads to, until it returns false.
+// find calls f for each value that matches the path, until f returns false.
 func (p *jsonPath) find(v []byte, f func(v []byte) bool) { findJSON(v, p.steps, f) }
 
-// first returns the value that the path leads to, or nil.
+// first returns the first value that matches the path, or nil.
 func (p *jsonPath) first(v []byte) (found []byte) {
 	findJSON(v, p.steps, func(v []byte) bool {
 		found = v

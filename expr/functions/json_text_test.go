@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// FuzzJSON holds that what passes is what encoding/json takes, and that no
-// function falls over it.
+// FuzzJSON checks that trimJSON accepts the same input as encoding/json, and that no JSON function
+// panics on that input.
 func FuzzJSON(f *testing.F) {
 	for _, s := range []string{`{"a":[1,-2.5e3,"x\u00e4\\"],"b":null}`, `[[],{},""]`, `"\ud83d"`, "[1,]", "{", `{"a" :`, "-", "01", " true "} {
 		f.Add([]byte(s), "$.a[0]")

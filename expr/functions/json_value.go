@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// jsonCastKernel reads JSON as a value of another type; a string is read as its text. It is nil where there is no such conversion.
+// jsonCastKernel returns the kernel that casts JSON to another type, or nil if there is no such
+// cast. A JSON string is unquoted before it is parsed.
 func jsonCastKernel(to types.Type, try bool) kernel {
 	if to.Kind == types.List && to.Elem.Kind == types.Json {
 		return jsonElements
@@ -29,7 +30,7 @@ func jsonCastKernel(to types.Type, try bool) kernel {
 	}
 }
 
-// jsonElements makes a list of the elements of an array. Any other value is the only element of its list.
+// jsonElements converts a JSON array to a list. Any other value becomes a one-element list.
 func jsonElements(c *kernelCall) (arrow.Array, error) {
 	docs := bytesIn(c.args[0])
 	return listsOf(c, types.JSON, func(b *vec.ViewBuilder, i int) error {
@@ -46,7 +47,7 @@ func jsonElements(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// appendJSONValue appends a part of JSON, of which null is NULL.
+// appendJSONValue appends a JSON value to b, converting JSON null to NULL.
 func appendJSONValue(b *vec.ViewBuilder, v []byte) {
 	if v[0] == 'n' {
 		b.AppendNull()
@@ -55,7 +56,8 @@ func appendJSONValue(b *vec.ViewBuilder, v []byte) {
 	}
 }
 
-// jsonField is the value of a key. Of an array it is the values that its elements have for the key; NULL if none has it.
+// jsonField extracts the value of a key from an object. For an array, it returns an array of that
+// key's values in the elements, or NULL if no element has the key.
 func jsonField(c *kernelCall) (arrow.Array, error) {
 	docs, keys := bytesIn(c.args[0]), textIn(c.args[1])
 	var buf []byte
@@ -81,12 +83,12 @@ func jsonField(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// jsonMember returns the value of a key; errNull where there is none.
+// jsonMember returns the value of key in v, or errNull if the value is missing or null.
 func jsonMember(v []byte, key string) (found []byte, err error) {
 	if v[0] == '{' {
 		eachJSON(v, func(k, value []byte) bool {
 			if isJSONKey(k, key) {
-				found = value // the last of equal keys wins, as everywhere
+				found = value // the last duplicate key wins
 			}
 			return true
 		})
@@ -97,7 +99,7 @@ func jsonMember(v []byte, key string) (found []byte, err error) {
 	return found, nil
 }
 
-// jsonElement is an element of an array by its position: from 1, negative ones from the end.
+// jsonElement extracts an array element by its 1-based index. A negative index counts from the end.
 func jsonElement(c *kernelCall) (arrow.Array, error) {
 	docs, at := bytesIn(c.args[0]), intIn(c.args[1])
 	return mapRows(c, bytesOut(c), func(i int) (found []byte, _ error) {
@@ -150,7 +152,8 @@ func tryParseJSON(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// compareJSONKernel compares JSON with numbers. A value that is no number, nor the text of one, is equal to none, and neither less nor greater.
+// compareJSONKernel builds a kernel that compares JSON with a number. A value that is neither a
+// number nor a numeric string is unequal to every number, and ordering it yields NULL.
 func compareJSONKernel(op CompareOp, order func(v Vector) func(json []byte, i int) (c int, ok bool)) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		docs, compare := bytesIn(c.args[0]), order(c.args[1])
@@ -196,7 +199,7 @@ func jsonWithFloat(v Vector) func(json []byte, i int) (c int, ok bool) {
 	}
 }
 
-// listsOf makes a list of texts of type t for each row: f appends those of row i.
+// listsOf is like textLists but builds lists with element type t.
 func listsOf(c *kernelCall, t types.Type, f func(b *vec.ViewBuilder, i int) error) (arrow.Array, error) {
 	inner := *c
 	inner.t = types.ListOf(t)

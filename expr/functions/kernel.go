@@ -14,49 +14,49 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// Env is the input of expressions apart from their columns.
+// Env holds the inputs of an expression other than its columns.
 type Env struct {
-	Now  time.Time       // when the query began: now(), current_date
-	Stop <-chan struct{} // closed when the query is to end; nil: never
+	Now  time.Time       // value of now() and current_date
+	Stop <-chan struct{} // closed when the query is canceled; may be nil
 }
 
-// RowError is a failure on one row: overflow, a bad cast, a division by zero.
-// Row counts in the input's columns.
+// A RowError is an error in a single row, such as an overflow, an invalid cast or a division by
+// zero. Row is an index into the input columns.
 type RowError struct {
 	Row int
 	Err error
 }
 
-// Error is the failure without the row, whose number means little to a user.
+// Error omits the row number, which is relative to a batch and not useful to users.
 func (e *RowError) Error() string { return e.Err.Error() }
 
 // ErrorKind implements errkind.Classified.
 func (e *RowError) ErrorKind() errkind.Kind { return cmp.Or(errkind.Of(e.Err), errkind.InvalidText) }
 
-// Unwrap returns the failure.
+// Unwrap returns the underlying error.
 func (e *RowError) Unwrap() error { return e.Err }
 
 // Vector is an operand: a column with one value for each row, or a constant with one value for all.
 type Vector struct {
 	Arr        arrow.Array
 	IsConstant bool
-	Rows       []int32 // the position in Arr of each row's value, if rows share values; otherwise nil
-	zone       string  // by which a TIMESTAMP is shown, and other things become one; "": UTC
+	Rows       []int32 // index into Arr for each row if rows share values; otherwise nil
+	zone       string  // time zone for casts to and from TIMESTAMP; "" means UTC
 }
 
 // Release releases the column.
 func (v Vector) Release() { v.Arr.Release() }
 
-// kernelCall is the input of a kernel: its operands, each a column of n rows or a
-// constant, and the allocator of the result.
+// A kernelCall holds the inputs of a kernel: the operands, each of which is a constant or a column
+// of n rows, and the allocator for the result.
 type kernelCall struct {
 	mem  memory.Allocator
 	n    int
 	args []Vector
-	t    types.Type // of the result
+	t    types.Type // result type
 	env  *Env
 	memo *Memo
-	zone string // of the session, if the function goes by it
+	zone string // session time zone, if the function depends on it
 }
 
 // Memo caches what one call site has compiled, such as a pattern. The zero value is empty.
@@ -65,9 +65,9 @@ type Memo struct {
 	options string
 	re      *pattern
 	like    *likeMatcher
-	formats map[string]*timeFormat // of strptime and strftime
-	zone    cachedZone             // of the last row's time zone
-	path    *jsonPath              // of the JSON functions, read from pattern
+	formats map[string]*timeFormat // parsed strptime and strftime formats
+	zone    cachedZone             // time zone of the previous row
+	path    *jsonPath              // JSON path parsed from pattern
 }
 
 // Run calls the kernel on n rows. t is the result type, and zone the session's time zone if the
@@ -83,8 +83,9 @@ func (o *Overload) Run(mem memory.Allocator, env *Env, memo *Memo, args []Vector
 	return o.run(&kernelCall{mem: mem, n: n, args: args, t: t, env: env, memo: memo, zone: zone})
 }
 
-// ErrStopped ends a batch whose query has ended. One row of some functions, such as regular
-// expressions over long strings, can take a second.
+// ErrStopped is returned when a query is canceled in the middle of a batch. Kernels check for
+// cancellation because a single row can take a second, as with a regular expression over a long
+// string.
 var ErrStopped = errors.New("the query was stopped")
 
 // IsStopped reports whether the query has ended. e may be nil.
@@ -100,7 +101,7 @@ func (e *Env) IsStopped() bool {
 	}
 }
 
-// stop is closed when the query is to end; nil: never.
+// stop returns the channel that is closed when the query is canceled. It may be nil.
 func (e *Env) stop() <-chan struct{} {
 	if e == nil {
 		return nil
@@ -108,10 +109,10 @@ func (e *Env) stop() <-chan struct{} {
 	return e.Stop
 }
 
-// errNull is returned by a kernel's function where the result is NULL.
+// errNull is returned by a per-row function to indicate a NULL result.
 var errNull = errors.New("NULL")
 
-// column reads an operand of fixed width; a constant gives its row for every row.
+// A column reads a fixed-width operand. For a constant, every row has the same value.
 type column[T vec.FixedWidth] struct {
 	v    []T
 	mask int // 0 for a constant, all ones for a column
@@ -132,7 +133,8 @@ func (v Vector) Mask() int {
 	return -1
 }
 
-// position returns the place in v.arr of the value of a row. Only kernels of overloads with SharesList meet values that rows share.
+// position returns the index in v.Arr of row i's value. Rows share values only in the kernels of
+// overloads that set SharesList.
 func (v Vector) position(i int) int {
 	if v.Rows != nil {
 		return int(v.Rows[i])
@@ -140,7 +142,7 @@ func (v Vector) position(i int) int {
 	return i & v.Mask()
 }
 
-// argumentReader returns the values of an argument by row.
+// An argumentReader returns a function that reads an argument's value for each row.
 type argumentReader[T any] func(v Vector) func(i int) T
 
 func fixedIn[T vec.FixedWidth](v Vector) func(i int) T {
@@ -152,7 +154,7 @@ func fixedIn[T vec.FixedWidth](v Vector) func(i int) T {
 	return func(i int) T { return vals[i] }
 }
 
-// textIn reads text in place: the string lives as long as the column.
+// textIn reads strings without copying. They are valid only until the column is released.
 func textIn(v Vector) func(i int) string {
 	r, mask := vec.Strings(v.Arr), v.Mask()
 	return func(i int) string { return r.Str(i & mask) }
@@ -176,7 +178,7 @@ var (
 	intervalIn argumentReader[arrow.MonthDayNanoInterval] = fixedIn[arrow.MonthDayNanoInterval]
 )
 
-// rowSink takes the rows of a result in order: put or null for each.
+// A rowSink builds a result column. Either put or null must be called for each row, in order.
 type rowSink[T any] struct {
 	put     func(i int, v T)
 	null    func(i int)
@@ -184,7 +186,7 @@ type rowSink[T any] struct {
 	release func()
 }
 
-// resultWriter makes the sink for results of one type.
+// A resultWriter creates the rowSink for one result type.
 type resultWriter[T any] func(c *kernelCall) rowSink[T]
 
 func fixedOut[T vec.FixedWidth](c *kernelCall) rowSink[T] {
@@ -236,7 +238,7 @@ var (
 	intervalOut resultWriter[arrow.MonthDayNanoInterval] = fixedOut[arrow.MonthDayNanoInterval]
 )
 
-// anyNull returns a test for rows with a NULL operand, or nil where there are none.
+// anyNull returns a function that reports whether a row has a NULL operand, or nil if no row does.
 func (c *kernelCall) anyNull() func(i int) bool {
 	type operand struct {
 		v    vec.Validity
@@ -277,14 +279,15 @@ func mapRows[R any](c *kernelCall, s rowSink[R], f func(i int) (R, error)) (arro
 	return mapRowsExceptNull(c, c.anyNull(), s, f)
 }
 
-// rowsPerLook is how many rows pass between two looks whether the query has ended. A look takes as long as a cheap function, and functions that may take
-// long for one row look themselves.
-const rowsPerLook = 16
+// rowsPerStopCheck is the number of rows between cancellation checks. A check costs as much as a
+// cheap function call. Functions that can be slow on a single row do their own checks.
+const rowsPerStopCheck = 16
 
-// mapRowsExceptNull is mapRows for a kernel that says itself which rows are NULL; nil: f does.
+// mapRowsExceptNull is like mapRows but uses null to determine which rows are NULL. If null is nil,
+// f is called for every row.
 func mapRowsExceptNull[R any](c *kernelCall, null func(i int) bool, s rowSink[R], f func(i int) (R, error)) (arrow.Array, error) {
 	for i := range c.n {
-		if i%rowsPerLook == 0 && c.env.IsStopped() {
+		if i%rowsPerStopCheck == 0 && c.env.IsStopped() {
 			s.release()
 			return nil, ErrStopped
 		}
@@ -305,9 +308,9 @@ func mapRowsExceptNull[R any](c *kernelCall, null func(i int) bool, s rowSink[R]
 	return s.finish(), nil
 }
 
-// unaryKernel, binaryKernel and ternaryKernel make kernels of functions that cannot fail; tryUnaryKernel, tryBinaryKernel
-// and tryTernaryKernel of those that can, or give NULL by errNull. They serve functions that are not
-// worth a loop of their own.
+// unaryKernel, binaryKernel and ternaryKernel build kernels from per-row functions that cannot
+// fail. Their try variants accept functions that can fail or return errNull. These helpers are for
+// functions that do not need a specialized loop.
 func unaryKernel[A, R any](a argumentReader[A], r resultWriter[R], f func(A) R) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		x := a(c.args[0])
@@ -350,8 +353,8 @@ func tryTernaryKernel[A, B, C, R any](a argumentReader[A], b argumentReader[B], 
 	}
 }
 
-// appendText makes a kernel from text to text that writes into a buffer used
-// again and again. The result is about times as long as the text.
+// appendText builds a string-to-string kernel that reuses one output buffer. times is the expected
+// ratio of output length to input length.
 func appendText(times int, f func(dst, s []byte) []byte) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		x := bytesIn(c.args[0])

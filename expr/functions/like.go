@@ -12,13 +12,13 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// likeMatcher is a compiled LIKE pattern. Matching is linear but for a pattern
-// with many %, where it is at worst the length of the text times that of the
-// pattern; there is no recursion.
+// A likeMatcher is a compiled LIKE pattern. Matching does not recurse and usually takes linear
+// time. For a pattern with many % wildcards, the worst case is proportional to the length of the
+// string times the length of the pattern.
 type likeMatcher struct {
 	kind  likeKind
-	lit   []byte   // of the simple kinds
-	parts [][]byte // of likeParts
+	lit   []byte   // the literal, for kinds that have only one
+	parts [][]byte // the literals, for likeParts
 	items []likeItem
 	fold  bool
 }
@@ -34,19 +34,19 @@ const (
 	likeGeneral
 )
 
-// likeItem is one step of a general pattern: any text, any one character, or this one.
+// A likeItem is one element of a general pattern: % (any), _ (one), or the literal character r.
 type likeItem struct {
 	any, one bool
 	r        rune
 }
 
-// compileLike reads a pattern. escape is the character that takes the meaning
-// from the one after it, or negative for none.
+// compileLike compiles a LIKE pattern. escape is the escape character, or negative if there is
+// none.
 func compileLike(pattern string, escape rune, fold bool) *likeMatcher {
 	m := &likeMatcher{fold: fold}
 	simple, percents := true, 0
 	var lit []byte
-	starts := []int{0} // of the literals between %, in lit
+	starts := []int{0} // offsets in lit of the literals between % wildcards
 	for i := 0; i < len(pattern); {
 		r, size := utf8.DecodeRuneInString(pattern[i:])
 		raw := pattern[i : i+size]
@@ -68,7 +68,7 @@ func compileLike(pattern string, escape rune, fold bool) *likeMatcher {
 			continue
 		}
 		if r == utf8.RuneError && size == 1 {
-			r = 0x110000 + rune(raw[0]) // a byte that is no UTF-8 matches itself
+			r = 0x110000 + rune(raw[0]) // an invalid UTF-8 byte matches only itself
 		} else if fold {
 			r = foldRune(r)
 		}
@@ -103,7 +103,7 @@ func compileLike(pattern string, escape rune, fold bool) *likeMatcher {
 	return m
 }
 
-// foldRune is the least character that is r but for its case.
+// foldRune returns a canonical character for r under Unicode simple case folding.
 func foldRune(r rune) rune {
 	if r < utf8.RuneSelf {
 		if 'A' <= r && r <= 'Z' {
@@ -121,7 +121,7 @@ func foldRune(r rune) rune {
 	return least
 }
 
-// match reports whether all of s is like the pattern. It gives false once the query has ended.
+// match reports whether all of s matches the pattern. It returns false if the query is canceled.
 func (m *likeMatcher) match(env *Env, s []byte) bool {
 	switch m.kind {
 	case likeExact:
@@ -138,7 +138,7 @@ func (m *likeMatcher) match(env *Env, s []byte) bool {
 	return m.general(env, s)
 }
 
-// inParts finds the literals one after the other, the first and the last at the ends.
+// inParts matches the literals in order, with the first and last anchored to the ends of s.
 func (m *likeMatcher) inParts(s []byte) bool {
 	first, last := m.parts[0], m.parts[len(m.parts)-1]
 	if len(s) < len(first)+len(last) || !bytes.HasPrefix(s, first) || !bytes.HasSuffix(s, last) {
@@ -155,8 +155,8 @@ func (m *likeMatcher) inParts(s []byte) bool {
 	return true
 }
 
-// general walks text and pattern once; on a mismatch it goes back to the last %
-// only, and lets it take one character more.
+// general matches an arbitrary pattern. On a mismatch it backtracks only to the most recent %,
+// which then consumes one more character.
 func (m *likeMatcher) general(env *Env, s []byte) bool {
 	i, p := 0, 0
 	backText, backItem := -1, -1
@@ -205,10 +205,10 @@ func (m *likeMatcher) next(s []byte) (rune, int) {
 	return r, size
 }
 
-// likeBytes is about what a character of a pattern takes when it is compiled.
+// likeBytes is the approximate size of a compiled pattern per pattern character.
 const likeBytes = 32
 
-var errEscape = errors.New("ESCAPE takes one character")
+var errEscape = errors.New("ESCAPE must be a single character")
 
 func likeEntry(name, description, example, result string, fold bool) *Entry {
 	return newEntry(name, description, example, result).
@@ -216,8 +216,8 @@ func likeEntry(name, description, example, result string, fold bool) *Entry {
 		addFailingOverload("STRING, STRING, STRING -> BOOL", likeKernel(fold))
 }
 
-// likeKernel compiles a pattern when it differs from that of the row before. A
-// third argument is the escape character.
+// likeKernel builds the kernel for LIKE or ILIKE. It recompiles the pattern only when it differs
+// from the previous row's. The optional third argument is the escape character.
 func likeKernel(fold bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		if len(c.args) == 2 && c.args[1].IsConstant && !c.args[0].IsConstant {
@@ -249,9 +249,8 @@ func likeKernel(fold bool) kernel {
 	}
 }
 
-// likeConstant is the usual case: a column and one pattern. That of the batch
-// before may have been another: a CASE gives a constant where all rows take one
-// branch.
+// likeConstant is the fast path for a column and a constant pattern. The constant can still change
+// between batches, because a CASE yields a constant when all rows take the same branch.
 func likeConstant(c *kernelCall, fold bool) (arrow.Array, error) {
 	if p, m := textIn(c.args[1])(0), c.memo; m.like == nil || m.pattern != p || m.options != "" {
 		if err := c.requestMemory(likeBytes * len(p)); err != nil {

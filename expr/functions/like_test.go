@@ -5,7 +5,7 @@ import (
 	"unicode"
 )
 
-// TestFoldRune: characters that differ in their case alone are folded to one, and others are not.
+// TestFoldRune checks that characters that differ only in case fold to the same character.
 func TestFoldRune(t *testing.T) {
 	for r := range rune(0x20000) {
 		other := unicode.SimpleFold(r)

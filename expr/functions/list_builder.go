@@ -10,21 +10,21 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// maxElements bounds the list that a function makes of one row, so that a
-// number in the data cannot ask for all of the memory.
+// maxElements is the maximum length of a list that a function creates, so that a single input value
+// cannot exhaust memory.
 const maxElements = 16 << 20
 
-// elementsPerRequest is for how many elements of lists memory is asked at once.
+// elementsPerRequest is the number of list elements covered by one memory request.
 const elementsPerRequest = 1 << 10
 
-// MaxBatchElements bounds what all lists of a batch have together.
+// MaxBatchElements is the maximum total number of list elements in a batch.
 const MaxBatchElements = 128 << 20
 
 // ListReader reads a LIST operand.
 type ListReader struct {
-	Elems arrow.Array // those of the rows, and no others
+	Elems arrow.Array // exactly the elements that the rows span
 	list  *array.List
-	base  int64 // where elems begin among the elements of list
+	base  int64 // offset of Elems in list's child array
 	mask  int
 	valid vec.Validity
 }
@@ -58,9 +58,9 @@ func (a *ListReader) At(i int) (from, to int) {
 	return int(f - a.base), int(t - a.base)
 }
 
-// listMaker puts the lists of a column together from elements of another.
+// A listMaker builds a list column from indexes into an array of elements.
 type listMaker struct {
-	idx   []int32 // of the elements, -1 for NULL
+	idx   []int32 // element indexes; -1 for NULL
 	offs  []int32
 	nulls vec.Nulls
 }
@@ -73,15 +73,15 @@ func (m *listMaker) addAll(from, to, shift int) {
 	}
 }
 
-// row is the elements added to the row so far.
+// row returns the elements added to the current row so far.
 func (m *listMaker) row() []int32 { return m.idx[m.offs[len(m.offs)-1]:] }
 
-// makeLists makes a list a row of elements of all: f adds those of row i, or
-// returns errNull.
+// makeLists builds a list column whose elements are taken from all. f adds the elements of row i,
+// or returns errNull for a NULL list.
 func makeLists(c *kernelCall, all arrow.Array, f func(m *listMaker, i int) error) (arrow.Array, error) {
 	m := &listMaker{offs: make([]int32, 1, c.n+1), nulls: vec.NewNulls(c.mem, c.n)}
 	defer m.nulls.Release()
-	each, asked := 4+vec.ElementBytes(all.DataType()), 0 // bytes of an element and of its place
+	each, asked := 4+vec.ElementBytes(all.DataType()), 0 // each is the size of an element plus its index
 	for i := range c.n {
 		if c.env.IsStopped() {
 			return nil, ErrStopped
@@ -93,7 +93,7 @@ func makeLists(c *kernelCall, all arrow.Array, f func(m *listMaker, i int) error
 		case err != nil:
 			return nil, &RowError{Row: i, Err: err}
 		case len(m.idx) > MaxBatchElements:
-			return nil, &RowError{Row: i, Err: fmt.Errorf("the lists would have more than %d elements together", MaxBatchElements)}
+			return nil, &RowError{Row: i, Err: fmt.Errorf("the lists would contain more than %d elements in total", MaxBatchElements)}
 		}
 		if n := len(m.idx) - asked; n > elementsPerRequest {
 			if err := c.requestMemory(n * each); err != nil {
@@ -111,7 +111,7 @@ func makeLists(c *kernelCall, all arrow.Array, f func(m *listMaker, i int) error
 	return vec.NewList(c.mem, elems, m.offs, &m.nulls), nil
 }
 
-// concatArrays also returns where each array begins.
+// concatArrays concatenates parts and returns the start offset of each part.
 func (c *kernelCall) concatArrays(parts ...arrow.Array) (all arrow.Array, base []int, err error) {
 	total := 0
 	for _, p := range parts {
@@ -129,7 +129,7 @@ func (c *kernelCall) concatArrays(parts ...arrow.Array) (all arrow.Array, base [
 
 func checkLength(n int64) error {
 	if n > maxElements {
-		return fmt.Errorf("a list of %d elements is more than the %d that a function makes", n, maxElements)
+		return fmt.Errorf("a list of %d elements exceeds the limit of %d", n, maxElements)
 	}
 	return nil
 }

@@ -9,28 +9,28 @@ import (
 
 func listFunctions() []*Entry {
 	return []*Entry{
-		newEntry("list_value", "a list of the arguments; also [a, b]", "list_value(1, 2)", "[1,2]").alias("list_pack").
+		newEntry("list_value", "creates a list from the arguments; also written [a, b]", "list_value(1, 2)", "[1,2]").alias("list_pack").
 			addNullOverload("T… -> LIST<T>", makeList).addOverload(" -> LIST<NULL>", emptyList),
-		newEntry("list_extract", "the element at a position, from 1, negative ones from the end; also l[i]", "list_extract([4, 5, 6], -1)", "6").alias("list_element", "array_extract").
+		newEntry("list_extract", "element at a 1-based index; a negative index counts from the end; also written l[i]", "list_extract([4, 5, 6], -1)", "6").alias("list_element", "array_extract").
 			addOverload("LIST<T>, INT -> T", listElement).shareList().addOverload("STRING, INT -> STRING", binaryKernel(textIn, intIn, textOut, func(s string, i int64) string { return substr(s, i, 1) })).
 			addOverload("STRUCT, STRING -> any", structField).setResultType(structFieldType).
 			addOverload("JSON, INT -> JSON", jsonElement).addOverload("JSON, STRING -> JSON", jsonField),
-		newEntry("list_contains", "whether the value is an element", "list_contains([1, 2], 2)", "true").alias("array_contains", "list_has", "array_has").
+		newEntry("list_contains", "true if the list contains the value", "list_contains([1, 2], 2)", "true").alias("array_contains", "list_has", "array_has").
 			addOverload("LIST<T>, T -> BOOL", listContains).shareList(),
-		newEntry("list_position", "where the value first is in the list, from 1; NULL if it is not", "list_position([7, 8], 8)", "2").alias("list_indexof", "array_position", "array_indexof").
+		newEntry("list_position", "1-based index of the first occurrence of the value; NULL if not found", "list_position([7, 8], 8)", "2").alias("list_indexof", "array_position", "array_indexof").
 			addNullOverload("LIST<T>, T -> INT", listPosition).shareList(),
-		newEntry("list_concat", "the lists, one after the other, without NULL ones", "list_concat([1], [2, 3])", "[1,2,3]").alias("list_cat", "array_concat", "array_cat").
+		newEntry("list_concat", "concatenates lists, skipping NULL arguments", "list_concat([1], [2, 3])", "[1,2,3]").alias("list_cat", "array_concat", "array_cat").
 			addNullOverload("LIST<T>… -> LIST<T>", concatLists),
-		newEntry("list_append", "the list, and the value behind it", "list_append([1, 2], 3)", "[1,2,3]").alias("array_append", "array_push_back").
+		newEntry("list_append", "appends a value to the end of a list", "list_append([1, 2], 3)", "[1,2,3]").alias("array_append", "array_push_back").
 			addNullOverload("LIST<T>, T -> LIST<T>", appendElement(0, 1)),
-		newEntry("list_prepend", "the list, and the value before it", "list_prepend(1, [2, 3])", "[1,2,3]").alias("array_prepend").
+		newEntry("list_prepend", "prepends a value to the start of a list", "list_prepend(1, [2, 3])", "[1,2,3]").alias("array_prepend").
 			addNullOverload("T, LIST<T> -> LIST<T>", appendElement(1, 0)),
-		newEntry("array_push_front", "list_prepend with its arguments the other way round", "array_push_front([2, 3], 1)", "[1,2,3]").
+		newEntry("array_push_front", "like list_prepend, but takes the list as the first argument", "array_push_front([2, 3], 1)", "[1,2,3]").
 			addNullOverload("LIST<T>, T -> LIST<T>", func(c *kernelCall) (arrow.Array, error) {
 				return appendElement(1, 0)(&kernelCall{mem: c.mem, n: c.n, args: []Vector{c.args[1], c.args[0]}, t: c.t, env: c.env, memo: c.memo})
 			}),
-		newEntry("array_pop_back", "the list without its last element", "array_pop_back([1, 2, 3])", "[1,2]").addOverload("LIST<T> -> LIST<T>", trimListEnds(0, 1)),
-		newEntry("array_pop_front", "the list without its first element", "array_pop_front([1, 2, 3])", "[2,3]").addOverload("LIST<T> -> LIST<T>", trimListEnds(1, 0)),
+		newEntry("array_pop_back", "removes the last element of a list", "array_pop_back([1, 2, 3])", "[1,2]").addOverload("LIST<T> -> LIST<T>", trimListEnds(0, 1)),
+		newEntry("array_pop_front", "removes the first element of a list", "array_pop_front([1, 2, 3])", "[2,3]").addOverload("LIST<T> -> LIST<T>", trimListEnds(1, 0)),
 	}
 }
 
@@ -42,7 +42,7 @@ func listLength(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// makeList interleaves the arguments: row i is argument 0 at i, argument 1 at i, …
+// makeList implements list_value. The list in row i contains row i of each argument.
 func makeList(c *kernelCall) (arrow.Array, error) {
 	parts := make([]arrow.Array, len(c.args))
 	for k, a := range c.args {
@@ -84,7 +84,8 @@ func listElement(c *kernelCall) (arrow.Array, error) {
 	return vec.Take(c.mem, l.ListValues(), idx)
 }
 
-// find is the position from 1 of the second argument in the list of row i, or 0.
+// find returns a function that searches row i's list for the second argument. It returns the
+// 1-based index, or 0 if the value is not found.
 func (c *kernelCall) find() func(i int) int64 {
 	l, x := c.args[0].Arr.(*array.List), c.args[1]
 	same, mx := vec.Comparer(l.ListValues(), x.Arr), x.Mask()
@@ -104,7 +105,7 @@ func listContains(c *kernelCall) (arrow.Array, error) {
 	return mapRows(c, boolOut(c), func(i int) (bool, error) { return find(i) > 0, nil })
 }
 
-// listPosition finds NULL, too.
+// listPosition implements list_position, which can also search for NULL.
 func listPosition(c *kernelCall) (arrow.Array, error) {
 	find, valid := c.find(), vec.ValidityOf(c.args[0].Arr)
 	out := intOut(c)
@@ -120,10 +121,10 @@ func listPosition(c *kernelCall) (arrow.Array, error) {
 	return out.finish(), nil
 }
 
-// concatLists joins the lists of each row that are not NULL.
+// concatLists concatenates the lists in each row, skipping NULL lists.
 func concatLists(c *kernelCall) (arrow.Array, error) { return joinArgs(c, false) }
 
-// joinLists is || of lists: a NULL operand gives NULL.
+// joinLists implements || for lists. The result is NULL if either operand is NULL.
 func joinLists(c *kernelCall) (arrow.Array, error) { return joinArgs(c, true) }
 
 func joinArgs(c *kernelCall, strict bool) (arrow.Array, error) {
@@ -150,8 +151,8 @@ func joinArgs(c *kernelCall, strict bool) (arrow.Array, error) {
 	})
 }
 
-// appendElement makes the kernel that joins a list and a value, which are the
-// arguments at these places and in their order; a NULL list counts as empty.
+// appendElement builds the kernel for list_append or list_prepend. list and value are argument
+// indexes, and their order determines the order in the result. A NULL list is treated as empty.
 func appendElement(list, value int) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		l, x := NewListReader(c.args[list]), c.args[value]
@@ -190,12 +191,13 @@ func trimListEnds(dropFirst, dropLast int) kernel {
 	}
 }
 
-// lambdaFunctions are the functions that NewLambda builds. They have no kernels.
+// lambdaFunctions returns the functions that take a lambda. They are built by expr.NewLambda and
+// have no kernels.
 func lambdaFunctions() []*Entry {
 	list := []*Entry{
-		newEntry("list_transform", "the values of an expression for the elements, x -> …, or with their places (x, i) -> …", "list_transform([1, 2], x -> x * 10)", "[10,20]").
+		newEntry("list_transform", "applies a lambda to each element (map); write x -> …, or (x, i) -> … to include the 1-based index", "list_transform([1, 2], x -> x * 10)", "[10,20]").
 			alias("array_transform", "list_apply", "array_apply", "apply"),
-		newEntry("list_filter", "the elements for which a condition is true, x -> …, or with their places (x, i) -> …", "list_filter([1, 5, 7], x -> x > 4)", "[5,7]").
+		newEntry("list_filter", "keeps the elements for which a lambda returns true; write x -> …, or (x, i) -> … to include the 1-based index", "list_filter([1, 5, 7], x -> x > 4)", "[5,7]").
 			alias("array_filter"),
 	}
 	list[0].Signatures = []string{"LIST<T>, lambda -> LIST"}

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// listOrderFunctions choose and order elements by their places.
+// listOrderFunctions returns the functions that select and reorder list elements.
 func listOrderFunctions() []*Entry {
 	slice3 := func(s string, from, to int64) string {
 		n := countRunes(s)
@@ -28,38 +28,39 @@ func listOrderFunctions() []*Entry {
 			addOverload("LIST<T> -> LIST<T>", sortLists(reverse, -1, -1, false))
 	}
 	return []*Entry{
-		newEntry("list_slice", "the elements from a position to another, both included, negative ones from the end, and with a step; also of a text", "list_slice([1, 2, 3, 4], 2, -1)", "[2,3,4]").alias("array_slice").
+		newEntry("list_slice", "slice of a list or string between two inclusive 1-based indexes; negative indexes count from the end; lists also accept a step", "list_slice([1, 2, 3, 4], 2, -1)", "[2,3,4]").alias("array_slice").
 			addOverload("LIST<T>, INT, INT -> LIST<T>", sliceLists).addFailingOverload("LIST<T>, INT, INT, INT -> LIST<T>", sliceLists).
 			addOverload("STRING, INT, INT -> STRING", ternaryKernel(textIn, intIn, intIn, textOut, slice3)),
-		sorted("list_sort", "the elements in order, NULLs last; 'desc' and 'nulls first' say otherwise", "list_sort([3, 1, 2], 'desc')", "[3,2,1]", false).alias("array_sort").
+		sorted("list_sort", "sorts a list in ascending order with NULLs last; pass 'desc' and 'nulls first' to change the order", "list_sort([3, 1, 2], 'desc')", "[3,2,1]", false).alias("array_sort").
 			addFailingOverload("LIST<T>, STRING -> LIST<T>", sortLists(false, 1, -1, false)).setArgumentCheck(checkOrder).
 			addFailingOverload("LIST<T>, STRING, STRING -> LIST<T>", sortLists(false, 1, 2, false)).setArgumentCheck(checkOrder),
-		sorted("list_reverse_sort", "the elements in falling order, NULLs last", "list_reverse_sort([1, 3, 2])", "[3,2,1]", true).alias("array_reverse_sort").
+		sorted("list_reverse_sort", "sorts a list in descending order with NULLs last", "list_reverse_sort([1, 3, 2])", "[3,2,1]", true).alias("array_reverse_sort").
 			addFailingOverload("LIST<T>, STRING -> LIST<T>", sortLists(true, -1, 1, false)).setArgumentCheck(checkOrder),
-		newEntry("list_grade_up", "the positions of the elements in the order of list_sort", "list_grade_up([30, 10, 20])", "[2,3,1]").alias("array_grade_up", "grade_up").
+		newEntry("list_grade_up", "1-based indexes that would sort the list (argsort); takes the same options as list_sort", "list_grade_up([30, 10, 20])", "[2,3,1]").alias("array_grade_up", "grade_up").
 			addOverload("LIST<T> -> LIST<INT>", sortLists(false, -1, -1, true)).
 			addFailingOverload("LIST<T>, STRING -> LIST<INT>", sortLists(false, 1, -1, true)).setArgumentCheck(checkOrder).
 			addFailingOverload("LIST<T>, STRING, STRING -> LIST<INT>", sortLists(false, 1, 2, true)).setArgumentCheck(checkOrder),
-		newEntry("list_reverse", "the elements in reverse order", "list_reverse([1, 2, 3])", "[3,2,1]").alias("array_reverse").
+		newEntry("list_reverse", "reverses a list", "list_reverse([1, 2, 3])", "[3,2,1]").alias("array_reverse").
 			addOverload("LIST<T> -> LIST<T>", reverseLists),
-		newEntry("list_resize", "so many elements: cut at the end, or filled up with NULL or the third argument", "list_resize([1, 2], 3, 0)", "[1,2,0]").alias("array_resize").
+		newEntry("list_resize", "resizes a list to the given length by truncating it or padding it with the third argument (NULL by default)", "list_resize([1, 2], 3, 0)", "[1,2,0]").alias("array_resize").
 			addNullOverload("LIST<T>, INT -> LIST<T>", resizeLists).markCanFail().addNullOverload("LIST<T>, INT, T -> LIST<T>", resizeLists).markCanFail(),
-		newEntry("list_select", "the elements at the positions of the second list, NULL where there is none", "list_select([7, 8, 9], [3, 1])", "[9,7]").alias("array_select").
+		newEntry("list_select", "selects elements by the 1-based indexes in the second list; an index that is out of range selects NULL", "list_select([7, 8, 9], [3, 1])", "[9,7]").alias("array_select").
 			addFailingOverload("LIST<T>, LIST<INT> -> LIST<T>", selectElements),
-		newEntry("list_where", "the elements at whose places the second list is true", "list_where([7, 8, 9], [true, false, true])", "[7,9]").alias("array_where").
+		newEntry("list_where", "keeps the elements whose corresponding value in the second list (the mask) is true", "list_where([7, 8, 9], [true, false, true])", "[7,9]").alias("array_where").
 			addFailingOverload("LIST<T>, LIST<BOOL> -> LIST<T>", whereElements),
-		newEntry("flatten", "the elements of the lists in a list, as one list", "flatten([[1, 2], [3]])", "[1,2,3]").
+		newEntry("flatten", "flattens a list of lists by one level", "flatten([[1, 2], [3]])", "[1,2,3]").
 			addOverload("LIST<T> -> T", flattenLists).setResultType(flatType),
 	}
 }
 
-// markCanFail says that the last overload refuses some values.
+// markCanFail records that the most recently added overload can fail.
 func (e *Entry) markCanFail() *Entry {
 	e.Overloads[len(e.Overloads)-1].CanFail, e.CanFail = true, true
 	return e
 }
 
-// sliceBounds makes positions from 1 of what may count from the end, within n.
+// sliceBounds converts slice bounds, which may be negative, to 1-based indexes clamped to a list of
+// length n.
 func sliceBounds(from, to, n, step int64) (int64, int64) {
 	if from < 0 {
 		from = max(n+from, -1) + 1
@@ -90,11 +91,11 @@ func sliceLists(c *kernelCall) (arrow.Array, error) {
 		a, b := sliceBounds(from(i), to(i), int64(last-first), by)
 		switch {
 		case by == 0:
-			return errors.New("the step of a slice is 0: it goes forward from 1 on or backward below 0")
+			return errors.New("the slice step cannot be 0: use a positive step to go forward or a negative step to go backward")
 		case by > 0:
 			for ; a <= b; a += by {
 				m.add(first + int(a) - 1)
-				if a > b-by { // a sum could overflow
+				if a > b-by { // avoid overflowing a
 					break
 				}
 			}
@@ -110,7 +111,7 @@ func sliceLists(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// orderOf reads 'asc' or 'desc', nullsOf 'nulls first' or 'nulls last'.
+// orderOf parses a sort direction, 'asc' or 'desc'.
 func orderOf(s string) (desc bool, err error) {
 	switch strings.ToLower(strings.TrimSpace(s)) {
 	case "asc", "ascending":
@@ -118,7 +119,7 @@ func orderOf(s string) (desc bool, err error) {
 	case "desc", "descending":
 		return true, nil
 	}
-	return false, fmt.Errorf("'%s' is no order of a list: 'asc' and 'desc' are", s)
+	return false, fmt.Errorf("invalid sort order '%s': use 'asc' or 'desc'", s)
 }
 
 func nullsOrder(s string) (first bool, err error) {
@@ -128,10 +129,10 @@ func nullsOrder(s string) (first bool, err error) {
 	case "nulls last":
 		return false, nil
 	}
-	return false, fmt.Errorf("'%s' is no place for NULLs: 'nulls first' and 'nulls last' are", s)
+	return false, fmt.Errorf("invalid NULL order '%s': use 'nulls first' or 'nulls last'", s)
 }
 
-// checkOrder finds bad constants before anything runs.
+// checkOrder validates constant sort options at planning time.
 func checkOrder(args []Arg) (int, error) {
 	for i, a := range args[1:] {
 		s, ok := constantText(a)
@@ -149,8 +150,9 @@ func checkOrder(args []Arg) (int, error) {
 	return 0, nil
 }
 
-// sortLists makes a kernel that sorts the elements, or with grade their
-// positions. order and nulls are the places of the arguments that say how, or -1.
+// sortLists builds a kernel that sorts each list. If positionsOnly is set, the kernel returns the
+// sorted indexes instead of the elements. order and nulls are the indexes of the corresponding
+// arguments, or -1 if absent.
 func sortLists(desc bool, order, nulls int, positionsOnly bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		l := NewListReader(c.args[0])
@@ -208,7 +210,7 @@ func sortLists(desc bool, order, nulls int, positionsOnly bool) kernel {
 				if steps++; steps%quickSteps == 0 {
 					over = over || c.env.IsStopped()
 				}
-				if over { // all being equal the sort is soon done
+				if over { // treating all elements as equal ends the sort quickly
 					return 0
 				}
 				return cmps[k](int(a), int(b))
@@ -221,10 +223,10 @@ func sortLists(desc bool, order, nulls int, positionsOnly bool) kernel {
 	}
 }
 
-// quickSteps is after how many comparisons a sort looks whether its query has ended.
+// quickSteps is the number of sort comparisons between cancellation checks.
 const quickSteps = 1 << 16
 
-// positionsFrom1 is beside each element its place in its list.
+// positionsFrom1 returns the 1-based index of each element within its list.
 func positionsFrom1(c *kernelCall, l *ListReader) (arrow.Array, error) {
 	if err := c.requestMemory(8 * l.Elems.Len()); err != nil {
 		return nil, err
@@ -275,7 +277,7 @@ func resizeLists(c *kernelCall) (arrow.Array, error) {
 		}
 		n := size.at(i)
 		if n < 0 {
-			return fmt.Errorf("a list of %d elements there is not", n)
+			return fmt.Errorf("a list cannot have a negative length (%d)", n)
 		}
 		if err := checkLength(n); err != nil {
 			return err
@@ -297,7 +299,7 @@ func resizeLists(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-var errNullElement = errors.New("a NULL stands in the second list: it says neither which element nor whether")
+var errNullElement = errors.New("the second list cannot contain NULL")
 
 func selectElements(c *kernelCall) (arrow.Array, error) {
 	l, at := NewListReader(c.args[0]), NewListReader(c.args[1])
@@ -314,7 +316,7 @@ func selectElements(c *kernelCall) (arrow.Array, error) {
 			if valid.Null(k) {
 				return errNullElement
 			}
-			// DuckDB does not count from the end here.
+			// As in DuckDB, a negative index does not count from the end here.
 			if p := places[k]; p >= 1 && p <= int64(to-from) {
 				m.add(from + int(p) - 1)
 			} else {
@@ -351,7 +353,7 @@ func whereElements(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// flatType is that of the inner lists.
+// flatType returns the result type of flatten, which is the type of the inner lists.
 func flatType(args []Arg) (types.Type, error) {
 	t := *args[0].T.Elem
 	if t.Kind == types.Null {
@@ -363,12 +365,12 @@ func flatType(args []Arg) (types.Type, error) {
 	return t, nil
 }
 
-// flattenLists passes over inner lists that are NULL.
+// flattenLists implements flatten. It skips inner lists that are NULL.
 func flattenLists(c *kernelCall) (arrow.Array, error) {
 	outer := NewListReader(c.args[0])
 	defer outer.Release()
 	inner, ok := outer.Elems.(*array.List)
-	if !ok { // NULLs only
+	if !ok { // the elements are all NULL
 		none := array.NewNull(0)
 		return makeLists(c, none, func(_ *listMaker, i int) error {
 			if outer.IsNull(i) {

@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// seriesFunctions make lists of numbers and moments.
+// seriesFunctions returns the functions that generate lists of integers and timestamps.
 func seriesFunctions() []*Entry {
 	series := func(name, description, example, result string, last bool) *Entry {
 		return newEntry(name, description, example, result).
@@ -17,12 +17,12 @@ func seriesFunctions() []*Entry {
 			addFailingOverload("TIMESTAMP, TIMESTAMP, INTERVAL -> LIST<TIMESTAMP>", stampSeries(last))
 	}
 	return []*Entry{
-		series("range", "the numbers or moments from the first argument, or 0, up to but without the second, by steps of the third, or 1", "range(2, 5)", "[2,3,4]", false),
-		series("generate_series", "range, with its end", "generate_series(2, 5)", "[2,3,4,5]", true),
+		series("range", "list of integers or timestamps from start (default 0) up to but not including stop, in increments of step (default 1); the arguments are (stop), (start, stop) or (start, stop, step)", "range(2, 5)", "[2,3,4]", false),
+		series("generate_series", "like range, but includes the stop value", "generate_series(2, 5)", "[2,3,4,5]", true),
 	}
 }
 
-// intSeries makes range, or with last generate_series.
+// intSeries builds the integer kernel for range, or for generate_series if last is set.
 func intSeries(last bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		from, to, step := func(int) int64 { return 0 }, intIn(c.args[0]), func(int) int64 { return 1 }
@@ -50,7 +50,7 @@ func intSeries(last bool) kernel {
 	}
 }
 
-// seriesLength counts the numbers from a to b.
+// seriesLength returns the number of values in the series from a to b with the given step.
 func seriesLength(a, b, by int64, last bool) (int64, error) {
 	if by == 0 || by > 0 && a > b || by < 0 && a < b || a == b && !last {
 		return 0, nil
@@ -68,12 +68,13 @@ func seriesLength(a, b, by int64, last bool) (int64, error) {
 	return int64(span/step) + 1, nil
 }
 
-// stampSeries adds the interval to each moment to find the next, as DuckDB
-// does: from the 31st on by months, days stay at the 28th from February on.
+// stampSeries builds the timestamp kernel for range or generate_series. As in DuckDB, each value is
+// computed from the previous one, so a monthly series that starts on January 31 stays on the 28th
+// from February onward.
 func stampSeries(last bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		from, to, step := stampIn(c.args[0]), stampIn(c.args[1]), intervalIn(c.args[2])
-		z := text.ZoneOf(c.zoneOfMoments())
+		z := text.ZoneOf(c.zoneOfTimestamps())
 		var values []int64
 		return seriesLists(c, &values, func(i int) error {
 			t, end, by := from(i), to(i), step(i)
@@ -83,7 +84,7 @@ func stampSeries(last bool) kernel {
 			case up && down:
 				return nil
 			case !up && !down:
-				return errors.New("the interval of a series goes forward in one part and backward in another")
+				return errors.New("the step of a series cannot mix positive and negative interval components")
 			}
 			ok := true
 			for n := int64(0); ok && (up && t <= end || down && t >= end); n++ {
@@ -110,13 +111,13 @@ func stampSeries(last bool) kernel {
 	}
 }
 
-// nextInSeries adds step to t. There is no next moment beyond all time, nor where step is less than a microsecond.
+// nextInSeries adds step to t. It reports false on overflow or if step is less than a microsecond.
 func nextInSeries(z *text.Zone, t arrow.Timestamp, step arrow.MonthDayNanoInterval) (arrow.Timestamp, bool) {
 	next, err := addIn(z, t, step)
 	return next, err == nil && next != t
 }
 
-// seriesLists makes the lists of the values that f appends for each row.
+// seriesLists builds a list column from the values that f appends for each row.
 func seriesLists(c *kernelCall, values *[]int64, f func(i int) error) (arrow.Array, error) {
 	nulls, offs, null := vec.NewNulls(c.mem, c.n), make([]int32, 1, c.n+1), c.anyNull()
 	defer nulls.Release()
@@ -130,7 +131,7 @@ func seriesLists(c *kernelCall, values *[]int64, f func(i int) error) (arrow.Arr
 			return nil, &RowError{Row: i, Err: err}
 		}
 		if len(*values) > MaxBatchElements {
-			return nil, &RowError{Row: i, Err: errors.New("the lists of these rows have too many elements together: make them shorter, or read fewer rows")}
+			return nil, &RowError{Row: i, Err: errors.New("the lists in these rows have too many elements in total: use shorter lists or read fewer rows")}
 		}
 		offs = append(offs, int32(len(*values)))
 	}

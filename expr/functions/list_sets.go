@@ -10,32 +10,33 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// listSetFunctions tell equal elements from different ones; NULLs are none of them.
+// listSetFunctions returns the functions that treat lists as sets, ignoring NULL elements, along
+// with list_zip.
 func listSetFunctions() []*Entry {
 	return []*Entry{
-		newEntry("list_distinct", "each value once, in the order in which it first stands, without NULL", "list_distinct([2, 1, 2, NULL])", "[2,1]").alias("array_distinct").
+		newEntry("list_distinct", "removes duplicates and NULLs, keeping the order of first occurrence", "list_distinct([2, 1, 2, NULL])", "[2,1]").alias("array_distinct").
 			addOverload("LIST<T> -> LIST<T>", distinctElements),
-		newEntry("list_unique", "how many different values there are, without NULL", "list_unique([2, 1, 2, NULL])", "2").alias("array_unique").
+		newEntry("list_unique", "number of distinct non-NULL elements", "list_unique([2, 1, 2, NULL])", "2").alias("array_unique").
 			addOverload("LIST<T> -> INT", countDistinct),
-		newEntry("list_has_any", "whether both lists have a value in common", "list_has_any([1, 2], [2, 3])", "true").alias("array_has_any").
+		newEntry("list_has_any", "true if the two lists have an element in common (overlap)", "list_has_any([1, 2], [2, 3])", "true").alias("array_has_any").
 			addOverload("LIST<T>, LIST<T> -> BOOL", hasElements(false)),
-		newEntry("list_has_all", "whether each value of the second list is in the first", "list_has_all([1, 2], [2, 3])", "false").alias("array_has_all").
+		newEntry("list_has_all", "true if the first list contains every element of the second", "list_has_all([1, 2], [2, 3])", "false").alias("array_has_all").
 			addOverload("LIST<T>, LIST<T> -> BOOL", hasElements(true)),
-		newEntry("list_intersect", "the values that are in both lists, each once, in the order of the first", "list_intersect([3, 1, 2], [2, 3])", "[3,2]").alias("array_intersect").
+		newEntry("list_intersect", "intersection: the distinct elements that are in both lists, in the order of the first", "list_intersect([3, 1, 2], [2, 3])", "[3,2]").alias("array_intersect").
 			addOverload("LIST<T>, LIST<T> -> LIST<T>", intersectLists),
-		newEntry("list_zip", "lists side by side, as a list of structs; shorter ones end in NULLs, with TRUE at last the longer ones are cut", "list_zip([1, 2], ['a'])", `[{"list_1":1,"list_2":"a"},{"list_1":2,"list_2":null}]`).alias("array_zip").
+		newEntry("list_zip", "zips lists into a list of structs, padding shorter lists with NULL; a final argument of true truncates to the shortest list instead", "list_zip([1, 2], ['a'])", `[{"list_1":1,"list_2":"a"},{"list_1":2,"list_2":null}]`).alias("array_zip").
 			addNullOverload("any… -> any", zipLists).setResultType(zipType),
 	}
 }
 
-// elementSet finds equal elements of one column. It is filled and emptied a row at a time.
+// An elementSet is a hash set of the elements of one column. It is cleared for each row.
 type elementSet struct {
 	c     *kernelCall
 	asked int
 	hash  []uint64
 	same  func(i, j int) int
-	first map[uint64]int32 // of each hash: the element added last
-	next  map[int32]int32  // from there to the one before of the same hash
+	first map[uint64]int32 // most recently added element for each hash
+	next  map[int32]int32  // chain of earlier elements with the same hash
 }
 
 func newElemSet(c *kernelCall, elems arrow.Array) (*elementSet, error) {
@@ -47,7 +48,7 @@ func newElemSet(c *kernelCall, elems arrow.Array) (*elementSet, error) {
 	return s, nil
 }
 
-// setBytes is about what an element takes in a set.
+// setBytes is the approximate memory per element of an elementSet.
 const setBytes = 48
 
 func (s *elementSet) clear() {
@@ -66,8 +67,8 @@ func (s *elementSet) has(i int) bool {
 	return false
 }
 
-// add reports whether element i was not there. If there is no memory for an element, it
-// is left out: the purse has the error.
+// add adds element i and reports whether it was new. If the memory request fails, the element is
+// dropped and the allocator records the error.
 func (s *elementSet) add(i int) bool {
 	if s.has(i) {
 		return false
@@ -127,7 +128,8 @@ func countDistinct(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// listPair is two lists with their elements in one column, the second's from shift on.
+// A listPair holds two list operands with their elements concatenated in one column. The elements
+// of the second start at index shift.
 type listPair struct {
 	x, y  *ListReader
 	all   arrow.Array
@@ -158,7 +160,7 @@ func (t *listPair) release() {
 	t.all.Release()
 }
 
-// collectElements puts the elements of list l of row i into the set.
+// collectElements fills the set with the non-NULL elements of row i of l.
 func (t *listPair) collectElements(l *ListReader, shift, i int) {
 	t.set.clear()
 	for k, to := l.At(i); k < to; k++ {
@@ -209,7 +211,8 @@ func intersectLists(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// zipType is a struct of the elements; a constant BOOL at last is no list.
+// zipType returns the result type of list_zip, a list of structs. A trailing BOOL argument is the
+// truncate flag.
 func zipType(args []Arg) (types.Type, error) {
 	lists := args
 	if n := len(args); n > 1 && args[n-1].T.Kind == types.Bool {
@@ -223,13 +226,13 @@ func zipType(args []Arg) (types.Type, error) {
 			fields[i].Type = *t.Elem
 		case types.Null:
 		default:
-			return t, fmt.Errorf("list_zip takes lists, not %s", t)
+			return t, fmt.Errorf("list_zip requires lists, not %s", t)
 		}
 	}
 	return types.ListOf(types.StructOf(fields...)), nil
 }
 
-// zippedBytes is about what an element of a zipped list takes.
+// zippedBytes is the approximate memory per element of a zipped list.
 const zippedBytes = 8
 
 func zipLists(c *kernelCall) (arrow.Array, error) {
@@ -238,7 +241,7 @@ func zipLists(c *kernelCall) (arrow.Array, error) {
 		flag, valid, mask := boolIn(args[n-1]), vec.ValidityOf(args[n-1].Arr), args[n-1].Mask()
 		args, cut = args[:n-1], func(i int) bool { return valid.Valid(i&mask) && flag(i) }
 	}
-	lists := make([]*ListReader, len(args)) // nil: always NULL
+	lists := make([]*ListReader, len(args)) // nil for an untyped NULL argument
 	for k, a := range args {
 		if _, ok := a.Arr.(*array.List); ok {
 			lists[k] = NewListReader(a)
@@ -263,7 +266,7 @@ func zipLists(c *kernelCall) (arrow.Array, error) {
 			most = least
 		}
 		if size += most; size > MaxBatchElements {
-			return nil, &RowError{Row: i, Err: fmt.Errorf("the lists would have more than %d elements together", MaxBatchElements)}
+			return nil, &RowError{Row: i, Err: fmt.Errorf("the lists would contain more than %d elements in total", MaxBatchElements)}
 		}
 		if err := c.requestMemory(most * len(lists) * (4 + zippedBytes)); err != nil {
 			return nil, err

@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// CheckZone returns an error if there is no time zone with that name.
+// CheckZone returns an error if the named time zone does not exist.
 func CheckZone(name string) error {
 	_, err := findZone(name)
 	return err
@@ -32,14 +32,15 @@ func HasTimestamps(t types.Type) bool {
 	return false
 }
 
-// calendarFunctions are those for which days, months or texts matter, beside the parts of a date. All others see moments as they are.
+// calendarFunctions lists the functions, other than date part extractors such as year, that depend
+// on the time zone because they use the calendar or convert timestamps to or from strings.
 var calendarFunctions = map[string]bool{
 	"date_part": true, "date_trunc": true, "date_diff": true, "date_sub": true, "date_add": true, "time_bucket": true, "age": true, "date": true, "last_day": true,
 	"dayname": true, "monthname": true, "current_date": true, "make_timestamp": true, "strptime": true, "try_strptime": true, "strftime": true,
 	"+": true, "-": true, "||": true, "concat": true, "concat_ws": true, "range": true, "generate_series": true,
 }
 
-// wallIn reads TIMESTAMPs as what the clocks of the session's zone show.
+// wallIn reads TIMESTAMPs as local times in the session's time zone.
 func wallIn(v Vector) func(i int) arrow.Timestamp {
 	t := stampIn(v)
 	if v.zone == "" {
@@ -49,7 +50,7 @@ func wallIn(v Vector) func(i int) arrow.Timestamp {
 	return func(i int) arrow.Timestamp { return wallOf(z, t(i)) }
 }
 
-// wallOf is what the clocks show at t.
+// wallOf returns the local time in zone z at instant t.
 func wallOf(z *text.Zone, t arrow.Timestamp) arrow.Timestamp {
 	if wall, ok := z.Wall(t); ok && !isInfinite(t) {
 		return wall
@@ -57,7 +58,7 @@ func wallOf(z *text.Zone, t arrow.Timestamp) arrow.Timestamp {
 	return t
 }
 
-// truncate is date_trunc in the zone.
+// truncateIn implements date_trunc in zone z.
 func truncateIn(z *text.Zone, p datePart, t arrow.Timestamp) (arrow.Timestamp, error) {
 	if z.Location == time.UTC {
 		return p.truncate(t)
@@ -73,7 +74,8 @@ func truncateIn(z *text.Zone, p datePart, t arrow.Timestamp) (arrow.Timestamp, e
 	return inRange(z.FirstMoment(start))
 }
 
-// add adds months and days on the calendar, so that the clock shows the same time, and then the time.
+// addIn adds v to t in zone z. Months and days are added first and preserve the local time of day.
+// The time component is then added as elapsed time.
 func addIn(z *text.Zone, t arrow.Timestamp, v arrow.MonthDayNanoInterval) (arrow.Timestamp, error) {
 	if z.Location == time.UTC || v.Months == 0 && v.Days == 0 {
 		return addInterval(t, v)
@@ -96,13 +98,14 @@ func subIn(z *text.Zone, t arrow.Timestamp, v arrow.MonthDayNanoInterval) (arrow
 	return addIn(z, t, n)
 }
 
-// inZone makes a kernel of a function that takes the zone of the call.
+// inZone builds a kernel that depends on the time zone of the call.
 func inZone(kernelIn func(z *text.Zone) kernel) kernel {
-	return func(c *kernelCall) (arrow.Array, error) { return kernelIn(text.ZoneOf(c.zoneOfMoments()))(c) }
+	return func(c *kernelCall) (arrow.Array, error) { return kernelIn(text.ZoneOf(c.zoneOfTimestamps()))(c) }
 }
 
-// zoneOfMoments is the zone of the arguments that are TIMESTAMPs; a DATETIME has none.
-func (c *kernelCall) zoneOfMoments() string {
+// zoneOfTimestamps returns the time zone of the TIMESTAMP arguments. DATETIME arguments have no
+// zone.
+func (c *kernelCall) zoneOfTimestamps() string {
 	for _, a := range c.args {
 		if a.zone != "" {
 			return a.zone
@@ -111,7 +114,7 @@ func (c *kernelCall) zoneOfMoments() string {
 	return ""
 }
 
-func truncateMoments(z *text.Zone) kernel {
+func truncateTimestamps(z *text.Zone) kernel {
 	return tryBinaryKernel(textIn, stampIn, stampOut, func(name string, t arrow.Timestamp) (arrow.Timestamp, error) {
 		p, err := parseUnit(name)
 		if err != nil {
@@ -121,7 +124,8 @@ func truncateMoments(z *text.Zone) kernel {
 	})
 }
 
-// dateDifferenceKernel makes date_diff or date_sub: days and more are those of the calendar, less is the same everywhere.
+// dateDifferenceKernel builds the kernel for date_diff or date_sub. Days and larger units use the
+// local calendar. Smaller units do not depend on the time zone.
 func dateDifferenceKernel(count func(p datePart, a, b arrow.Timestamp) (int64, error)) func(z *text.Zone) kernel {
 	return func(z *text.Zone) kernel {
 		return tryTernaryKernel(textIn, stampIn, stampIn, intOut, func(name string, a, b arrow.Timestamp) (int64, error) {
@@ -140,7 +144,7 @@ func dateDifferenceKernel(count func(p datePart, a, b arrow.Timestamp) (int64, e
 	}
 }
 
-// partsOf is date_part of TIMESTAMPs.
+// partsOf builds the date_part kernel for TIMESTAMPs.
 func partsOf(z *text.Zone) kernel {
 	return tryBinaryKernel(textIn, stampIn, intOut, func(name string, t arrow.Timestamp) (int64, error) {
 		p, err := parsePart(name)
@@ -157,7 +161,8 @@ func partsOf(z *text.Zone) kernel {
 	})
 }
 
-// bucketed makes time_bucket of a function that gives the start of a span on a wall clock. Spans of days and months are those of the calendar.
+// bucketIn implements time_bucket in zone z. start returns the start of the bucket for a given
+// time. Buckets of whole days or months follow the local calendar.
 func bucketIn(z *text.Zone, w arrow.MonthDayNanoInterval, t arrow.Timestamp, start func(arrow.Timestamp) (arrow.Timestamp, error)) (arrow.Timestamp, error) {
 	if z.Location == time.UTC || w.Nanoseconds != 0 {
 		return start(t)
@@ -169,8 +174,9 @@ func bucketIn(z *text.Zone, w arrow.MonthDayNanoInterval, t arrow.Timestamp, sta
 	return inRange(z.FirstMoment(s))
 }
 
-// toMoments makes a kernel of a conversion to TIMESTAMP from one that gives what a clock shows.
-func toMoments[T any](read argumentReader[T], shown func(T) arrow.Timestamp) kernel {
+// toTimestamps builds a kernel that casts to TIMESTAMP or DATETIME. shown converts each value to a
+// local time.
+func toTimestamps[T any](read argumentReader[T], shown func(T) arrow.Timestamp) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		x, zone := read(c.args[0]), c.args[0].zone
 		if zone == "" || c.t.Kind == types.Datetime {
@@ -181,8 +187,9 @@ func toMoments[T any](read argumentReader[T], shown func(T) arrow.Timestamp) ker
 	}
 }
 
-// parseMoments is the conversion of text to TIMESTAMP; text without a zone is what the clocks show.
-func parseMoments(to types.Type, try bool) kernel {
+// parseTimestamps builds the kernel that casts STRING to TIMESTAMP. A string without a zone is
+// interpreted as local time.
+func parseTimestamps(to types.Type, try bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		zone := c.args[0].zone
 		if zone == "" {
@@ -199,7 +206,8 @@ func parseMoments(to types.Type, try bool) kernel {
 	}
 }
 
-// convertDatetime makes TIMESTAMPs of DATETIMEs and the reverse. Without a zone both lie in memory alike.
+// convertDatetime casts between DATETIME and TIMESTAMP. In UTC the two have the same
+// representation.
 func convertDatetime(c *kernelCall) (arrow.Array, error) {
 	if c.args[0].zone == "" {
 		return reinterpretMicros(c)
@@ -207,10 +215,10 @@ func convertDatetime(c *kernelCall) (arrow.Array, error) {
 	if c.t.Kind == types.Datetime {
 		return unaryKernel(wallIn, stampOut, func(t arrow.Timestamp) arrow.Timestamp { return t })(c)
 	}
-	return toMoments(stampIn, func(t arrow.Timestamp) arrow.Timestamp { return t })(c)
+	return toTimestamps(stampIn, func(t arrow.Timestamp) arrow.Timestamp { return t })(c)
 }
 
-func addToMoments(z *text.Zone) kernel {
+func addToTimestamps(z *text.Zone) kernel {
 	return tryBinaryKernel(stampIn, intervalIn, stampOut, intervalAdder(z))
 }
 

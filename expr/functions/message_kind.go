@@ -5,11 +5,13 @@ import (
 	"unicode/utf8"
 )
 
-// maxMessageBytes is how many bytes of a message tell its kind.
+// maxMessageBytes is the length of the message prefix that message_kind examines.
 const maxMessageBytes = 1000
 
-// messageKind appends a message without what differs from time to time, so that messages of one place in a program become equal: <n> stands for numbers, times and all words with
-// a digit, as ids and hashes are, <ip>, <uuid> and, in quotes, <text> for those. A list of such values counts as one.
+// messageKind appends the template of log message s, so that messages from the same log statement
+// become equal. It replaces numbers, times and other words that contain a digit, such as IDs and
+// hashes, with <n>. It also replaces IP addresses with <ip>, UUIDs with <uuid>, and quoted strings
+// with <text>. A list of values is replaced as a single value.
 func messageKind(dst, s []byte) []byte {
 	if len(s) > maxMessageBytes {
 		s = s[:maxMessageBytes]
@@ -20,7 +22,7 @@ func messageKind(dst, s []byte) []byte {
 			s = s[:n-1]
 		}
 	}
-	done, behind := 0, false // what is before has been appended; a value is right before it
+	done, afterValue := 0, false // s[:done] has been processed; afterValue is set if it ends with a value
 	for i := 0; i < len(s); {
 		c := s[i]
 		if !inWord(c) {
@@ -34,7 +36,7 @@ func messageKind(dst, s []byte) []byte {
 			}
 			dst = append(append(append(append(dst, s[done:i]...), c), "<text>"...), c)
 			i += size
-			done, behind = i, false
+			done, afterValue = i, false
 			continue
 		}
 		size, value := valueAt(s, i)
@@ -45,18 +47,18 @@ func messageKind(dst, s []byte) []byte {
 		between := s[done:i]
 		i += size
 		done = i
-		if behind && isOneValue(between) { // 10:00:01.123, or 1, 2, 3
+		if afterValue && isOneValue(between) { // for example 10:00:01.123 or 1, 2, 3
 			continue
 		}
 		if n := len(between); n > 0 && between[n-1] == '-' && (n == 1 || !inWord(between[n-2])) {
-			between = between[:n-1] // a sign
+			between = between[:n-1] // drop the minus sign
 		}
-		dst, behind = append(append(dst, between...), value...), true
+		dst, afterValue = append(append(dst, between...), value...), true
 	}
 	return append(dst, s[done:]...)
 }
 
-// wordBytes has the bytes of words: 1 for letters, 2 for digits.
+// wordBytes classifies the bytes that make up words: 1 for letters and 2 for digits.
 var wordBytes = func() (is [256]byte) {
 	for c := range is {
 		switch {
@@ -71,7 +73,7 @@ var wordBytes = func() (is [256]byte) {
 
 func inWord(c byte) bool { return wordBytes[c] > 0 }
 
-// isOneValue reports whether what stands between two values makes them one.
+// isOneValue reports whether the separator between two values joins them into a single value.
 func isOneValue(between []byte) bool {
 	switch string(between) {
 	case ".", ":", "-", ",", ", ", "+", "::", " +", " -":
@@ -80,7 +82,8 @@ func isOneValue(between []byte) bool {
 	return false
 }
 
-// valueAt returns how long the word at a place is, and what stands for it; "": it is itself.
+// valueAt returns the length of the word at offset at and its placeholder, or "" if the word is not
+// replaced.
 func valueAt(s []byte, at int) (size int, value string) {
 	end, kinds := at, byte(0)
 	for end < len(s) {
@@ -112,7 +115,7 @@ func valueAt(s []byte, at int) (size int, value string) {
 
 func isHex(c byte) bool { return c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'f' }
 
-// isUUID reports whether a text begins with one.
+// isUUID reports whether s starts with a UUID.
 func isUUID(s []byte) bool {
 	const size = 36
 	if len(s) < size || len(s) > size && inWord(s[size]) {
@@ -130,7 +133,7 @@ func isUUID(s []byte) bool {
 	return true
 }
 
-// sizeOfIPv4 returns how long the address is that a text begins with, or 0.
+// sizeOfIPv4 returns the length of the IPv4 address at the start of s, or 0 if there is none.
 func sizeOfIPv4(s []byte) int {
 	parts, digits := 1, 0
 	for i, c := range s {
@@ -153,7 +156,8 @@ func sizeOfIPv4(s []byte) int {
 	return 0
 }
 
-// sizeOfIPv6 returns how long the address is that a text begins with, or 0. A time, as 10:00:00, is none.
+// sizeOfIPv6 returns the length of the IPv6 address at the start of s, or 0 if there is none. It
+// does not match times such as 10:00:00.
 func sizeOfIPv6(s []byte) int {
 	end, colons := 0, 0
 	for end < len(s) && end < len("ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff") && (isHex(s[end]) || s[end] == ':') {
@@ -168,7 +172,8 @@ func sizeOfIPv6(s []byte) int {
 	return end
 }
 
-// quotedSize returns how long the text in quotes is that begins at a place, with them; 0: the sign is none of a pair, as in can't.
+// quotedSize returns the length of the quoted string at offset at, including the quotes. It returns
+// 0 for an unpaired quote, such as the apostrophe in "can't".
 func quotedSize(s []byte, at int) int {
 	quote := s[at]
 	if at > 0 && inWord(s[at-1]) {

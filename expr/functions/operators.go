@@ -11,34 +11,34 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// operators is the part of the table that has signs or keywords of its own.
+// operators returns the functions that are written as symbols or keywords.
 func operators() []*Entry {
 	return append(append(arithmetic(), comparisons()...),
-		newEntry("not", "true for false, false for true", "not true", "false").addOverload("BOOL -> BOOL", notKernel),
-		newEntry("||", "text, bytes or lists one after the other", "'rain' || 'sql'", "rainsql").
+		newEntry("not", "logical negation", "not true", "false").addOverload("BOOL -> BOOL", notKernel),
+		newEntry("||", "concatenates strings, bytes or lists", "'rain' || 'sql'", "rainsql").
 			addOverload("STRING, STRING -> STRING", joinText).
 			addOverload("BYTES, BYTES -> BYTES", joinText).
 			addOverload("LIST<T>, LIST<T> -> LIST<T>", joinLists).
 			addOverload("STRING, any -> STRING", joinAny).addOverload("any, STRING -> STRING", joinAny),
-		likeEntry("like", "matches the whole text: % is any text, _ any one character", "'rain' like 'r%n'", "true", false),
-		likeEntry("ilike", "like, without regard to case", "'RAIN' ilike 'r%n'", "true", true),
+		likeEntry("like", "true if the whole string matches the pattern, in which % matches any sequence of characters and _ matches a single character", "'rain' like 'r%n'", "true", false),
+		likeEntry("ilike", "case-insensitive LIKE", "'RAIN' ilike 'r%n'", "true", true),
 	)
 }
 
 func arithmetic() []*Entry {
 	return []*Entry{
-		newEntry("+", "sum; of a date or timestamp and an interval or days, the later moment", "1 + 2", "3").
+		newEntry("+", "addition; also adds an interval to a date or timestamp, or a number of days to a date", "1 + 2", "3").
 			addFailingOverload("INT, INT -> INT", intKernel("+", addFast, addInts)).
 			addTypedOverload("DECIMAL, DECIMAL -> DECIMAL", decimalSum, true, decimalKernel("+", addSmall(1), addDecimal, addBig)).
 			addOverload("FLOAT, FLOAT -> FLOAT", floatKernel(addFloats)).
 			addFailingOverload("DATE, INT -> DATE", tryBinaryKernel(dateIn, intIn, dateOut, addDays)).
 			addFailingOverload("INT, DATE -> DATE", tryBinaryKernel(intIn, dateIn, dateOut, swapArguments(addDays))).
-			addFailingOverload("TIMESTAMP, INTERVAL -> TIMESTAMP", inZone(addToMoments)).
+			addFailingOverload("TIMESTAMP, INTERVAL -> TIMESTAMP", inZone(addToTimestamps)).
 			addFailingOverload("INTERVAL, TIMESTAMP -> TIMESTAMP", inZone(func(z *text.Zone) kernel {
 				return tryBinaryKernel(intervalIn, stampIn, stampOut, swapArguments(intervalAdder(z)))
 			})).
 			addFailingOverload("INTERVAL, INTERVAL -> INTERVAL", tryBinaryKernel(intervalIn, intervalIn, intervalOut, sumIntervals)),
-		newEntry("-", "difference; of dates in days, of timestamps as an interval", "5 - 2", "3").
+		newEntry("-", "subtraction or negation; the difference between dates is a number of days, and between timestamps an interval", "5 - 2", "3").
 			addFailingOverload("INT, INT -> INT", intKernel("-", subFast, subInts)).
 			addTypedOverload("DECIMAL, DECIMAL -> DECIMAL", decimalSum, true, decimalKernel("-", addSmall(-1), subDecimal, subBig)).
 			addOverload("FLOAT, FLOAT -> FLOAT", floatKernel(subFloats)).
@@ -58,7 +58,7 @@ func arithmetic() []*Entry {
 			addOverload("DECIMAL -> DECIMAL", decimalMap(decimal128.Num.Negate)).
 			addOverload("FLOAT -> FLOAT", unaryKernel(floatIn, floatOut, func(x float64) float64 { return -x })).
 			addFailingOverload("INTERVAL -> INTERVAL", tryUnaryKernel(intervalIn, intervalOut, negInterval)),
-		newEntry("*", "product", "6 * 7", "42").
+		newEntry("*", "multiplication", "6 * 7", "42").
 			addFailingOverload("INT, INT -> INT", intKernel("*", mulFast, mulInts)).
 			addTypedOverload("DECIMAL, DECIMAL -> DECIMAL", decimalProduct, true, decimalKernel("*", mulSmall, mulDecimal, nil)).
 			addOverload("FLOAT, FLOAT -> FLOAT", floatKernel(mulFloats)).
@@ -66,20 +66,20 @@ func arithmetic() []*Entry {
 			addFailingOverload("INT, INTERVAL -> INTERVAL", tryBinaryKernel(intIn, intervalIn, intervalOut, swapArguments(mulInterval))).
 			addFailingOverload("INTERVAL, FLOAT -> INTERVAL", tryBinaryKernel(intervalIn, floatIn, intervalOut, scaleInterval)).
 			addFailingOverload("FLOAT, INTERVAL -> INTERVAL", tryBinaryKernel(floatIn, intervalIn, intervalOut, swapArguments(scaleInterval))),
-		newEntry("/", "quotient as FLOAT; by zero inf, -inf or nan; of an interval, which fails by zero", "7 / 2", "3.5").
+		newEntry("/", "division with a FLOAT result, in which dividing by zero returns inf, -inf or nan; also divides an interval, for which dividing by zero is an error", "7 / 2", "3.5").
 			addOverload("FLOAT, FLOAT -> FLOAT", floatKernel(quoFloats)).
 			addFailingOverload("INTERVAL, FLOAT -> INTERVAL", tryBinaryKernel(intervalIn, floatIn, intervalOut, divideInterval)),
-		newEntry("//", "quotient without its fraction; fails by zero", "7 // 2", "3").
+		newEntry("//", "integer division, truncated toward zero; dividing by zero is an error", "7 // 2", "3").
 			addFailingOverload("INT, INT -> INT", tryBinaryKernel(intIn, intIn, intOut, divInts)).
 			addFailingOverload("FLOAT, FLOAT -> FLOAT", tryBinaryKernel(floatIn, floatIn, floatOut, divFloats)),
-		newEntry("%", "remainder, with the sign of the first; fails by zero", "-7 % 3", "-1").alias("mod").
+		newEntry("%", "remainder (modulo), with the sign of the dividend; dividing by zero is an error", "-7 % 3", "-1").alias("mod").
 			addFailingOverload("INT, INT -> INT", modKernel).
 			addTypedOverload("DECIMAL, DECIMAL -> DECIMAL", decimalRemainder, true, decimalKernel("%", nil, modDecimal, modBig)).
 			addFailingOverload("FLOAT, FLOAT -> FLOAT", tryBinaryKernel(floatIn, floatIn, floatOut, modFloats)),
 	}
 }
 
-// swapArguments exchanges the arguments of f.
+// swapArguments returns f with its two arguments swapped.
 func swapArguments[A, B, R any](f func(A, B) (R, error)) func(B, A) (R, error) {
 	return func(b B, a A) (R, error) { return f(a, b) }
 }
@@ -94,20 +94,20 @@ func comparisons() []*Entry {
 	return []*Entry{
 		compare("=", "equal", "1 = 1.0", "true", "=="),
 		compare("<>", "not equal", "'a' <> 'b'", "true", "!="),
-		compare("<", "less", "1 < 2", "true"),
-		compare("<=", "less or equal", "2 <= 2", "true"),
-		compare(">", "greater; NaN is the greatest number", "2 > 1", "true"),
-		compare(">=", "greater or equal", "'b' >= 'a'", "true"),
-		newEntry("is_null", "x IS NULL", "is_null(NULL)", "true").addNullOverload("any -> BOOL", nullKernel(true)),
-		newEntry("is_not_null", "x IS NOT NULL", "is_not_null(1)", "true").addNullOverload("any -> BOOL", nullKernel(false)),
-		newEntry("is_distinct", "x IS DISTINCT FROM y: not equal, NULL being a value", "is_distinct(1, NULL)", "true").
+		compare("<", "less than", "1 < 2", "true"),
+		compare("<=", "less than or equal", "2 <= 2", "true"),
+		compare(">", "greater than; NaN is greater than all other numbers", "2 > 1", "true"),
+		compare(">=", "greater than or equal", "'b' >= 'a'", "true"),
+		newEntry("is_null", "true if the argument is NULL; also written x IS NULL", "is_null(NULL)", "true").addNullOverload("any -> BOOL", nullKernel(true)),
+		newEntry("is_not_null", "true if the argument is not NULL; also written x IS NOT NULL", "is_not_null(1)", "true").addNullOverload("any -> BOOL", nullKernel(false)),
+		newEntry("is_distinct", "null-safe inequality, which treats NULL as an ordinary value; also written x IS DISTINCT FROM y", "is_distinct(1, NULL)", "true").
 			addNullOverload("T, T -> BOOL", distinctKernel(true)),
-		newEntry("is_not_distinct", "x IS NOT DISTINCT FROM y: equal, NULL being a value", "is_not_distinct(NULL, NULL)", "true").
+		newEntry("is_not_distinct", "null-safe equality, which treats NULL as an ordinary value; also written x IS NOT DISTINCT FROM y", "is_not_distinct(NULL, NULL)", "true").
 			addNullOverload("T, T -> BOOL", distinctKernel(false)),
 	}
 }
 
-// joinText writes both parts at once, into the column.
+// joinText concatenates two strings directly into the result column, without a temporary buffer.
 func joinText(c *kernelCall) (arrow.Array, error) {
 	x, y := bytesIn(c.args[0]), bytesIn(c.args[1])
 	b := vec.NewViewBuilder(c.mem, c.t.Arrow(), c.n)
@@ -132,19 +132,19 @@ func joinAny(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// conditionalFunctions are those that choose among their arguments.
+// conditionalFunctions returns the functions that select one of their arguments.
 func conditionalFunctions() []*Entry {
-	coalesce := newEntry("coalesce", "the first argument that is not NULL; later ones are not computed", "coalesce(NULL, 2, 3)", "2").
+	coalesce := newEntry("coalesce", "first non-NULL argument; later arguments are not evaluated", "coalesce(NULL, 2, 3)", "2").
 		alias("ifnull", "nvl").addNullOverload("T… -> T", nil)
 	coalesce.Lazy = true
-	choose := newEntry("if", "the second argument where the first is true, else the third", "if(1 > 2, 'a', 'b')", "b").
+	choose := newEntry("if", "second argument if the condition is true, otherwise the third", "if(1 > 2, 'a', 'b')", "b").
 		alias("iff").addNullOverload("BOOL, T, T -> T", nil)
 	choose.Lazy = true
 	return []*Entry{
 		coalesce, choose,
-		newEntry("nullif", "NULL where both are equal, else the first", "nullif(3, 3)", "NULL").addNullOverload("T, T -> T", nullIf),
-		newEntry("greatest", "the greatest argument, NULLs aside", "greatest(1, 3, 2)", "3").addNullOverload("T… -> T", extremeKernel(1)),
-		newEntry("least", "the least argument, NULLs aside", "least(1, 3, 2)", "1").addNullOverload("T… -> T", extremeKernel(-1)),
+		newEntry("nullif", "NULL if the two arguments are equal, otherwise the first", "nullif(3, 3)", "NULL").addNullOverload("T, T -> T", nullIf),
+		newEntry("greatest", "largest argument, ignoring NULLs", "greatest(1, 3, 2)", "3").addNullOverload("T… -> T", extremeKernel(1)),
+		newEntry("least", "smallest argument, ignoring NULLs", "least(1, 3, 2)", "1").addNullOverload("T… -> T", extremeKernel(-1)),
 	}
 }
 
@@ -160,7 +160,7 @@ func nullIf(c *kernelCall) (arrow.Array, error) {
 	return vec.Take(c.mem, x.Arr, idx)
 }
 
-// extremeKernel keeps the greatest (sign 1) or least (-1) argument of each row.
+// extremeKernel builds the kernel for greatest (sign 1) or least (sign -1).
 func extremeKernel(sign int) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		parts := make([]arrow.Array, len(c.args))

@@ -11,15 +11,15 @@ import (
 
 func otherFunctions() []*Entry {
 	return []*Entry{
-		newEntry("typeof", "the type of the argument", "typeof(1.5)", "DECIMAL(2,1)").addNullOverload("any -> STRING", typeKernel),
+		newEntry("typeof", "name of the argument's data type", "typeof(1.5)", "DECIMAL(2,1)").addNullOverload("any -> STRING", typeKernel),
 		sleepEntry(),
-		newEntry("hash", "a number that equal values of one type share, the same on every machine", "hash(1) = hash(1.0::INT)", "true").addNullOverload("any… -> INT", hashKernel),
+		newEntry("hash", "hash of the arguments; equal values of the same type have the same hash on every machine", "hash(1) = hash(1.0::INT)", "true").addNullOverload("any… -> INT", hashKernel),
 	}
 }
 
-// sleepEntry waits in each row, as people do who try limits of time.
+// sleepEntry defines pg_sleep, which sleeps once per row and is useful for testing timeouts.
 func sleepEntry() *Entry {
-	e := newEntry("pg_sleep", "an empty text, after so many seconds", "pg_sleep(0.001)", "").addOverload("FLOAT -> STRING", func(c *kernelCall) (arrow.Array, error) {
+	e := newEntry("pg_sleep", "sleeps for the given number of seconds and returns an empty string", "pg_sleep(0.001)", "").addOverload("FLOAT -> STRING", func(c *kernelCall) (arrow.Array, error) {
 		seconds := floatIn(c.args[0])
 		return mapRows(c, textOut(c), func(i int) (string, error) {
 			wait := time.NewTimer(time.Duration(max(0, min(seconds(i), maxSleep)) * float64(time.Second)))
@@ -36,10 +36,10 @@ func sleepEntry() *Entry {
 	return e
 }
 
-// maxSleep is what a duration has room for, in seconds.
+// maxSleep is the longest sleep in seconds, chosen to fit in a time.Duration.
 const maxSleep = 1e9
 
-// typeKernel prints the type that the argument's layout stands for.
+// typeKernel implements typeof. It derives the type from the argument's Arrow layout.
 func typeKernel(c *kernelCall) (arrow.Array, error) {
 	t, err := types.FromArrow(c.args[0].Arr.DataType())
 	if err != nil {

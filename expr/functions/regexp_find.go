@@ -12,27 +12,31 @@ import (
 	"github.com/rainsql/rainsql/expr/match"
 )
 
-// pattern is a regular expression that is ready to search, and can be stopped while it does. Over a long text, or with a large pattern, a
-// search of package regexp may take hours, and cannot be interrupted. Its work grows with the length of the text times the size of the pattern. A short
-// search is done at once; a longer one reads the text through a reader that ends when the query does.
+// A pattern is a compiled regular expression whose searches can be canceled.
+//
+// A search with package regexp cannot be interrupted, and takes time proportional to the input
+// length times the pattern size, which can be hours. Short searches therefore run directly, while
+// long ones read the input through a reader that returns EOF when the query is canceled.
 type pattern struct {
 	re     *regexp.Regexp
-	size   int // about how many instructions it has
+	size   int // approximate number of instructions
 	needle match.Needle
-	sought []byte         // the needle's text, which is looked for first
-	lines  lineMatcher    // decides about texts without line ends
-	later  *regexp.Regexp // finds the first match behind the first character; nil: not needed so far
+	sought []byte         // needle.Text, used as a prefilter
+	lines  lineMatcher    // fast matcher for strings without newlines
+	later  *regexp.Regexp // finds the first match after the first character; compiled lazily
 }
 
 const (
-	// quickWork is how many steps a search may take that cannot be stopped: some hundredths of a second.
+	// quickWork is the maximum number of steps in an uninterruptible search, which takes tens of
+	// milliseconds.
 	quickWork = 1 << 21
-	// stepBytes is about what an instruction takes, compiled, and in a search.
+	// stepBytes is the approximate memory per instruction for compilation and search.
 	stepBytes = 200
 )
 
-// parsePattern is the syntax of a regular expression under DuckDB's options: i and c for case, s for a dot that matches a newline, m and n for
-// lines, l for literal text; g is for regexp_replace to see.
+// parsePattern parses a regular expression with DuckDB's options: i and c for case sensitivity, s
+// to let a dot match a newline, m, n and p for multiline mode, and l for a literal pattern. The g
+// option is handled by regexp_replace.
 func parsePattern(expr, options string) (used string, tree *syntax.Regexp, err error) {
 	flags := ""
 	for _, o := range options {
@@ -47,7 +51,7 @@ func parsePattern(expr, options string) (used string, tree *syntax.Regexp, err e
 			expr = regexp.QuoteMeta(expr)
 		case 'c', 'g':
 		default:
-			return "", nil, fmt.Errorf("'%c' is no option of a regular expression: c, g, i, l, m and s are", o)
+			return "", nil, fmt.Errorf("invalid regular expression option '%c': use c, g, i, l, m or s", o)
 		}
 	}
 	if flags != "" {
@@ -57,12 +61,12 @@ func parsePattern(expr, options string) (used string, tree *syntax.Regexp, err e
 		if bad := (*syntax.Error)(nil); errors.As(err, &bad) {
 			err = fmt.Errorf("%s: `%s`", bad.Code, bad.Expr)
 		}
-		return "", nil, fmt.Errorf("bad regular expression: %w", err)
+		return "", nil, fmt.Errorf("invalid regular expression: %w", err)
 	}
 	return expr, tree, nil
 }
 
-// compilePattern makes a pattern, for whose memory it asks the kernel's purse.
+// compilePattern compiles a regular expression after requesting the memory for it.
 func (c *kernelCall) compilePattern(expr, options string) (*pattern, error) {
 	used, tree, err := parsePattern(expr, options)
 	if err != nil {
@@ -74,14 +78,15 @@ func (c *kernelCall) compilePattern(expr, options string) (*pattern, error) {
 	}
 	re, err := regexp.Compile(used)
 	if err != nil {
-		return nil, fmt.Errorf("bad regular expression: %w", err)
+		return nil, fmt.Errorf("invalid regular expression: %w", err)
 	}
 	tree = tree.Simplify()
 	needle := match.NeedleOf(tree)
 	return &pattern{re: re, size: size, needle: needle, sought: []byte(needle.Text), lines: lineMatcher{tree: tree}}, nil
 }
 
-// estimateInstructions counts a repeated part of a pattern as often as it is repeated.
+// estimateInstructions estimates the size of the compiled pattern, with counted repetitions
+// expanded.
 func estimateInstructions(re *syntax.Regexp) int {
 	n := max(1, len(re.Rune))
 	if re.Op == syntax.OpCharClass {
@@ -96,7 +101,7 @@ func estimateInstructions(re *syntax.Regexp) int {
 	return n
 }
 
-// match reports whether s has a match.
+// match reports whether s contains a match.
 func (p *pattern) match(env *Env, s []byte) (bool, error) {
 	if p.needle.Text != "" {
 		at := bytes.Index(s, p.sought)
@@ -106,7 +111,7 @@ func (p *pattern) match(env *Env, s []byte) (bool, error) {
 		s = s[p.earliest(0, at):]
 	}
 	if p.lines.ready(p) && bytes.IndexByte(s, '\n') < 0 {
-		if found := p.lines.Match(s); found && p.lines.exact || !found && utf8.Valid(s) { // to package regexp a byte that is no text is a character
+		if found := p.lines.Match(s); found && p.lines.exact || !found && utf8.Valid(s) { // package regexp treats an invalid UTF-8 byte as a character
 			return found, nil
 		}
 	}
@@ -118,8 +123,9 @@ func (p *pattern) match(env *Env, s []byte) (bool, error) {
 	return found, r.err()
 }
 
-// earliest returns from where on the text must be searched for a match that begins at from or behind it, if the needle is found at first. It is from, or
-// a place before which no match begins, and none begins at the place itself. So it does no harm that the search takes it for the beginning of the text.
+// earliest returns the offset at which to start searching for a match at or after from, given that
+// the needle first occurs at offset at. The result is either from or an offset strictly before any
+// possible match, so it is safe for the search to treat it as the start of the input.
 func (p *pattern) earliest(from, at int) int {
 	if p.needle.Before < 0 {
 		return from
@@ -127,7 +133,8 @@ func (p *pattern) earliest(from, at int) int {
 	return max(from, at-p.needle.Before-1)
 }
 
-// find returns the first match of s that begins at from or behind it, as FindSubmatchIndex does, or nil.
+// find returns the first match in s that starts at or after from, in the format of
+// FindSubmatchIndex, or nil.
 func (p *pattern) find(env *Env, s []byte, from int) ([]int, error) {
 	start := from
 	if p.needle.Text != "" {
@@ -148,7 +155,7 @@ func (p *pattern) find(env *Env, s []byte, from int) ([]int, error) {
 		}
 		p.later = later
 	}
-	_, size := utf8.DecodeLastRune(s[:from]) // ^ and \b look at the character before
+	_, size := utf8.DecodeLastRune(s[:from]) // ^ and \b depend on the preceding character
 	from -= size
 	at, err := p.search(env, p.later, s[from:])
 	if at == nil || err != nil {
@@ -157,7 +164,7 @@ func (p *pattern) find(env *Env, s []byte, from int) ([]int, error) {
 	return shiftMatch(at[2:], from), nil
 }
 
-// shiftMatch adds to the places of a match.
+// shiftMatch adds offset to the indexes of a match.
 func shiftMatch(at []int, offset int) []int {
 	for i := range at {
 		if at[i] >= 0 {
@@ -176,12 +183,13 @@ func (p *pattern) search(env *Env, re *regexp.Regexp, s []byte) ([]int, error) {
 	return at, r.err()
 }
 
-// each calls f with the matches that FindAllSubmatchIndex would give, until it returns an error.
+// each calls f for each match that FindAllSubmatchIndex would return, and stops if f returns an
+// error.
 func (p *pattern) each(env *Env, s []byte, f func(at []int) error) error {
 	if !bytes.Contains(s, p.sought) {
 		return nil
 	}
-	if p.size*len(s)*len(s) <= 32*quickWork { // each search may read to the end of the text, though few do
+	if p.size*len(s)*len(s) <= 32*quickWork { // in the worst case, every search reads to the end of s
 		for _, at := range p.re.FindAllSubmatchIndex(s, -1) {
 			if err := f(at); err != nil {
 				return err
@@ -189,7 +197,7 @@ func (p *pattern) each(env *Env, s []byte, f func(at []int) error) error {
 		}
 		return nil
 	}
-	last := -1 // where the match before ended
+	last := -1 // end of the previous match
 	for from := 0; from <= len(s); {
 		if env.IsStopped() {
 			return ErrStopped
@@ -204,7 +212,7 @@ func (p *pattern) each(env *Env, s []byte, f func(at []int) error) error {
 			_, size := utf8.DecodeRune(s[from:])
 			from += max(size, 1)
 		}
-		if at[0] < at[1] || at[0] != last { // an empty one right behind another does not count
+		if at[0] < at[1] || at[0] != last { // ignore an empty match directly after another match
 			if err := f(at); err != nil {
 				return err
 			}
@@ -214,13 +222,13 @@ func (p *pattern) each(env *Env, s []byte, f func(at []int) error) error {
 	return nil
 }
 
-// stoppableReader reads a text that ends early if the query does.
+// A stoppableReader reads a string and returns EOF early if the query is canceled.
 type stoppableReader struct {
 	env      *Env
 	s        []byte
-	every    int // after how many characters it looks
+	every    int // number of characters between cancellation checks
 	left     int
-	finished bool // before its end
+	finished bool // canceled before the end of the string
 }
 
 func newStoppable(env *Env, p *pattern, s []byte) *stoppableReader {
@@ -248,23 +256,24 @@ func (r *stoppableReader) ReadRune() (rune, int, error) {
 	return c, size, nil
 }
 
-// lineMatcher is the automaton of a pattern, which takes a tenth of the time of package regexp and more memory. It is made once many rows have asked for the
-// pattern, and given up where its states do not fit into memory.
+// A lineMatcher holds the DFA for a pattern, which is ten times faster than package regexp but uses
+// more memory. The DFA is built after the pattern has been used for many rows, and is discarded if
+// its state cache overflows too often.
 type lineMatcher struct {
 	*match.Automaton
 	tree  *syntax.Regexp
 	asked int
-	exact bool // what it matches does match the pattern
+	exact bool // the DFA has no false positives
 }
 
 const (
 	rowsBeforeLines = 64
-	maxLineStates   = 1024 // kilobytes
-	maxCompiledSize = 1000 // instructions of a pattern: larger ones have more states than fit
+	maxLineStates   = 1024 // each state uses 1 KB
+	maxCompiledSize = 1000 // in instructions; larger patterns have too many states
 	maxRebuilds     = 8
 )
 
-// ready reports whether there is an automaton.
+// ready counts a use of the pattern and reports whether the DFA is available.
 func (l *lineMatcher) ready(p *pattern) bool {
 	l.asked++
 	switch {

@@ -13,7 +13,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// TestPatternShortcuts: a needle and an automaton lead to what package regexp finds alone, in any text and from any place on.
+// TestPatternShortcuts checks that the needle and automaton fast paths find the same matches as
+// package regexp, from any start offset.
 func TestPatternShortcuts(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(5, 6))
 	pieces := []string{"id=", "id", "=", "a", "b", "&", "é", "𝄞", " ", "\n", "\xc3", "\xa9", "x1", "-"}
@@ -28,7 +29,7 @@ func TestPatternShortcuts(t *testing.T) {
 			t.Fatal(err)
 		}
 		long := *p
-		long.size = 1 << 28 // as if the text was long: match after match
+		long.size = 1 << 28 // force the match-by-match path for long inputs
 		for range 3000 {
 			var text []byte
 			for range rnd.IntN(9) {
@@ -54,13 +55,14 @@ func TestPatternShortcuts(t *testing.T) {
 	}
 }
 
-// TestStoppedSearch: a long search reports that the query has ended, not that there is no match.
+// TestStoppedSearch checks that a canceled search returns ErrStopped rather than reporting no
+// match.
 func TestStoppedSearch(t *testing.T) {
 	p, err := (&kernelCall{mem: memory.DefaultAllocator}).compilePattern("(a.*b|a.*c)", "")
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.size = quickWork / 100 // as if it were large
+	p.size = quickWork / 100 // simulate a large pattern
 	s := []byte(strings.Repeat("a", 1000))
 	ended := make(chan struct{})
 	close(ended)
@@ -83,7 +85,7 @@ func TestStoppedSearch(t *testing.T) {
 	}
 }
 
-// TestStoppablePattern compares searches that can be stopped with those of package regexp.
+// TestStoppablePattern compares cancelable searches with package regexp.
 func TestStoppablePattern(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	pieces := []string{"a", "b", "ä", ".", "^", "$", `\b`, `\B`, "(a|b)", "(a*)", "b+?", "x?", "(?m:^)", "(?m:$)", `\z`, "(?i:A)", "ab", "[^a]", "|"}
@@ -105,7 +107,7 @@ func TestStoppablePattern(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := fmt.Sprint(p.re.FindAllStringSubmatchIndex(s, -1))
-		for _, size := range []int{1 << 40, quickWork / 20} { // by a reader, and search by search
+		for _, size := range []int{1 << 40, quickWork / 20} { // cover the reader path and the match-by-match path
 			p.size = size
 			var got [][]int
 			if err := p.each(nil, []byte(s), func(at []int) error { got = append(got, slices.Clone(at)); return nil }); err != nil {

@@ -13,28 +13,28 @@ import (
 
 func regexpFunctions() []*Entry {
 	return []*Entry{
-		newEntry("regexp_matches", "whether the regular expression (RE2) matches anywhere in the text; also x ~ y", "regexp_matches('rainsql', '^r.*l$')", "true").alias("~").
+		newEntry("regexp_matches", "true if the regular expression (RE2 syntax) matches anywhere in the string; also written x ~ y", "regexp_matches('rainsql', '^r.*l$')", "true").alias("~").
 			addFailingOverload("STRING, STRING -> BOOL", matchKernel(false)).setArgumentCheck(checkPattern(-1)).
 			addFailingOverload("STRING, STRING, STRING -> BOOL", matchKernel(false)).setArgumentCheck(checkPattern(2)),
-		newEntry("regexp_full_match", "whether the regular expression matches the whole text", "regexp_full_match('rain', 'r..')", "false").
+		newEntry("regexp_full_match", "true if the regular expression matches the entire string", "regexp_full_match('rain', 'r..')", "false").
 			addFailingOverload("STRING, STRING -> BOOL", matchKernel(true)).setArgumentCheck(checkPattern(-1)).
 			addFailingOverload("STRING, STRING, STRING -> BOOL", matchKernel(true)).setArgumentCheck(checkPattern(2)),
-		newEntry("regexp_extract", "the first match, or its group of that number; empty if there is none", `regexp_extract('a=12', '=(\d+)', 1)`, "12").
+		newEntry("regexp_extract", "extracts the first match of a regular expression, or the given capture group; empty string if there is no match", `regexp_extract('a=12', '=(\d+)', 1)`, "12").
 			addFailingOverload("STRING, STRING -> STRING", extractKernel).setArgumentCheck(checkPattern(-1)).
 			addFailingOverload("STRING, STRING, INT -> STRING", extractKernel).setArgumentCheck(checkPattern(-1)),
-		newEntry("regexp_extract_all", "all matches, or their groups of that number, as a list", `regexp_extract_all('a1b22', '\d+')`, `["1","22"]`).
+		newEntry("regexp_extract_all", "list of all matches of a regular expression, or of the given capture group in each match", `regexp_extract_all('a1b22', '\d+')`, `["1","22"]`).
 			addFailingOverload("STRING, STRING -> LIST<STRING>", extractAllKernel).setArgumentCheck(checkPattern(-1)).
 			addFailingOverload("STRING, STRING, INT -> LIST<STRING>", extractAllKernel).setArgumentCheck(checkPattern(-1)),
-		newEntry("regexp_groups", "the named groups of the first match as a struct of texts, which are NULL if there is none; also PARSE", `regexp_groups('a=12', '(?P<k>\w)=(?P<v>\d+)')`, `{"k":"a","v":"12"}`).
+		newEntry("regexp_groups", "struct of the named capture groups in the first match of a regular expression; the fields are strings, or NULL if there is no match; see also PARSE", `regexp_groups('a=12', '(?P<k>\w)=(?P<v>\d+)')`, `{"k":"a","v":"12"}`).
 			addFailingOverload("STRING, STRING -> any", groupsKernel).setResultType(groupsType).setArgumentCheck(checkPattern(-1)),
-		newEntry("regexp_replace", `the first match replaced, all with the option 'g'; \1 is a group`, `regexp_replace('a1b2', '\d', '#', 'g')`, "a#b#").
+		newEntry("regexp_replace", `replaces the first match of a regular expression, or all matches with the 'g' option; \1 in the replacement refers to the first capture group`, `regexp_replace('a1b2', '\d', '#', 'g')`, "a#b#").
 			addFailingOverload("STRING, STRING, STRING -> STRING", replaceKernel).setArgumentCheck(checkReplacement(-1)).
 			addFailingOverload("STRING, STRING, STRING, STRING -> STRING", replaceKernel).setArgumentCheck(checkReplacement(3)),
 	}
 }
 
-// checkPattern makes a test that finds a bad constant pattern before anything
-// runs. The options are argument number options, or there are none (-1).
+// checkPattern returns a function that validates a constant pattern at planning time. options is
+// the index of the options argument, or -1 if there is none.
 func checkPattern(options int) func(args []Arg) (int, error) {
 	return func(args []Arg) (int, error) {
 		with := ""
@@ -56,7 +56,8 @@ func checkPattern(options int) func(args []Arg) (int, error) {
 	}
 }
 
-// checkReplacement also finds a group that the pattern does not have.
+// checkReplacement is like checkPattern but also validates the group references in a constant
+// replacement.
 func checkReplacement(options int) func(args []Arg) (int, error) {
 	return func(args []Arg) (int, error) {
 		if at, err := checkPattern(options)(args); err != nil {
@@ -81,7 +82,7 @@ func checkReplacement(options int) func(args []Arg) (int, error) {
 	}
 }
 
-// regexp is the compiled pattern of a row, kept for the next.
+// regexp compiles a row's pattern and caches it for the next row.
 func (c *kernelCall) regexp(expr, options string, whole bool) (*pattern, error) {
 	m := c.memo
 	if m.re == nil || m.pattern != expr || m.options != options {
@@ -119,7 +120,7 @@ func matchKernel(whole bool) kernel {
 	}
 }
 
-// group reads the number of the group to give; without it, 0, the whole match.
+// group returns a reader for the capture group argument. The default is 0, the whole match.
 func (c *kernelCall) group() func(row int) int64 {
 	if len(c.args) > 2 {
 		return intIn(c.args[2])
@@ -127,10 +128,10 @@ func (c *kernelCall) group() func(row int) int64 {
 	return func(int) int64 { return 0 }
 }
 
-// checkGroup wants one of the groups that a pattern has: 0 to last.
+// checkGroup returns an error unless g is between 0 and last.
 func checkGroup(last int, g int64) error {
 	if g < 0 || g > int64(last) {
-		return fmt.Errorf("the regular expression has no group %d: its groups are 0, all of the match, to %d", g, last)
+		return fmt.Errorf("the regular expression has no group %d: valid groups are 0 (the whole match) to %d", g, last)
 	}
 	return nil
 }
@@ -214,14 +215,15 @@ func replaceKernel(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// checkGroups reads a replacement, in which \0 to \9 are groups and \\ is \.
+// checkGroups validates a replacement string, in which \0 to \9 refer to groups and \\ is a
+// backslash.
 func checkGroups(last int, replacement string) error {
 	for i := strings.IndexByte(replacement, '\\'); i >= 0 && i < len(replacement); i++ {
 		if replacement[i] != '\\' {
 			continue
 		}
 		if i++; i == len(replacement) {
-			return errors.New(`a \ ends the replacement: \\ is a \, and \0 to \9 are groups`)
+			return errors.New(`the replacement ends with a backslash: use \\ for a backslash and \0 to \9 for groups`)
 		}
 		switch d := replacement[i]; {
 		case d >= '0' && d <= '9':
@@ -229,13 +231,13 @@ func checkGroups(last int, replacement string) error {
 				return err
 			}
 		case d != '\\':
-			return fmt.Errorf(`\%c in the replacement means nothing: \\ is a \, and \0 to \9 are groups`, d)
+			return fmt.Errorf(`invalid escape \%c in the replacement: use \\ for a backslash and \0 to \9 for groups`, d)
 		}
 	}
 	return nil
 }
 
-// appendReplacement writes a replacement that has been checked.
+// appendReplacement expands a replacement that checkGroups has validated and appends it to dst.
 func appendReplacement(c *kernelCall, dst []byte, replacement string, text []byte, at []int) (_ []byte, err error) {
 	for replacement != "" && err == nil {
 		plain, rest, found := strings.Cut(replacement, `\`)
@@ -251,11 +253,12 @@ func appendReplacement(c *kernelCall, dst []byte, replacement string, text []byt
 	return dst, err
 }
 
-// groupsType is a STRING for each named group of a constant pattern.
+// groupsType returns the result type of regexp_groups: a STRUCT with a STRING field for each named
+// group.
 func groupsType(args []Arg) (types.Type, error) {
 	pattern, ok := constantText(args[1])
 	if !ok {
-		return types.Type{}, errors.New("the regular expression must be a constant: its named groups are the fields")
+		return types.Type{}, errors.New("the regular expression must be a constant, because its named groups determine the fields")
 	}
 	_, tree, err := parsePattern(pattern, "")
 	if err != nil {
@@ -267,12 +270,12 @@ func groupsType(args []Arg) (types.Type, error) {
 			continue
 		}
 		if fieldOf(types.StructOf(fields...), name) >= 0 {
-			return types.Type{}, fmt.Errorf("two groups are called %q", name)
+			return types.Type{}, fmt.Errorf("duplicate group name %q", name)
 		}
 		fields = append(fields, types.Field{Name: name, Type: types.STRING})
 	}
 	if len(fields) == 0 {
-		return types.Type{}, errors.New("the regular expression has no named group, such as (?P<ip>[0-9.]+)")
+		return types.Type{}, errors.New("the regular expression has no named groups: add one, such as (?P<ip>[0-9.]+)")
 	}
 	return types.StructOf(fields...), nil
 }

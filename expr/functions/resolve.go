@@ -7,12 +7,12 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Arg is what is known about an argument when a call is built.
+// An Arg describes a function argument at planning time.
 type Arg struct {
 	T         types.Type
 	IsLiteral bool
-	Value     any   // of a literal, as in expr.Literal; otherwise nil
-	Elements  []Arg // for Check only: the elements of a list that is written as [a, b, …]
+	Value     any   // value of a literal, as in expr.Literal; otherwise nil
+	Elements  []Arg // elements of a list written as [a, b, …]; used only by Check
 }
 
 func (a Arg) isText() bool { return a.T.Kind == types.String && a.Value != nil }
@@ -30,7 +30,8 @@ func (e *Entry) Resolve(args []Arg) (best *Overload, argTypes []types.Type) {
 	return best, argTypes
 }
 
-// Check validates constant arguments before the query runs. at is the position of the bad one.
+// Check validates constant arguments before the query runs. at is the index of the invalid
+// argument.
 func (o *Overload) Check(args []Arg) (at int, err error) {
 	if o.check == nil {
 		return 0, nil
@@ -38,8 +39,8 @@ func (o *Overload) Check(args []Arg) (at int, err error) {
 	return o.check(args)
 }
 
-// match reports whether the arguments fit, the type that each must be converted
-// to, and how much conversion that is.
+// match reports whether o accepts args. It also returns the type that each argument must be cast to
+// and the total cost of those casts.
 func (o *Overload) match(args []Arg) (want []types.Type, cost int, ok bool) {
 	if len(args) != len(o.params) && (!o.variadic || len(args) < len(o.params)) {
 		return nil, 0, false
@@ -49,7 +50,7 @@ func (o *Overload) match(args []Arg) (want []types.Type, cost int, ok bool) {
 		return nil, 0, false
 	}
 	if generic {
-		cost++ // an exact signature wins
+		cost++ // prefer an exact signature to a generic one
 	}
 	want = make([]types.Type, len(args))
 	for i, a := range args {
@@ -92,13 +93,13 @@ func (o *Overload) match(args []Arg) (want []types.Type, cost int, ok bool) {
 	return want, cost, true
 }
 
-// listAsText makes a signature of lists win over one of anything, which would
-// print them.
+// listAsText is the cost of passing a list as "any". It makes a list signature win over a generic
+// one that would convert the list to a string.
 const listAsText = 100
 
 func (o *Overload) param(i int) param { return o.params[min(i, len(o.params)-1)] }
 
-// bind finds the type that T stands for.
+// bind infers the type parameter T from the arguments.
 func (o *Overload) bind(args []Arg) (t types.Type, generic, ok bool) {
 	texts := false
 	for i, a := range args {
@@ -129,20 +130,20 @@ func (o *Overload) bind(args []Arg) (t types.Type, generic, ok bool) {
 	case t.Kind != types.Null:
 	case texts:
 		t = types.STRING
-	case !o.ofLists(): // elements may stay undecided: [] goes with every list
+	case !o.ofLists(): // a list's element type may stay NULL, so that [] is compatible with any list
 		t = types.INT
 	}
 	return t, generic, true
 }
 
-// ofLists reports that the overload takes or gives LIST<T>.
+// ofLists reports whether the overload accepts or returns LIST<T>.
 func (o *Overload) ofLists() bool {
 	is := func(p param) bool { return p.kind == listOfSame }
 	return is(o.result) || slices.ContainsFunc(o.params, is)
 }
 
-// decimalFor is the DECIMAL that an integer argument becomes. A literal needs no
-// room for numbers that it is not.
+// decimalFor returns the DECIMAL type that an integer argument is cast to. A small literal gets a
+// smaller precision than a column would.
 func decimalFor(a Arg) types.Type {
 	if v, ok := a.Value.(int64); ok && int64(int32(v)) == v {
 		return types.DecimalOf(10, 0)
@@ -153,10 +154,12 @@ func decimalFor(a Arg) types.Type {
 	return types.AsDecimal(a.T)
 }
 
-// jsonCost is that of a conversion to JSON, which any value has: a signature that needs none is better.
+// jsonCost is the cost of a cast to JSON. It is high because every type has this cast, and a
+// signature that avoids it is a better match.
 const jsonCost = 20
 
-// ConversionCost ranks the implicit conversion of a to a type, and reports whether there is one.
+// ConversionCost returns the cost of implicitly casting a to the given type, and reports whether
+// such a cast is allowed.
 func ConversionCost(a Arg, to types.Type) (int, bool) {
 	if c, ok := implicitCost(a.T, to); ok {
 		return c, true
@@ -167,7 +170,8 @@ func ConversionCost(a Arg, to types.Type) (int, bool) {
 	return 0, false
 }
 
-// implicitCost ranks the conversions that are made implicitly.
+// implicitCost returns the cost of an implicit cast between two types, and reports whether it is
+// allowed.
 func implicitCost(from, to types.Type) (int, bool) {
 	switch {
 	case from.Equal(to):
@@ -190,7 +194,7 @@ func implicitCost(from, to types.Type) (int, bool) {
 		return 2, true
 	case from.Kind == types.Date && to.Kind == types.Datetime:
 		return 3, true
-	case from.Kind == types.Datetime && to.Kind == types.Timestamp: // dearer than a DATE as a DATETIME
+	case from.Kind == types.Datetime && to.Kind == types.Timestamp: // costs more than DATE to DATETIME
 		return 4, true
 	case from.Kind == types.Json:
 		cost, ok := fromJSON[to.Kind]
@@ -211,7 +215,7 @@ func implicitCost(from, to types.Type) (int, bool) {
 	return 0, false
 }
 
-// ResultType returns the type of a call whose arguments have been converted to the types have.
+// ResultType returns the result type of a call whose arguments have been cast to the types in have.
 func (o *Overload) ResultType(have []types.Type, args []Arg) (types.Type, error) {
 	if o.typeWith != nil {
 		return o.typeWith(args)
@@ -242,10 +246,11 @@ func (o *Overload) ResultType(have []types.Type, args []Arg) (types.Type, error)
 			return have[0], nil
 		}
 	}
-	return types.Type{}, errors.New("the result has no type")
+	return types.Type{}, errors.New("cannot determine the result type")
 }
 
-// fromJSON ranks the types that a value of type JSON is converted to unasked: to text first, to FLOAT before INT, which would round it.
+// fromJSON holds the costs of implicit casts from JSON. STRING is preferred, and FLOAT is preferred
+// to INT, which would round the value.
 var fromJSON = map[types.Kind]int{
 	types.String: 5, types.Float64: 6, types.Int64: 12, types.Bool: 13, types.Date: 16, types.Timestamp: 14, types.Datetime: 15, types.Interval: 18,
 }

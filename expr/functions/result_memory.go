@@ -10,13 +10,16 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// A function that makes more data than it was given asks for the memory first: by ask, by room, or by the builder of a text column. They
-// ask the purse of the evaluator, which asks the query's account only for amounts beyond the needs of an ordinary batch.
+// A function whose output can be larger than its input must request the memory first, through
+// requestMemory, growSlice or a string column builder. Requests go to the evaluator's
+// vec.MeteredAllocator, which charges the query's budget only for amounts beyond those of an
+// ordinary batch.
 
-// requestMemory is for so many bytes beside the result's own.
+// requestMemory requests memory for scratch space or other data outside the result builder.
 func (c *kernelCall) requestMemory(bytes int) error { return vec.RequestMemory(c.mem, int64(bytes)) }
 
-// memoryError is why a column that is being built is not whole: the builder did not get the memory that it asked for.
+// memoryError returns the error from a failed memory request, if any. After such a failure, the
+// column being built is incomplete.
 func (c *kernelCall) memoryError() error {
 	if p, ok := c.mem.(*vec.MeteredAllocator); ok {
 		return p.Err()
@@ -24,7 +27,7 @@ func (c *kernelCall) memoryError() error {
 	return nil
 }
 
-// growSlice makes place for n elements behind s.
+// growSlice ensures that s has capacity for n more elements, requesting the memory first.
 func growSlice[T any](c *kernelCall, s []T, n int) ([]T, error) {
 	if cap(s)-len(s) >= n {
 		return s, nil
@@ -37,7 +40,7 @@ func growSlice[T any](c *kernelCall, s []T, n int) ([]T, error) {
 	return append(make([]T, 0, most), s...), nil
 }
 
-// appendWithMemory appends s where there is room for it.
+// appendWithMemory appends s to dst, requesting memory if dst must grow.
 func appendWithMemory[S string | []byte](c *kernelCall, dst []byte, s S) ([]byte, error) {
 	dst, err := growSlice(c, dst, len(s))
 	if err != nil {
@@ -46,7 +49,8 @@ func appendWithMemory[S string | []byte](c *kernelCall, dst []byte, s S) ([]byte
 	return append(dst, s...), nil
 }
 
-// buildTexts makes texts in the column itself: size says how long that of a row is, and write writes it.
+// buildTexts builds a string column in place. size returns the length of a row's string, and write
+// writes it to dst.
 func buildTexts(c *kernelCall, size func(i int) (int, error), write func(dst []byte, i int)) (arrow.Array, error) {
 	b := vec.NewViewBuilder(c.mem, c.t.Arrow(), c.n)
 	out := rowSink[int]{
@@ -62,10 +66,11 @@ func buildTexts(c *kernelCall, size func(i int) (int, error), write func(dst []b
 	})
 }
 
-// textSizeError is an error about a text that no column holds, or else no memory.
+// textSizeError requests memory for a string of the given size. It fails if the string is too long
+// for a column or the memory is not available.
 func (c *kernelCall) textSizeError(size int) error { return vec.RequestText(c.mem, size) }
 
-// printer appends values of a as text, or as JSON.
+// printer returns a function that appends the values of a as strings or as JSON.
 func (c *kernelCall) printer(a arrow.Array, asJSON bool) func(dst []byte, i int) ([]byte, error) {
 	print := text.AppendValue
 	if asJSON {
@@ -83,7 +88,8 @@ func (c *kernelCall) printer(a arrow.Array, asJSON bool) func(dst []byte, i int)
 	}
 }
 
-// longestScalar is more than a value takes that is neither text nor nested.
+// longestScalar is an upper bound on the formatted length of a value that is neither a string nor
+// nested.
 const longestScalar = 64
 
 // PrintedSize returns an upper bound on the length of a value as JSON. It is tight only for long
@@ -123,7 +129,8 @@ func PrintedSize(arr arrow.Array, i int) int {
 	return len(text.AppendJSON(scratch[:0], arr, i))
 }
 
-// textSize is at least how long a text is in quotes, with its escapes; exact from short bytes on.
+// textSize returns an upper bound on the length of s as a quoted and escaped JSON string. The
+// result is exact if s has at least exactFrom bytes.
 func textSize(s string, exactFrom int) int {
 	const longestEscape = len(`\u0000`)
 	if len(s) < exactFrom {

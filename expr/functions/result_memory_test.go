@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestTextSize: a text in JSON takes as many bytes as are asked for, or fewer where a sign has a short escape.
+// TestTextSize checks that textSize matches the length of the JSON encoding in exact mode and is an
+// upper bound otherwise.
 func TestTextSize(t *testing.T) {
 	for _, s := range []string{"", "plain", `"quoted"`, `\\`, "\x01\x02", "é€", strings.Repeat("\x1f ", 50)} {
 		b, err := json.Marshal(s)

@@ -11,10 +11,11 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// roundingMode is a direction in which digits are dropped.
+// A roundingMode specifies the direction of rounding.
 type roundingMode struct {
 	whole func(float64) float64
-	// away reports whether a number whose dropped digits are not all zero goes to the neighbour that is farther from zero. half: they are half a unit or more.
+	// away reports whether an inexact number rounds away from zero. half is set if the dropped
+	// digits amount to at least half a unit.
 	away func(negative, half bool) bool
 }
 
@@ -25,7 +26,8 @@ var (
 	roundDown    = roundingMode{math.Floor, func(negative, _ bool) bool { return negative }}
 )
 
-// roundingEntry is a function that rounds to whole numbers or to so many digits after the point, each type in its own.
+// roundingEntry defines a function that rounds to an integer or to a number of decimal places. The
+// result has the same kind of type as the argument.
 func roundingEntry(name, description, example, result string, r roundingMode) *Entry {
 	return newEntry(name, description, example, result).
 		addOverload("INT -> INT", unaryKernel(intIn, intOut, func(x int64) int64 { return x })).
@@ -36,7 +38,8 @@ func roundingEntry(name, description, example, result string, r roundingMode) *E
 		addFailingOverload("DECIMAL, INT -> DECIMAL", r.decimals).setResultType(roundedType)
 }
 
-// scaled returns x * 10^digits if the error of that product cannot change to which whole number it rounds. inner: nor what it is cut to.
+// scaled returns y = x * 10^digits. ok reports whether the floating-point error in y is too small
+// to affect rounding to the nearest integer, and inner reports the same for truncation.
 func scaled(x float64, digits int) (y float64, inner, ok bool) {
 	if digits < 0 || digits >= len(exactPowers) {
 		return 0, false, false
@@ -50,10 +53,12 @@ func scaled(x float64, digits int) (y float64, inner, ok bool) {
 	return y, part > margin && part < 1-margin, math.Abs(part-0.5) > margin
 }
 
-// exactPowers are powers of ten that FLOAT holds exactly, as it does whole numbers below 2^53. So a quotient of both is the FLOAT nearest to the decimal number.
+// exactPowers are powers of ten that a float64 represents exactly. Dividing an integer below 2^53
+// by one of them yields the float64 nearest to the exact quotient.
 var exactPowers = [...]float64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15}
 
-// float rounds the shortest decimal form of x, which is the number that was written: 1.005 has no exact FLOAT, and yet rounds to 1.01.
+// float rounds the shortest decimal representation of x. For example, 1.005 rounds to 1.01 even
+// though its binary value is slightly below 1.005.
 func (r roundingMode) float(x float64, digits int64) float64 {
 	if digits == 0 {
 		return r.whole(x)
@@ -61,7 +66,7 @@ func (r roundingMode) float(x float64, digits int64) float64 {
 	if x == 0 || math.IsInf(x, 0) || math.IsNaN(x) {
 		return x
 	}
-	const most = 400 // FLOAT has fewer digits before and after the point
+	const most = 400 // exceeds the decimal exponent range of float64
 	n := int(max(-most, min(digits, most)))
 	if y, inner, ok := scaled(x, n); ok {
 		if math.Round(y)/exactPowers[n] == x {
@@ -83,7 +88,7 @@ func (r roundingMode) float(x float64, digits int64) float64 {
 	if err != nil {
 		return x
 	}
-	kept := exponent + 1 + n // leading digits that stay
+	kept := exponent + 1 + n // number of leading digits to keep
 	if kept >= count {
 		return x
 	}
@@ -103,14 +108,14 @@ func (r roundingMode) float(x float64, digits int64) float64 {
 		m++
 	}
 	out, err := strconv.ParseFloat(strconv.FormatUint(m, 10)+"e"+strconv.Itoa(-n), 64)
-	if err != nil { // beyond FLOAT
+	if err != nil { // the result overflows float64
 		return x
 	}
 	return math.Copysign(out, x)
 }
 
 func (r roundingMode) int(x, digits int64) (int64, error) {
-	const most = 18 // 10^18 fits 64 bits
+	const most = 18 // 10^18 fits in 64 bits
 	if digits >= 0 || x == 0 {
 		return x, nil
 	}
@@ -139,7 +144,7 @@ func (r roundingMode) int(x, digits int64) (int64, error) {
 	return sum, nil
 }
 
-// drop removes the last digits of x, up to 38 of them.
+// drop divides x by 10^digits and rounds the result. digits must be at most 38.
 func (r roundingMode) drop(x decimal128.Num, digits int) decimal128.Num {
 	if digits == 0 {
 		return x
@@ -151,13 +156,14 @@ func (r roundingMode) drop(x decimal128.Num, digits int) decimal128.Num {
 	return q
 }
 
-// wholeDecimals is a kernel to DECIMAL(p, 0).
+// wholeDecimals is the kernel that rounds a DECIMAL to scale 0.
 func (r roundingMode) wholeDecimals(c *kernelCall) (arrow.Array, error) {
 	x, scale := fixedIn[decimal128.Num](c.args[0]), ScaleOf(c.args[0].Arr)
 	return mapRows(c, fixedOut[decimal128.Num](c), func(i int) (decimal128.Num, error) { return r.drop(x(i), scale), nil })
 }
 
-// wholeDecimal is DECIMAL(p-s+1, 0): rounding up may need a digit more.
+// wholeDecimal returns the result type DECIMAL(p-s+1, 0), which has an extra digit because rounding
+// can carry.
 func wholeDecimal(args []types.Type) (types.Type, error) {
 	t := args[0]
 	if t.Scale == 0 {
@@ -166,8 +172,8 @@ func wholeDecimal(args []types.Type) (types.Type, error) {
 	return types.DecimalOf(t.Precision-t.Scale+1, 0), nil
 }
 
-// roundedType is the type of a DECIMAL rounded to so many digits: with a
-// constant that is all the digits it keeps.
+// roundedType returns the result type of rounding a DECIMAL to a number of places. If that number
+// is a constant, the scale is reduced to match.
 func roundedType(args []Arg) (types.Type, error) {
 	t := args[0].T
 	if !args[1].IsLiteral {
@@ -188,14 +194,14 @@ func (r roundingMode) decimals(c *kernelCall) (arrow.Array, error) {
 		switch drop := int64(scale) - max(n(i), -types.MaxPrecision); {
 		case drop <= 0:
 			v, ok = Rescale(v, scale, c.t.Scale, c.t.Precision)
-		case drop > types.MaxPrecision: // no DECIMAL has a digit that stays
+		case drop > types.MaxPrecision: // all digits are dropped
 			ok = v.Sign() == 0 || !r.away(v.Sign() < 0, false)
 			v = decimal128.Num{}
 		default:
 			v, ok = Rescale(r.drop(v, int(drop)), scale-int(drop), c.t.Scale, c.t.Precision)
 		}
 		if !ok {
-			return v, errkind.OutOfRange.Errorf("the rounded number does not fit %s", c.t)
+			return v, errkind.OutOfRange.Errorf("the rounded number is out of range for %s", c.t)
 		}
 		return v, nil
 	})

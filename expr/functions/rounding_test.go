@@ -8,14 +8,14 @@ import (
 	"testing"
 )
 
-// TestRoundedFloats compares with exact arithmetic on the number as it is written.
+// TestRoundedFloats compares rounding with exact arithmetic on the shortest decimal representation.
 func TestRoundedFloats(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	half := big.NewRat(1, 2)
 	for range 30_000 {
 		digits := r.IntN(9) - 2
 		x := float64(r.IntN(2_000_001)-1_000_000) / math.Pow10(r.IntN(8))
-		for range r.IntN(3) { // a neighbour of a short number
+		for range r.IntN(3) { // a float adjacent to a short decimal
 			x = math.Nextafter(x, math.Inf(1-2*r.IntN(2)))
 		}
 		exact, _ := new(big.Rat).SetString(strconv.FormatFloat(x, 'g', -1, 64))
@@ -24,7 +24,7 @@ func TestRoundedFloats(t *testing.T) {
 			scale.Inv(scale)
 		}
 		scaled := new(big.Rat).Mul(exact, scale)
-		down := new(big.Int).Div(scaled.Num(), scaled.Denom()) // towards the lower number, as the divisor is above 0
+		down := new(big.Int).Div(scaled.Num(), scaled.Denom()) // rounds down, because the divisor is positive
 		rest := new(big.Rat).Sub(scaled, new(big.Rat).SetInt(down))
 		up := new(big.Int).Set(down)
 		if rest.Sign() > 0 {
@@ -50,7 +50,8 @@ func TestRoundedFloats(t *testing.T) {
 	}
 }
 
-// TestRoundedAway: of a number that loses all its digits zero is left, unless it is rounded away from zero.
+// TestRoundedAway checks that dropping all digits of a number yields zero, unless it is rounded
+// away from zero.
 func TestRoundedAway(t *testing.T) {
 	for _, tt := range []struct {
 		by        roundingMode

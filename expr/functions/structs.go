@@ -14,29 +14,30 @@ import (
 
 func structFunctions() []*Entry {
 	return []*Entry{
-		newEntry("struct_pack", "a struct of names, each a constant, and their values; also {a: x, b: y}", "struct_pack('a', 1, 'b', 'x')", `{"a":1,"b":"x"}`).
+		newEntry("struct_pack", "creates a struct from alternating constant field names and values; also written {a: x, b: y}", "struct_pack('a', 1, 'b', 'x')", `{"a":1,"b":"x"}`).
 			addNullOverload("any… -> any", makeStruct).setResultType(structType),
-		newEntry("struct_extract", "a field of a struct by its name; also s.name and s['name']", "struct_extract(struct_pack('a', 1), 'a')", "1").
+		newEntry("struct_extract", "extracts a struct field by name; also written s.name or s['name']", "struct_extract(struct_pack('a', 1), 'a')", "1").
 			addOverload("STRUCT, STRING -> any", structField).setResultType(structFieldType).addOverload("JSON, STRING -> JSON", jsonField).
 			addOverload("LIST<T>, STRING -> any", listField).setResultType(listFieldType),
 	}
 }
 
-// structType reads the fields off the arguments: a name, a value, a name, …
+// structType returns the result type of struct_pack, whose arguments are alternating names and
+// values.
 func structType(args []Arg) (types.Type, error) {
 	if len(args) == 0 || len(args)%2 != 0 {
-		return types.Type{}, errors.New("a struct is made of names and values in turn, at least one of each")
+		return types.Type{}, errors.New("a struct requires at least one field, given as alternating names and values")
 	}
 	fields := make([]types.Field, 0, len(args)/2)
 	seen := map[string]bool{}
 	for i := 0; i < len(args); i += 2 {
 		name, ok := constantText(args[i])
 		if !ok || args[i].T.Kind != types.String {
-			return types.Type{}, errors.New("the name of a struct's field is a constant text")
+			return types.Type{}, errors.New("a struct field name must be a string constant")
 		}
 		low := strings.ToLower(name)
 		if seen[low] {
-			return types.Type{}, fmt.Errorf("the struct has two fields %q: names may not differ in case only", name)
+			return types.Type{}, fmt.Errorf("duplicate struct field %q: field names are case-insensitive", name)
 		}
 		seen[low] = true
 		fields = append(fields, types.Field{Name: name, Type: args[i+1].T})
@@ -44,7 +45,7 @@ func structType(args []Arg) (types.Type, error) {
 	return types.StructOf(fields...), nil
 }
 
-// makeStruct lays the values side by side; only constants are copied.
+// makeStruct implements struct_pack. It shares the argument columns and copies only constants.
 func makeStruct(c *kernelCall) (arrow.Array, error) {
 	cols := make([]arrow.Array, 0, len(c.args)/2)
 	defer func() { vec.ReleaseAll(cols) }()
@@ -60,7 +61,8 @@ func makeStruct(c *kernelCall) (arrow.Array, error) {
 	return vec.NewStruct(arrow.StructOf(fields...), c.n, cols, nil), nil
 }
 
-// fullColumn repeats a constant for all rows. The caller releases the column.
+// fullColumn returns v as a column with a value for every row, expanding a constant. The caller
+// must release the column.
 func (c *kernelCall) fullColumn(v Vector) (arrow.Array, error) {
 	if v.IsConstant {
 		return vec.Take(c.mem, v.Arr, make([]int32, c.n))
@@ -69,21 +71,22 @@ func (c *kernelCall) fullColumn(v Vector) (arrow.Array, error) {
 	return v.Arr, nil
 }
 
-// structFieldType is the type of the field that a constant names.
+// structFieldType returns the type of the field named by the constant second argument.
 func structFieldType(args []Arg) (types.Type, error) {
 	name, ok := constantText(args[1])
 	if !ok {
-		return types.Type{}, errors.New("struct_extract takes the name of the field as a constant")
+		return types.Type{}, errors.New("struct_extract requires a constant field name")
 	}
 	t := args[0].T
 	k := fieldOf(t, name)
 	if k < 0 {
-		return t, fmt.Errorf("no field %q in %s", name, t)
+		return t, fmt.Errorf("field %q does not exist in %s", name, t)
 	}
 	return t.Fields[k].Type, nil
 }
 
-// fieldOf finds the field called name, exactly or but for its case.
+// fieldOf returns the index of the named field, or -1. An exact match takes precedence over a
+// case-insensitive one.
 func fieldOf(t types.Type, name string) int {
 	for i, f := range t.Fields {
 		if f.Name == name {
@@ -127,7 +130,7 @@ func structField(c *kernelCall) (arrow.Array, error) {
 	return vec.Take(c.mem, s.Field(k), idx)
 }
 
-// listFieldType is the type of l.name: a list of what the field is of the elements.
+// listFieldType returns the type of l.name for a list l, which is a list of the field's type.
 func listFieldType(args []Arg) (types.Type, error) {
 	t, err := fieldTypeIn(*args[0].T.Elem, args[1])
 	return types.ListOf(t), err
@@ -143,10 +146,11 @@ func fieldTypeIn(t types.Type, name Arg) (types.Type, error) {
 	case types.Struct:
 		return structFieldType([]Arg{{T: t}, name})
 	}
-	return t, fmt.Errorf("an element is %s, which has no fields", t)
+	return t, fmt.Errorf("cannot extract a field from list elements of type %s", t)
 }
 
-// listField takes a field of each element. The lists keep their lengths, so only the elements are looked at.
+// listField extracts a field from each list element. The lengths of the lists do not change, so it
+// only needs to process the elements.
 func listField(c *kernelCall) (arrow.Array, error) {
 	all, err := c.fullColumn(c.args[0])
 	if err != nil {
@@ -164,8 +168,8 @@ func listField(c *kernelCall) (arrow.Array, error) {
 		field = jsonField
 	}
 	inner := &kernelCall{mem: c.mem, n: lists.Elems.Len(), args: []Vector{{Arr: lists.Elems}, c.args[1]}, t: *c.t.Elem, env: c.env, memo: c.memo}
-	if !inner.args[1].IsConstant { // a name is a constant; were it none, it would be one for each row
-		return nil, fmt.Errorf("struct_extract takes the name of the field as a constant")
+	if !inner.args[1].IsConstant { // a non-constant name would have one value per row, not per element
+		return nil, fmt.Errorf("struct_extract requires a constant field name")
 	}
 	values, err := field(inner)
 	if err != nil {
@@ -184,5 +188,5 @@ func listField(c *kernelCall) (arrow.Array, error) {
 	return vec.NewList(c.mem, values, offs, &nulls), nil
 }
 
-// HasField reports whether a STRUCT has a field with the name, in any case.
+// HasField reports whether the STRUCT type t has a field with the given name, ignoring case.
 func HasField(t types.Type, name string) bool { return fieldOf(t, name) >= 0 }

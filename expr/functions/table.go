@@ -1,10 +1,11 @@
-// Package functions implements the scalar functions, operators and casts as kernels over Arrow
-// columns, one topic per file. It knows types and columns but not expression trees. Programs use it
+// Package functions implements scalar functions, operators and casts as kernels over Arrow columns,
+// with one topic per file. It deals with types and columns but not expression trees. Callers use it
 // through package expr, which builds and evaluates calls.
 //
-// A function is an entry in the list of its topic, such as textFunctions: a name, a description, a
-// tested example and one kernel per signature. kernel.go has helpers that turn a Go function into a
-// kernel. Scalars collects the topics into a table when the first function is looked up.
+// Each function is an entry in the list for its topic, such as textFunctions. An entry has a name,
+// a description, a tested example and one kernel per signature. The helpers in kernel.go turn a Go
+// function into a kernel. Scalars combines the lists into a table when the first function is looked
+// up.
 package functions
 
 import (
@@ -19,25 +20,25 @@ import (
 // Function describes an entry of the function table, for SHOW FUNCTIONS,
 // completion and the reference.
 type Function struct {
-	Name        string   // canonical; operators are named by their sign
-	Aliases     []string // other names that mean the same
+	Name        string   // canonical name, or the symbol of an operator
+	Aliases     []string // alternative names
 	Category    string   // operator, text, number, date, conditional, list, json, other, aggregate
-	Signatures  []string // "STRING, INT -> STRING"; T is any one type, … repeats the last
-	Description string   // one line, without a full stop
-	Example     string   // an expression without columns
-	Result      string   // what Example gives, as text
-	CanFail     bool     // some values are errors
-	Volatile    bool     // two calls with the same arguments may differ
-	Aggregate   bool     // see NewAgg
+	Signatures  []string // such as "STRING, INT -> STRING"; T is a type parameter, … repeats the last parameter
+	Description string   // one line, without a final period
+	Example     string   // an expression that reads no columns
+	Result      string   // the formatted result of Example
+	CanFail     bool     // some input values cause an error
+	Volatile    bool     // may return different results for the same arguments
+	Aggregate   bool     // see expr.NewAgg
 }
 
-// Entry is a function with its overloads. It does not change once its table is built.
+// An Entry is a function and its overloads. It is immutable once the function table is built.
 type Entry struct {
 	Function
 	Overloads    []Overload
-	Impl         *aggregates.Function // of an aggregate, whose overloads have no kernels
-	TakesLambda  bool                 // as its second argument; the evaluator implements the function
-	Lazy         bool                 // evaluates an argument only for the rows that need it; the evaluator implements it
+	Impl         *aggregates.Function // set for an aggregate, whose overloads have no kernels
+	TakesLambda  bool                 // the second argument is a lambda; implemented by the evaluator
+	Lazy         bool                 // evaluates arguments only for the rows that need them; implemented by the evaluator
 	Stable       bool                 // constant within a query, but not known before it starts
 	UsesTimeZone bool                 // depends on the session's time zone
 	zoned        bool                 // converts between timestamps and local times
@@ -49,23 +50,22 @@ type Overload struct {
 	params    []param
 	variadic  bool // the last parameter may be repeated
 	result    param
-	typeOf    func(args []types.Type) (types.Type, error) // in place of result where it must compute
-	typeWith  func(args []Arg) (types.Type, error)        // where it depends on constants, too
-	check     func(args []Arg) (at int, err error)        // looks at constant arguments before anything runs
+	typeOf    func(args []types.Type) (types.Type, error) // computes the result type from the argument types; overrides result
+	typeWith  func(args []Arg) (types.Type, error)        // like typeOf, but can also inspect constant arguments
+	check     func(args []Arg) (at int, err error)        // validates constant arguments at planning time
 	run       kernel
 	CanFail   bool
-	SeesNulls bool // the kernel handles NULL arguments; otherwise any NULL gives NULL
+	SeesNulls bool // the kernel handles NULL arguments; otherwise any NULL yields NULL
 	// SharesList is set if run reads its first argument, a LIST, through Vector.position. A
 	// lambda's body then need not copy the list for each element.
 	SharesList bool
 }
 
-// kernel evaluates a function over a batch. It returns a column of c.n rows
-// that its caller owns. An error about one row is a *RowError whose Row counts
-// within the batch of the call.
+// A kernel evaluates a function over a batch. It returns a column of c.n rows that the caller owns.
+// An error in a single row is a *RowError whose Row is relative to the rows of this call.
 type kernel func(c *kernelCall) (arrow.Array, error)
 
-// param is the type of one parameter, or a pattern of types.
+// A param is the type, or type pattern, of one parameter.
 type param struct {
 	kind paramKind
 	t    types.Type
@@ -75,11 +75,11 @@ type paramKind uint8
 
 const (
 	exactly    paramKind = iota
-	anything             // any type at all
-	same                 // T: the common type of all parameters that say so
+	anything             // any type
+	same                 // T: the common type of all T parameters
 	anyDecimal           // DECIMAL of any precision and scale
 	listOfSame           // LIST<T>
-	anyStruct            // STRUCT of any fields
+	anyStruct            // STRUCT with any fields
 )
 
 func newEntry(name, description, example, result string) *Entry {
@@ -101,7 +101,7 @@ func (e *Entry) addFailingOverload(sig string, run kernel) *Entry {
 	return e.add(Overload{Signature: sig, run: run, CanFail: true})
 }
 
-// addNullOverload adds an overload whose kernel deals with NULL arguments itself.
+// addNullOverload adds an overload whose kernel handles NULL arguments itself.
 func (e *Entry) addNullOverload(sig string, run kernel) *Entry {
 	return e.add(Overload{Signature: sig, run: run, SeesNulls: true})
 }
@@ -111,19 +111,21 @@ func (e *Entry) addTypedOverload(sig string, typeOf func([]types.Type) (types.Ty
 	return e.add(Overload{Signature: sig, run: run, typeOf: typeOf, CanFail: fails})
 }
 
-// shareList has the last overload's kernel read its first argument by Vector.position.
+// shareList sets SharesList on the most recently added overload.
 func (e *Entry) shareList() *Entry {
 	e.Overloads[len(e.Overloads)-1].SharesList = true
 	return e
 }
 
-// setResultType gives the last overload a result type that depends on its arguments.
+// setResultType sets the function that computes the result type of the most recently added
+// overload.
 func (e *Entry) setResultType(f func(args []Arg) (types.Type, error)) *Entry {
 	e.Overloads[len(e.Overloads)-1].typeWith = f
 	return e
 }
 
-// setArgumentCheck adds to the last overload a test of its constant arguments.
+// setArgumentCheck sets the function that validates constant arguments of the most recently added
+// overload.
 func (e *Entry) setArgumentCheck(f func(args []Arg) (at int, err error)) *Entry {
 	e.Overloads[len(e.Overloads)-1].check = f
 	return e
@@ -136,7 +138,7 @@ func (e *Entry) add(o Overload) *Entry {
 	return e
 }
 
-// parsed is o with the types from its signature.
+// parsed returns a copy of o with the parameter and result types parsed from its signature.
 func (o Overload) parsed() Overload {
 	left, right, _ := strings.Cut(o.Signature, "->")
 	left, o.params = strings.TrimSpace(left), nil
@@ -152,8 +154,9 @@ func (o Overload) parsed() Overload {
 	return o
 }
 
-// addDatetimes gives each overload for TIMESTAMPs a twin for DATETIMEs, whose result is a DATETIME where that of the other is a TIMESTAMP: both lie in memory
-// alike. The twins are not listed.
+// addDatetimes adds a DATETIME version of each overload that takes a TIMESTAMP. Both versions share
+// a kernel, because the types have the same memory layout. The added overloads are not listed in
+// Signatures.
 func (e *Entry) addDatetimes() {
 	if e.zoned {
 		return
@@ -181,7 +184,7 @@ func parseParam(text string) param {
 	}
 	t, err := types.Parse(text)
 	if err != nil {
-		panic("function table: " + err.Error()) // a fault of the table, found by any test
+		panic("function table: " + err.Error()) // a bug in the function table, which any test detects
 	}
 	return param{t: t}
 }
@@ -248,7 +251,7 @@ func Aggregates() map[string]*Entry {
 		e := newEntry(f.Name, f.Description, f.Example, f.Result)
 		e.Aggregate, e.Category, e.Aliases, e.Impl = true, "aggregate", f.Aliases, f
 		for _, sig := range f.Signatures {
-			if sig == "DECIMAL -> DECIMAL" { // a sum has as many digits as there are
+			if sig == "DECIMAL -> DECIMAL" { // a sum has the maximum precision
 				e.addTypedOverload(sig, func(ts []types.Type) (types.Type, error) {
 					return types.DecimalOf(types.MaxPrecision, ts[0].Scale), nil
 				}, true, nil)

@@ -13,11 +13,11 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// maxText bounds what repeat, lpad and rpad may make of one row, so that a
-// number in the data cannot ask for all of the memory.
+// maxText is the maximum size of a string that repeat, lpad or rpad creates, so that a single input
+// value cannot exhaust memory.
 const maxText = 64 << 20
 
-var errTooLong = fmt.Errorf("the text would be longer than %d MB", maxText>>20)
+var errTooLong = fmt.Errorf("the string would be longer than %d MB", maxText>>20)
 
 func textFunctions() []*Entry {
 	count := unaryKernel(bytesIn, intOut, func(s []byte) int64 { return int64(utf8.RuneCount(s)) })
@@ -31,45 +31,45 @@ func textFunctions() []*Entry {
 		return 0
 	})
 	return append([]*Entry{
-		newEntry("length", "characters of a text, bytes of BYTES, elements of a list", "length('Köln')", "4").alias("len", "char_length", "character_length", "array_length").
+		newEntry("length", "number of characters in a string, bytes in BYTES, or elements in a list", "length('Köln')", "4").alias("len", "char_length", "character_length", "array_length").
 			addOverload("STRING -> INT", count).addOverload("BYTES -> INT", size).addOverload("LIST<T> -> INT", listLength),
-		newEntry("strlen", "bytes of a text in UTF-8", "strlen('Köln')", "5").alias("octet_length", "byte_length").addOverload("STRING -> INT", size).addOverload("BYTES -> INT", size),
-		newEntry("lower", "small letters", "lower('ÄBC')", "äbc").alias("lcase").addOverload("STRING -> STRING", appendText(1, lower)),
-		newEntry("upper", "capital letters", "upper('äbc')", "ÄBC").alias("ucase").addOverload("STRING -> STRING", appendText(1, upper)),
-		trimEntry("trim", "without blanks, or the characters of the second text, at both ends", "trim('  rain ')", "rain", strings.Trim, strings.TrimFunc),
-		trimEntry("ltrim", "trim, at the beginning only", "ltrim('xxa', 'x')", "a", strings.TrimLeft, strings.TrimLeftFunc),
-		trimEntry("rtrim", "trim, at the end only", "rtrim('axx', 'x')", "a", strings.TrimRight, strings.TrimRightFunc),
-		newEntry("substring", "from a position, 1 being the first and negative ones from the end, so many characters", "substring('rainsql', 5, 3)", "sql").alias("substr").
+		newEntry("strlen", "length of a string in UTF-8 bytes", "strlen('Köln')", "5").alias("octet_length", "byte_length").addOverload("STRING -> INT", size).addOverload("BYTES -> INT", size),
+		newEntry("lower", "converts a string to lowercase", "lower('ÄBC')", "äbc").alias("lcase").addOverload("STRING -> STRING", appendText(1, lower)),
+		newEntry("upper", "converts a string to uppercase", "upper('äbc')", "ÄBC").alias("ucase").addOverload("STRING -> STRING", appendText(1, upper)),
+		trimEntry("trim", "removes spaces (but not other whitespace) from both ends of a string, or removes any of the characters in the second argument", "trim('  rain ')", "rain", strings.Trim, strings.TrimFunc),
+		trimEntry("ltrim", "like trim, but removes only leading characters", "ltrim('xxa', 'x')", "a", strings.TrimLeft, strings.TrimLeftFunc),
+		trimEntry("rtrim", "like trim, but removes only trailing characters", "rtrim('axx', 'x')", "a", strings.TrimRight, strings.TrimRightFunc),
+		newEntry("substring", "substring that starts at a 1-based position and has an optional length; a negative position counts from the end", "substring('rainsql', 5, 3)", "sql").alias("substr").
 			addOverload("STRING, INT -> STRING", sub2).addOverload("STRING, INT, INT -> STRING", sub3),
-		newEntry("left", "the first characters; if negative, all but so many at the end", "left('rainsql', 4)", "rain").addOverload("STRING, INT -> STRING", binaryKernel(textIn, intIn, textOut, left)),
-		newEntry("right", "the last characters; if negative, all but so many at the beginning", "right('rainsql', 3)", "sql").addOverload("STRING, INT -> STRING", binaryKernel(textIn, intIn, textOut, right)),
-		newEntry("lpad", "filled up at the beginning, or cut, to so many characters", "lpad('7', 3, '0')", "007").
+		newEntry("left", "first n characters; if n is negative, all but the last -n characters", "left('rainsql', 4)", "rain").addOverload("STRING, INT -> STRING", binaryKernel(textIn, intIn, textOut, left)),
+		newEntry("right", "last n characters; if n is negative, all but the first -n characters", "right('rainsql', 3)", "sql").addOverload("STRING, INT -> STRING", binaryKernel(textIn, intIn, textOut, right)),
+		newEntry("lpad", "pads a string on the left with the third argument to the given length, or truncates it to that length", "lpad('7', 3, '0')", "007").
 			addFailingOverload("STRING, INT, STRING -> STRING", padKernel(true)),
-		newEntry("rpad", "filled up at the end, or cut, to so many characters", "rpad('a', 3, '.')", "a..").
+		newEntry("rpad", "pads a string on the right with the third argument to the given length, or truncates it to that length", "rpad('a', 3, '.')", "a..").
 			addFailingOverload("STRING, INT, STRING -> STRING", padKernel(false)),
-		newEntry("replace", "each occurrence of the second text replaced by the third", "replace('a-b-c', '-', '+')", "a+b+c").
+		newEntry("replace", "replaces every occurrence of the second argument with the third", "replace('a-b-c', '-', '+')", "a+b+c").
 			addOverload("STRING, STRING, STRING -> STRING", replaceText),
-		newEntry("translate", "each character of the second text replaced by that of the third, or dropped", "translate('12.5', '.', ',')", "12,5").
+		newEntry("translate", "replaces each character listed in the second argument with the corresponding character in the third, or deletes it if the third is too short", "translate('12.5', '.', ',')", "12,5").
 			addOverload("STRING, STRING, STRING -> STRING", translate),
-		newEntry("reverse", "the characters in reverse order", "reverse('abc')", "cba").addOverload("STRING -> STRING", appendText(1, reverse)),
-		newEntry("message_kind", "a message of a log without what differs from time to time: <n> for numbers, times and ids, <ip>, <uuid>, and <text> in quotes; of its first 1000 bytes",
+		newEntry("reverse", "reverses a string", "reverse('abc')", "cba").addOverload("STRING -> STRING", appendText(1, reverse)),
+		newEntry("message_kind", "template of a log message, for grouping similar messages: replaces numbers, times and IDs with <n>, IP addresses with <ip>, UUIDs with <uuid> and quoted strings with <text>; uses the first 1000 bytes",
 			"message_kind('request 7 of \"ann\" took 12 ms')", `request <n> of "<text>" took <n> ms`).addOverload("STRING -> STRING", appendText(1, messageKind)),
-		newEntry("repeat", "the text so many times", "repeat('ab', 3)", "ababab").addFailingOverload("STRING, INT -> STRING", repeat),
-		newEntry("concat", "the arguments as text one after the other, without NULLs; of lists their elements", "concat('a', NULL, 1)", "a1").
+		newEntry("repeat", "repeats a string the given number of times", "repeat('ab', 3)", "ababab").addFailingOverload("STRING, INT -> STRING", repeat),
+		newEntry("concat", "concatenates the arguments as strings, skipping NULLs; also concatenates lists", "concat('a', NULL, 1)", "a1").
 			addNullOverload("LIST<T>… -> LIST<T>", concatLists).addNullOverload("any… -> STRING", concatKernel),
-		newEntry("concat_ws", "the arguments after the first as text, joined by it, without NULLs", "concat_ws('-', 'a', NULL, 'b')", "a-b").addNullOverload("STRING, any… -> STRING", concatWithKernel),
-		newEntry("contains", "whether the second text is in the first, or the value in the list", "contains('rainsql', 'ins')", "true").addOverload("STRING, STRING -> BOOL", binaryKernel(textIn, textIn, boolOut, strings.Contains)).addOverload("LIST<T>, T -> BOOL", listContains),
-		newEntry("starts_with", "whether the text begins with the second", "starts_with('rainsql', 'rain')", "true").alias("^@", "prefix").addOverload("STRING, STRING -> BOOL", binaryKernel(textIn, textIn, boolOut, strings.HasPrefix)),
-		newEntry("ends_with", "whether the text ends with the second", "ends_with('rainsql', 'sql')", "true").alias("suffix").addOverload("STRING, STRING -> BOOL", binaryKernel(textIn, textIn, boolOut, strings.HasSuffix)),
-		newEntry("strpos", "where the second text first is in the first, from 1; 0 if it is not", "strpos('rainsql', 'sql')", "5").alias("instr", "position").addOverload("STRING, STRING -> INT", position),
-		newEntry("split_part", "a part between separators, from 1; negative ones from the end", "split_part('a,b,c', ',', 2)", "b").
+		newEntry("concat_ws", "concatenates the remaining arguments with the first as the separator, skipping NULLs", "concat_ws('-', 'a', NULL, 'b')", "a-b").addNullOverload("STRING, any… -> STRING", concatWithKernel),
+		newEntry("contains", "true if the string contains the substring, or the list contains the value", "contains('rainsql', 'ins')", "true").addOverload("STRING, STRING -> BOOL", binaryKernel(textIn, textIn, boolOut, strings.Contains)).addOverload("LIST<T>, T -> BOOL", listContains),
+		newEntry("starts_with", "true if the string starts with the prefix", "starts_with('rainsql', 'rain')", "true").alias("^@", "prefix").addOverload("STRING, STRING -> BOOL", binaryKernel(textIn, textIn, boolOut, strings.HasPrefix)),
+		newEntry("ends_with", "true if the string ends with the suffix", "ends_with('rainsql', 'sql')", "true").alias("suffix").addOverload("STRING, STRING -> BOOL", binaryKernel(textIn, textIn, boolOut, strings.HasSuffix)),
+		newEntry("strpos", "1-based position of the first occurrence of a substring; 0 if not found", "strpos('rainsql', 'sql')", "5").alias("instr", "position").addOverload("STRING, STRING -> INT", position),
+		newEntry("split_part", "splits a string on a delimiter and returns the part at a 1-based index; a negative index counts from the end", "split_part('a,b,c', ',', 2)", "b").
 			addOverload("STRING, STRING, INT -> STRING", ternaryKernel(textIn, textIn, intIn, textOut, splitPart)),
-		newEntry("string_split", "the parts between separators, as a list", "string_split('a,b', ',')", `["a","b"]`).alias("split", "str_split", "string_to_array").
+		newEntry("string_split", "splits a string on a delimiter into a list", "string_split('a,b', ',')", `["a","b"]`).alias("split", "str_split", "string_to_array").
 			addOverload("STRING, STRING -> LIST<STRING>", splitKernel),
 	}, codeFunctions()...)
 }
 
-// lower goes byte by byte over ASCII and turns to Unicode at the first other byte.
+// lower appends s in lowercase. It uses an ASCII fast path up to the first non-ASCII byte.
 func lower(dst, s []byte) []byte {
 	for i, b := range s {
 		if b >= utf8.RuneSelf {
@@ -96,7 +96,7 @@ func upper(dst, s []byte) []byte {
 	return dst
 }
 
-// toUpper gives the sharp s the capital that it has in Unicode, as DuckDB does.
+// toUpper is like unicode.ToUpper but maps ß to ẞ, as DuckDB does.
 func toUpper(r rune) rune {
 	if r == 'ß' {
 		return 'ẞ'
@@ -117,8 +117,8 @@ func appendMapped(dst, s []byte, f func(rune) rune) []byte {
 	return dst
 }
 
-// reverse keeps the parts of a visible character together: a letter with its
-// accents, the parts of a flag.
+// reverse appends s reversed by grapheme cluster, which keeps combining accents and flag emoji
+// intact.
 func reverse(dst, s []byte) []byte {
 	if isASCII(s) {
 		for i := len(s) - 1; i >= 0; i-- {
@@ -143,7 +143,7 @@ func trimEntry(name, description, example, result string, f func(s, cutset strin
 			if len(cutset) <= few || len(s) <= few {
 				return f(s, cutset)
 			}
-			set := map[rune]bool{} // else the work would be the length of one times that of the other
+			set := map[rune]bool{} // a set avoids quadratic time
 			for _, r := range cutset {
 				set[r] = true
 			}
@@ -151,7 +151,7 @@ func trimEntry(name, description, example, result string, f func(s, cutset strin
 		}))
 }
 
-// byteOfCharacter is the byte at which character n of s begins, or its length.
+// byteOfCharacter returns the byte offset of character n in s, or len(s) if s is shorter.
 func byteOfCharacter(s string, n int64) int {
 	if n <= 0 {
 		return 0
@@ -171,7 +171,6 @@ func byteOfCharacter(s string, n int64) int {
 	return len(s)
 }
 
-// isASCII reports that every character is one byte.
 func isASCII[T string | []byte](s T) bool {
 	var all byte
 	for i := range len(s) {
@@ -187,8 +186,9 @@ func countRunes(s string) int64 {
 	return int64(utf8.RuneCountInString(s))
 }
 
-// substr has DuckDB's rules: positions count from 1, 0 is the place before the
-// first, negative ones count from the end, a negative length goes backwards.
+// substr follows DuckDB's rules. Positions are 1-based, position 0 is just before the first
+// character, and negative positions count from the end. A negative length selects characters before
+// the position.
 func substr(s string, from, n int64) string {
 	length := countRunes(s)
 	if from < 0 {
@@ -227,11 +227,11 @@ func right(s string, n int64) string {
 	return s[byteOfCharacter(s, length-min(n, length)):]
 }
 
-// padKernel makes lpad, or rpad.
+// padKernel builds the kernel for lpad if front is set, and for rpad otherwise.
 func padKernel(front bool) kernel {
 	return func(c *kernelCall) (arrow.Array, error) {
 		text, size, filling := textIn(c.args[0]), intIn(c.args[1]), textIn(c.args[2])
-		var s, with string // of the row, and how often all and how much of the last filling stands beside it
+		var s, with string // the current row; its padding is times copies of with, followed by rest
 		var times int
 		var rest string
 		return buildTexts(c, func(i int) (int, error) {
@@ -242,7 +242,7 @@ func padKernel(front bool) kernel {
 				return len(s), nil
 			}
 			if with == "" {
-				return 0, errors.New("there is no text to fill up with")
+				return 0, errors.New("the padding string cannot be empty")
 			}
 			unit := int64(utf8.RuneCountInString(with))
 			full := (n - length) / unit
@@ -309,8 +309,8 @@ func replaceText(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// translate keeps the table of characters while the second and the third text
-// stay the same.
+// translate implements translate. It reuses the character table while the second and third
+// arguments do not change.
 func translate(c *kernelCall) (arrow.Array, error) {
 	text, olds, withs := textIn(c.args[0]), textIn(c.args[1]), textIn(c.args[2])
 	var t runeTable
@@ -333,18 +333,18 @@ func translate(c *kernelCall) (arrow.Array, error) {
 	})
 }
 
-// runeTable maps a character to another, or to none (-1).
+// A runeTable maps each character to its replacement, or to -1 to delete it.
 type runeTable struct {
 	from, to string
 	ascii    [utf8.RuneSelf]rune
-	others   map[rune]rune // nil: nothing has been read
+	others   map[rune]rune // nil until read is called
 }
 
 func (t *runeTable) read(c *kernelCall, from, to string) error {
 	if t.others != nil && t.from == from && t.to == to {
 		return nil
 	}
-	const entry = 32 // about what a character takes in the map
+	const entry = 32 // approximate bytes per map entry
 	if err := c.requestMemory(entry * min(len(from), utf8.MaxRune)); err != nil {
 		return err
 	}
@@ -399,8 +399,8 @@ func splitPart(s, sep string, n int64) string {
 	return found
 }
 
-// eachPart cuts at separators, until f returns false; an empty one cuts after
-// every character.
+// eachPart calls f for each part of s between separators, until f returns false. An empty separator
+// splits s into characters.
 func eachPart(s, sep string, f func(part string) bool) {
 	if s == "" {
 		f("")
@@ -444,8 +444,8 @@ func concatWithKernel(c *kernelCall) (arrow.Array, error) {
 	return joinWith(c, &c.args[0], c.args[1:])
 }
 
-// joinWith prints the arguments of each row that are not NULL, sep between
-// them. A NULL separator gives NULL.
+// joinWith concatenates the non-NULL arguments of each row as strings, separated by sep. A NULL
+// separator yields NULL.
 func joinWith(c *kernelCall, sep *Vector, args []Vector) (arrow.Array, error) {
 	reads := make([]func(dst []byte, i int) ([]byte, error), len(args))
 	valid := make([]vec.Validity, len(args))

@@ -1,12 +1,12 @@
 package functions
 
 import (
-	_ "embed" // the names of the zones
+	_ "embed" // for zones.txt
 	"fmt"
 	"strings"
 	"sync"
 	"time"
-	_ "time/tzdata" // one static binary: a machine need not have the zones
+	_ "time/tzdata" // embedded so that the binary does not need the system's zoneinfo
 
 	"github.com/apache/arrow-go/v18/arrow"
 
@@ -19,29 +19,31 @@ import (
 
 func zoneFunctions() []*Entry {
 	return []*Entry{
-		newEntry("timezone", "what the clocks of a time zone show at a moment, and the moment at which they show a DATETIME; also t AT TIME ZONE z", "timezone('Europe/Berlin', TIMESTAMP '2026-07-01 12:00:00Z')", "2026-07-01 14:00:00").
+		newEntry("timezone", "converts a TIMESTAMP to local time (DATETIME) in a time zone, or a local DATETIME in that zone to a TIMESTAMP; also written t AT TIME ZONE z", "timezone('Europe/Berlin', TIMESTAMP '2026-07-01 12:00:00Z')", "2026-07-01 14:00:00").
 			addFailingOverload("STRING, TIMESTAMP -> TIMESTAMP", func(c *kernelCall) (arrow.Array, error) {
 				z, t := textIn(c.args[0]), stampIn(c.args[1])
 				return mapRows(c, stampOut(c), func(i int) (arrow.Timestamp, error) { return c.memo.zone.local(z(i), t(i)) })
 			}).setArgumentCheck(checkZone(0)).zones("STRING, TIMESTAMP -> DATETIME", "STRING, DATETIME -> TIMESTAMP"),
-		newEntry("to_utc_timestamp", "the moment at which the clocks of a time zone show that; of two the later, and what they leap over counts from before the leap", "to_utc_timestamp(TIMESTAMP '2026-07-01 14:00:00', 'Europe/Berlin')", "2026-07-01 12:00:00").
-			addFailingOverload("DATETIME, STRING -> TIMESTAMP", momentsOf).setArgumentCheck(checkZone(1)).
-			addFailingOverload("TIMESTAMP, STRING -> TIMESTAMP", momentsOf).setArgumentCheck(checkZone(1)).zones("DATETIME, STRING -> TIMESTAMP"),
+		newEntry("to_utc_timestamp", "converts a local time in a time zone to a UTC timestamp; at a daylight saving transition, an ambiguous time resolves to the later instant, and a skipped time uses the offset from before the transition", "to_utc_timestamp(TIMESTAMP '2026-07-01 14:00:00', 'Europe/Berlin')", "2026-07-01 12:00:00").
+			addFailingOverload("DATETIME, STRING -> TIMESTAMP", localToUTC).setArgumentCheck(checkZone(1)).
+			addFailingOverload("TIMESTAMP, STRING -> TIMESTAMP", localToUTC).setArgumentCheck(checkZone(1)).zones("DATETIME, STRING -> TIMESTAMP"),
 	}
 }
 
-func momentsOf(c *kernelCall) (arrow.Array, error) {
+func localToUTC(c *kernelCall) (arrow.Array, error) {
 	t, z := stampIn(c.args[0]), textIn(c.args[1])
 	return mapRows(c, stampOut(c), func(i int) (arrow.Timestamp, error) { return c.memo.zone.utc(z(i), t(i)) })
 }
 
-// zones marks a function that converts between moments and wall clocks, and lists it with these signatures.
+// zones marks e as converting between timestamps and local times, and replaces its documented
+// signatures.
 func (e *Entry) zones(signatures ...string) *Entry {
 	e.zoned, e.Signatures = true, signatures
 	return e
 }
 
-// checkZone finds a bad constant name of a zone before anything runs.
+// checkZone returns a function that validates a constant time zone name, the argument at index at,
+// at planning time.
 func checkZone(at int) func(args []Arg) (int, error) {
 	return func(args []Arg) (int, error) {
 		if name, ok := constantText(args[at]); ok {
@@ -52,8 +54,7 @@ func checkZone(at int) func(args []Arg) (int, error) {
 	}
 }
 
-// zoneNames are those of the IANA database, as package time/tzdata holds it; a
-// test compares them.
+// zoneList lists the IANA time zone names. A test checks that it matches package time/tzdata.
 //
 //go:embed zones.txt
 var zoneList string
@@ -67,7 +68,7 @@ var zoneNames = sync.OnceValue(func() map[string]string {
 	return names
 })
 
-// ZoneName returns the name of a time zone as the IANA database has it.
+// ZoneName returns the canonical IANA spelling of a time zone name.
 func ZoneName(name string) (string, error) {
 	proper, ok := zoneNames()[strings.ToLower(name)]
 	if !ok {
@@ -76,7 +77,7 @@ func ZoneName(name string) (string, error) {
 	return proper, nil
 }
 
-// findZone loads a zone of the IANA database by its name, in any case.
+// findZone loads an IANA time zone by name, ignoring case.
 func findZone(name string) (*time.Location, error) {
 	proper, err := ZoneName(name)
 	if err != nil {
@@ -84,12 +85,12 @@ func findZone(name string) (*time.Location, error) {
 	}
 	loc, err := text.Location(proper)
 	if err != nil {
-		return nil, fmt.Errorf("the time zone '%s' cannot be loaded: %w", proper, err)
+		return nil, fmt.Errorf("cannot load time zone '%s': %w", proper, err)
 	}
 	return loc, nil
 }
 
-// cityOf has a zone for abbreviations that are none of the IANA database.
+// cityOf maps common abbreviations that are not IANA names to a zone to suggest instead.
 var cityOf = map[string]string{
 	"PST": "America/Los_Angeles", "PDT": "America/Los_Angeles", "MDT": "America/Denver", "CST": "America/Chicago", "CDT": "America/Chicago",
 	"EDT": "America/New_York", "BST": "Europe/London", "CEST": "Europe/Berlin", "MEZ": "Europe/Berlin", "MESZ": "Europe/Berlin", "EEST": "Europe/Athens",
@@ -121,19 +122,20 @@ func unknownZone(name string) error {
 	}
 	if near == "" {
 		near = "Europe/Berlin"
-		return fmt.Errorf("there is no time zone '%s': write a name of the IANA database such as '%s', or 'UTC'", name, near)
+		return fmt.Errorf("unknown time zone '%s': use an IANA name such as '%s', or 'UTC'", name, near)
 	}
-	return fmt.Errorf("there is no time zone '%s': did you mean '%s'?", name, near)
+	return fmt.Errorf("unknown time zone '%s': did you mean '%s'?", name, near)
 }
 
-// cachedZone is the time zone of the last row, as its name changes rarely.
+// A cachedZone caches the time zone of the previous row, because the zone rarely changes between
+// rows.
 type cachedZone struct {
 	name string
 	text.Zone
 }
 
-// enter makes z the zone called name.
-func (z *cachedZone) enter(name string) error {
+// load loads the named zone into z, unless it is already cached.
+func (z *cachedZone) load(name string) error {
 	if z.Location != nil && z.name == name {
 		return nil
 	}
@@ -145,17 +147,18 @@ func (z *cachedZone) enter(name string) error {
 	return nil
 }
 
-// local returns the time on the clocks of a zone at t.
+// local converts the instant t to local time in the named zone.
 func (z *cachedZone) local(name string, t arrow.Timestamp) (arrow.Timestamp, error) {
-	if err := z.enter(name); err != nil {
+	if err := z.load(name); err != nil {
 		return 0, err
 	}
 	return inRange(z.Wall(t))
 }
 
-// utc is the moment at which the clocks of a zone show t, see text.Zone.
+// utc converts the local time t in the named zone to an instant. See text.Zone for how transitions
+// are handled.
 func (z *cachedZone) utc(name string, t arrow.Timestamp) (arrow.Timestamp, error) {
-	if err := z.enter(name); err != nil {
+	if err := z.load(name); err != nil {
 		return 0, err
 	}
 	return inRange(z.Moment(t))
@@ -168,7 +171,7 @@ func inRange(t arrow.Timestamp, ok bool) (arrow.Timestamp, error) {
 	return t, nil
 }
 
-// ZoneNames lists the time zones of AT TIME ZONE, in order.
+// ZoneNames returns the sorted names of the time zones that AT TIME ZONE accepts.
 func ZoneNames() []string { return slices.Sorted(maps.Values(zoneNames())) }
 
 // WallClockToUTC returns a function that converts local times in a zone to UTC.

@@ -1,4 +1,5 @@
-// Package match decides fast whether texts match a pattern: by a text that every match contains, and by an automaton.
+// Package match speeds up pattern matching in two ways: by extracting a substring that every match
+// must contain, and with a lazily built DFA.
 package match
 
 import (
@@ -8,29 +9,32 @@ import (
 	"slices"
 )
 
-// Automaton tells which lines a pattern matches, at one look into a table for each byte. Its states are made when they are first reached. A state is the
-// place in the table where its 256 successors are. It serves one goroutine.
+// An Automaton is a DFA that finds the lines that match a pattern, using one table lookup per byte.
+// States are built when they are first reached. A state is represented by the table offset of its
+// 256 transitions. An Automaton is not safe for concurrent use.
 type Automaton struct {
 	p     *program
-	next  []uint32 // by state and byte
+	next  []uint32 // transition table, indexed by state|byte
 	sets  [][]int32
 	known map[string]uint32
 	start uint32
-	made  int      // how often all states were made anew
-	seen  []uint32 // nodes that were added to the set in the making, by round
+	made  int      // number of times the state cache has been initialized
+	seen  []uint32 // per node, the last round in which it was added to a set
 	round uint32
-	most  int // states: then all are made anew. Each takes a kilobyte
+	most  int // number of states (1 KB each) at which the cache is cleared
 }
 
-// The first states. In hit a line has matched, and its end leads to counted, which is the beginning of a line like start.
+// Reserved states. matchedState means that the current line has matched. A newline then leads to
+// countedState, which behaves like the start state.
 const (
 	unknownState uint32 = 0
 	matchedState uint32 = 1 << 8
 	countedState uint32 = 2 << 8
 )
 
-// New makes the automaton of a pattern. It ignores conditions on words and lines within the text, so it matches all that the pattern does, and
-// maybe more (IsExact). It has at most so many kilobytes.
+// New returns an automaton for prog whose table uses about the given number of kilobytes at most.
+// The automaton ignores word boundary and multiline assertions, so it has no false negatives but
+// may have false positives. See IsExact.
 func New(prog *syntax.Prog, kilobytes int) *Automaton {
 	p := bytesOf(prog)
 	a := &Automaton{p: p, seen: make([]uint32, len(p.nodes)), most: kilobytes}
@@ -46,14 +50,14 @@ func (a *Automaton) clear() {
 	a.round++
 	a.start = a.stateOf(a.add(nil, a.p.start, true, false))
 	a.sets[countedState>>8] = a.sets[a.start>>8]
-	clear(a.known) // the same nodes elsewhere are not at the beginning of a line
+	clear(a.known) // keep the start state distinct from mid-line states with the same nodes
 	for b := range uint32(256) {
 		a.next[matchedState|b] = matchedState
 	}
 	a.next[matchedState|'\n'] = countedState
 }
 
-// add adds a node to a set, and those that follow it at once.
+// add adds node n and its epsilon closure to set.
 func (a *Automaton) add(set []int32, n int32, begin, end bool) []int32 {
 	if a.seen[n] == a.round {
 		return set
@@ -89,12 +93,13 @@ func (a *Automaton) stateOf(set []int32) uint32 {
 	return s
 }
 
-// matches tells whether a line has matched once nodes of a set are reached.
+// matches reports whether set contains an accepting node.
 func (a *Automaton) matches(set []int32) bool {
 	return slices.ContainsFunc(set, func(n int32) bool { return a.p.nodes[n].matches })
 }
 
-// computeNextState leads from the end of a line to the beginning of the next.
+// computeNextState computes and caches the transition from a state on byte b. A newline leads to
+// the start of the next line.
 func (a *Automaton) computeNextState(from uint32, b byte) uint32 {
 	set := a.sets[from>>8]
 	found := a.matches(set)
@@ -119,7 +124,7 @@ func (a *Automaton) computeNextState(from uint32, b byte) uint32 {
 			}
 		}
 	}
-	to = a.add(to, a.p.start, false, false) // it may begin anywhere
+	to = a.add(to, a.p.start, false, false) // a match may start at any position
 	if a.matches(to) {
 		return a.addTransition(from, b, matchedState)
 	}
@@ -135,26 +140,27 @@ func (a *Automaton) addTransition(from uint32, b byte, to uint32) uint32 {
 	return to
 }
 
-// IsExact tells whether the automaton of a pattern matches nothing else.
+// IsExact reports whether the automaton for prog has no false positives.
 func IsExact(prog *syntax.Prog) bool {
 	return !slices.ContainsFunc(prog.Inst, func(inst syntax.Inst) bool {
 		return inst.Op == syntax.InstEmptyWidth && syntax.EmptyOp(inst.Arg)&^(syntax.EmptyBeginText|syntax.EmptyEndText) != 0
 	})
 }
 
-// Match tells whether a text without line ends matches.
+// Match reports whether text, which must not contain newlines, matches the pattern.
 func (a *Automaton) Match(text []byte) bool {
 	s, at := a.Run(a.start, text)
 	return at >= 0 || a.nextState(s, '\n') == countedState
 }
 
-// Rebuilds is how often there was no room for all states.
+// Rebuilds returns the number of times the state cache has overflowed and been cleared.
 func (a *Automaton) Rebuilds() int { return a.made - 1 }
 
-// Start is the state at the beginning of a line.
+// Start returns the state for the start of a line.
 func (a *Automaton) Start() uint32 { return a.start }
 
-// Run goes over text from a state. It stops at the byte at which a line turns out to match, which may be its end; n is -1 if none does.
+// Run scans text starting in state s. It stops at the first byte that establishes a match, which
+// may be a newline, and returns its index as n. If no line matches, n is -1.
 func (a *Automaton) Run(s uint32, text []byte) (state uint32, n int) {
 	next := a.next
 	for i, b := range text {
@@ -173,12 +179,13 @@ func (a *Automaton) Run(s uint32, text []byte) (state uint32, n int) {
 	return s, -1
 }
 
-// Count returns how many lines of a text match. Each byte has to wait for the one before, so four parts of the text are searched side by side.
+// Count returns the number of matching lines in text. Each transition depends on the previous one,
+// so Count interleaves the scans of four parts of the text to keep the CPU busy.
 func (a *Automaton) Count(text []byte) int {
 	var parts [4][]byte
 	for i := range parts {
 		size := len(text) / (len(parts) - i)
-		size += bytes.IndexByte(text[size:], '\n') + 1 // without a line end there is nothing behind
+		size += bytes.IndexByte(text[size:], '\n') + 1 // extend the part through the next newline, if any
 		parts[i], text = text[:size], text[size:]
 	}
 	common := min(len(parts[0]), len(parts[1]), len(parts[2]), len(parts[3]))
@@ -220,7 +227,8 @@ func (a *Automaton) Count(text []byte) int {
 	return n
 }
 
-// countEach counts one part after the other. The states are too many to be kept, so that those of several parts would get lost.
+// countEach scans the parts sequentially. It is the fallback for when the state cache overflows,
+// which invalidates the states of interleaved scans.
 func (a *Automaton) countEach(parts [4][]byte) int {
 	n := 0
 	for _, p := range parts {
@@ -236,7 +244,7 @@ func (a *Automaton) nextState(s uint32, b byte) uint32 {
 	return a.computeNextState(s, b)
 }
 
-// countOne counts the lines of a text that match, the first of which a state has begun.
+// countOne returns the number of matching lines in text, starting in state s.
 func (a *Automaton) countOne(s uint32, text []byte) int {
 	n := 0
 	for _, b := range text {

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// TestAnchors compares patterns in which ^ and $ stand anywhere with package regexp, line by line.
+// TestAnchors compares the automaton with package regexp for patterns with ^ and $ in arbitrary
+// positions.
 func TestAnchors(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	pieces := []string{"^", "$", "a", "b?", "(a|^)", "(b|$)", "(^|$)", "a*"}

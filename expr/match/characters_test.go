@@ -22,7 +22,8 @@ func automatonOf(t *testing.T, expr string, kilobytes int) *Automaton {
 	return New(prog, kilobytes)
 }
 
-// TestRangesOfCharacters has ranges that begin and end wherever the bytes of a character change in number, or one of them begins anew.
+// TestRangesOfCharacters checks character ranges that start or end where the UTF-8 length changes
+// or a continuation byte wraps around.
 func TestRangesOfCharacters(t *testing.T) {
 	var edges []rune
 	for _, r := range []rune{0, 'm', 0x7F, 0xBF, 0x7FF, 0xFFF, 0xD7FF, 0xD900, 0xDFFE, 0xDFFF, 0xE03F, 0xFFFF, 0x1003F, 0x10FFF, 0x3FFFF, utf8.MaxRune - 1} {
@@ -45,7 +46,7 @@ func TestRangesOfCharacters(t *testing.T) {
 	}
 }
 
-// TestKindsOfCharacters compares other ways to say which characters fit with package regexp.
+// TestKindsOfCharacters compares wildcards, character classes and case folding with package regexp.
 func TestKindsOfCharacters(t *testing.T) {
 	texts := []string{"", "a", "A", "k", "K", "\u212A", "s", "ſ", "é", "É", "ß", "ẞ", "世", "𝄞", "\U0010FFFF", "ab", "世x", "7", "-", " "}
 	for _, expr := range []string{
@@ -60,7 +61,7 @@ func TestKindsOfCharacters(t *testing.T) {
 	}
 }
 
-// TestFewStates has a pattern with more states than there is room for: they are made anew, and no line is counted twice or lost.
+// TestFewStates checks that no line is missed or counted twice when the state cache overflows.
 func TestFewStates(t *testing.T) {
 	const expr = "a.{4}b$"
 	want, re, lines := 0, regexp.MustCompile(expr), []string{}
@@ -93,14 +94,14 @@ func TestFewStates(t *testing.T) {
 	}
 }
 
-// TestRun stops at the byte that decides, and begins the next line there.
+// TestRun checks that Run stops at the byte that establishes a match and returns the start state.
 func TestRun(t *testing.T) {
 	for _, tt := range []struct {
 		expr, text string
 		at         int
 	}{{"b", "abc", 1}, {"b", "ab\n", 1}, {"b$", "abc\n", -1}, {"b$", "ab\nx", 2}, {"b", "aaa", -1}, {"b", "a\nxb\n", 3}, {"^$", "x\n\n", 2}, {"b", "", -1}} {
 		a := automatonOf(t, tt.expr, 1000)
-		for range 2 { // the second time all states are there
+		for range 2 { // the second run uses cached states
 			s, at := a.Run(a.Start(), []byte(tt.text))
 			if at != tt.at || at >= 0 && s != a.Start() {
 				t.Errorf("%s in %q: %d, at the start %v", tt.expr, tt.text, at, s == a.Start())
@@ -109,7 +110,8 @@ func TestRun(t *testing.T) {
 	}
 }
 
-// TestIsExact: conditions within a line are left to package regexp.
+// TestIsExact checks that patterns with word boundary or multiline assertions are reported as
+// inexact.
 func TestIsExact(t *testing.T) {
 	for expr, want := range map[string]bool{"a.*b": true, "^a$": true, `\Aa\z`: true, `\ba`: false, `a\B`: false, "(?m)^a": false, "(?m)a$": false, "^(a|b+)$": true} {
 		re, err := syntax.Parse(expr, syntax.Perl)

@@ -8,18 +8,18 @@ import (
 	"unicode/utf8"
 )
 
-// Needle is a text that every match of a pattern contains.
+// A Needle is a substring that every match of a pattern contains.
 type Needle struct {
-	Text   string // "" if there is none
-	All    bool   // the pattern matches this text alone
-	Before int    // how many bytes of a match stand before the text at most; -1: any number
+	Text   string // empty if the pattern has no such substring
+	All    bool   // the pattern matches exactly Text and nothing else
+	Before int    // maximum bytes in a match before Text; -1 if unbounded
 }
 
-// NeedleOf returns the longest needle that re shows at once.
+// NeedleOf returns the longest needle that a simple analysis of re can find.
 func NeedleOf(re *syntax.Regexp) Needle {
 	switch re.Op {
 	case syntax.OpLiteral:
-		if re.Flags&syntax.FoldCase == 0 && !slices.Contains(re.Rune, utf8.RuneError) { // which also matches bytes that are no text
+		if re.Flags&syntax.FoldCase == 0 && !slices.Contains(re.Rune, utf8.RuneError) { // RuneError also matches invalid UTF-8
 			return Needle{Text: string(re.Rune), All: true}
 		}
 	case syntax.OpCapture:
@@ -41,7 +41,7 @@ func NeedleOf(re *syntax.Regexp) Needle {
 	return Needle{}
 }
 
-// addLengths adds lengths, of which -1 is any.
+// addLengths adds two lengths, where -1 means unbounded.
 func addLengths(a, b int) int {
 	if a < 0 || b < 0 {
 		return -1
@@ -49,7 +49,7 @@ func addLengths(a, b int) int {
 	return a + b
 }
 
-// mostBytes is the length of the longest text that re matches; -1: there is no longest, or it is past anything of use.
+// mostBytes returns the maximum length of a match of re, or -1 if it is unbounded.
 func mostBytes(re *syntax.Regexp) int {
 	most := 0
 	switch re.Op {
@@ -88,7 +88,8 @@ func mostBytes(re *syntax.Regexp) int {
 	return most
 }
 
-// NeedleOfLike returns the longest text that every match of a LIKE pattern has; "" if there is none, or a backslash changes the meaning of a character.
+// NeedleOfLike returns the longest literal substring of a LIKE pattern. It returns "" if the
+// pattern has no literal or contains a backslash, which may be an escape.
 func NeedleOfLike(pattern string) (longest string) {
 	if strings.ContainsRune(pattern, '\\') {
 		return ""

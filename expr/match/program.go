@@ -7,19 +7,19 @@ import (
 	"unicode/utf8"
 )
 
-// program is a pattern over bytes: nodes with edges, where a character of several bytes is a path of edges.
+// A program is an NFA over bytes. A multibyte character is a path of several edges.
 type program struct {
 	nodes []node
 	start int32
 }
 
-// node is followed by others at once (free), or by way of a byte (edges).
+// A node is an NFA state with epsilon transitions (free) and byte transitions (edges).
 type node struct {
 	edges   []edge
 	free    []int32
 	matches bool
-	atBegin bool // free only at the beginning of a line
-	atEnd   bool // free only at the end of a line
+	atBegin bool // free applies only at the start of a line
+	atEnd   bool // free applies only at the end of a line
 }
 
 type edge struct {
@@ -27,7 +27,8 @@ type edge struct {
 	to        int32
 }
 
-// bytesOf translates a program over characters. The new program does not mind words: it matches all that the other does, and maybe more.
+// bytesOf converts a program over runes to an NFA over bytes. The NFA ignores word boundaries, so
+// it may match more than the original.
 func bytesOf(prog *syntax.Prog) *program {
 	p := &program{nodes: make([]node, len(prog.Inst)), start: int32(prog.Start)}
 	shared := map[string]int32{}
@@ -56,7 +57,7 @@ func bytesOf(prog *syntax.Prog) *program {
 	return p
 }
 
-// ranges are the characters that an instruction takes.
+// ranges returns the ranges of characters that an instruction accepts.
 func ranges(inst *syntax.Inst) [][2]rune {
 	if inst.Op == syntax.InstRuneAny || inst.Op == syntax.InstRuneAnyNotNL {
 		return [][2]rune{{0, unicode.MaxRune}}
@@ -77,7 +78,7 @@ func ranges(inst *syntax.Inst) [][2]rune {
 	return out
 }
 
-// encodings adds the paths of bytes of the characters from low to high.
+// encodings appends to paths the UTF-8 byte ranges that encode the characters from low to high.
 func encodings(paths [][]edge, low, high rune) [][]edge {
 	if low > high {
 		return paths
@@ -87,11 +88,11 @@ func encodings(paths [][]edge, low, high rune) [][]edge {
 			return encodings(encodings(paths, low, end), end+1, high)
 		}
 	}
-	if low >= 0xD800 && low <= 0xDFFF { // no characters
+	if low >= 0xD800 && low <= 0xDFFF { // skip surrogates
 		return encodings(paths, 0xE000, high)
 	}
 	size := utf8.RuneLen(low)
-	for i := 1; i < size; i++ { // bytes behind the first that differ must be from the first to the last of their kind
+	for i := 1; i < size; i++ { // split until all bytes after the first differing one span their full range
 		rest := rune(1)<<(6*i) - 1
 		if low&^rest == high&^rest {
 			continue
@@ -113,7 +114,8 @@ func encodings(paths [][]edge, low, high rune) [][]edge {
 	return append(paths, path)
 }
 
-// addPaths returns the edges that paths begin with, and makes nodes for the rest of them. Equal rests to the same node share theirs.
+// addPaths returns the first edges of paths and creates nodes for the remaining edges. Identical
+// suffixes that lead to the same node are shared.
 func (p *program) addPaths(paths [][]edge, to int32, shared map[string]int32) []edge {
 	var out []edge
 	for i := 0; i < len(paths); {

@@ -11,8 +11,8 @@ import (
 
 const hexDigits = "0123456789ABCDEF"
 
-// AppendBytes prints BYTES as DuckDB does: printable ASCII as it is, anything
-// else (and the backslash and quotes) as \xNN.
+// AppendBytes formats BYTES as DuckDB does. Printable ASCII is written as is. Backslashes, quotes
+// and all other bytes are written as \xNN.
 func AppendBytes(dst, v []byte) []byte {
 	for _, c := range v {
 		if c >= ' ' && c <= '~' && c != '\\' && c != '\'' && c != '"' {
@@ -24,10 +24,9 @@ func AppendBytes(dst, v []byte) []byte {
 	return dst
 }
 
-// AppendValue prints value i of arr as plain text, the way a CSV field holds
-// it before quoting: strings as they are, LIST and STRUCT as JSON. The value
-// must not be NULL. It takes every layout of the engine, dictionaries
-// included, and most others of Arrow.
+// AppendValue formats value i of arr as plain text, like an unquoted CSV field. Strings are written
+// as is, and LIST and STRUCT values as JSON. The value must not be NULL. AppendValue supports all
+// layouts that the engine uses, including dictionaries, and most other Arrow layouts.
 func AppendValue(dst []byte, arr arrow.Array, i int) []byte {
 	switch a := arr.(type) {
 	case *array.StringView:
@@ -55,7 +54,7 @@ func AppendValue(dst []byte, arr arrow.Array, i int) []byte {
 	return appendScalar(dst, arr, i)
 }
 
-// appendScalar prints what needs no quotes in CSV.
+// appendScalar formats a value of a type that never needs quoting in CSV.
 func appendScalar(dst []byte, arr arrow.Array, i int) []byte {
 	switch a := arr.(type) {
 	case *array.Int64:
@@ -108,9 +107,9 @@ func toMicros(t arrow.Timestamp, unit arrow.TimeUnit) arrow.Timestamp {
 	return t
 }
 
-// AppendJSON prints value i of arr as JSON: NULL as null, numbers (DECIMAL
-// too) as numbers, NaN and infinities and all other types as strings, LIST as
-// an array, STRUCT as an object.
+// AppendJSON formats value i of arr as JSON. NULL becomes null, numbers including DECIMAL become
+// numbers, a LIST becomes an array, and a STRUCT becomes an object. NaN, infinities and types that
+// JSON lacks become strings.
 func AppendJSON(dst []byte, arr arrow.Array, i int) []byte {
 	if arr.IsNull(i) {
 		return append(dst, "null"...)
@@ -127,7 +126,7 @@ func AppendJSON(dst []byte, arr arrow.Array, i int) []byte {
 		return AppendJSONString(dst, a.Value(i))
 	case *array.Dictionary:
 		return AppendJSON(dst, a.Dictionary(), a.GetValueIndex(i))
-	case *array.Null: // has no validity to say so
+	case *array.Null: // a Null array has no validity bitmap
 		return append(dst, "null"...)
 	case array.ListLike:
 		from, to := a.ValueOffsets(i)
@@ -164,8 +163,8 @@ func AppendJSON(dst []byte, arr arrow.Array, i int) []byte {
 	return AppendJSONString(dst, AppendValue(scratch[:0], arr, i))
 }
 
-// appendJSONFloat puts into JSON what AppendFloat printed; JSON has no name
-// for what is not finite, so those are strings.
+// appendJSONFloat appends the output of AppendFloat as JSON. NaN and infinities are written as
+// strings, because JSON cannot represent them.
 func appendJSONFloat(dst, printed []byte) []byte {
 	switch string(printed) {
 	case "nan":
@@ -176,8 +175,7 @@ func appendJSONFloat(dst, printed []byte) []byte {
 	return append(dst, printed...)
 }
 
-// AppendJSONString prints s in double quotes with JSON's escapes. Bytes that
-// are not UTF-8 become U+FFFD, since JSON cannot hold them.
+// AppendJSONString appends s as a quoted JSON string. Invalid UTF-8 becomes U+FFFD.
 func AppendJSONString[T string | []byte](dst []byte, s T) []byte {
 	dst = append(dst, '"')
 	from := 0

@@ -2,7 +2,8 @@ package text
 
 import "strings"
 
-// ParseArray reads {1,NULL,"a b"}, as PostgreSQL writes an array of one dimension. An element is nil for NULL; ok is false for another text.
+// ParseArray parses a one-dimensional PostgreSQL array literal, such as {1,NULL,"a b"}. NULL
+// elements are nil. ok is false if s is not such a literal.
 func ParseArray(s string) (list []*string, ok bool) {
 	s = strings.TrimSpace(s)
 	if len(s) < 2 || s[0] != '{' || s[len(s)-1] != '}' {
@@ -26,20 +27,20 @@ func ParseArray(s string) (list []*string, ok bool) {
 		if after == "" {
 			return list, true
 		}
-		rest = after[1:] // the comma
+		rest = after[1:] // skip the comma
 	}
 }
 
-// cutElement cuts the first element off a list. quoted reports a quote or an escape in it, and rest
-// begins with the comma after it.
+// cutElement parses the first element of s. quoted reports whether the element contains quotes or
+// escapes. rest starts with the comma after the element.
 func cutElement(s string) (item string, quoted bool, rest string, ok bool) {
 	s = strings.TrimLeft(s, " \t\r\n")
 	var b strings.Builder
-	inQuotes, literal := false, 0 // the first literal bytes of b end with a quoted or escaped one
+	inQuotes, literal := false, 0 // literal is the length of b up to its last quoted or escaped byte
 	for i := 0; i < len(s); i++ {
 		switch c := s[i]; {
 		case c == '\\':
-			if i++; i == len(s) { // it stands before the closing brace, which then closes nothing
+			if i++; i == len(s) { // the backslash escapes the closing brace
 				return "", false, "", false
 			}
 			b.WriteByte(s[i])
@@ -62,7 +63,7 @@ func cutElement(s string) (item string, quoted bool, rest string, ok bool) {
 	return finishElement(b.String(), literal, quoted, "")
 }
 
-// finishElement removes trailing whitespace, except from the first literal bytes.
+// finishElement trims trailing whitespace from item, but keeps at least literal bytes.
 func finishElement(item string, literal int, quoted bool, rest string) (string, bool, string, bool) {
 	item = item[:max(literal, len(strings.TrimRight(item, " \t\r\n")))]
 	return item, quoted, rest, item != "" || quoted

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestParseArray has arrays as PostgreSQL's documentation writes them; "" is no array, and - is NULL.
+// TestParseArray checks array literals in the syntax of the PostgreSQL documentation. In the
+// expected values, "" means invalid input and - means NULL.
 func TestParseArray(t *testing.T) {
 	for s, want := range map[string]string{
 		"{}": "[]", " { } ": "[]", "{1}": "[1]", "{1,NULL,null}": "[1 - -]", `{"NULL"," a ", b c , "d,e"}`: "[NULL  a  b c d,e]", `{"a\"b\\",\{}`: `[a"b\ {]`, `{"",x}`: "[ x]", `{\a}`: "[a]", `{"{}"}`: "[{}]", "{\t1 ,\n2 }": "[1 2]",
@@ -25,7 +26,7 @@ func TestParseArray(t *testing.T) {
 	}
 }
 
-// TestDepthOfJSON: a value may stand in a thousand arrays.
+// TestDepthOfJSON checks that nesting is accepted up to exactly MaxJSONDepth.
 func TestDepthOfJSON(t *testing.T) {
 	for _, pair := range []string{"[]", "{}"} {
 		open, end := pair[:1], pair[1:]

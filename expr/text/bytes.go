@@ -7,8 +7,8 @@ var byteEscape = []byte(`\x`)
 // HasByteEscape reports whether UnescapeBytes may change b.
 func HasByteEscape(b []byte) bool { return bytes.Contains(b, byteEscape) }
 
-// UnescapeBytes appends the BYTES that AppendBytes prints as src: \xNN is a
-// byte. All else stands for itself, a backslash that begins no such escape too.
+// UnescapeBytes is the inverse of AppendBytes. It appends src to dst, decoding each \xNN as one
+// byte. All other bytes, including other backslashes, are copied unchanged.
 func UnescapeBytes(dst, src []byte) []byte {
 	for {
 		i := bytes.Index(src, byteEscape)

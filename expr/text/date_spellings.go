@@ -8,29 +8,31 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 )
 
-// DateSpelling is a set of ways to write a date other than that of ISO 8601: the order of day, month and year,
-// and the separators between them. b is an English name of a month, whole or its first three letters. A time of day may follow a date of any of them.
+// A DateSpelling is a set of non-ISO 8601 date formats, each defined by the order of day, month and
+// year and by the separator. In format names, b is an English month name, either in full or as
+// three letters. A date in any of these formats may be followed by a time of day.
 type DateSpelling uint16
 
-// spellings names the ways, by bit.
+// spellings holds the name of each format, indexed by bit.
 var spellings = [...]string{"d/m/y", "m/d/y", "y/m/d", "d.m.y", "m.d.y", "y.m.d", "d-m-y", "m-d-y", "y-m-d", "d b y", "d-b-y"}
 
-// The bits of one separator, the others of which lie three by three behind them.
+// These are the bits for formats separated by '/'. The bits for '.' and '-' are shifted left by 3
+// and 6.
 const (
 	dayFirst DateSpelling = 1 << iota
 	monthFirst
 	yearFirst
 
-	named DateSpelling = 1 << 9 // d b y, and d-b-y behind it
+	named DateSpelling = 1 << 9 // d b y; the next bit is d-b-y
 )
 
-// AllSpellings is the set of all ways.
+// AllSpellings is the set of all formats.
 const AllSpellings DateSpelling = 1<<len(spellings) - 1
 
-// IsSingle reports whether there is just one spelling in the set.
+// IsSingle reports whether the set contains exactly one format.
 func (s DateSpelling) IsSingle() bool { return bits.OnesCount16(uint16(s)) == 1 }
 
-// String names the first way of the set, such as d/m/y; "" where there is none.
+// String returns the name of the first format in the set, such as d/m/y, or "" if the set is empty.
 func (s DateSpelling) String() string {
 	if s&AllSpellings == 0 {
 		return ""
@@ -38,7 +40,7 @@ func (s DateSpelling) String() string {
 	return spellings[bits.TrailingZeros16(uint16(s))]
 }
 
-// Pattern is String as strptime has it.
+// Pattern is like String but returns a strptime format.
 func (s DateSpelling) Pattern() string {
 	name := s.String()
 	if name == "" {
@@ -58,11 +60,11 @@ func SpellingNamed(name string) DateSpelling {
 	return 0
 }
 
-// spelledDate is a date by its digits.
+// A spelledDate is a parsed date whose day and month may still be ambiguous.
 type spelledDate struct {
-	ways     DateSpelling // that fit
+	ways     DateSpelling // formats that match
 	year     int
-	one, two int // the other numbers, as they stand
+	one, two int // the day and month, in the order written
 }
 
 func (s spelledDate) date(spelling DateSpelling) arrow.Date32 {
@@ -72,7 +74,7 @@ func (s spelledDate) date(spelling DateSpelling) arrow.Date32 {
 	return arrow.Date32(daysFromCivil(s.year, s.two, s.one))
 }
 
-// cutNamed reads a date with the name of its month, such as 31 Jan 2025, at the head of b.
+// cutNamed parses a date with a month name, such as 31 Jan 2025, at the start of b.
 func cutNamed(b []byte) (s spelledDate, rest []byte, ok bool) {
 	at := bytes.IndexAny(b[:min(len(b), 3)], " -")
 	if at < 1 {
@@ -102,7 +104,7 @@ func cutNamed(b []byte) (s spelledDate, rest []byte, ok bool) {
 	return s, b[end+5:], true
 }
 
-// cutSpelled reads a date at the head of b.
+// cutSpelled parses a date at the start of b.
 func cutSpelled(b []byte) (s spelledDate, rest []byte, ok bool) {
 	if len(b) > 3 && (b[2]|0x20 >= 'a' && b[2]|0x20 <= 'z' || b[3]|0x20 >= 'a' && b[3]|0x20 <= 'z') {
 		return cutNamed(b)
@@ -154,13 +156,14 @@ func cutSpelled(b []byte) (s spelledDate, rest []byte, ok bool) {
 	return s, b, s.ways != 0
 }
 
-// spelledClock reads the time of day behind a date: h:mm[:ss[.fraction]], maybe with AM or PM.
+// spelledClock parses the time of day after a date: h:mm[:ss[.fraction]], optionally followed by AM
+// or PM.
 func spelledClock(b []byte) (us int64, ok bool) {
 	if len(b) < 5 || b[0] != ' ' && b[0] != 'T' {
 		return 0, false
 	}
 	b = b[1:]
-	half := byte(0) // of the day; 0: it has 24 hours
+	half := byte(0) // 'a' for AM, 'p' for PM, or 0 for 24-hour time
 	if n := len(b); n > 2 && b[n-1]|0x20 == 'm' && (b[n-2]|0x20 == 'a' || b[n-2]|0x20 == 'p') {
 		half = b[n-2] | 0x20
 		b = trimRight(b[:n-2])
@@ -187,7 +190,8 @@ func spelledClock(b []byte) (us int64, ok bool) {
 	return us, true
 }
 
-// DateSpellings tells in which ways b can be read as a date, or as one with a time of day behind it.
+// DateSpellings returns the formats in which b is a valid date, and reports whether the date is
+// followed by a time of day.
 func DateSpellings(b []byte) (ways DateSpelling, clock bool) {
 	s, rest, ok := cutSpelled(b)
 	if !ok {
@@ -202,7 +206,7 @@ func DateSpellings(b []byte) (ways DateSpelling, clock bool) {
 	return s.ways, true
 }
 
-// ParseSpelledDate reads a date that is written in one way.
+// ParseSpelledDate parses a date in the given format.
 func ParseSpelledDate(b []byte, spelling DateSpelling) (arrow.Date32, bool) {
 	s, rest, ok := cutSpelled(b)
 	if !ok || len(rest) > 0 || s.ways&spelling == 0 {
@@ -211,7 +215,8 @@ func ParseSpelledDate(b []byte, spelling DateSpelling) (arrow.Date32, bool) {
 	return s.date(spelling), true
 }
 
-// ParseSpelledTimestamp reads such a date with or without a time of day, as microseconds of UTC.
+// ParseSpelledTimestamp parses a date in the given format with an optional time of day, and
+// interprets it as UTC.
 func ParseSpelledTimestamp(b []byte, spelling DateSpelling) (arrow.Timestamp, bool) {
 	s, rest, ok := cutSpelled(b)
 	if !ok || s.ways&spelling == 0 {

@@ -6,10 +6,10 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/decimal128"
 )
 
-// uint128 is a magnitude; 38 digits fit in it with room for one step more.
+// uint128 is an unsigned 128-bit integer, which is large enough for 38 decimal digits.
 type uint128 struct{ hi, lo uint64 }
 
-// mulAdd returns u*10+d, or false where that leaves 128 bits.
+// mulAdd returns u*10+d. It reports false on overflow.
 func (u uint128) mulAdd(d uint64) (uint128, bool) {
 	h, l := bits.Mul64(u.lo, 10)
 	over, hi := bits.Mul64(u.hi, 10)
@@ -26,10 +26,9 @@ func (u uint128) divMod10() (uint128, uint64) {
 	return uint128{hi, lo}, rem
 }
 
-// less reports u < v.
 func (u uint128) less(v uint128) bool { return u.hi < v.hi || u.hi == v.hi && u.lo < v.lo }
 
-// tens holds the powers of ten up to 38.
+// tens holds the powers of ten from 10^0 to 10^38.
 var tens = func() (t [39]uint128) {
 	t[0] = uint128{0, 1}
 	for i := 1; i < len(t); i++ {
@@ -38,10 +37,9 @@ var tens = func() (t [39]uint128) {
 	return t
 }()
 
-// ParseDecimal reads a decimal number, with an exponent or without, as
-// DECIMAL(precision, scale): the integer value times ten to the scale. Digits
-// past the scale round half away from zero; what needs more than precision
-// digits is not ok.
+// ParseDecimal parses a decimal number with an optional exponent as a DECIMAL(precision, scale) and
+// returns its value multiplied by 10^scale. Extra fractional digits are rounded half away from
+// zero. It reports false if the result needs more than precision digits.
 func ParseDecimal(b []byte, precision, scale int) (decimal128.Num, bool) {
 	neg := false
 	if len(b) > 0 && (b[0] == '-' || b[0] == '+') {
@@ -106,11 +104,11 @@ func ParseDecimal(b []byte, precision, scale int) (decimal128.Num, bool) {
 	return n, true
 }
 
-// maxExponent bounds exponents, so that their sum cannot overflow; beyond it
-// every digit is either lost or too large.
+// maxExponent is the limit to which exponents are clamped, so that arithmetic on them cannot
+// overflow. At this magnitude, a nonzero number either rounds to zero or is out of range.
 const maxExponent = 1 << 20
 
-// cutExponent parts a number at its e or E.
+// cutExponent splits a number at its e or E.
 func cutExponent(b []byte) (mantissa []byte, exp int, ok bool) {
 	for i, c := range b {
 		if c|0x20 != 'e' {
@@ -122,8 +120,7 @@ func cutExponent(b []byte) (mantissa []byte, exp int, ok bool) {
 	return b, 0, true
 }
 
-// AppendDecimal prints n, whose last scale digits are the fraction, with all
-// of them: 1.50 for DECIMAL(_, 2).
+// AppendDecimal formats n with exactly scale fractional digits, such as 1.50 for scale 2.
 func AppendDecimal(dst []byte, n decimal128.Num, scale int) []byte {
 	if n.Sign() < 0 {
 		dst = append(dst, '-')

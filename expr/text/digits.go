@@ -6,13 +6,14 @@ import (
 	"slices"
 )
 
-// Eight digits in a word, the first in its lowest byte, are read and printed at once: pairs are joined or divided in all places
-// of the word by one multiplication each.
+// The functions in this file parse and format eight digits at a time in a 64-bit word (SWAR), with
+// the first digit in the lowest byte. Each multiplication combines or splits all adjacent groups of
+// digits in the word.
 
 const zeros = 0x3030303030303030 // "00000000"
 
-// ParsePadded is ParseInt for the first n bytes of b, 1 to 16 digits, which at least eight more bytes follow. ok is false for anything
-// else, too, that ParseInt reads.
+// ParsePadded is a fast ParseInt for b[:n], which must be followed by at least eight more bytes in
+// b. ok is false unless b[:n] consists of 1 to 16 digits, even if ParseInt would accept it.
 func ParsePadded(b []byte, n int) (v int64, ok bool) {
 	if n <= 8 {
 		v, ok := parseDigits(binary.LittleEndian.Uint64(b), n)
@@ -26,11 +27,11 @@ func ParsePadded(b []byte, n int) (v int64, ok bool) {
 	return int64(high*1e8 + low), ok && good
 }
 
-// parseDigits reads the first n bytes of w, 1 to 8.
+// parseDigits parses the first n bytes of w, where n is 1 to 8.
 func parseDigits(w uint64, n int) (v uint64, ok bool) {
-	d := (w ^ zeros) << (64 - 8*n) // zeros come in front
+	d := (w ^ zeros) << (64 - 8*n) // pad with leading zeros
 	const ones = 0x0101010101010101
-	if (d+0x76*ones|d)&(0x80*ones) != 0 { // a byte above 9
+	if (d+0x76*ones|d)&(0x80*ones) != 0 { // some byte is not a digit
 		return 0, false
 	}
 	d = d * (1 + 10<<8) >> 8 & 0x00ff00ff00ff00ff
@@ -38,14 +39,14 @@ func parseDigits(w uint64, n int) (v uint64, ok bool) {
 	return d * (1 + 10000<<32) >> 32, true
 }
 
-// appendDigits prints v, which is below 1e8.
+// appendDigits formats v, which must be less than 1e8.
 func appendDigits(dst []byte, v uint64) []byte {
 	w := v/10000 | v%10000<<32
-	high := w * 10486 >> 20 & 0x0000007f0000007f // a hundredth of each
+	high := w * 10486 >> 20 & 0x0000007f0000007f // divide each lane by 100
 	w = high | (w-100*high)<<16
-	high = w * 103 >> 10 & 0x000f000f000f000f // a tenth of each
+	high = w * 103 >> 10 & 0x000f000f000f000f // divide each lane by 10
 	w = high | (w-10*high)<<8
-	lead := bits.TrailingZeros64(w|1<<56) &^ 7 // 0 has a digit, too
+	lead := bits.TrailingZeros64(w|1<<56) &^ 7 // keep at least one digit
 	dst = slices.Grow(dst, 8)
 	binary.LittleEndian.PutUint64(dst[len(dst):len(dst)+8], (w|zeros)>>lead)
 	return dst[:len(dst)+8-lead/8]

@@ -29,7 +29,7 @@ func TestParsePadded(t *testing.T) {
 		n := 1 + rng.IntN(17)
 		b := make([]byte, n+8)
 		for i := range b {
-			b[i] = byte('0' + rng.IntN(10)) // those behind the number are no part of it
+			b[i] = byte('0' + rng.IntN(10)) // digits in the padding must be ignored
 		}
 		if rng.IntN(3) == 0 {
 			b[rng.IntN(n)] = byte(rng.IntN(256))

@@ -13,7 +13,8 @@ const (
 	nanosPerDay    = 24 * nanosPerHour
 )
 
-// intervalUnit is what one named unit adds: months, days and nanoseconds are kept apart, since a month is no fixed number of days nor a day of hours.
+// An intervalUnit is the length of a named unit. Months, days and nanoseconds are separate because
+// months and days do not have a fixed length.
 type intervalUnit struct {
 	months, days int64
 	nanos        int64
@@ -31,7 +32,7 @@ var (
 	yearUnit   = intervalUnit{months: 12}
 )
 
-// units are the names that DuckDB knows, in lower case.
+// units maps the lowercase unit names that DuckDB accepts to their lengths.
 var units = map[string]intervalUnit{
 	"ns": {nanos: 1}, "nanosecond": {nanos: 1}, "nanoseconds": {nanos: 1},
 	"us": microUnit, "usec": microUnit, "usecs": microUnit, "microsecond": microUnit, "microseconds": microUnit,
@@ -49,14 +50,16 @@ var units = map[string]intervalUnit{
 	"millennium": {months: 12000}, "millennia": {months: 12000},
 }
 
-// wideInterval sums an interval in wide fields, so that overflow shows.
+// wideInterval accumulates an interval in 64-bit fields so that overflow can be detected.
 type wideInterval struct{ months, days, nanos int64 }
 
-// ParseInterval reads '1 year 2 months 3 days 04:05:06.7', '10s', '90 minutes',
-// '-1.5 hours', '2 weeks ago': numbers with units in singular, plural or
-// abbreviated, in any order, and a clock time. A fraction of a year goes to
-// months, of a month to days of which it has thirty, of a day to time. A number
-// alone is seconds.
+// ParseInterval parses intervals such as '1 year 2 months 3 days 04:05:06.7', '10s', '90 minutes',
+// '-1.5 hours' and '2 weeks ago'. The input is a sequence of numbers with units, in any order, and
+// an optional clock time. Units may be singular, plural or abbreviated. A single number without a
+// unit is in seconds.
+//
+// Fractional years are converted to months, fractional months to days at 30 days per month, and
+// fractional days to time.
 func ParseInterval(b []byte) (arrow.MonthDayNanoInterval, bool) {
 	var s wideInterval
 	parts := 0
@@ -100,8 +103,8 @@ func trimRight(b []byte) []byte {
 	return b
 }
 
-// addPart reads one number with its unit, or a clock time, from the head of b.
-// A number that is the first and last of all needs no unit.
+// addPart parses a number with a unit, or a clock time, at the start of b. The unit is optional if
+// the number is the entire input.
 func (s *wideInterval) addPart(b []byte, first bool) (rest []byte, ok bool) {
 	neg := false
 	if b[0] == '-' || b[0] == '+' {
@@ -156,24 +159,25 @@ func (s *wideInterval) addPart(b []byte, first bool) (rest []byte, ok bool) {
 	return b[n:], s.add(u, whole, frac, scale)
 }
 
-// add adds whole + frac/scale of u.
+// add adds (whole + frac/scale) times the unit u.
 func (s *wideInterval) add(u intervalUnit, whole, frac, scale int64) bool {
 	ok := addMul(&s.months, whole, u.months) && addMul(&s.days, whole, u.days) && addMul(&s.nanos, whole, u.nanos)
 	if !ok || frac == 0 {
 		return ok
 	}
-	months := u.months * frac // of scale each; at most 12000 * 1e9
+	months := u.months * frac // in units of 1/scale; at most 12000 * 1e9
 	s.months += months / scale
 	days := u.days*frac + months%scale*30
 	s.days += days / scale
 	nanos := u.nanos/scale*frac + u.nanos%scale*frac/scale
-	// The rest of a day is below scale, at most 1e9: taken in two steps it stays in 64 bits.
+	// The remainder is less than scale, which is at most 1e9. Multiplying in two steps avoids
+	// overflow.
 	rest := days % scale
 	nanos += nanosPerDay/scale*rest + nanosPerDay%scale*rest/scale
 	return addMul(&s.nanos, nanos, 1)
 }
 
-// addMul adds a*b to *sum, and reports whether 64 bits held it.
+// addMul adds a*b to *sum. It reports false on overflow.
 func addMul(sum *int64, a, b int64) bool {
 	hi, lo := bits.Mul64(magnitude(a), magnitude(b))
 	if hi != 0 || lo > math.MaxInt64 {
@@ -198,7 +202,7 @@ func magnitude(v int64) uint64 {
 	return uint64(v)
 }
 
-// addClock reads h:mm[:ss[.fraction]], where hours may have any number of digits.
+// addClock parses h:mm[:ss[.fraction]], where the hours may have any number of digits.
 func (s *wideInterval) addClock(b []byte, colon int, neg bool) (rest []byte, ok bool) {
 	h, ok := ParseInt(b[:colon])
 	i := colon + 3
@@ -230,8 +234,8 @@ func (s *wideInterval) addClock(b []byte, colon int, neg bool) (rest []byte, ok 
 	return b[i:], addMul(&s.nanos, h, nanosPerHour) && addMul(&s.nanos, part, 1)
 }
 
-// AppendInterval prints 1 year 2 months 3 days 04:05:06.7, leaving out what is
-// zero; 00:00:00 if all is.
+// AppendInterval formats v as in 1 year 2 months 3 days 04:05:06.7, omitting components that are
+// zero. A zero interval is 00:00:00.
 func AppendInterval(dst []byte, v arrow.MonthDayNanoInterval) []byte {
 	start := len(dst)
 	part := func(n int32, name string) {
@@ -258,7 +262,7 @@ func AppendInterval(dst []byte, v arrow.MonthDayNanoInterval) []byte {
 	ns := v.Nanoseconds
 	if ns < 0 {
 		dst = append(dst, '-')
-		if ns == math.MinInt64 { // has no positive counterpart; a nanosecond of 292 years
+		if ns == math.MinInt64 { // cannot be negated, so accept an error of 1 ns in 292 years
 			ns++
 		}
 		ns = -ns

@@ -6,9 +6,10 @@ import (
 	"unicode/utf8"
 )
 
-// The functions of this file take JSON that has been checked.
+// The functions in this file assume that their input is valid JSON.
 
-// AppendJSONPlain appends a JSON value as text: a string without its quotes and escapes, anything else as it is.
+// AppendJSONPlain appends a JSON value as plain text. A string is unquoted and unescaped, and any
+// other value is copied unchanged.
 func AppendJSONPlain(dst, v []byte) []byte {
 	if len(v) > 0 && v[0] == '"' {
 		return AppendJSONText(dst, v)
@@ -16,12 +17,13 @@ func AppendJSONPlain(dst, v []byte) []byte {
 	return append(dst, v...)
 }
 
-// AppendJSONText appends what a JSON string says.
+// AppendJSONText appends the decoded contents of a quoted JSON string.
 func AppendJSONText(dst, quoted []byte) []byte {
 	return AppendUnescapedJSON(dst, quoted[1:len(quoted)-1])
 }
 
-// AppendUnescapedJSON appends what the inside of a JSON string says. Half a surrogate pair becomes U+FFFD.
+// AppendUnescapedJSON decodes the escapes in s, a JSON string without its quotes, and appends the
+// result. An unpaired surrogate becomes U+FFFD.
 func AppendUnescapedJSON(dst, s []byte) []byte {
 	for len(s) > 0 {
 		at := bytes.IndexByte(s, '\\')
@@ -36,7 +38,8 @@ func AppendUnescapedJSON(dst, s []byte) []byte {
 	return dst
 }
 
-// escape returns what the escape at the head of s stands for, and its length: that of two where they are a surrogate pair.
+// escape decodes the escape sequence at the start of s and returns the character and the sequence's
+// length. A surrogate pair is decoded as one sequence.
 func escape(s []byte) (r rune, n int) {
 	switch s[1] {
 	case 'b':
@@ -64,7 +67,7 @@ func escape(s []byte) (r rune, n int) {
 	return rune(s[1]), 2
 }
 
-// hexRune reads the four digits of a \u.
+// hexRune parses the four hexadecimal digits of a \u escape.
 func hexRune(s []byte) (r rune) {
 	for _, c := range s[:4] {
 		if c > '9' {
@@ -75,10 +78,11 @@ func hexRune(s []byte) (r rune) {
 	return r
 }
 
-// The engine holds JSON as it was written, but for two things: a string is escaped only where it must be, so that equal ones have equal bytes, and a value
-// with line ends has no blanks between its parts, so that it can be a part of a line.
+// The engine stores JSON as it was written, with two exceptions. A top-level string uses only the
+// necessary escapes, so that equal strings have equal bytes. A value that contains newlines is
+// minified, so that it fits on one line.
 
-// IsHeldJSON reports a value in that form.
+// IsHeldJSON reports whether v is known to be in the engine's stored JSON form already.
 func IsHeldJSON(v []byte) bool {
 	if v[0] == '"' {
 		return bytes.IndexByte(v, '\\') < 0
@@ -86,7 +90,8 @@ func IsHeldJSON(v []byte) bool {
 	return bytes.IndexByte(v, '\n') < 0 && bytes.IndexByte(v, '\r') < 0
 }
 
-// AppendHeldJSON appends a value in that form. Half a surrogate pair stays as it is.
+// AppendHeldJSON appends v in the engine's stored JSON form. Unpaired surrogate escapes are
+// preserved.
 func AppendHeldJSON(dst, v []byte) []byte {
 	switch {
 	case IsHeldJSON(v):
@@ -97,7 +102,7 @@ func AppendHeldJSON(dst, v []byte) []byte {
 	return AppendMinifiedJSON(dst, v)
 }
 
-// AppendMinifiedJSON appends a value without the blanks between its parts.
+// AppendMinifiedJSON appends v without insignificant whitespace.
 func AppendMinifiedJSON(dst, v []byte) []byte {
 	for i := 0; i < len(v); {
 		switch c := v[i]; c {

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// randomJSON is a value that may be damaged in one place.
+// randomJSON returns a random JSON value.
 func randomJSON(r *rand.Rand, depth int) string {
 	pick := func(list ...string) string { return list[r.IntN(len(list))] }
 	blank := func() string { return pick("", "", "", " ", "\n", "\t\r") }
@@ -43,7 +43,7 @@ func randomJSON(r *rand.Rand, depth int) string {
 	return pick("", "-") + pick("0", "7", "10", "123456789012345678901") + pick("", "", ".0", ".25") + pick("", "", "e5", "E-05", "e+1")
 }
 
-// TestJSONLikeThePackage compares what is valid, and what it says, with package json.
+// TestJSONLikeThePackage compares validation and decoding with encoding/json.
 func TestJSONLikeThePackage(t *testing.T) {
 	const changes = "\"\\{}[]:,0.eE-+u \n\x01x"
 	r := rand.New(rand.NewPCG(1, 2))
@@ -77,7 +77,7 @@ func TestJSONLikeThePackage(t *testing.T) {
 		}
 		var want, held any
 		if err := json.Unmarshal(s, &want); err != nil {
-			continue // a number beyond all FLOATs
+			continue // a number overflows float64
 		}
 		kept := AppendHeldJSON(nil, v)
 		if err := json.Unmarshal(kept, &held); err != nil || !reflect.DeepEqual(held, want) || !bytes.Equal(AppendHeldJSON(nil, kept), kept) {

@@ -5,11 +5,11 @@ import (
 	"strconv"
 )
 
-// MaxJSONDepth bounds how deep arrays and objects nest.
+// MaxJSONDepth is the maximum nesting depth of arrays and objects.
 const MaxJSONDepth = 1000
 
-// TrimJSON returns the one JSON value that s is, as RFC 8259 has it, without the blanks around it. It is nil if s is none, with the place where it stops
-// being JSON.
+// TrimJSON checks that s is exactly one JSON value as defined by RFC 8259, and returns it without
+// surrounding whitespace. If s is invalid, it returns nil and the offset of the error.
 func TrimJSON(s []byte) (v []byte, wrong int) {
 	from := SkipJSONSpace(s, 0)
 	end, ok := checkJSON(s, from, 0)
@@ -23,7 +23,7 @@ func TrimJSON(s []byte) (v []byte, wrong int) {
 	return nil, end
 }
 
-// SkipJSONSpace returns where the blanks of JSON end that begin at i.
+// SkipJSONSpace returns the offset of the first byte at or after i that is not JSON whitespace.
 func SkipJSONSpace(s []byte, i int) int {
 	for i < len(s) && (s[i] == ' ' || s[i] == '\n' || s[i] == '\t' || s[i] == '\r') {
 		i++
@@ -31,7 +31,8 @@ func SkipJSONSpace(s []byte, i int) int {
 	return i
 }
 
-// checkJSON returns the end of the value that begins at i, or where it is wrong.
+// checkJSON validates the value that starts at offset i. It returns the end of the value, or the
+// offset of the error.
 func checkJSON(s []byte, i, depth int) (end int, ok bool) {
 	if i >= len(s) || depth > MaxJSONDepth {
 		return i, false

@@ -7,10 +7,12 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 )
 
-// ParseLongDate is ParseDate that also reads days beyond the years 1 to 9999
-// as AppendDate prints them: 12345-06-07 and 0044-03-15 (BC). -0043-03-15 is
-// the latter, too, as ISO 8601 counts. Columns whose type is known read with it;
-// types are inferred with ParseDate, to which 12345-06-07 is no date.
+// ParseLongDate is like ParseDate but also accepts dates outside the years 1 to 9999 as AppendDate
+// formats them, such as 12345-06-07 and 0044-03-15 (BC). The latter may also be written in ISO 8601
+// form as -0043-03-15.
+//
+// Use ParseLongDate for columns of a known type. Type inference uses ParseDate, so that 12345-06-07
+// is not inferred to be a date.
 func ParseLongDate(b []byte) (arrow.Date32, bool) {
 	if d, ok := ParseDate(b); ok {
 		return d, true
@@ -19,7 +21,8 @@ func ParseLongDate(b []byte) (arrow.Date32, bool) {
 	return d, ok && n == len(b)
 }
 
-// ParseDay is ParseLongDate that also reads a timestamp, whose day it is as it is written: an offset does not move it.
+// ParseDay is like ParseLongDate but also accepts a timestamp. It returns the date as written and
+// ignores any UTC offset.
 func ParseDay(b []byte) (arrow.Date32, bool) {
 	if d, ok := ParseLongDate(b); ok {
 		return d, true
@@ -31,7 +34,7 @@ func ParseDay(b []byte) (arrow.Date32, bool) {
 	return d, ok
 }
 
-// parseLongDate reads a date at the head of b, and returns its length.
+// parseLongDate parses a date at the start of b and returns it along with its length.
 func parseLongDate(b []byte) (d arrow.Date32, n int, ok bool) {
 	neg := len(b) > 0 && b[0] == '-'
 	if neg {
@@ -63,8 +66,8 @@ func parseLongDate(b []byte) (d arrow.Date32, n int, ok bool) {
 	return arrow.Date32(days), n, days >= math.MinInt32 && days <= math.MaxInt32
 }
 
-// parseLongTimestamp reads a timestamp that begins with such a date, or that date
-// as its midnight.
+// parseLongTimestamp parses a date as parseLongDate does, followed by an optional time of day that
+// defaults to midnight.
 func parseLongTimestamp(b []byte) (w WrittenTime, ok bool) {
 	date, n, ok := parseLongDate(b)
 	if !ok {
@@ -86,10 +89,10 @@ func parseLongTimestamp(b []byte) (w WrittenTime, ok bool) {
 		us, w.Zoned = clock, len(zone) > 0
 	}
 	days := int64(date)
-	if days < 0 { // counted from the other end, so that the earliest moment does not overflow on the way
+	if days < 0 { // count back from the next day so that the earliest timestamp does not overflow
 		days, us = days+1, us-microsPerDay
 	}
 	ok = addMul(&us, days, microsPerDay)
 	w.Wall = arrow.Timestamp(us)
-	return w, ok && (w.Moment() < w.Wall) == (w.Ahead > 0) // else the moment is beyond the last one
+	return w, ok && (w.Moment() < w.Wall) == (w.Ahead > 0) // check that applying the offset did not overflow
 }

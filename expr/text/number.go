@@ -1,10 +1,9 @@
-// Package text is the written form of values: how each type is parsed from
-// bytes and printed again. CSV and JSON, literals, CAST and the printing of
-// results all go through it, so that a value reads the same everywhere.
+// Package text parses and formats values of each type. CSV, JSON, literals, CAST and query output
+// all use it, so a value has the same text form everywhere.
 //
-// Parsers take the bytes exactly as they stand (no spaces around), allocate
-// nothing, and report failure as ok = false: the caller words the error, as it knows
-// where the text came from. All functions are safe for concurrent use.
+// The parsers do not skip surrounding whitespace and do not allocate. They report failure with a
+// boolean, which leaves the error message to the caller, who knows where the input came from. All
+// functions are safe for concurrent use.
 package text
 
 import (
@@ -13,8 +12,8 @@ import (
 	"unsafe"
 )
 
-// ParseInt reads an optional sign and decimal digits. Anything else, or a
-// value beyond 64 bits, is not ok.
+// ParseInt parses decimal digits with an optional sign. ok is false for any other input or if the
+// value overflows int64.
 func ParseInt(b []byte) (v int64, ok bool) {
 	neg := false
 	if len(b) > 0 && (b[0] == '-' || b[0] == '+') {
@@ -41,7 +40,7 @@ func ParseInt(b []byte) (v int64, ok bool) {
 	return int64(n), true
 }
 
-// parseLongInt reads digits that might overflow.
+// parseLongInt parses digits with overflow checks.
 func parseLongInt(b []byte, neg bool) (int64, bool) {
 	limit := uint64(math.MaxInt64)
 	if neg {
@@ -64,18 +63,18 @@ func parseLongInt(b []byte, neg bool) (int64, bool) {
 	return int64(n), true
 }
 
-// pow10 are the powers of ten that a float64 holds exactly.
+// pow10 holds the powers of ten that a float64 represents exactly.
 var pow10 = [...]float64{
 	1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11,
 	1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22,
 }
 
-// ParseFloat reads a decimal number, with a point and an exponent or without,
-// or inf, infinity or nan in any case with an optional sign. The result is the
-// nearest FLOAT; beyond its range is not ok.
+// ParseFloat parses a decimal number with an optional fraction and exponent. It also accepts inf,
+// infinity and nan, ignoring case and with an optional sign. It returns the nearest float64, and
+// reports false if the number is out of range.
 func ParseFloat(b []byte) (float64, bool) {
-	// Clinger's fast path: up to 15 digits are exact in a float64, and so are
-	// the powers of ten to 22; one multiplication or division then rounds once.
+	// Clinger's fast path: a mantissa below 2^53 and powers of ten up to 10^22 are exact in a
+	// float64, so a single division is correctly rounded.
 	i, n := 0, len(b)
 	neg := false
 	if n > 0 && (b[0] == '-' || b[0] == '+') {
@@ -113,8 +112,8 @@ func ParseFloat(b []byte) (float64, bool) {
 	return f, true
 }
 
-// parseSlowFloat reads what the fast path leaves: long numbers and exponents.
-// b is known to be a plain number up to i.
+// parseSlowFloat parses numbers with many digits or an exponent. b[:i] is known to be a valid
+// number without an exponent.
 func parseSlowFloat(b []byte, i int) (float64, bool) {
 	if i < len(b) {
 		if b[i]|0x20 != 'e' {
@@ -150,7 +149,7 @@ func parseNonFinite(b []byte, neg bool) (float64, bool) {
 	return 0, false
 }
 
-// equalFold reports whether b is the lower-case ASCII word in any case.
+// equalFold reports whether b equals the lowercase ASCII string word, ignoring case.
 func equalFold(b []byte, word string) bool {
 	if len(b) != len(word) {
 		return false
@@ -166,7 +165,7 @@ func equalFold(b []byte, word string) bool {
 	return true
 }
 
-// ParseBool reads true or false in any case: what files are inferred by.
+// ParseBool parses true or false, ignoring case. Type inference for files uses it.
 func ParseBool(b []byte) (v, ok bool) {
 	switch {
 	case equalFold(b, "true"):
@@ -177,7 +176,7 @@ func ParseBool(b []byte) (v, ok bool) {
 	return false, false
 }
 
-// ParseBoolLoose also reads t, f, yes, no, y, n, 1 and 0: what CAST accepts.
+// ParseBoolLoose is like ParseBool but also accepts t, f, yes, no, y, n, 1 and 0. CAST uses it.
 func ParseBoolLoose(b []byte) (v, ok bool) {
 	switch len(b) {
 	case 1:
@@ -197,7 +196,7 @@ func ParseBoolLoose(b []byte) (v, ok bool) {
 	return ParseBool(b)
 }
 
-// AppendInt prints v in decimal.
+// AppendInt appends the decimal form of v to dst.
 func AppendInt(dst []byte, v int64) []byte {
 	if uint64(v) < 1e8 {
 		return appendDigits(dst, uint64(v))
@@ -205,14 +204,14 @@ func AppendInt(dst []byte, v int64) []byte {
 	return strconv.AppendInt(dst, v, 10)
 }
 
-// AppendBool prints true or false.
+// AppendBool appends "true" or "false" to dst.
 func AppendBool(dst []byte, v bool) []byte { return strconv.AppendBool(dst, v) }
 
-// AppendFloat prints v in the shortest form that reads back the same: 1.0,
-// 0.1, 1e+20, inf, -inf, nan. Exponents appear from 1e16 up and below 1e-4.
+// AppendFloat formats v in the shortest form that round-trips, such as 1.0, 0.1, 1e+20, inf, -inf
+// or nan. It uses an exponent for magnitudes of at least 1e16 or less than 1e-4.
 func AppendFloat(dst []byte, v float64) []byte { return appendFloat(dst, v, 64) }
 
-// AppendFloat32 is AppendFloat with the digits that a FLOAT32 needs.
+// AppendFloat32 is like AppendFloat but uses the shortest form that round-trips as a float32.
 func AppendFloat32(dst []byte, v float32) []byte { return appendFloat(dst, float64(v), 32) }
 
 func appendFloat(dst []byte, v float64, bits int) []byte {
@@ -224,8 +223,6 @@ func appendFloat(dst []byte, v float64, bits int) []byte {
 	case math.IsInf(v, -1):
 		return append(dst, "-inf"...)
 	}
-	// The magnitude is judged after rounding to the shortest digits, which for
-	// a FLOAT32 can lift a value over the threshold; 1e16 itself is exact.
 	if abs := math.Abs(v); abs != 0 && (abs < 1e-4 || abs >= 1e16) {
 		return strconv.AppendFloat(dst, v, 'e', -1, bits)
 	}
@@ -239,7 +236,7 @@ func appendFloat(dst []byte, v float64, bits int) []byte {
 	return append(dst, '.', '0')
 }
 
-// IsWhole reports whether b, a sign and digits, is what a whole number is printed as: without needless zeros or a plus.
+// IsWhole reports whether b is an integer in canonical form, without leading zeros or a plus sign.
 func IsWhole(b []byte) bool {
 	if len(b) > 0 && b[0] == '-' {
 		b = b[1:]
@@ -250,7 +247,7 @@ func IsWhole(b []byte) bool {
 	return IsDigits(b)
 }
 
-// IsDigits reports whether b is nothing but digits.
+// IsDigits reports whether b contains only decimal digits.
 func IsDigits(b []byte) bool {
 	for _, c := range b {
 		if c-'0' > 9 {
@@ -260,7 +257,8 @@ func IsDigits(b []byte) bool {
 	return true
 }
 
-// HasNeedlessZero reports a number such as 007 or 00.5, which loses its zeros if it is read as one: it is a code.
+// HasNeedlessZero reports whether b has a leading zero, as in 007 or 00.5. Such a value is probably
+// an identifier, and parsing it as a number would lose the zeros.
 func HasNeedlessZero(b []byte) bool {
 	if len(b) > 0 && (b[0] == '-' || b[0] == '+') {
 		b = b[1:]
@@ -268,7 +266,8 @@ func HasNeedlessZero(b []byte) bool {
 	return len(b) > 1 && b[0] == '0' && b[1]-'0' <= 9
 }
 
-// FitsFloat reports whether FLOAT holds all that a number says: it has no needless zero, and is no whole number that would be rounded.
+// FitsFloat reports whether the number b can be stored as a FLOAT without losing information. It is
+// false for a number with leading zeros and for an integer that would be rounded.
 func FitsFloat(b []byte) bool {
 	if HasNeedlessZero(b) {
 		return false

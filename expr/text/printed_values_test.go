@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestPrintedLayouts has a value of each layout as text and as JSON; "" if both are the same.
+// TestPrintedLayouts formats a value of each Arrow layout as text and as JSON. An empty json field
+// means that the two are the same.
 func TestPrintedLayouts(t *testing.T) {
 	p, f, b := arrow.PrimitiveTypes, arrow.FixedWidthTypes, arrow.BinaryTypes
 	field := func(name string, dt arrow.DataType) arrow.Field {
@@ -32,7 +33,7 @@ func TestPrintedLayouts(t *testing.T) {
 		{&arrow.TimestampType{Unit: arrow.Millisecond, TimeZone: "UTC"}, "2026-01-31 10:00:07.25Z", "2026-01-31T10:00:07.25Z", `"2026-01-31T10:00:07.25Z"`},
 		{&arrow.TimestampType{Unit: arrow.Microsecond, TimeZone: "Europe/Berlin"}, "2026-01-31 10:00:00Z", "2026-01-31T11:00:00+01:00", `"2026-01-31T11:00:00+01:00"`},
 		{&arrow.TimestampType{Unit: arrow.Microsecond, TimeZone: "America/St_Johns"}, "2026-07-31 10:00:00Z", "2026-07-31T07:30:00-02:30", `"2026-07-31T07:30:00-02:30"`},
-		{&arrow.TimestampType{Unit: arrow.Microsecond, TimeZone: "Europe/Berlin"}, "1890-01-01 00:00:00Z", "1890-01-01T00:00:00Z", `"1890-01-01T00:00:00Z"`}, // 53 minutes 28 seconds ahead
+		{&arrow.TimestampType{Unit: arrow.Microsecond, TimeZone: "Europe/Berlin"}, "1890-01-01 00:00:00Z", "1890-01-01T00:00:00Z", `"1890-01-01T00:00:00Z"`}, // the offset was +00:53:28
 		{&arrow.TimestampType{Unit: arrow.Nanosecond}, "1969-12-31 23:59:59.999999999", "1969-12-31T23:59:59.999999", `"1969-12-31T23:59:59.999999"`},
 		{&arrow.DictionaryType{IndexType: p.Int32, ValueType: b.String}, "red", "red", `"red"`},
 		{arrow.ListOf(p.Int16), "[1,null,3]", "[1,null,3]", ""}, {arrow.FixedSizeListOf(2, p.Int8), "[4,5]", "[4,5]", ""}, {pair, `{"a":1,"b":["x",null]}`, `{"a":1,"b":["x",null]}`, ""},
@@ -47,7 +48,7 @@ func TestPrintedLayouts(t *testing.T) {
 		}
 		builder.AppendNull()
 		arr := builder.NewArray()
-		if types.IsJSON(tt.dt) { // the layout of texts, marked
+		if types.IsJSON(tt.dt) { // relabel the string array as JSON
 			d := arr.Data()
 			arr = array.MakeFromData(array.NewData(tt.dt, d.Len(), d.Buffers(), nil, d.NullN(), 0))
 		}
@@ -68,7 +69,7 @@ func TestPrintedLayouts(t *testing.T) {
 	}
 }
 
-// TestPrintedBytes: BYTES are printed as their text if all of it can be seen, and read back from it.
+// TestPrintedBytes checks that nonprintable BYTES are escaped and that the result round-trips.
 func TestPrintedBytes(t *testing.T) {
 	for v, want := range map[string]string{
 		"": "", " !~": " !~", "\x1f\x7f\x80\xff": `\x1F\x7F\x80\xFF`, `"'\`: `\x22\x27\x5C`, "\x00a": `\x00a`,
@@ -92,7 +93,8 @@ func TestPrintedBytes(t *testing.T) {
 	}
 }
 
-// TestHeldJSON: strings have an escape only where they need it, and only what has line ends loses its blanks.
+// TestHeldJSON checks that strings keep only the necessary escapes and that only values with
+// newlines are minified.
 func TestHeldJSON(t *testing.T) {
 	for v, want := range map[string]string{
 		`"a b"`: `"a b"`, `"\u0061\u0020\/\u007f"`: "\"a /\x7f\"", `"\u001f\u0022\u005C\b"`: `"\u001F\"\\\u0008"`, `"\t\r\n"`: `"\t\r\n"`, `"\ufffd"`: `"` + "\uFFFD" + `"`, `"\ud83dx\ude00"`: `"\ud83dx\ude00"`, `"\ud83d\ude00"`: `"😀"`,

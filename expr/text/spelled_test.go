@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// TestSpelledDates compares with package time, in which ways texts can be read as dates, and as which: days of every order, names of months, and what is nearly so.
+// TestSpelledDates compares the matching formats and parsed dates with package time. The inputs
+// cover every field order, month names and near misses.
 func TestSpelledDates(t *testing.T) {
 	layouts := map[DateSpelling][]string{}
 	for _, name := range spellings {
@@ -73,7 +74,8 @@ func TestSpelledClocks(t *testing.T) {
 	}
 }
 
-// TestNamesOfSpellings: a set is named for its first way, which has a pattern for strptime.
+// TestNamesOfSpellings checks that a set is named after its first format, and checks the
+// corresponding strptime format.
 func TestNamesOfSpellings(t *testing.T) {
 	for name, pattern := range map[string]string{
 		"d/m/y": "%d/%m/%Y", "m/d/y": "%m/%d/%Y", "y/m/d": "%Y/%m/%d", "d.m.y": "%d.%m.%Y", "y-m-d": "%Y-%m-%d", "d b y": "%d %b %Y", "d-b-y": "%d-%b-%Y",
@@ -91,7 +93,8 @@ func TestNamesOfSpellings(t *testing.T) {
 	}
 }
 
-// TestNearlyDates have too many or too few digits, or none.
+// TestNearlyDates checks that malformed dates, such as those with too many or too few digits, are
+// rejected.
 func TestNearlyDates(t *testing.T) {
 	for _, s := range []string{
 		"2025/0001/01", "2025/01/0001", "01/0002/2025", "0001/02/2025", "01/02/20255", "01/02/202", ": Jan 2025", "1 Jan 202", "1 Jan ", "1 Jan 20255", "1 Jan 202x", "1 Ja 2025", "1 Jan-2025", "1-Jan 2025", " Jan 2025", "0 Jan 2025", "30 Feb 2025", "1 Jan 0000",

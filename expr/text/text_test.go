@@ -90,7 +90,7 @@ func TestDates(t *testing.T) {
 	}
 }
 
-// TestLongDates holds that what is printed of all days and moments reads back.
+// TestLongDates checks that dates and timestamps round-trip across their whole range.
 func TestLongDates(t *testing.T) {
 	days := []int{math.MinInt32, math.MinInt32 + 1, -719_529, -719_528, -719_163, -719_162, 2_932_896, 2_932_897, math.MaxInt32}
 	for day := math.MinInt32; day <= math.MaxInt32-2_999_999; day += 2_999_999 {
@@ -110,7 +110,7 @@ func TestLongDates(t *testing.T) {
 		}
 	}
 	for s, want := range map[string]string{
-		"-0043-03-15": "0044-03-15 (BC)", "0000-12-31": "0001-12-31 (BC)", "12345-06-07": "12345-06-07", "5881580-07-11": "5881580-07-11", // as DuckDB, but for the last: to it infinity
+		"-0043-03-15": "0044-03-15 (BC)", "0000-12-31": "0001-12-31 (BC)", "12345-06-07": "12345-06-07", "5881580-07-11": "5881580-07-11", // DuckDB agrees, except that it treats the last date as infinity
 		"5881580-07-12": "", "0000-01-01 (BC)": "", "-0043-03-15 (BC)": "", "123-01-01": "", "0044-03-15 (AD)": "", "12345-02-30": "", "99999999-01-01": "", "-": "",
 	} {
 		d, ok := ParseLongDate([]byte(s))
@@ -126,7 +126,8 @@ func TestLongDates(t *testing.T) {
 	}
 }
 
-// TestEpochs: a number is a time since 1970 only if its length leaves no doubt. Dates written without signs are refused.
+// TestEpochs checks that a number is parsed as a Unix time only if its length is unambiguous. Dates
+// written without separators are rejected.
 func TestEpochs(t *testing.T) {
 	for s, want := range map[string]string{
 		"1767261603": "2026-01-01T10:00:03Z", "1767261603000": "2026-01-01T10:00:03Z", "1767261603000001": "2026-01-01T10:00:03.000001Z",
@@ -275,7 +276,7 @@ func FuzzParse(f *testing.F) {
 	f.Fuzz(checkParsed)
 }
 
-// TestParsedValues is FuzzParse for texts that are values, or nearly so.
+// TestParsedValues runs the checks of FuzzParse on generated input that is valid or nearly valid.
 func TestParsedValues(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	pieces := []string{"0", "1", "7", "9", "12", "28", "59", "2024", "1969", "9999999999999999999", "000000000000", ".", "-", "+", ":", " ", "T", "Z", "e", "E-", "inf", "nan", " days", " hours", "m"}
@@ -301,13 +302,13 @@ func TestParsedValues(t *testing.T) {
 	}
 }
 
-// checkParsed holds what can be checked without a second implementation: what is
-// printed reads back as the same value, and floats agree with strconv.
+// checkParsed checks that any value parsed from s round-trips through formatting, and that floats
+// agree with strconv.
 func checkParsed(t *testing.T, s string) {
 	b := []byte(s)
 	if v, ok := ParseFloat(b); ok {
 		want, err := strconv.ParseFloat(s, 64)
-		if v != v { // strconv wants no sign before it
+		if v != v { // strconv rejects a signed NaN
 			want, err = strconv.ParseFloat(strings.TrimLeft(s, "+-"), 64)
 		}
 		if err != nil || want != v && want == want {

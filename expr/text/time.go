@@ -9,7 +9,8 @@ const (
 	microsPerDay    = 86_400 * microsPerSecond
 )
 
-// parseTwoDigits reads two digits; what is no digit gives a value above 99.
+// parseTwoDigits parses the two digits at b[i:]. It returns a value above 99 if either byte is not
+// a digit.
 func parseTwoDigits(b []byte, i int) int {
 	h, l := b[i]-'0', b[i+1]-'0'
 	if h > 9 || l > 9 {
@@ -18,7 +19,7 @@ func parseTwoDigits(b []byte, i int) int {
 	return int(h)*10 + int(l)
 }
 
-// ParseDate reads an ISO 8601 calendar date, YYYY-MM-DD, that exists.
+// ParseDate parses a valid ISO 8601 calendar date in the form YYYY-MM-DD.
 func ParseDate(b []byte) (arrow.Date32, bool) {
 	if len(b) != 10 || b[4] != '-' || b[7] != '-' {
 		return 0, false
@@ -47,8 +48,8 @@ func daysIn(y, m int) int {
 	return 31
 }
 
-// daysFromCivil counts days from 1970-01-01 in the proleptic Gregorian
-// calendar. Years begin in March here, so that the leap day comes last.
+// daysFromCivil returns the number of days since 1970-01-01 in the proleptic Gregorian calendar.
+// Internally, years start in March so that the leap day is last.
 func daysFromCivil(y, m, d int) int {
 	if m <= 2 {
 		y--
@@ -85,20 +86,21 @@ func floorDiv[T ~int | ~int64](a, b T) T {
 	return q
 }
 
-// WrittenTime is a time as it is written: what the clock shows, and how far it is ahead of UTC, in microseconds, if that is said.
+// A WrittenTime is a parsed timestamp before conversion to UTC. Wall is the local time, and Ahead
+// is the offset east of UTC in microseconds, or 0 if no offset was given.
 type WrittenTime struct {
 	Wall  arrow.Timestamp
 	Ahead int64
-	Zoned bool // an offset or the name of a zone is there
+	Zoned bool // the input had an offset or a zone name
 }
 
-// Moment returns the time in UTC; without a zone it is that already.
+// Moment returns the instant in UTC. A time without a zone is assumed to be UTC.
 func (w WrittenTime) Moment() arrow.Timestamp { return w.Wall - arrow.Timestamp(w.Ahead) }
 
-// ParseTimestamp reads an ISO 8601 date and time as microseconds of UTC:
-// 2026-01-31T10:00[:00[.123456]], a space in place of the T, and Z, ±hh,
-// ±hhmm, ±hh:mm or CEST after it, maybe behind a space; without a zone it is
-// UTC. Digits past the microsecond are cut. A bare date is not ok.
+// ParseTimestamp parses an ISO 8601 timestamp of the form 2026-01-31T10:00[:00[.123456]] and
+// returns microseconds in UTC. A space may replace the T. The time may be followed by an optional
+// space and Z, ±hh, ±hhmm, ±hh:mm or an abbreviation such as CEST. The default zone is UTC. Digits
+// beyond microseconds are truncated. A date without a time is rejected.
 func ParseTimestamp(b []byte) (arrow.Timestamp, bool) {
 	w, ok := parseWritten(b)
 	return w.Moment(), ok
@@ -122,7 +124,8 @@ func parseWritten(b []byte) (w WrittenTime, ok bool) {
 	return w, ok
 }
 
-// HasNanoseconds reports whether a timestamp has digits past microseconds, other than 0, which are cut.
+// HasNanoseconds reports whether a timestamp has nonzero digits beyond microseconds, which parsing
+// would truncate.
 func HasNanoseconds(b []byte) bool {
 	const micros = len("2026-01-31T10:00:00.123456")
 	if len(b) <= micros || b[19] != '.' {
@@ -139,9 +142,9 @@ func HasNanoseconds(b []byte) bool {
 	return false
 }
 
-// parseClock reads hh:mm[:ss[.fraction]] at the head of b as microseconds, and
-// how many bytes it took. 24:00:00 is refused. Second 60 is the first of the next
-// minute: so a leap second has a moment.
+// parseClock parses hh:mm[:ss[.fraction]] at the start of b. It returns the time in microseconds
+// and the number of bytes consumed. It rejects 24:00:00, and treats a leap second (60) as the first
+// second of the next minute.
 func parseClock(b []byte) (us int64, n int, ok bool) {
 	if len(b) < 5 || b[2] != ':' {
 		return 0, 0, false
@@ -167,12 +170,12 @@ func parseClock(b []byte) (us int64, n int, ok bool) {
 	return us + int64(h*3600+m*60+s)*microsPerSecond, n, true
 }
 
-// parseZone reads the offset that ends a timestamp, in microseconds.
+// parseZone parses the zone suffix of a timestamp and returns its offset in microseconds.
 func parseZone(b []byte) (int64, bool) {
 	if len(b) == 0 {
 		return 0, true
 	}
-	if b[0] == ' ' { // as databases print it
+	if b[0] == ' ' { // databases often write a space before the zone
 		b = b[1:]
 	}
 	if len(b) == 1 && b[0] == 'Z' {
@@ -202,8 +205,8 @@ func parseZone(b []byte) (int64, bool) {
 	return sign * int64(h*3600+m*60) * microsPerSecond, true
 }
 
-// ParseWritten reads what ParseTimestamp does, a bare date as its midnight, and what
-// ParseLongDate reads in place of the date.
+// ParseWritten accepts the same input as ParseTimestamp, as well as the extended dates of
+// ParseLongDate. A date without a time means midnight.
 func ParseWritten(b []byte) (WrittenTime, bool) {
 	if d, ok := ParseDate(b); ok {
 		return WrittenTime{Wall: arrow.Timestamp(int64(d) * microsPerDay)}, true
@@ -214,26 +217,28 @@ func ParseWritten(b []byte) (WrittenTime, bool) {
 	return parseLongTimestamp(b)
 }
 
-// ParseTimestampOrDate reads such text as microseconds of UTC.
+// ParseTimestampOrDate is like ParseWritten but returns microseconds in UTC.
 func ParseTimestampOrDate(b []byte) (arrow.Timestamp, bool) {
 	w, ok := ParseWritten(b)
 	return w.Moment(), ok
 }
 
-// ParseDatetime reads such text as what the clock shows: an offset does not move it.
+// ParseDatetime is like ParseWritten but returns the local time as written, ignoring any offset.
 func ParseDatetime(b []byte) (arrow.Timestamp, bool) {
 	w, ok := ParseWritten(b)
 	return w.Wall, ok
 }
 
-// leastEpoch and mostEpoch bound the times that are read from numbers since 1970, in microseconds: from September 2001, as seconds have ten digits, to 2100.
+// leastEpoch and mostEpoch are the limits, in microseconds, for numbers interpreted as Unix times.
+// The range runs from September 2001, when Unix time in seconds reached ten digits, to 2100.
 const (
 	leastEpoch = 1_000_000_000 * microsPerSecond
 	mostEpoch  = 4_102_444_800 * microsPerSecond
 )
 
-// ParseTimestampOrEpoch also reads a whole number since 1970: seconds of 10 digits, milliseconds of 13, microseconds of 16 or nanoseconds of 19. Numbers of
-// other lengths may be dates, such as 20260131100000, and are refused.
+// ParseTimestampOrEpoch is like ParseTimestampOrDate but also accepts an integer Unix time in
+// seconds (10 digits), milliseconds (13), microseconds (16) or nanoseconds (19). It rejects
+// integers of other lengths, which may be dates such as 20260131100000.
 func ParseTimestampOrEpoch(b []byte) (arrow.Timestamp, bool) {
 	if t, ok := ParseTimestampOrDate(b); ok {
 		return t, true
@@ -257,8 +262,8 @@ func appendTwo(dst []byte, n int) []byte {
 	return append(dst, byte('0'+n/10%10), byte('0'+n%10))
 }
 
-// AppendDate prints 2026-01-31; years before 1 end in " (BC)", as in DuckDB.
-// ParseLongDate reads it back.
+// AppendDate formats d as in 2026-01-31. As in DuckDB, dates before year 1 end in " (BC)".
+// ParseLongDate is its inverse.
 func AppendDate(dst []byte, d arrow.Date32) []byte { return appendDay(dst, int(d)) }
 
 func appendDay(dst []byte, days int) []byte {
@@ -280,29 +285,31 @@ func appendDay(dst []byte, days int) []byte {
 	return dst
 }
 
-// AppendTimestamp prints 2026-01-31T10:00:00Z with as many digits of the
-// fraction as needed: the form of files. ParseTimestampOrDate reads it back.
+// AppendTimestamp formats t as in 2026-01-31T10:00:00Z, with as many fractional digits as needed.
+// This is the format used in files. ParseTimestampOrDate is its inverse.
 func AppendTimestamp(dst []byte, t arrow.Timestamp) []byte {
-	return append(appendMoment(dst, int64(t), 'T'), 'Z')
+	return append(appendDateAndTime(dst, int64(t), 'T'), 'Z')
 }
 
-// AppendDatetime prints 2026-01-31T10:00:00, what a wall clock shows: the form of files.
-func AppendDatetime(dst []byte, t arrow.Timestamp) []byte { return appendMoment(dst, int64(t), 'T') }
+// AppendDatetime formats a local time as in 2026-01-31T10:00:00. This is the format used in files.
+func AppendDatetime(dst []byte, t arrow.Timestamp) []byte {
+	return appendDateAndTime(dst, int64(t), 'T')
+}
 
-// AppendTimestampSpace prints 2026-01-31 10:00:00 with as many digits of the
-// fraction as needed: the form of CAST to text.
+// AppendTimestampSpace formats t as in 2026-01-31 10:00:00, with as many fractional digits as
+// needed. This is the format used by a cast to STRING.
 func AppendTimestampSpace(dst []byte, t arrow.Timestamp) []byte {
-	return appendMoment(dst, int64(t), ' ')
+	return appendDateAndTime(dst, int64(t), ' ')
 }
 
-func appendMoment(dst []byte, t int64, sep byte) []byte {
+func appendDateAndTime(dst []byte, t int64, sep byte) []byte {
 	days := floorDiv(t, int64(microsPerDay))
 	us := t - days*microsPerDay
 	return appendClock(append(appendDay(dst, int(days)), sep), us*1000)
 }
 
-// appendClock prints a time of day (or, in an interval, more hours) in
-// nanoseconds as hh:mm:ss and a fraction without trailing zeros.
+// appendClock formats ns nanoseconds as hh:mm:ss and a fraction without trailing zeros. The hours
+// may exceed 23 in an interval.
 func appendClock(dst []byte, ns int64) []byte {
 	s := ns / 1_000_000_000
 	if h := s / 3600; h > 99 {

@@ -18,7 +18,8 @@ var (
 	zoneName     = regexp.MustCompile(`\d ?[A-Za-z]+$`)
 )
 
-// daysOf counts days from 1970 to a date by package time; ok is false if there is no such day.
+// daysOf returns the number of days from 1970-01-01 to a date, using package time. ok is false if
+// the date is invalid.
 func daysOf(year, month, day string, sign int) (days int64, ok bool) {
 	y, _ := strconv.Atoi(year)
 	m, _ := strconv.Atoi(month)
@@ -54,7 +55,7 @@ func referenceLongDate(s string) (int64, bool) {
 	return daysOf(m[2], m[3], m[4], sign)
 }
 
-// referenceTime returns microseconds.
+// referenceTime is a reference implementation of ParseTimestamp.
 func referenceTime(s string) (int64, bool) {
 	m := timeForm.FindStringSubmatch(s)
 	if m == nil {
@@ -76,8 +77,8 @@ func referenceTime(s string) (int64, bool) {
 	return (days*86400+number(2)*3600+number(3)*60+number(4)-ahead)*1_000_000 + micros, true
 }
 
-// TestOneWrongByte changes, leaves out and adds one byte at each place of values. What is still a value is read as package time and regular expressions do,
-// and the rest is refused.
+// TestOneWrongByte replaces, deletes and inserts one byte at each position of valid inputs, and
+// compares the parsers with references based on packages time and regexp.
 func TestOneWrongByte(t *testing.T) {
 	kinds := []struct {
 		values    []string
@@ -98,7 +99,7 @@ func TestOneWrongByte(t *testing.T) {
 	for _, k := range kinds {
 		check := func(s string) {
 			if zoneName.MatchString(s) && !strings.HasSuffix(s, "Z") {
-				return // maybe the name of a zone
+				return // might be a zone abbreviation
 			}
 			got, ok := k.parse([]byte(s))
 			if want, fits := k.reference(s); ok != fits || ok && got != want {
@@ -125,7 +126,8 @@ func TestOneWrongByte(t *testing.T) {
 	}
 }
 
-// TestIntervalUnits adds numbers with units of each kind, also beyond what an interval holds, as package big does.
+// TestIntervalUnits compares the parsing of all interval units with math/big, including values that
+// overflow.
 func TestIntervalUnits(t *testing.T) {
 	second := int64(1_000_000_000)
 	units := []struct {
@@ -142,7 +144,7 @@ func TestIntervalUnits(t *testing.T) {
 	held := 0
 	for range 20_000 {
 		var sum [3]big.Int
-		text, between := "", false // a sum in between that is too large is refused, too
+		text, between := "", false // between records an intermediate overflow, which is also rejected
 		for range 1 + r.IntN(3) {
 			u := units[r.IntN(len(units))]
 			names := strings.Fields(u.names)
@@ -184,7 +186,8 @@ func TestIntervalUnits(t *testing.T) {
 	}
 }
 
-// TestEscapesOfJSON puts escapes beside each other, and beside what looks like the rest of one, and reads them as package json does.
+// TestEscapesOfJSON compares unescaping with encoding/json for sequences of escapes and of text
+// that resembles part of an escape.
 func TestEscapesOfJSON(t *testing.T) {
 	pieces := []string{`\ud83d`, `\ude00`, `\uD83D`, `\uDE00`, `\u00e9`, `\u0041`, `\n`, `\b`, `\t`, `\r`, `\f`, `\\`, `\"`, `\/`, "de00", "dc00", "u", "\\\\ude00", "é", "😀", "a", "0"}
 	for _, a := range pieces {
@@ -203,7 +206,8 @@ func TestEscapesOfJSON(t *testing.T) {
 	}
 }
 
-// TestWordsInAnyCase puts each character of ASCII at each place of the words among values: only the letter itself, large or small, fits.
+// TestWordsInAnyCase substitutes every ASCII character at each position of keywords such as "inf"
+// and "true". Only the original letter, in either case, must be accepted.
 func TestWordsInAnyCase(t *testing.T) {
 	isFloat := func(b []byte) bool { _, ok := ParseFloat(b); return ok }
 	isBool := func(b []byte) bool { _, ok := ParseBoolLoose(b); return ok }

@@ -8,18 +8,19 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 )
 
-// Zone converts between moments and what the clocks of a time zone show. It remembers between which moments the clocks are known to be how far ahead of UTC, as
-// rows mostly follow within one such span; so one goroutine at a time uses it. The zero value is no zone.
+// A Zone converts between instants and local times in a time zone. It caches the most recent UTC
+// offset and the period in which it applies, because consecutive rows usually fall in the same
+// period. A Zone is not safe for concurrent use, and its zero value is not a valid zone.
 type Zone struct {
 	Location *time.Location
 	from, to int64
 	ahead    int64
 }
 
-// locations are those that were asked for, by name.
+// locations caches loaded time zones by name.
 var locations sync.Map
 
-// Location loads a time zone by its name as the IANA database has it; "" is UTC.
+// Location loads a time zone by its exact IANA name. The empty string means UTC.
 func Location(name string) (*time.Location, error) {
 	if name == "" || name == "UTC" {
 		return time.UTC, nil
@@ -34,7 +35,7 @@ func Location(name string) (*time.Location, error) {
 	return loc, err
 }
 
-// ZoneOf returns the time zone of a name that Location has loaded before; of others UTC.
+// ZoneOf returns a Zone for a name that Location accepts, or UTC for any other name.
 func ZoneOf(name string) *Zone {
 	loc, err := Location(name)
 	if err != nil {
@@ -43,7 +44,7 @@ func ZoneOf(name string) *Zone {
 	return &Zone{Location: loc}
 }
 
-// Offset is how far the clocks are ahead of UTC at a moment, in microseconds.
+// Offset returns the zone's offset east of UTC at the given instant, in microseconds.
 func (z *Zone) Offset(at arrow.Timestamp) int64 {
 	us := int64(at)
 	if us >= z.from && us < z.to {
@@ -62,18 +63,18 @@ func (z *Zone) Offset(at arrow.Timestamp) int64 {
 	return z.ahead
 }
 
-// Wall is what the clocks show at a moment; ok is false beyond all time.
+// Wall returns the local time at the given instant. ok is false on overflow.
 func (z *Zone) Wall(at arrow.Timestamp) (wall arrow.Timestamp, ok bool) {
 	ahead := z.Offset(at)
 	wall = at + arrow.Timestamp(ahead)
 	return wall, (wall < at) == (ahead < 0)
 }
 
-// Moment is the one at which the clocks show wall. Where they are set
-// back and show it twice it is the later one; where they leap over it the clock
-// of before the leap is taken, both as DuckDB and ICU do.
+// Moment returns the instant that corresponds to the local time wall. As in DuckDB and ICU, an
+// ambiguous time resolves to the later instant, and a skipped time uses the offset from before the
+// transition.
 func (z *Zone) Moment(wall arrow.Timestamp) (arrow.Timestamp, bool) {
-	early, late, which, ok := z.moments(wall)
+	early, late, which, ok := z.candidates(wall)
 	switch which {
 	case bothFit:
 		return max(early, late), ok
@@ -83,9 +84,10 @@ func (z *Zone) Moment(wall arrow.Timestamp) (arrow.Timestamp, bool) {
 	return early, ok
 }
 
-// FirstMoment is the first moment at which the clocks show wall or later: the start of a day.
+// FirstMoment returns the earliest instant whose local time is wall or later. It is used to find
+// the start of a day.
 func (z *Zone) FirstMoment(wall arrow.Timestamp) (arrow.Timestamp, bool) {
-	early, late, which, ok := z.moments(wall)
+	early, late, which, ok := z.candidates(wall)
 	switch which {
 	case bothFit:
 		return min(early, late), ok
@@ -94,7 +96,7 @@ func (z *Zone) FirstMoment(wall arrow.Timestamp) (arrow.Timestamp, bool) {
 	case earlyFits:
 		return early, ok
 	}
-	z.Offset(late) // lies before the leap
+	z.Offset(late) // late precedes the transition, so this sets z.to to the transition
 	return arrow.Timestamp(z.to), ok
 }
 
@@ -105,16 +107,16 @@ const (
 	bothFit
 )
 
-// moments returns wall by the clocks of the day before and by those of the day after, and which of them show wall then.
-func (z *Zone) moments(wall arrow.Timestamp) (early, late arrow.Timestamp, which int, ok bool) {
+// candidates converts wall using the offsets in effect a day earlier and a day later, and reports
+// which of the two instants have wall as their local time.
+func (z *Zone) candidates(wall arrow.Timestamp) (early, late arrow.Timestamp, which int, ok bool) {
 	if z.Location == time.UTC {
 		return wall, wall, bothFit, true
 	}
 	if wall < math.MinInt64+2*microsPerDay || wall > math.MaxInt64-2*microsPerDay {
 		return 0, 0, neitherFits, false
 	}
-	// No clock is a day away from UTC, so these two are from before and after a
-	// change that could matter.
+	// UTC offsets are less than a day, so these two offsets bracket any relevant transition.
 	before, after := z.Offset(wall-microsPerDay), z.Offset(wall+microsPerDay)
 	early, late = wall-arrow.Timestamp(before), wall-arrow.Timestamp(after)
 	if z.Offset(early) == before {
@@ -126,8 +128,9 @@ func (z *Zone) moments(wall arrow.Timestamp) (early, late arrow.Timestamp, which
 	return early, late, which, true
 }
 
-// appendIn prints a moment as the clocks of a time zone show it, with their offset: 2026-07-01T00:00:00+02:00. Where that has seconds, as before 1900, it is
-// printed in UTC, since no text has such an offset.
+// appendIn formats t as a local time with its offset, as in 2026-07-01T00:00:00+02:00. If the
+// offset includes seconds, as is common before 1900, it uses UTC instead because the format cannot
+// express such an offset.
 func appendIn(dst []byte, t arrow.Timestamp, zone string) []byte {
 	loc, err := Location(zone)
 	if err != nil || loc == time.UTC {

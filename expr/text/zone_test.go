@@ -7,7 +7,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 )
 
-// TestMomentsOfClocks looks for the moments at which clocks show a time by going through all of two days, around days on which they are set.
+// TestMomentsOfClocks compares Moment and FirstMoment with a brute-force search over the two days
+// around daylight saving transitions.
 func TestMomentsOfClocks(t *testing.T) {
 	const step = 15 * time.Minute
 	for _, name := range []string{"", "UTC", "Europe/Berlin", "America/New_York", "Australia/Lord_Howe", "Asia/Kolkata"} {
@@ -19,7 +20,7 @@ func TestMomentsOfClocks(t *testing.T) {
 		for _, day := range []time.Time{time.Date(2026, 3, 8, 0, 0, 0, 0, time.UTC), time.Date(2026, 3, 29, 0, 0, 0, 0, time.UTC), time.Date(2026, 4, 5, 0, 0, 0, 0, time.UTC), time.Date(2026, 10, 4, 0, 0, 0, 0, time.UTC), time.Date(2026, 10, 25, 0, 0, 0, 0, time.UTC), time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC)} {
 			for wall := day; wall.Before(day.Add(4 * time.Hour)); wall = wall.Add(step) {
 				var fit []time.Time
-				var leap time.Time // the first moment at which they show more
+				var leap time.Time // first instant whose local time is after wall
 				_, before := wall.Add(-24 * time.Hour).In(loc).Zone()
 				for at := wall.Add(-24 * time.Hour); at.Before(wall.Add(24 * time.Hour)); at = at.Add(step) {
 					_, ahead := at.In(loc).Zone()
@@ -45,9 +46,10 @@ func TestMomentsOfClocks(t *testing.T) {
 	}
 }
 
-// TestWhatIsLost: a number or time is recognized of which its type would not keep all.
+// TestWhatIsLost checks the detection of numbers and timestamps that would lose information when
+// parsed.
 func TestWhatIsLost(t *testing.T) {
-	for s, want := range map[string][3]bool{ // a whole number as it is printed, with a needless zero, held by FLOAT
+	for s, want := range map[string][3]bool{ // results of IsWhole, HasNeedlessZero and FitsFloat
 		"0": {true, false, true}, "-7": {true, false, true}, "+7": {false, false, true}, "007": {false, true, false}, "-01": {false, true, false}, "+00.5": {false, true, false},
 		"0.5": {false, false, true}, "-0.5": {false, false, true}, "10": {true, false, true}, "1.50": {false, false, true},
 		"9007199254740992": {true, false, true}, "9007199254740993": {true, false, false}, "-9007199254740993": {true, false, false}, "99999999999999999999": {true, false, false},

@@ -1,7 +1,7 @@
 package text
 
-// abbreviations are the zones behind a time that mean one offset from UTC everywhere, in quarters of an hour. CST, IST, BST and others mean several, and are
-// not read: see AmbiguousZone.
+// abbreviations maps unambiguous time zone abbreviations to their UTC offsets in units of 15
+// minutes. Ambiguous ones such as CST, IST and BST are not accepted. See AmbiguousZone.
 var abbreviations = map[string]int{
 	"UTC": 0, "GMT": 0, "UT": 0, "UCT": 0, "Z": 0, "z": 0,
 	"WET": 0, "WEST": 4, "CET": 4, "CEST": 8, "MEZ": 4, "MESZ": 8, "EET": 8, "EEST": 12,
@@ -10,13 +10,15 @@ var abbreviations = map[string]int{
 	"AWST": 32, "AEST": 40, "AEDT": 44, "NZST": 48, "NZDT": 52,
 }
 
-// ZoneAbbreviation returns how far a zone such as CEST is ahead of UTC, in microseconds.
+// ZoneAbbreviation returns the offset east of UTC, in microseconds, for an abbreviation such as
+// CEST.
 func ZoneAbbreviation(name string) (int64, bool) {
 	quarters, ok := abbreviations[name]
 	return int64(quarters) * 15 * 60 * microsPerSecond, ok
 }
 
-// AmbiguousZone returns the zone behind a time that stands for several offsets, such as CST, which is that of Chicago and that of Shanghai, and one of them.
+// AmbiguousZone checks whether b is a timestamp that ends in an ambiguous abbreviation, such as CST
+// (Chicago or Shanghai). If so, it returns the abbreviation and one of its possible offsets.
 func AmbiguousZone(b []byte) (name, offset string) {
 	offsets := map[string]string{"CST": "-06:00", "IST": "+05:30", "BST": "+01:00", "AST": "-04:00", "ADT": "-03:00", "MSK": "+03:00"}
 	if len(b) < 3 {

@@ -11,7 +11,7 @@ var (
 	wallClock    = &arrow.TimestampType{Unit: arrow.Microsecond}
 )
 
-// jsonLayout is the layout of STRING, marked: it holds the texts of JSON values.
+// jsonLayout is the Arrow layout of JSON values: a string view with a distinct type.
 type jsonLayout struct{ arrow.StringViewType }
 
 var jsonTexts = &jsonLayout{}
@@ -20,7 +20,7 @@ func (*jsonLayout) Name() string        { return "json" }
 func (*jsonLayout) String() string      { return "json" }
 func (*jsonLayout) Fingerprint() string { return "json" }
 
-// IsJSON reports the layout of JSON, or codes of such texts.
+// IsJSON reports whether dt is the layout of JSON or a dictionary of JSON values.
 func IsJSON(dt arrow.DataType) bool {
 	if d, ok := dt.(*arrow.DictionaryType); ok {
 		dt = d.ValueType
@@ -29,9 +29,9 @@ func IsJSON(dt arrow.DataType) bool {
 	return ok
 }
 
-// Arrow returns the layout in which the engine holds t: strings and bytes as
-// views, DECIMAL in 128 bits, TIMESTAMP in microseconds of UTC, DATETIME without a zone. A STRING column
-// may also travel as a dictionary with INT32 codes over views.
+// Arrow returns the Arrow layout that the engine uses for t. Strings and bytes are views, DECIMAL
+// has 128 bits, TIMESTAMP is in UTC microseconds, and DATETIME has no zone. A STRING column may
+// also be a dictionary of views with INT32 codes.
 func (t Type) Arrow() arrow.DataType {
 	switch t.Kind {
 	case Bool:
@@ -80,12 +80,12 @@ func (s Schema) arrowFields() []arrow.Field {
 	return fields
 }
 
-// Arrow returns the schema in the engine's layouts; every field is nullable.
+// Arrow returns the corresponding Arrow schema. Every field is nullable.
 func (s Schema) Arrow() *arrow.Schema { return arrow.NewSchema(s.arrowFields(), nil) }
 
-// FromArrow returns the logical type of a layout that a file or peer brings.
-// Unsigned integers, other time units and large strings are readable too, by
-// way of a cast at the edge; what has no RQL type (unions, maps) is an error.
+// FromArrow returns the logical type for an Arrow layout received from a file or a peer. It also
+// accepts unsigned integers, other time units and large strings, which are cast on input. It
+// returns an error for layouts that have no RQL type, such as unions.
 func FromArrow(dt arrow.DataType) (Type, error) {
 	switch dt := dt.(type) {
 	case *jsonLayout:
@@ -139,5 +139,5 @@ func FromArrow(dt arrow.DataType) (Type, error) {
 		}
 		return StructOf(fields...), nil
 	}
-	return Type{}, fmt.Errorf("no RQL type for Arrow %s", dt)
+	return Type{}, fmt.Errorf("Arrow type %s has no RQL equivalent", dt)
 }

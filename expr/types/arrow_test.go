@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestFromArrow has what each layout of Arrow is read as; "" if RQL has no type for it.
+// TestFromArrow checks the logical type of each Arrow layout. An empty want means that the layout
+// is not supported.
 func TestFromArrow(t *testing.T) {
 	p := arrow.PrimitiveTypes
 	field := func(name string, dt arrow.DataType) arrow.Field {
@@ -38,7 +39,7 @@ func TestFromArrow(t *testing.T) {
 	}
 }
 
-// TestArrowAndBack: each type has a layout that says which it is.
+// TestArrowAndBack checks that every type round-trips through its Arrow layout.
 func TestArrowAndBack(t *testing.T) {
 	for _, text := range []string{
 		"NULL", "BOOL", "INT8", "INT16", "INT32", "INT", "FLOAT32", "FLOAT", "DECIMAL(7,3)", "STRING", "BYTES", "DATE", "TIMESTAMP", "DATETIME", "INTERVAL", "JSON",

@@ -2,15 +2,18 @@ package types
 
 import "slices"
 
-// CommonType returns the narrowest type that both a and b convert to without loss
-// of meaning, as operands of one operator, branches of a CASE and columns of a
-// set operation need it. ok is false where there is none (INT and STRING).
+// CommonType returns the narrowest type that both a and b can be implicitly cast to. It is used for
+// the operands of an operator, the branches of a CASE and the columns of a set operation. ok is
+// false if there is no such type, as for INT and STRING.
 //
-// Integers of different widths meet in the wider; an integer with a DECIMAL in a
-// DECIMAL wide enough for both (up to 38 digits); any number with a FLOAT in
-// FLOAT; DATE with TIMESTAMP or DATETIME in that, and these two in TIMESTAMP; NULL
-// in anything; STRUCTs that share a field in one with the fields of both; JSON with
-// anything in JSON.
+// The rules are:
+//   - Two integer types yield the wider type.
+//   - An integer and a DECIMAL yield a DECIMAL wide enough for both, up to 38 digits.
+//   - Any number and a FLOAT yield FLOAT.
+//   - DATE widens to DATETIME, and both widen to TIMESTAMP.
+//   - NULL and another type yield the other type.
+//   - STRUCTs that share a field yield a STRUCT with the fields of both.
+//   - JSON and any other type yield JSON.
 func CommonType(a, b Type) (t Type, ok bool) {
 	switch {
 	case a.Equal(b) && !b.ContainsJSONText():
@@ -39,7 +42,8 @@ func CommonType(a, b Type) (t Type, ok bool) {
 	return Type{}, false
 }
 
-// ComparisonType returns the type in which values of a and b are compared: as CommonType has it, but JSON beside another type is the text that it says.
+// ComparisonType returns the type in which values of types a and b are compared. It is the same as
+// CommonType, except that JSON is compared with other types as STRING.
 func ComparisonType(a, b Type) (t Type, ok bool) {
 	if (a.Kind == Json) != (b.Kind == Json) && a.Kind != Null && b.Kind != Null {
 		return STRING, true
@@ -47,7 +51,7 @@ func ComparisonType(a, b Type) (t Type, ok bool) {
 	return CommonType(a, b)
 }
 
-// commonStruct has the fields of a, and behind them those that only b has.
+// commonStruct returns a STRUCT with the fields of a, followed by the fields that appear only in b.
 func commonStruct(a, b Type) (Type, bool) {
 	fields := make([]Field, 0, max(len(a.Fields), len(b.Fields)))
 	shared := false
@@ -73,8 +77,10 @@ func fieldIndex(list []Field, name string) int {
 	return slices.IndexFunc(list, func(f Field) bool { return f.Name == name })
 }
 
-// FieldSources tells from which field of a STRUCT each field of another is converted: that of its name, -1 for one that is to be NULL.
-// Where names differ and the numbers agree it is that of its position. ok is false if a field would get lost.
+// FieldSources maps each field of the STRUCT type to to the index of its source field in from.
+// Fields are matched by name, and -1 marks a field that becomes NULL. If matching by name would
+// drop a source field, fields are matched by position instead, and ok is false unless both types
+// have the same number of fields.
 func FieldSources(from, to Type) (at []int, ok bool) {
 	found := 0
 	at = make([]int, len(to.Fields))
@@ -110,8 +116,8 @@ func commonNumber(a, b Type) Type {
 	return DecimalOf(max(a.Precision-a.Scale, b.Precision-b.Scale)+scale, scale)
 }
 
-// AsDecimal returns the DECIMAL that holds every value of the integer type t;
-// a DECIMAL is returned as it is.
+// AsDecimal returns a DECIMAL type that can hold every value of the integer type t. A DECIMAL type
+// is returned unchanged.
 func AsDecimal(t Type) Type {
 	switch t.Kind {
 	case Int8:

@@ -2,7 +2,8 @@ package types
 
 import "testing"
 
-// TestCommonType has pairs of types, in which type they meet, and in which they are compared if that is another. "" is none.
+// TestCommonType checks CommonType and ComparisonType. An empty common field means that there is no
+// common type, and an empty compared field means that it equals common.
 func TestCommonType(t *testing.T) {
 	for _, c := range []struct{ a, b, common, compared string }{
 		{"INT8", "INT16", "INT16", ""}, {"INT32", "INT", "INT", ""}, {"INT8", "INT8", "INT8", ""}, {"INT8", "FLOAT32", "FLOAT", ""}, {"FLOAT32", "FLOAT32", "FLOAT32", ""}, {"FLOAT32", "FLOAT", "FLOAT", ""},
@@ -26,7 +27,7 @@ func TestCommonType(t *testing.T) {
 		if c.compared == "" {
 			c.compared = c.common
 		}
-		for range 2 { // and the other way round
+		for range 2 { // both operand orders
 			for i, meet := range []func(a, b Type) (Type, bool){CommonType, ComparisonType} {
 				want := []string{c.common, c.compared}[i]
 				if got, ok := meet(a, b); ok != (want != "") || ok && got.String() != want {

@@ -6,7 +6,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestNamesOfFields: a type with fields of any name is read back from its text. Only names that need quotes have them.
+// TestNamesOfFields checks that a STRUCT type round-trips with any field name, and that names are
+// quoted only when necessary.
 func TestNamesOfFields(t *testing.T) {
 	for name, want := range map[string]string{
 		"a": "a", "Z_9": "Z_9", "azAZ": "azAZ", "_": "_", "a0": "a0", "0a": `"0a"`, "a-b": `"a-b"`, "a:b": `"a:b"`, "": `""`, "é": `"é"`, `a"b`: `"a""b"`, "a b": `"a b"`, "a,b>": `"a,b>"`, "{": `"{"`, "@": `"@"`, "a[": `"a["`,

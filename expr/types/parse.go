@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// synonyms maps SQL's usual names to ours.
+// synonyms maps type names, including the common SQL names, to types.
 var synonyms = map[string]Type{
 	"NULL": NULL, "BOOL": BOOL, "BOOLEAN": BOOL, "LOGICAL": BOOL,
 	"INT8": INT8, "TINYINT": INT8, "INT16": INT16, "SMALLINT": INT16, "INT2": INT16, "INT32": INT32, "INT4": INT32,
@@ -20,10 +20,10 @@ var synonyms = map[string]Type{
 	"INTERVAL": INTERVAL, "JSON": JSON, "JSONB": JSON, "VARIANT": JSON,
 }
 
-// catalogTypes are those of PostgreSQL's catalogs.
+// catalogTypes maps the types used in PostgreSQL's system catalogs to RQL types.
 var catalogTypes = map[string]Type{"OID": INT, "REGCLASS": INT, "REGTYPE": INT, "REGPROC": INT, "REGNAMESPACE": INT, "REGROLE": INT, "XID": INT, "NAME": STRING, "UNKNOWN": STRING}
 
-// Names lists every plain type name that Parse knows, for suggestions.
+// Names returns the type names that Parse accepts, for use in suggestions.
 func Names() []string {
 	names := make([]string, 0, len(synonyms)+2)
 	for n := range synonyms {
@@ -34,12 +34,12 @@ func Names() []string {
 	return names
 }
 
-// maxTypeDepth bounds nesting, so that hostile text cannot exhaust the stack.
+// maxTypeDepth limits nesting so that untrusted input cannot overflow the stack.
 const maxTypeDepth = 100
 
-// Parse reads a type as String writes it, in any case and with SQL's synonyms:
-// INT, DECIMAL(18,3), VARCHAR(20) (the length is ignored, as in DuckDB),
-// LIST<INT>, INT[], STRUCT<a INT, "b c" STRING>.
+// Parse parses a type in the format of Type.String, ignoring case and accepting SQL synonyms.
+// Examples are INT, DECIMAL(18,3), LIST<INT>, INT[] and STRUCT<a INT, "b c" STRING>. As in DuckDB,
+// the length in VARCHAR(20) is ignored.
 func Parse(text string) (Type, error) {
 	p := typeParser{rest: text}
 	t, err := p.parse(0)
@@ -47,7 +47,7 @@ func Parse(text string) (Type, error) {
 		err = fmt.Errorf("unexpected %q after the type", p.rest)
 	}
 	if err != nil {
-		return Type{}, fmt.Errorf("not a type: %q: %w", text, err)
+		return Type{}, fmt.Errorf("invalid type %q: %w", text, err)
 	}
 	return t, nil
 }
@@ -105,14 +105,14 @@ func (p *typeParser) number() (int, error) {
 		n = n*10 + int(r-'0')
 	}
 	if w == "" {
-		return 0, fmt.Errorf("a number is missing")
+		return 0, fmt.Errorf("expected a number")
 	}
 	return n, nil
 }
 
 func (p *typeParser) parse(depth int) (Type, error) {
 	if depth > maxTypeDepth {
-		return Type{}, fmt.Errorf("nested deeper than %d", maxTypeDepth)
+		return Type{}, fmt.Errorf("nesting depth exceeds the limit of %d", maxTypeDepth)
 	}
 	t, err := p.base(depth)
 	for err == nil && p.accept("[") {
@@ -164,7 +164,7 @@ func (p *typeParser) base(depth int) (Type, error) {
 	switch t.Kind {
 	case Decimal:
 		if n < 1 || n > MaxPrecision || scale > n {
-			return Type{}, fmt.Errorf("DECIMAL(%d,%d): precision is 1 to %d, scale 0 to precision", n, scale, MaxPrecision)
+			return Type{}, fmt.Errorf("DECIMAL(%d,%d): the precision must be from 1 to %d, and the scale from 0 to the precision", n, scale, MaxPrecision)
 		}
 		return DecimalOf(n, scale), nil
 	case String:
@@ -181,8 +181,8 @@ func (p *typeParser) fields(depth int) (Type, error) {
 		}
 		before := p.skipSpace()
 		name := p.word()
-		if name == "" && (before == p.rest || before[0] != '"') { // JSON has empty names, too
-			return Type{}, fmt.Errorf("a field name is missing in STRUCT<…")
+		if name == "" && (before == p.rest || before[0] != '"') { // allow a quoted empty name, which JSON can produce
+			return Type{}, fmt.Errorf("expected a field name in STRUCT<…")
 		}
 		p.accept(":")
 		t, err := p.parse(depth + 1)
@@ -194,10 +194,10 @@ func (p *typeParser) fields(depth int) (Type, error) {
 	return StructOf(fields...), nil
 }
 
-// MarshalText is String, so that plans carry types as users write them.
+// MarshalText encodes t in the format of String, so that serialized plans contain readable types.
 func (t Type) MarshalText() ([]byte, error) { return []byte(t.String()), nil }
 
-// UnmarshalText is Parse.
+// UnmarshalText decodes a type using Parse.
 func (t *Type) UnmarshalText(text []byte) error {
 	u, err := Parse(string(text))
 	*t = u

@@ -5,11 +5,11 @@ import (
 	"testing"
 )
 
-// TestParseErrors: the error names the part that is wrong.
+// TestParseErrors checks that each error identifies the invalid part of the input.
 func TestParseErrors(t *testing.T) {
 	for text, want := range map[string]string{
-		"DECIMAL(,2)": "a number is missing", "DECIMAL(5,)": "a number is missing", "DECIMAL(x,2)": `"x" is not a number`, "DECIMAL(99999999999999999999)": "is not a number",
-		"": `unknown type name ""`, "INTS": `unknown type name "INTS"`, "INT x": `unexpected "x" after the type`, "INTé": `unexpected "é" after the type`, "INT{": `unexpected "{" after the type`, "INT(": "a number is missing", "INT(4)": "INT takes no parameters", "VARCHAR(20": "expected ) after VARCHAR(",
+		"DECIMAL(,2)": "expected a number", "DECIMAL(5,)": "expected a number", "DECIMAL(x,2)": `"x" is not a number`, "DECIMAL(99999999999999999999)": "is not a number",
+		"": `unknown type name ""`, "INTS": `unknown type name "INTS"`, "INT x": `unexpected "x" after the type`, "INTé": `unexpected "é" after the type`, "INT{": `unexpected "{" after the type`, "INT(": "expected a number", "INT(4)": "INT takes no parameters", "VARCHAR(20": "expected ) after VARCHAR(",
 		"DECIMAL(0)": "precision is 1 to 38", "DECIMAL(39)": "precision is 1 to 38", "DECIMAL(3,4)": "DECIMAL(3,4): precision is 1 to 38, scale 0 to precision", "INT[": "expected ] after [", "LIST<INT": "expected > after LIST<INT", "LIST<x>": `unknown type name "X"`,
 		"STRUCT<a INT b INT>": "expected , or > in STRUCT<…", "STRUCT<a INT,>": "a field name is missing", "STRUCT<a x>": `unknown type name "X"`, `STRUCT<"a INT>`: "a field name is missing", `STRUCT<"a""`: "a field name is missing", "LIST": `unknown type name "LIST"`,
 		strings.Repeat("LIST<", 101) + "INT" + strings.Repeat(">", 101):     "nested deeper than 100",
@@ -21,7 +21,7 @@ func TestParseErrors(t *testing.T) {
 	}
 }
 
-// TestParse reads types in the words of other engines, and those at the bounds of what there is.
+// TestParse checks type names from other engines and types at the limits of precision and nesting.
 func TestParse(t *testing.T) {
 	deepest := strings.Repeat("LIST<", 100) + "INT" + strings.Repeat(">", 100)
 	for text, want := range map[string]string{

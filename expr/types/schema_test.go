@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// schemaOf reads the columns of a table, written as the fields of a STRUCT are.
+// schemaOf parses a schema written in the syntax of STRUCT fields.
 func schemaOf(t *testing.T, fields string) types.Schema {
 	t.Helper()
 	typ, err := types.Parse("STRUCT<" + fields + ">")
@@ -17,7 +17,8 @@ func schemaOf(t *testing.T, fields string) types.Schema {
 	return typ.Fields
 }
 
-// TestEqual: types and tables are the same only if names, order, and what lies within them agree.
+// TestEqual checks that types and schemas are equal only if their names, order and nested types all
+// match.
 func TestEqual(t *testing.T) {
 	all := []string{
 		"", "a INT", "a INT8", "A INT", "b INT", "a INT, b INT", "b INT, a INT", "a DECIMAL(5,2)", "a DECIMAL(6,2)", "a DECIMAL(5,3)", "a LIST<INT>", "a LIST<INT8>", "a LIST<LIST<INT>>",
@@ -33,7 +34,8 @@ func TestEqual(t *testing.T) {
 	}
 }
 
-// TestIndex: a name means the column that is spelled the same, or else the only one that differs in case.
+// TestIndex checks that an exact match takes precedence over a case-insensitive one, and that
+// ambiguity is detected.
 func TestIndex(t *testing.T) {
 	s := schemaOf(t, "id INT, Id INT, Name INT, x INT, x INT, Y INT, y INT, Y INT")
 	for name, want := range map[string]struct {
@@ -49,7 +51,8 @@ func TestIndex(t *testing.T) {
 	}
 }
 
-// TestOlderTypes: earlier versions have other types in place of some, at any depth. All others stay.
+// TestOlderTypes checks that DATETIME and JSON are replaced for older versions at any depth, and
+// that other types are unchanged.
 func TestOlderTypes(t *testing.T) {
 	s := schemaOf(t, "a DATETIME, b JSON, c LIST<STRUCT<d DATETIME, e JSON, f DATE>>, g TIMESTAMP, h DECIMAL(5,2)")
 	for got, want := range map[string]string{
@@ -62,7 +65,8 @@ func TestOlderTypes(t *testing.T) {
 	}
 }
 
-// TestFieldSources: fields are converted by name if none gets lost, or else by position if there are as many.
+// TestFieldSources checks that fields are matched by name if no field would be dropped, and
+// otherwise by position.
 func TestFieldSources(t *testing.T) {
 	for _, tt := range []struct {
 		from, to string
@@ -79,7 +83,7 @@ func TestFieldSources(t *testing.T) {
 	}
 }
 
-// TestKinds has which types are numbers, times and so on.
+// TestKinds checks the type predicates, such as IsNumeric and IsTemporal.
 func TestKinds(t *testing.T) {
 	for text, want := range map[string]string{
 		"NULL": "", "BOOL": "", "INT8": "int numeric", "INT16": "int numeric", "INT32": "int numeric", "INT": "int numeric", "FLOAT32": "float numeric", "FLOAT": "float numeric", "DECIMAL(3,1)": "numeric",

@@ -1,7 +1,7 @@
-// Package types is the type system of RQL: what a value may be, apart from how
-// Arrow lays it out. One logical type may have several layouts (a STRING column
-// is a view array when it comes from a text file and a dictionary when it comes
-// from Parquet); planner and functions reason about Type only.
+// Package types defines the logical types of RQL, independent of their Arrow layouts. One logical
+// type may have several layouts. For example, a STRING column is a view array when read from a text
+// file and a dictionary when read from Parquet. The planner and functions deal only with logical
+// types.
 package types
 
 import (
@@ -11,12 +11,13 @@ import (
 	"strings"
 )
 
-// Kind is the outermost constructor of a Type.
+// Kind identifies the category of a Type, without parameters such as precision or element type.
 type Kind uint8
 
-// The kinds, narrowest first within the numbers: Common relies on the order.
+// The type kinds. Integer and float kinds are ordered from narrowest to widest, and CommonType
+// depends on that order.
 const (
-	Null Kind = iota // the type of a bare NULL; every other type absorbs it
+	Null Kind = iota // the type of an untyped NULL, which can be cast to any type
 	Bool
 	Int8
 	Int16
@@ -36,23 +37,25 @@ const (
 	Json
 )
 
-// MaxPrecision is the widest DECIMAL, in digits (128 bits hold 38).
+// MaxPrecision is the maximum number of digits in a DECIMAL, which is stored in 128 bits.
 const MaxPrecision = 38
 
-// Type is an immutable logical type. Its zero value is the type of NULL.
-// Types are compared with Equal, not ==, since STRUCT holds a slice.
+// A Type is an immutable logical type. The zero value is the type of NULL. Compare types with Equal
+// rather than ==.
 type Type struct {
 	Kind Kind
-	// HoldsJSON marks a STRING that a JSON function has produced, so that another one embeds it instead of
-	// quoting it. Only the binder uses it: Equal ignores it, and plans do not carry it.
+	// HoldsJSON marks a STRING produced by a JSON function, so that other JSON functions embed it
+	// instead of quoting it. Only the binder uses it. It is ignored by Equal and is not serialized
+	// in plans.
 	HoldsJSON bool
-	Precision int     // DECIMAL: digits in all, 1 to MaxPrecision
-	Scale     int     // DECIMAL: digits after the point, 0 to Precision
-	Elem      *Type   // LIST: its elements
-	Fields    []Field // STRUCT: its fields in order
+	Precision int     // total digits of a DECIMAL, from 1 to MaxPrecision
+	Scale     int     // fractional digits of a DECIMAL, from 0 to Precision
+	Elem      *Type   // element type of a LIST
+	Fields    []Field // fields of a STRUCT, in order
 
-	// Catalog is the name that PostgreSQL's catalogs have for the type of their columns, such as oid, name or regclass; "" for all others. It says how
-	// such a value is shown. Equal ignores it, and plans do not carry it.
+	// Catalog is the PostgreSQL type name of a system catalog column, such as oid, name or
+	// regclass, and is empty otherwise. It determines how values are displayed. It is ignored by
+	// Equal and is not serialized in plans.
 	Catalog string
 }
 
@@ -62,7 +65,7 @@ type Field struct {
 	Type Type   `json:"type"`
 }
 
-// Schema is the ordered columns of a table. Names may repeat (after a join).
+// A Schema is an ordered list of columns. Names may be duplicated, for example after a join.
 type Schema []Field
 
 // The types without parameters.
@@ -79,12 +82,12 @@ var (
 	BYTES     = Type{Kind: Bytes}
 	DATE      = Type{Kind: Date}
 	TIMESTAMP = Type{Kind: Timestamp}
-	DATETIME  = Type{Kind: Datetime} // a wall clock without a zone
+	DATETIME  = Type{Kind: Datetime} // a local date and time without a time zone
 	INTERVAL  = Type{Kind: Interval}
 	JSON      = Type{Kind: Json} // a JSON value, whose kind may differ from row to row
 )
 
-// DecimalOf returns DECIMAL(precision, scale), both cut to what 128 bits hold.
+// DecimalOf returns DECIMAL(precision, scale), with both parameters clamped to their valid ranges.
 func DecimalOf(precision, scale int) Type {
 	precision = max(1, min(precision, MaxPrecision))
 	return Type{Kind: Decimal, Precision: precision, Scale: max(0, min(scale, precision))}
@@ -96,7 +99,7 @@ func ListOf(elem Type) Type { return Type{Kind: List, Elem: &elem} }
 // StructOf returns STRUCT<fields…>.
 func StructOf(fields ...Field) Type { return Type{Kind: Struct, Fields: fields} }
 
-// Equal reports whether t and u are the same type, names of struct fields included.
+// Equal reports whether t and u are the same type, including the names of struct fields.
 func (t Type) Equal(u Type) bool {
 	if t.Kind != u.Kind || t.Precision != u.Precision || t.Scale != u.Scale {
 		return false
@@ -115,16 +118,16 @@ func (t Type) ContainsJSONText() bool {
 		slices.ContainsFunc(t.Fields, func(f Field) bool { return f.Type.ContainsJSONText() })
 }
 
-// IsInt reports an integer of any width.
+// IsInt reports whether t is an integer type of any width.
 func (t Type) IsInt() bool { return t.Kind >= Int8 && t.Kind <= Int64 }
 
-// IsFloat reports FLOAT or FLOAT32.
+// IsFloat reports whether t is FLOAT or FLOAT32.
 func (t Type) IsFloat() bool { return t.Kind == Float32 || t.Kind == Float64 }
 
-// IsNumeric reports a type that arithmetic works on.
+// IsNumeric reports whether t is an integer, floating-point or DECIMAL type.
 func (t Type) IsNumeric() bool { return t.IsInt() || t.IsFloat() || t.Kind == Decimal }
 
-// IsNested reports LIST or STRUCT.
+// IsNested reports whether t is a LIST or STRUCT.
 func (t Type) IsNested() bool { return t.Kind == List || t.Kind == Struct }
 
 // ValuesPerRow returns how many values a column of this type stores for each row, even a NULL one.
@@ -137,10 +140,11 @@ func (t Type) ValuesPerRow() int {
 	return n
 }
 
-// IsTemporal reports DATE, TIMESTAMP or DATETIME.
+// IsTemporal reports whether t is DATE, TIMESTAMP or DATETIME.
 func (t Type) IsTemporal() bool { return t.Kind == Date || t.HasClock() }
 
-// HasClock reports TIMESTAMP or DATETIME: microseconds since 1970, of UTC or of some wall clock.
+// HasClock reports whether t is TIMESTAMP or DATETIME. Both are stored as microseconds since 1970,
+// in UTC and local time respectively.
 func (t Type) HasClock() bool { return t.Kind == Timestamp || t.Kind == Datetime }
 
 var kindNames = [...]string{
@@ -150,7 +154,7 @@ var kindNames = [...]string{
 	Datetime: "DATETIME", Json: "JSON",
 }
 
-// String is the type as RQL writes it; Parse reads it back.
+// String returns the type in RQL syntax. Parse is its inverse.
 func (t Type) String() string {
 	switch t.Kind {
 	case Decimal:
@@ -184,9 +188,9 @@ func quoteName(name string) string {
 	return `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
 }
 
-// Index returns the position of the only column called name: an exact match
-// wins, then one that differs in case. ok is false when there is none;
-// ambiguous when several match equally well.
+// Index returns the index of the named column. An exact match takes precedence over a
+// case-insensitive one. ok is false if no column matches, and ambiguous is true if several match
+// equally well.
 func (s Schema) Index(name string) (i int, ok, ambiguous bool) {
 	i = -1
 	for _, same := range []func(string) bool{
@@ -209,12 +213,13 @@ func (s Schema) Index(name string) (i int, ok, ambiguous bool) {
 	return -1, false, false
 }
 
-// Equal reports whether both have the same names and types in the same order.
+// Equal reports whether s and o have the same names and types in the same order.
 func (s Schema) Equal(o Schema) bool {
 	return slices.EqualFunc(s, o, func(a, b Field) bool { return a.Name == b.Name && a.Type.Equal(b.Type) })
 }
 
-// WithTimestamps is the schema with a TIMESTAMP for each DATETIME: as versions without these have it.
+// WithTimestamps returns the schema with every DATETIME replaced by TIMESTAMP, as in versions that
+// predate DATETIME.
 func (s Schema) WithTimestamps() Schema {
 	out := make(Schema, len(s))
 	for i, f := range s {
@@ -232,7 +237,8 @@ func (t Type) datetimesAsTimestamps() Type {
 	})
 }
 
-// WithStringsForJSON is the schema with a STRING for each JSON: as versions without it have it.
+// WithStringsForJSON returns the schema with every JSON replaced by STRING, as in versions that
+// predate the JSON type.
 func (s Schema) WithStringsForJSON() Schema {
 	out := make(Schema, len(s))
 	for i, f := range s {
@@ -246,7 +252,7 @@ func (s Schema) WithStringsForJSON() Schema {
 	return out
 }
 
-// replaceTypes replaces each type within t that is not nested itself.
+// replaceTypes applies f to each non-nested type within t.
 func (t Type) replaceTypes(f func(Type) Type) Type {
 	switch t.Kind {
 	case List:
@@ -261,7 +267,7 @@ func (t Type) replaceTypes(f func(Type) Type) Type {
 	return f(t)
 }
 
-// Names lists the column names in order.
+// Names returns the column names in order.
 func (s Schema) Names() []string {
 	names := make([]string, len(s))
 	for i, f := range s {

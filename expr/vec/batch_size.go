@@ -1,8 +1,8 @@
 package vec
 
-// No memory account covers a batch on its way between operators, so its size must not grow with the
-// number of columns. Below minEfficientRows, however, the fixed cost per column outweighs the work on
-// the values, so very wide batches may exceed the target.
+// Batches in flight between operators are not charged to any memory account, so their size must not
+// grow with the number of columns. Below minEfficientRows, however, the fixed cost per column
+// outweighs the work on the values, so very wide batches may exceed the target.
 const (
 	// MaxBatchRows is the number of rows in a full batch of narrow rows.
 	MaxBatchRows      = 8192

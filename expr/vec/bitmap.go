@@ -1,5 +1,5 @@
 package vec
 
-// Bitmap is the validity of rows whose bits, set where a row is not NULL, begin
-// with the first of bits. It borrows them.
+// Bitmap returns a Validity backed by bits, in which a set bit marks a non-NULL row. The slice is
+// not copied.
 func Bitmap(bits []byte) Validity { return Validity{bits: bits} }

@@ -7,22 +7,22 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// Budget is the memory that a query may hold. It is safe for concurrent use.
+// A Budget limits the memory that a query may use. It is safe for concurrent use.
 type Budget interface {
-	// Hold notes that a function holds so many bytes more, or fewer, and its new sum. An error means that it may not: then it
-	// holds as much as before.
+	// Hold changes the memory reserved by the named function by more bytes, which may be negative,
+	// to a new total of all bytes. If it returns an error, the reservation is unchanged.
 	Hold(function string, more, all int64) error
 }
 
-// Limited is an allocator that knows of a budget. It may be shared.
+// Limited is an allocator with an associated budget. It may be shared between goroutines.
 type Limited struct {
 	memory.Allocator
 	Budget Budget
-	// Function is the one that asks, for errors.
+	// Function is the name of the requesting function, for error messages.
 	Function string
 }
 
-// WithFunction is mem as a function has it that is named in errors.
+// WithFunction returns a version of mem that names the given function in its error messages.
 func WithFunction(mem memory.Allocator, function string) memory.Allocator {
 	if m, ok := mem.(*Limited); ok {
 		return &Limited{Allocator: m.Allocator, Budget: m.Budget, Function: function}
@@ -30,39 +30,44 @@ func WithFunction(mem memory.Allocator, function string) memory.Allocator {
 	return mem
 }
 
-// MeteredAllocator is the allocator of one evaluator. Functions take memory from it as from any other, but a function that makes more data than it was given asks
-// first. The memory asked for counts until the purse is emptied: the rows have passed to other operators by then. One goroutine uses it at a time.
+// A MeteredAllocator is the allocator of one evaluator. Functions allocate from it as usual, but a
+// function whose output can be larger than its input must call Request first. Requested memory
+// stays reserved until ReturnAll, by which time the rows have passed to other operators. A
+// MeteredAllocator is not safe for concurrent use.
 type MeteredAllocator struct {
 	memory.Allocator
-	// Function is the one that asks, for errors.
+	// Function is the name of the requesting function, for error messages.
 	Function string
 
-	budget Budget // nil: there is none
+	budget Budget // nil if memory is unlimited
 	made   int64
-	held   int64 // of the budget
+	held   int64 // bytes reserved from the budget
 	err    error
 }
 
-// UnmeteredBytes is how many bytes a purse gives without asking the budget: enough for most batches. Tests set it to -1, so that a budget can refuse any request.
+// UnmeteredBytes is the number of bytes that a MeteredAllocator grants without consulting its
+// budget, which is enough for most batches. Tests set it to -1 so that a budget can reject any
+// request.
 var UnmeteredBytes int64 = 1 << 20
 
-// minRequest is the least that a purse asks for.
+// minRequest is the granularity at which a MeteredAllocator reserves memory from its budget.
 const minRequest = 256 << 10
 
-// NewMeteredAllocator is a purse that asks the budget behind mem, if there is one.
+// NewMeteredAllocator returns a MeteredAllocator that uses the budget of mem, if it has one.
 func NewMeteredAllocator(mem memory.Allocator, function string) *MeteredAllocator {
 	switch m := mem.(type) {
 	case *MeteredAllocator:
-		return &MeteredAllocator{Allocator: m.Allocator, Function: m.Function, budget: m.budget} // it works for that function
+		return &MeteredAllocator{Allocator: m.Allocator, Function: m.Function, budget: m.budget} // keep the outer function's name
 	case *Limited:
 		return &MeteredAllocator{Allocator: m.Allocator, Function: function, budget: m.Budget}
 	}
 	return &MeteredAllocator{Allocator: mem, Function: function}
 }
 
-var errTooLong = errors.New("the text would be longer than 2 GB, the most that one value has")
+var errTooLong = errors.New("the string would exceed the maximum value size of 2 GB")
 
-// Request asks for so many bytes more. After an error every call fails until the purse is emptied.
+// Request reserves the given number of additional bytes. After an error, every call fails until
+// ReturnAll.
 func (p *MeteredAllocator) Request(bytes int64) error {
 	if p.err != nil || p.budget == nil {
 		return p.err
@@ -78,27 +83,29 @@ func (p *MeteredAllocator) Request(bytes int64) error {
 	return p.err
 }
 
-// Requested returns the memory asked for since the purse was emptied. Without a budget it is not counted.
+// Requested returns the number of bytes requested since the last ReturnAll. It is always 0 if there
+// is no budget.
 func (p *MeteredAllocator) Requested() int64 { return p.made }
 
-// KeepOnly tells that of what was asked for only so much is still in use. The budget gets it back when the purse is emptied.
+// KeepOnly records that only the given number of requested bytes are still in use. The reservation
+// is not returned to the budget until ReturnAll.
 func (p *MeteredAllocator) KeepOnly(made int64) { p.made = min(p.made, made) }
 
-// Err is why the purse has no more.
+// Err returns the error from the first failed request since the last ReturnAll.
 func (p *MeteredAllocator) Err() error { return p.err }
 
-// ReturnAll gives everything back.
+// ReturnAll returns all reserved memory to the budget and clears any error.
 func (p *MeteredAllocator) ReturnAll() {
 	if p.held > 0 {
-		_ = p.budget.Hold(p.Function, -p.held, 0) // less is always allowed
+		_ = p.budget.Hold(p.Function, -p.held, 0) // releasing memory never fails
 	}
 	p.made, p.held, p.err = 0, 0, nil
 }
 
-// ReserveMemory holds part of mem's budget while a large result is built. Other tasks see the
-// reservation, so they cannot all pass the same check and then allocate together. release must follow,
-// and does nothing after an error. The operator that keeps the result then charges it to its account.
-// If mem has no budget, ReserveMemory always succeeds.
+// ReserveMemory reserves part of mem's budget while a large result is built. Other tasks see the
+// reservation, so they cannot all pass the same check and then allocate together. The caller must
+// call release, which is a no-op after an error. The operator that keeps the result then charges it
+// to its own account. If mem has no budget, ReserveMemory always succeeds.
 func ReserveMemory(mem memory.Allocator, bytes int64) (release func(), err error) {
 	switch m := mem.(type) {
 	case *MeteredAllocator:
@@ -107,15 +114,16 @@ func ReserveMemory(mem memory.Allocator, bytes int64) (release func(), err error
 		if bytes <= UnmeteredBytes {
 			break
 		}
-		if err := m.Budget.Hold(m.Function, bytes, bytes); err != nil || bytes == 0 { // 0 gets here in tests
+		if err := m.Budget.Hold(m.Function, bytes, bytes); err != nil || bytes == 0 { // bytes can be 0 here only in tests
 			return releaseNothing, err
 		}
-		return func() { _ = m.Budget.Hold(m.Function, -bytes, 0) }, nil // giving back never fails
+		return func() { _ = m.Budget.Hold(m.Function, -bytes, 0) }, nil // releasing memory never fails
 	}
 	return releaseNothing, nil
 }
 
-// reserveGrowth is ReserveMemory for the difference between the sizes of a result and its input, which may be negative.
+// reserveGrowth is like ReserveMemory for the size difference between a result and its input, which
+// may be negative.
 func reserveGrowth(mem memory.Allocator, bytes int64) (release func(), err error) {
 	if bytes <= 0 {
 		return releaseNothing, nil
@@ -125,15 +133,17 @@ func reserveGrowth(mem memory.Allocator, bytes int64) (release func(), err error
 
 func releaseNothing() {}
 
-// RequestMemory is ReserveMemory for expressions, whose MeteredAllocator holds the bytes until ReturnAll. With a shared
-// allocator it only checks that there is room, which suits code that asks again as it grows.
+// RequestMemory is like ReserveMemory but has no release function. A MeteredAllocator holds the
+// bytes until ReturnAll. With a shared allocator, RequestMemory only checks that the memory is
+// available, which suits code that repeats the request as it grows.
 func RequestMemory(mem memory.Allocator, bytes int64) error {
 	release, err := ReserveMemory(mem, bytes)
 	release()
 	return err
 }
 
-// RequestText is RequestMemory for a text of that length, if it is longer than a column can hold. Then there is an error in any case: about the memory, or the length.
+// RequestText returns nil if a string of the given length fits in a column. Otherwise it returns
+// the budget's error if the memory is not available, or an error about the length.
 func RequestText(mem memory.Allocator, length int) error {
 	if length <= math.MaxInt32 {
 		return nil

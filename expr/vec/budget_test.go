@@ -14,7 +14,7 @@ import (
 
 var errOverBudget = errors.New("over budget")
 
-// fixedBudget is a Budget for one goroutine.
+// fixedBudget is a Budget with a fixed limit. It is not safe for concurrent use.
 type fixedBudget struct{ held, limit int64 }
 
 func (b *fixedBudget) Hold(_ string, more, _ int64) error {
@@ -39,8 +39,8 @@ func (a *interruptedAllocator) Allocate(size int) []byte {
 	return a.Allocator.Allocate(size)
 }
 
-// TestExpansionsHoldTheirBudget starts a second expansion while the first is being built, as a parallel task would.
-// The budget has room for either, but not for both.
+// TestExpansionsHoldTheirBudget starts a second expansion while the first is being built, as a
+// parallel task would. The budget is large enough for either one but not for both.
 func TestExpansionsHoldTheirBudget(t *testing.T) {
 	const size, copies = 1 << 20, 16
 	mem := checked(t)

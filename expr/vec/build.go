@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Nulls gathers the NULLs of a column being built. The bitmap is allocated
-// with the first of them.
+// Nulls tracks the NULL rows of a column under construction. Its bitmap is allocated when the first
+// NULL is set.
 type Nulls struct {
 	mem memory.Allocator
 	n   int
@@ -21,10 +21,10 @@ type Nulls struct {
 	num int
 }
 
-// NewNulls starts with n rows, none of them NULL.
+// NewNulls returns a Nulls for n rows, none of which are NULL.
 func NewNulls(mem memory.Allocator, n int) Nulls { return Nulls{mem: mem, n: n} }
 
-// Set makes row i NULL.
+// Set marks row i as NULL.
 func (b *Nulls) Set(i int) {
 	if b.buf == nil {
 		b.buf = newBitmap(b.mem, b.n, true)
@@ -36,12 +36,12 @@ func (b *Nulls) Set(i int) {
 	}
 }
 
-// Null reports whether row i has been made NULL.
+// Null reports whether row i is marked as NULL.
 func (b *Nulls) Null(i int) bool {
 	return b.buf != nil && b.buf.Bytes()[i>>3]>>(i&7)&1 == 0
 }
 
-// Merge makes NULL every row that v says is NULL; v covers all n rows.
+// Merge marks as NULL every row that is NULL in v. v must cover all n rows.
 func (b *Nulls) Merge(v Validity) {
 	if v.None() {
 		return
@@ -68,14 +68,14 @@ func (b *Nulls) Validity() Validity {
 	return Validity{bits: b.buf.Bytes()}
 }
 
-// take hands the bitmap over.
+// take transfers ownership of the bitmap to the caller, and also returns the number of NULLs.
 func (b *Nulls) take() (*memory.Buffer, int) {
 	buf, num := b.buf, b.num
 	b.buf, b.num = nil, 0
 	return buf, num
 }
 
-// Release frees the bitmap if it has not been handed over.
+// Release frees the bitmap unless a column has taken ownership of it.
 func (b *Nulls) Release() {
 	if b.buf != nil {
 		b.buf.Release()
@@ -83,8 +83,8 @@ func (b *Nulls) Release() {
 	}
 }
 
-// FixedBuilder builds a fixed-width column of a known number of rows: the kernel
-// writes Values and marks NULLs, then calls Finish, or Release on an error.
+// A FixedBuilder builds a fixed-width column with a known number of rows. The caller fills in
+// Values and marks NULLs, and then calls Finish, or Release on error.
 type FixedBuilder[T FixedWidth] struct {
 	Values []T
 	Nulls
@@ -100,7 +100,7 @@ func NewFixedBuilder[T FixedWidth](mem memory.Allocator, dt arrow.DataType, n in
 	return &FixedBuilder[T]{Values: cast[T](buf.Bytes()), Nulls: NewNulls(mem, n), dt: dt, buf: buf}
 }
 
-// Finish returns the column, which the caller releases. The builder is spent.
+// Finish returns the column, which the caller must release. The builder cannot be reused.
 func (b *FixedBuilder[T]) Finish() arrow.Array {
 	valid, nulls := b.take()
 	buf := b.buf
@@ -129,13 +129,13 @@ func NewBools(mem memory.Allocator, n int) *BoolBuilder {
 	return &BoolBuilder{Nulls: NewNulls(mem, n), bits: newBitmap(mem, n, false)}
 }
 
-// SetTrue makes row i true.
+// SetTrue sets row i to true.
 func (b *BoolBuilder) SetTrue(i int) { b.bits.Bytes()[i>>3] |= 1 << (i & 7) }
 
-// Bits is the values, eight to a byte, for kernels that write whole bytes.
+// Bits returns the values as a bitmap, for kernels that write whole bytes.
 func (b *BoolBuilder) Bits() []byte { return b.bits.Bytes() }
 
-// Finish returns the column, which the caller releases. The builder is spent.
+// Finish returns the column, which the caller must release. The builder cannot be reused.
 func (b *BoolBuilder) Finish() arrow.Array {
 	valid, nulls := b.take()
 	bits := b.bits
@@ -152,12 +152,12 @@ func (b *BoolBuilder) Release() {
 	}
 }
 
-// ViewBuilder builds a STRING or BYTES column of views, a row at a time. If its
-// allocator is a MeteredAllocator that has no more, it leaves out further rows: the code that
-// made the purse looks at its error.
+// A ViewBuilder builds a STRING or BYTES column of views one row at a time. If its allocator is a
+// MeteredAllocator and a request fails, the builder silently drops data. The owner of the allocator
+// must check its Err method.
 type ViewBuilder struct {
 	mem    memory.Allocator
-	purse  *MeteredAllocator // nil: mem is none
+	meter  *MeteredAllocator // nil unless mem is a MeteredAllocator
 	dt     arrow.DataType
 	heads  *memory.Buffer
 	views  []view
@@ -165,7 +165,7 @@ type ViewBuilder struct {
 	valid  *memory.Buffer
 	nulls  int
 	blocks []*memory.Buffer
-	block  []byte // the last of blocks
+	block  []byte // the block being filled
 	used   int
 }
 
@@ -174,18 +174,18 @@ const (
 	maxBlock   = 1 << 20
 )
 
-// NewViewBuilder makes a builder of dt (StringView or BinaryView) with room for n rows.
+// NewViewBuilder returns a builder for dt (StringView or BinaryView) with capacity for n rows.
 func NewViewBuilder(mem memory.Allocator, dt arrow.DataType, n int) *ViewBuilder {
 	b := &ViewBuilder{mem: mem, dt: dt, heads: memory.NewResizableBuffer(mem)}
-	b.purse, _ = mem.(*MeteredAllocator)
+	b.meter, _ = mem.(*MeteredAllocator)
 	b.resize(n)
 	return b
 }
 
-// grow makes room for more rows than were announced.
+// grow doubles the row capacity. It reports false if the memory is not available.
 func (b *ViewBuilder) grow() bool {
 	n := 2 * b.n
-	if b.purse != nil && b.purse.Request(int64(n*sizeOf(view{}))) != nil {
+	if b.meter != nil && b.meter.Request(int64(n*sizeOf(view{}))) != nil {
 		return false
 	}
 	b.resize(n)
@@ -197,10 +197,10 @@ func (b *ViewBuilder) resize(n int) {
 	b.views = cast[view](b.heads.Bytes())
 }
 
-// Len returns the rows appended so far.
+// Len returns the number of rows appended so far.
 func (b *ViewBuilder) Len() int { return b.n }
 
-// Append adds a copy of v. A value of 2 GiB or more, which no view can hold, is cut.
+// Append appends a copy of v. A value of 2 GiB or more does not fit in a view and is truncated.
 func (b *ViewBuilder) Append(v []byte) {
 	if len(v) > math.MaxInt32 {
 		v = v[:math.MaxInt32]
@@ -209,14 +209,15 @@ func (b *ViewBuilder) Append(v []byte) {
 	b.finishView()
 }
 
-// AppendBoth adds a copy of two parts one after the other, less than 2 GiB together.
+// AppendBoth appends the concatenation of x and y, which must be less than 2 GiB.
 func (b *ViewBuilder) AppendBoth(x, y []byte) {
 	dst := b.next(len(x) + len(y))
 	copy(dst[copy(dst, x):], y)
 	b.finishView()
 }
 
-// AppendWith adds a value of size bytes, less than 2 GiB, which write writes.
+// AppendWith appends a value of size bytes and calls write to fill it in. size must be less than 2
+// GiB.
 func (b *ViewBuilder) AppendWith(size int, write func(dst []byte)) {
 	if dst := b.next(size); len(dst) == size {
 		write(dst)
@@ -224,11 +225,11 @@ func (b *ViewBuilder) AppendWith(size int, write func(dst []byte)) {
 	b.finishView()
 }
 
-// AppendString is Append of a string.
+// AppendString is like Append but takes a string.
 func (b *ViewBuilder) AppendString(v string) { b.Append(unsafe.Slice(unsafe.StringData(v), len(v))) }
 
-// next adds a row of size bytes and returns where they go, or nothing if there
-// is no memory for them; seal must follow.
+// next adds a row of size bytes and returns the space for its value, or nil if the memory is not
+// available. The caller must then call finishView.
 func (b *ViewBuilder) next(size int) []byte {
 	if b.n == len(b.views) && !b.grow() {
 		return nil
@@ -241,7 +242,7 @@ func (b *ViewBuilder) next(size int) []byte {
 	}
 	if b.used+size > len(b.block) {
 		n := max(min(firstBlock<<min(len(b.blocks), 8), maxBlock), size)
-		if b.purse != nil && b.purse.Request(int64(n)) != nil {
+		if b.meter != nil && b.meter.Request(int64(n)) != nil {
 			v.size = 0
 			return nil
 		}
@@ -290,7 +291,7 @@ func (b *ViewBuilder) setValidity(valid bool) {
 	}
 }
 
-// Finish returns the column, which the caller releases. The builder is spent.
+// Finish returns the column, which the caller must release. The builder cannot be reused.
 func (b *ViewBuilder) Finish() arrow.Array {
 	b.heads.ResizeNoShrink(b.n * int(unsafe.Sizeof(view{})))
 	bufs := append([]*memory.Buffer{b.valid, b.heads}, b.blocks...)
@@ -314,8 +315,8 @@ func (b *ViewBuilder) Release() {
 	b.heads, b.valid, b.blocks = nil, nil, nil
 }
 
-// NewList makes a LIST column of n rows: row i is elements offsets[i] to
-// offsets[i+1] of elems, whose reference stays the caller's. nulls may be nil.
+// NewList returns a LIST column in which row i is elems[offsets[i]:offsets[i+1]]. The caller keeps
+// its reference to elems. nulls may be nil.
 func NewList(mem memory.Allocator, elems arrow.Array, offsets []int32, nulls *Nulls) arrow.Array {
 	buf := memory.NewResizableBuffer(mem)
 	buf.Resize(len(offsets) * 4)
@@ -329,8 +330,8 @@ func NewList(mem memory.Allocator, elems arrow.Array, offsets []int32, nulls *Nu
 	return finish(dt, len(offsets)-1, num, []*memory.Buffer{valid, buf}, []arrow.ArrayData{elems.Data()})
 }
 
-// NewStruct makes a STRUCT column of dt from its fields, whose references stay
-// the caller's. nulls may be nil.
+// NewStruct returns a STRUCT column of type dt with the given fields. The caller keeps its
+// references to the fields. nulls may be nil.
 func NewStruct(dt *arrow.StructType, n int, fields []arrow.Array, nulls *Nulls) arrow.Array {
 	var valid *memory.Buffer
 	num := 0
@@ -344,8 +345,8 @@ func NewStruct(dt *arrow.StructType, n int, fields []arrow.Array, nulls *Nulls) 
 	return finish(dt, n, num, []*memory.Buffer{valid}, children)
 }
 
-// NewDictionary makes a dictionary column of codes over dict, sharing dict's
-// memory; the reference to dict stays the caller's. nulls may be nil.
+// NewDictionary returns a dictionary column with the given codes, sharing the memory of dict. The
+// caller keeps its reference to dict. nulls may be nil.
 func NewDictionary(mem memory.Allocator, codes []int32, dict arrow.Array, nulls *Nulls) arrow.Array {
 	buf := memory.NewResizableBuffer(mem)
 	buf.Resize(len(codes) * 4)

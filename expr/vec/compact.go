@@ -12,9 +12,9 @@ import (
 
 func sizeOf[T any](t T) int { return int(unsafe.Sizeof(t)) }
 
-// Compact returns the rows of a in memory of their own and no larger than they
-// need: views no longer pin the chunk they were read from, slices not the whole
-// array. A dictionary stays one if it is smaller than the rows.
+// Compact copies a into memory that is no larger than its rows need. Afterward, views no longer pin
+// the chunk that they were read from, and slices no longer pin the whole array. A dictionary column
+// stays encoded unless it has more dictionary values than rows.
 func Compact(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	if d, ok := a.(*array.Dictionary); ok && d.Dictionary().Len() <= d.Len() {
 		dict, err := Compact(mem, d.Dictionary())
@@ -51,9 +51,9 @@ func Compact(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	return Take(mem, a, sequence(a.Len()))
 }
 
-// reserveCopies reserves the extra memory that rows which share their text need once each has its own copy.
+// reserveCopies reserves the extra memory needed to give rows that share a string their own copies.
 func reserveCopies(mem memory.Allocator, a arrow.Array, r StringReader) (release func(), err error) {
-	if _, ok := mem.(*Limited); !ok { // a ViewBuilder asks a MeteredAllocator itself
+	if _, ok := mem.(*Limited); !ok { // a ViewBuilder makes its own requests to a MeteredAllocator
 		return releaseNothing, nil
 	}
 	total := int64(0)
@@ -65,7 +65,7 @@ func reserveCopies(mem memory.Allocator, a arrow.Array, r StringReader) (release
 	return reserveGrowth(mem, total-Bytes(a))
 }
 
-// releaseUnusedBytes shortens the last block.
+// releaseUnusedBytes shrinks the last block to the bytes in use.
 func (b *ViewBuilder) releaseUnusedBytes() {
 	if len(b.blocks) > 0 {
 		b.blocks[len(b.blocks)-1].Resize(b.used)
@@ -118,9 +118,9 @@ func rebuild(mem memory.Allocator, a arrow.Array, f func(memory.Allocator, arrow
 	return NewStruct(structOf(s.DataType().(*arrow.StructType), fields), a.Len(), fields, nulls), nil
 }
 
-// ToPlainLayout returns a with plain String and Binary columns and no dictionaries, at
-// any depth, for readers outside the engine. An error means that the text is
-// more than the 2 GiB that a plain column holds.
+// ToPlainLayout converts views and dictionaries in a, at any depth, to plain String and Binary
+// columns for consumers outside the engine. It fails if the strings exceed the 2 GiB limit of a
+// plain column.
 func ToPlainLayout(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	id := a.DataType().ID()
 	switch {
@@ -147,7 +147,7 @@ func ToPlainLayout(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	}
 	if total > math.MaxInt32 {
 		offs.Release()
-		return nil, fmt.Errorf("%d bytes of text do not fit one plain column", total)
+		return nil, fmt.Errorf("%d bytes of string data do not fit in one Arrow string column", total)
 	}
 	release, err := ReserveMemory(mem, int64(total))
 	if err != nil {
@@ -156,7 +156,7 @@ func ToPlainLayout(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	}
 	defer release()
 	data := memory.NewResizableBuffer(mem)
-	data.Resize(total + InlineMax) // so that short texts are copied at one length, which is faster
+	data.Resize(total + InlineMax) // padding lets short strings use a faster fixed-size copy
 	to := data.Bytes()
 	for i := range n {
 		if o[i] == o[i+1] {

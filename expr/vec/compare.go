@@ -13,18 +13,22 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Compare orders row i of a and row j of b, arrays of one logical type: -1, 0
-// or 1. It is a total order: NULL comes last and equals itself, NaN is the
-// greatest number, false precedes true, text goes by bytes, lists and structs
-// element by element, JSON by the kinds of its values first. It looks at the types each time: loops use Comparer.
+// Compare compares row i of a with row j of b and returns -1, 0 or 1. The arrays must have the same
+// logical type.
+//
+// The order is total. NULL equals NULL and sorts last, NaN is the greatest number, and false is
+// less than true. Strings are compared bytewise, lists and structs element by element, and JSON
+// values by their kind first.
+//
+// Compare dispatches on the types in every call, so use Comparer in loops.
 func Compare(a arrow.Array, i int, b arrow.Array, j int) int { return Comparer(a, b)(i, j) }
 
-// Equal reports whether the two rows are one group: NULL equals NULL, NaN NaN.
+// Equal reports whether two rows belong to the same group. NULL equals NULL, and NaN equals NaN.
 func Equal(a arrow.Array, i int, b arrow.Array, j int) bool { return Compare(a, i, b, j) == 0 }
 
-// Comparer returns the comparison of Compare for rows of a with rows of b,
-// arrays of one logical type. It borrows both and may be shared. Two arrays
-// whose types cannot be compared are all equal.
+// Comparer returns a function that compares row i of a with row j of b as Compare does. The
+// function borrows both arrays and may be shared. If the types are not comparable, all values
+// compare equal.
 func Comparer(a, b arrow.Array) func(i, j int) int {
 	f := valueComparer(a, b)
 	va, vb := ValidityOf(a), ValidityOf(b)
@@ -53,7 +57,7 @@ func valueComparer(a, b arrow.Array) func(i, j int) int {
 		return textComparer(a, b)
 	}
 	if ida != idb {
-		return func(int, int) int { return 0 } // only NULL beside something else
+		return func(int, int) int { return 0 } // happens only if one side has type NULL
 	}
 	switch ida {
 	case arrow.BOOL:
@@ -102,7 +106,8 @@ func floats[T float32 | float64](a, b arrow.Array) func(i, j int) int {
 	return func(i, j int) int { return CompareFloats(float64(x[i]), float64(y[j])) }
 }
 
-// CompareFloats orders numbers with NaN equal to itself and above all others.
+// CompareFloats compares x and y, treating NaN as equal to itself and greater than all other
+// numbers.
 func CompareFloats(x, y float64) int {
 	switch {
 	case x < y:
@@ -121,7 +126,7 @@ func CompareFloats(x, y float64) int {
 	return -1
 }
 
-// CompareIntervals orders intervals by their length, a month being 30 days.
+// CompareIntervals compares intervals by duration, assuming 30-day months.
 func CompareIntervals(x, y arrow.MonthDayNanoInterval) int {
 	dx, nx := normalInterval(x)
 	dy, ny := normalInterval(y)
@@ -140,7 +145,7 @@ func decimalComparer(a, b arrow.Array) func(i, j int) int {
 	return func(i, j int) int { return CompareDecimals(x[i], sx, y[j], sy) }
 }
 
-// CompareDecimals orders two decimals of any scales exactly.
+// CompareDecimals compares two decimals exactly, even if their scales differ.
 func CompareDecimals(x decimal128.Num, sx int32, y decimal128.Num, sy int32) int {
 	if c := cmp.Compare(x.Sign(), y.Sign()); c != 0 || sx == sy {
 		if c != 0 {
@@ -160,9 +165,10 @@ func CompareDecimals(x decimal128.Num, sx int32, y decimal128.Num, sy int32) int
 	return bx.Cmp(by)
 }
 
-// compareSmall compares decimals of one sign, of which y has so many digits more after the point. ok is false unless both fit 64 bits.
+// compareSmall compares two decimals with the same sign, where digits is the scale of y minus the
+// scale of x. ok is false unless both fit in 64 bits.
 func compareSmall(x, y decimal128.Num, digits int) (c int, ok bool) {
-	const most = 18 // 10^18 fits 64 bits
+	const most = 18 // 10^18 fits in 64 bits
 	if x.HighBits() != int64(x.LowBits())>>63 || y.HighBits() != int64(y.LowBits())>>63 || digits > most || digits < -most {
 		return 0, false
 	}
@@ -223,13 +229,13 @@ func structComparer(a, b *array.Struct) func(i, j int) int {
 	}
 }
 
-// SortOrder is the direction of one sort key. NULLs come last unless NullsFirst,
-// whatever Desc says.
+// SortOrder is the direction of one sort key. NULLs sort last unless NullsFirst is set, regardless
+// of Desc.
 type SortOrder struct{ Desc, NullsFirst bool }
 
-// NewComparator returns the order of rows by several keys: it compares row i of
-// a with row j of b, column by column; a and b may be the same. It borrows the
-// columns and may be shared.
+// NewComparator returns a function that compares row i of a with row j of b by multiple sort keys,
+// one column at a time. a and b may be the same. The function borrows the columns and may be
+// shared.
 func NewComparator(a, b []arrow.Array, orders []SortOrder) func(i, j int) int {
 	fs := make([]func(i, j int) int, len(orders))
 	for k, o := range orders {

@@ -13,12 +13,12 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Concat joins arrays of one logical type, at least one, in their order. Text
-// may come in different layouts: dictionaries over the same values stay one, any
-// other mixture becomes views that share the buffers of the parts.
+// Concat concatenates one or more arrays of the same logical type. Strings may have different
+// layouts. Dictionary columns that share their values stay encoded, and any other mix becomes views
+// that share the buffers of the inputs.
 func Concat(mem memory.Allocator, arrays []arrow.Array) (arrow.Array, error) {
 	if len(arrays) == 0 {
-		return nil, errors.New("no arrays to join")
+		return nil, errors.New("no arrays to concatenate")
 	}
 	if err := RequestMemory(mem, 0); err != nil {
 		return nil, err
@@ -32,7 +32,7 @@ func Concat(mem memory.Allocator, arrays []arrow.Array) (arrow.Array, error) {
 		n += a.Len()
 	}
 	if n > math.MaxInt32 {
-		return nil, fmt.Errorf("%d rows do not fit one column", n)
+		return nil, fmt.Errorf("%d rows do not fit in one column", n)
 	}
 	dt := arrays[0].DataType()
 	for _, a := range arrays {
@@ -45,7 +45,7 @@ func Concat(mem memory.Allocator, arrays []arrow.Array) (arrow.Array, error) {
 	}
 	for _, a := range arrays {
 		if a.DataType().ID() != dt.ID() && a.DataType().ID() != arrow.NULL {
-			return nil, fmt.Errorf("cannot join a column of Arrow %s to one of %s", a.DataType(), dt)
+			return nil, fmt.Errorf("cannot concatenate columns of Arrow types %s and %s", a.DataType(), dt)
 		}
 	}
 	switch dt.ID() {
@@ -69,7 +69,7 @@ func Concat(mem memory.Allocator, arrays []arrow.Array) (arrow.Array, error) {
 	}
 	w := Width(dt)
 	if w == 0 {
-		return nil, fmt.Errorf("cannot join columns of Arrow %s", dt)
+		return nil, fmt.Errorf("cannot concatenate columns of Arrow type %s", dt)
 	}
 	valid, nulls := concatValidity(mem, arrays, n)
 	buf := memory.NewResizableBuffer(mem)
@@ -87,7 +87,7 @@ func Concat(mem memory.Allocator, arrays []arrow.Array) (arrow.Array, error) {
 	return finish(dt, n, nulls, []*memory.Buffer{valid, buf}, nil), nil
 }
 
-// IsText reports a layout that Strings reads.
+// IsText reports whether dt is a string or binary layout that Strings can read.
 func IsText(dt arrow.DataType) bool {
 	switch dt.ID() {
 	case arrow.STRING, arrow.BINARY, arrow.LARGE_STRING, arrow.LARGE_BINARY, arrow.STRING_VIEW, arrow.BINARY_VIEW:
@@ -98,7 +98,8 @@ func IsText(dt arrow.DataType) bool {
 	return false
 }
 
-// viewType is the view layout of a text layout: BinaryView for bytes, else StringView.
+// viewType returns the view layout that corresponds to dt: BinaryView for bytes and StringView for
+// strings.
 func viewType(dt arrow.DataType) arrow.DataType {
 	switch dt.ID() {
 	case arrow.BINARY, arrow.LARGE_BINARY, arrow.BINARY_VIEW:
@@ -130,7 +131,7 @@ func concatValidity(mem memory.Allocator, arrays []arrow.Array, n int) (*memory.
 func concatText(mem memory.Allocator, arrays []arrow.Array, n int, dt arrow.DataType) (arrow.Array, error) {
 	for _, a := range arrays {
 		if !IsText(a.DataType()) && a.DataType().ID() != arrow.NULL {
-			return nil, fmt.Errorf("cannot join a column of Arrow %s to one of %s", a.DataType(), dt)
+			return nil, fmt.Errorf("cannot concatenate columns of Arrow types %s and %s", a.DataType(), dt)
 		}
 	}
 	if d := sharedDictionary(arrays); d != nil {
@@ -144,7 +145,7 @@ func concatText(mem memory.Allocator, arrays []arrow.Array, n int, dt arrow.Data
 		return finishDict(d, n, nulls, valid, buf), nil
 	}
 	valid, nulls := concatValidity(mem, arrays, n)
-	j := newViewJoiner(mem, n)
+	j := newViewConcatenator(mem, n)
 	for _, a := range arrays {
 		if err := j.add(a); err != nil {
 			j.release()
@@ -157,7 +158,8 @@ func concatText(mem memory.Allocator, arrays []arrow.Array, n int, dt arrow.Data
 	return finish(viewType(dt), n, nulls, j.take(valid), nil), nil
 }
 
-// sharedDictionary returns the values that all arrays are codes of, or nil.
+// sharedDictionary returns the dictionary values that all arrays share, or nil if they do not share
+// a dictionary.
 func sharedDictionary(arrays []arrow.Array) arrow.Array {
 	var dict arrow.Array
 	for _, a := range arrays {
@@ -174,8 +176,8 @@ func sharedDictionary(arrays []arrow.Array) arrow.Array {
 	return dict
 }
 
-// SameValues reports that a and b are the same memory, so that equal codes of
-// two dictionaries mean equal values. False proves nothing.
+// SameValues reports whether a and b use the same memory, in which case equal dictionary codes
+// refer to equal values. A false result does not imply that the values differ.
 func SameValues(a, b arrow.Array) bool {
 	x, y := a.Data(), b.Data()
 	if x == y {
@@ -198,7 +200,7 @@ func concatList(mem memory.Allocator, arrays []arrow.Array, n int) (arrow.Array,
 	defer func() { ReleaseAll(parts) }()
 	for _, a := range arrays {
 		l, ok := a.(*array.List)
-		if !ok { // NULLs
+		if !ok { // an array of type NULL
 			for range a.Len() {
 				offs = append(offs, offs[len(offs)-1])
 			}
@@ -211,7 +213,7 @@ func concatList(mem memory.Allocator, arrays []arrow.Array, n int) (arrow.Array,
 		_, last := l.ValueOffsets(l.Len() - 1)
 		shift := int64(offs[len(offs)-1]) - first
 		if shift+last > math.MaxInt32 {
-			return nil, fmt.Errorf("lists of more than %d elements do not fit one column", math.MaxInt32)
+			return nil, fmt.Errorf("lists with more than %d elements in total do not fit in one column", math.MaxInt32)
 		}
 		for i := range l.Len() {
 			_, to := l.ValueOffsets(i)
@@ -219,7 +221,7 @@ func concatList(mem memory.Allocator, arrays []arrow.Array, n int) (arrow.Array,
 		}
 		parts = append(parts, array.NewSlice(l.ListValues(), first, last))
 	}
-	if len(parts) == 0 { // every list empty or NULL: any list tells the type of elements
+	if len(parts) == 0 { // all lists are empty or NULL; take the element type from any of them
 		for _, a := range arrays {
 			if l, ok := a.(*array.List); ok {
 				parts = append(parts, array.NewSlice(l.ListValues(), 0, 0))
@@ -247,7 +249,7 @@ func concatStruct(mem memory.Allocator, arrays []arrow.Array, n int, dt *arrow.S
 			case !ok:
 				parts[j] = array.NewNull(a.Len())
 			case s.NumField() != dt.NumFields():
-				return nil, fmt.Errorf("cannot join a column of Arrow %s to one of %s", a.DataType(), dt)
+				return nil, fmt.Errorf("cannot concatenate columns of Arrow types %s and %s", a.DataType(), dt)
 			default:
 				parts[j] = s.Field(i)
 				parts[j].Retain()

@@ -9,15 +9,16 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// viewConcatenator lays the headers of several text arrays end to end over all of their buffers.
+// A viewConcatenator concatenates the view headers of several string arrays and shares their data
+// buffers.
 type viewConcatenator struct {
 	heads *memory.Buffer
-	views []view // those still to be written
+	views []view // the headers that remain to be written
 	bufs  []*memory.Buffer
 	at    map[*memory.Buffer]int32
 }
 
-func newViewJoiner(mem memory.Allocator, n int) *viewConcatenator {
+func newViewConcatenator(mem memory.Allocator, n int) *viewConcatenator {
 	h := memory.NewResizableBuffer(mem)
 	h.Resize(n * sizeOf(view{}))
 	return &viewConcatenator{heads: h, views: cast[view](h.Bytes()), at: map[*memory.Buffer]int32{}}
@@ -59,7 +60,7 @@ func (j *viewConcatenator) add(a arrow.Array) error {
 	return err
 }
 
-// headers writes the headers of an array that is no dictionary to dst.
+// headers writes the view headers of a non-dictionary array to dst.
 func (j *viewConcatenator) headers(a arrow.Array, dst []view) ([]view, error) {
 	v := ValidityOf(a)
 	bufs := a.Data().Buffers()
@@ -85,7 +86,7 @@ func (j *viewConcatenator) headers(a arrow.Array, dst []view) ([]view, error) {
 	default:
 		r := Strings(a)
 		if len(r.data) > math.MaxInt32 {
-			return nil, errors.New("a plain text column of more than 2 GiB cannot become views")
+			return nil, errors.New("cannot convert a string column of more than 2 GiB to views")
 		}
 		for i := range dst {
 			dst[i] = view{}
@@ -121,9 +122,8 @@ func (j *viewConcatenator) release() {
 	}
 }
 
-// Views returns a text column as views over the memory it has: no dictionary,
-// nothing plain. Bytes become BinaryView. Anything that is not text is returned
-// as it is, with a reference more.
+// Views converts a plain or dictionary-encoded string column to views that share its memory. Binary
+// columns become BinaryView. Any other array is retained and returned unchanged.
 func Views(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	id := a.DataType().ID()
 	if !IsText(a.DataType()) || id == arrow.STRING_VIEW || id == arrow.BINARY_VIEW {
@@ -131,7 +131,7 @@ func Views(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 		return a, nil
 	}
 	valid, nulls := copyValidity(mem, a)
-	j := newViewJoiner(mem, a.Len())
+	j := newViewConcatenator(mem, a.Len())
 	if err := j.add(a); err != nil {
 		j.release()
 		if valid != nil {

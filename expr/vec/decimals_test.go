@@ -9,7 +9,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/decimal128"
 )
 
-// TestDecimalsAsFractions compares the FLOAT of a DECIMAL, the quotient and the order of two with those of fractions, for numbers of any length and scale.
+// TestDecimalsAsFractions compares DECIMAL conversion to FLOAT, division and ordering with big.Rat,
+// for all precisions and scales.
 func TestDecimalsAsFractions(t *testing.T) {
 	r := rand.New(rand.NewPCG(41, 42))
 	random := func() (decimal128.Num, int, *big.Rat) {
@@ -51,7 +52,7 @@ func TestDecimalsAsFractions(t *testing.T) {
 	}
 }
 
-// TestAddDecimals: a sum has 127 bits and a sign, and is as far from 0 at either end.
+// TestAddDecimals checks that sums overflow symmetrically at a magnitude of 127 bits.
 func TestAddDecimals(t *testing.T) {
 	most := decimal128.New(math.MaxInt64, math.MaxUint64)
 	for _, tt := range []struct {

@@ -10,25 +10,24 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// The hash is pinned: nodes of different builds route rows by it, checkpoints
-// and sketches keep it. Changing it breaks both; a golden test holds it.
+// The hash function must never change. Nodes that run different versions route rows by it, and
+// checkpoints and sketches store it. A golden test pins its values.
 //
 //	NULL              HashNull
 //	INTs, DATE, TIMESTAMP, BOOL (0, 1)
 //	                  mix(value as int64)
-//	FLOAT, FLOAT32    mix(bits of the float64), -0.0 as 0.0, every NaN as one
-//	DECIMAL           trailing zeros of the fraction dropped; what is then an
-//	                  integer within int64 hashes as that INT, else
-//	                  mix(lo ^ mix(hi + scale*golden))
+//	FLOAT, FLOAT32    mix(bits of the float64), with -0.0 and NaN normalized
+//	DECIMAL           trailing fractional zeros are removed; an integer that
+//	                  fits in int64 then hashes as that INT, and other values
+//	                  as mix(lo ^ mix(hi + scale*golden))
 //	STRING, BYTES     xxh3 (64 bits, seed 0) of the bytes
-//	INTERVAL          pair(mix(days), mix(nanoseconds of a day)), months being
-//	                  30 days and days 24 hours, as intervals compare
+//	INTERVAL          pair(mix(days), mix(remaining nanoseconds)), assuming
+//	                  30-day months and 24-hour days, as in comparisons
 //	LIST              mix(length), then pair with each element's hash
 //	STRUCT            mix(number of fields), then pair with each field's hash
 //
-// mix is the finaliser of splitmix64 over value+golden; pair(a, b) is
-// mix(rotl(a, 23)*pairPrime + b). Several key columns combine by pair, the first
-// column's hash on the left.
+// mix is the splitmix64 finalizer applied to value+golden, and pair(a, b) is mix(rotl(a,
+// 23)*pairPrime + b). Multiple key columns are combined with pair, from left to right.
 const (
 	goldenRatio = 0x9e3779b97f4a7c15
 	pairPrime   = 0xff51afd7ed558ccd
@@ -46,11 +45,11 @@ func mixBits(x uint64) uint64 {
 
 func combineHashes(a, b uint64) uint64 { return mixBits(bits.RotateLeft64(a, 23)*pairPrime + b) }
 
-// HashInt is the hash of one INT, DATE or TIMESTAMP.
+// HashInt returns the hash of an INT, DATE or TIMESTAMP value.
 func HashInt(v int64) uint64 { return mixBits(uint64(v)) }
 
-// Hash writes the hash of each row of a to out, which has a.Len() elements;
-// with combine it is folded into what is there, to hash keys of several columns.
+// Hash writes the hash of each row of a to out, which must have a.Len() elements. If combine is
+// set, each hash is combined with the existing value in out, to hash multicolumn keys.
 func Hash(a arrow.Array, out []uint64, combine bool) {
 	if combine {
 		hashMore(a, out)
@@ -66,7 +65,8 @@ func Hash(a arrow.Array, out []uint64, combine bool) {
 	}
 }
 
-// hashMore folds the hashes of a into out. Keys of several columns are mostly numbers and texts, which need no second slice.
+// hashMore combines the hashes of a into out. Integers, dates and timestamps are common keys, so
+// they have a fast path without a temporary slice.
 func hashMore(a arrow.Array, out []uint64) {
 	null := ValidityOf(a)
 	switch a.DataType().ID() {
@@ -180,7 +180,8 @@ func hashDecimal(x decimal128.Num, scale int32) uint64 {
 	return mixBits(x.LowBits() ^ mixBits(uint64(x.HighBits())+uint64(scale)*goldenRatio))
 }
 
-// divSmall divides by a small positive number, truncating.
+// divSmall returns the truncated quotient of x by a small positive divisor, and the magnitude of
+// the remainder.
 func divSmall(x decimal128.Num, by uint64) (decimal128.Num, uint64) {
 	neg := x.Sign() < 0
 	if neg {
@@ -197,8 +198,8 @@ func divSmall(x decimal128.Num, by uint64) (decimal128.Num, uint64) {
 
 const dayNanos = 24 * 60 * 60 * 1_000_000_000
 
-// normalInterval measures an interval in days of 24 hours and months of 30
-// days, the rest in nanoseconds from 0 up to a day.
+// normalInterval converts an interval to whole days and a nonnegative remainder in nanoseconds,
+// assuming 30-day months and 24-hour days.
 func normalInterval(x arrow.MonthDayNanoInterval) (days, nanos int64) {
 	days = int64(x.Months)*30 + int64(x.Days) + x.Nanoseconds/dayNanos
 	if nanos = x.Nanoseconds % dayNanos; nanos < 0 {

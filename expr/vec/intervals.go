@@ -8,8 +8,9 @@ import (
 
 const microsPerDay = 24 * 3600 * 1_000_000
 
-// IntervalOf makes an interval of parts with fractions: what is left of a month goes to days, of which it has thirty, of a day to the time. A time that does
-// not fit goes to days, too. ok is false where the result does not fit.
+// IntervalOf builds an interval from fractional components. Fractional months are converted to days
+// at 30 days per month, and fractional days to time. A time that overflows its field is carried
+// into days. ok is false if the result is out of range.
 func IntervalOf(months, days, micros float64) (v arrow.MonthDayNanoInterval, ok bool) {
 	months, rest := math.Modf(months)
 	days, part := math.Modf(days + float64(rest*30))
@@ -25,7 +26,7 @@ func IntervalOf(months, days, micros float64) (v arrow.MonthDayNanoInterval, ok 
 	return arrow.MonthDayNanoInterval{Months: int32(months), Days: int32(days), Nanoseconds: int64(micros) * 1000}, true
 }
 
-// InterpolateIntervals returns the interval at a part of the way from lo to hi.
+// InterpolateIntervals interpolates linearly between lo and hi at the fraction part.
 func InterpolateIntervals(lo, hi arrow.MonthDayNanoInterval, part float64) arrow.MonthDayNanoInterval {
 	if part == 0 || lo == hi {
 		return lo

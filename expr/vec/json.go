@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// jsonRank orders JSON values by their kinds: booleans, numbers, strings, arrays, objects.
+// jsonRank returns the sort rank of a JSON value's kind. The order is booleans, numbers, strings,
+// arrays, objects and null.
 func jsonRank(v []byte) byte {
 	if len(v) == 0 {
 		return 0
@@ -31,7 +32,8 @@ func jsonRank(v []byte) byte {
 	return 2
 }
 
-// jsonComparer orders numbers by their size and strings as text. Values are equal only if their texts are: 1 and 1.0 are not.
+// jsonComparer compares JSON numbers numerically and JSON strings by their contents. Numbers are
+// equal only if they are written identically, so 1 differs from 1.0.
 func jsonComparer(a, b arrow.Array) func(i, j int) int {
 	x, y := Strings(a), Strings(b)
 	var s, t []byte
@@ -56,7 +58,7 @@ func jsonComparer(a, b arrow.Array) func(i, j int) int {
 	}
 }
 
-// AppendJSONOrder appends bytes that are ordered as a JSON value is.
+// AppendJSONOrder appends a sort key for a JSON value. Comparing keys bytewise orders the values.
 func AppendJSONOrder(dst, v []byte) []byte {
 	dst = append(dst, jsonRank(v))
 	switch jsonRank(v) {
@@ -66,7 +68,7 @@ func AppendJSONOrder(dst, v []byte) []byte {
 		if f < 0 {
 			bits = ^bits
 		} else {
-			bits = math.Float64bits(f+0) | 1<<63 // -0 is 0
+			bits = math.Float64bits(f+0) | 1<<63 // adding 0 normalizes -0
 		}
 		dst = binary.BigEndian.AppendUint64(dst, bits)
 	case 3:

@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestOrderOfJSON has values in their order. Their bytes for sorting are ordered as the values are.
+// TestOrderOfJSON checks that Comparer and the JSON sort keys both produce the expected order.
 func TestOrderOfJSON(t *testing.T) {
 	ordered := []any{"false", "true", "-1e300", "-2", "-1.5", "-0.25", "0", "1e-300", "0.5", "1", "1.0", "9", "10", "1e300", `""`, `"Z"`, `"a"`, `"aa"`, `"b"`, `["a"]`, "[1]", `{"a":1}`, "null"}
 	mem := checked(t)

@@ -6,9 +6,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// HasLayoutOf reports whether a column of Arrow dt is one of t, in a layout that the
-// kernels read: they trust it, so that a plan from outside that names a wrong
-// type must not get past here.
+// HasLayoutOf reports whether dt is a layout of t that the kernels can read. Kernels do not check
+// layouts themselves, so this check must reject untrusted plans that declare a wrong type.
 func HasLayoutOf(dt arrow.DataType, t types.Type) bool {
 	switch id := dt.ID(); t.Kind {
 	case types.String, types.Bytes:
@@ -40,7 +39,7 @@ func HasLayoutOf(dt arrow.DataType, t types.Type) bool {
 	}
 }
 
-// IsBytes reports whether a column has bytes that need not be text.
+// IsBytes reports whether dt is a binary layout, whose values need not be valid UTF-8.
 func IsBytes(dt arrow.DataType) bool {
 	if d, ok := dt.(*arrow.DictionaryType); ok {
 		dt = d.ValueType
@@ -52,7 +51,7 @@ func IsBytes(dt arrow.DataType) bool {
 	return false
 }
 
-// layoutOf is the only layout of the kinds that have one without parameters.
+// layoutOf maps each kind that has a single, parameterless layout to that layout.
 var layoutOf = [...]arrow.Type{
 	types.Null: arrow.NULL, types.Bool: arrow.BOOL,
 	types.Int8: arrow.INT8, types.Int16: arrow.INT16, types.Int32: arrow.INT32, types.Int64: arrow.INT64,

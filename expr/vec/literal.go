@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// FromLiteral returns a column of n rows that all hold v, a value in the form
-// of expr.Literal.Value, laid out as t.Arrow(). A v that is no value of t is an error.
+// FromLiteral returns a column with layout t.Arrow() that contains n copies of v. v has the
+// representation of expr.Literal.Value. FromLiteral returns an error if v is not a value of type t.
 func FromLiteral(mem memory.Allocator, v any, t types.Type, n int) (arrow.Array, error) {
 	if t.Kind == types.Null {
 		return array.NewNull(n), nil
@@ -81,7 +81,7 @@ func FromLiteral(mem memory.Allocator, v any, t types.Type, n int) (arrow.Array,
 			return fillNested(mem, t, n, x)
 		}
 	}
-	return nil, fmt.Errorf("%T is no value of %s", v, t)
+	return nil, fmt.Errorf("%T is not a valid %s value", v, t)
 }
 
 func fill[T FixedWidth](mem memory.Allocator, t types.Type, n int, x T) arrow.Array {
@@ -92,7 +92,7 @@ func fill[T FixedWidth](mem memory.Allocator, t types.Type, n int, x T) arrow.Ar
 	return b.Finish()
 }
 
-// fillText stores the text once: all headers are one.
+// fillText stores x once and points all n views at it.
 func fillText(mem memory.Allocator, t types.Type, n int, x []byte) arrow.Array {
 	b := NewViewBuilder(mem, t.Arrow(), n)
 	if n > 0 {
@@ -115,17 +115,17 @@ func fillNested(mem memory.Allocator, t types.Type, n int, x []any) (arrow.Array
 	return Take(mem, one, make([]int32, n))
 }
 
-// elementsPerConcat bounds the one-element arrays of a list that exist at a time: each takes several
-// hundred bytes.
+// elementsPerConcat limits the number of temporary one-element arrays while a list is built,
+// because each uses several hundred bytes.
 const elementsPerConcat = 256
 
 func newNestedValue(mem memory.Allocator, t types.Type, x []any) (arrow.Array, error) {
 	if t.Kind == types.Struct && len(x) != len(t.Fields) {
-		return nil, fmt.Errorf("%d values for the %d fields of %s", len(x), len(t.Fields), t)
+		return nil, fmt.Errorf("got %d values for the %d fields of %s", len(x), len(t.Fields), t)
 	}
 	parts := make([]arrow.Array, 0, min(len(x), elementsPerConcat)+1)
 	defer func() { ReleaseAll(parts) }()
-	merged := 0 // the leading parts that each hold many elements
+	merged := 0 // number of leading parts that are already concatenated
 	for i, e := range x {
 		et := t.Elem
 		if t.Kind == types.Struct {
@@ -163,7 +163,7 @@ func newNestedValue(mem memory.Allocator, t types.Type, x []any) (arrow.Array, e
 	return NewList(mem, elems, []int32{0, int32(len(x))}, nil), nil
 }
 
-// nullColumn is n NULLs of t, with clean values under them.
+// nullColumn returns a column of n NULLs of type t, with zeroed value buffers.
 func nullColumn(mem memory.Allocator, t types.Type, n int) (arrow.Array, error) {
 	valid := newBitmap(mem, n, false)
 	dt := t.Arrow()
@@ -208,8 +208,8 @@ func nullColumn(mem memory.Allocator, t types.Type, n int) (arrow.Array, error) 
 	return finish(dt, n, n, []*memory.Buffer{valid, buf}, nil), nil
 }
 
-// ValueAt returns row i of a in the form of expr.Literal.Value: nil for NULL,
-// text and bytes copied.
+// ValueAt returns row i of a in the representation of expr.Literal.Value, or nil for NULL. Strings
+// and bytes are copied.
 func ValueAt(a arrow.Array, i int) any {
 	if v := ValidityOf(a); v.Null(i) {
 		return nil

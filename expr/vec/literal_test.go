@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestLiteralsOfTypes fills a column with a value for each type, and refuses it for all types that it does not belong to.
+// TestLiteralsOfTypes checks that FromLiteral accepts each value for its own type and rejects it
+// for other types.
 func TestLiteralsOfTypes(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)

@@ -6,7 +6,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// Elements returns the elements of the lists of l, which the caller releases, and where each list begins among them.
+// Elements returns the elements of the lists in l and the offset of each list among them. The
+// caller must release elems.
 func Elements(l *array.List) (elems arrow.Array, offsets []int32) {
 	offsets = make([]int32, l.Len()+1)
 	var first, last int64
@@ -21,7 +22,8 @@ func Elements(l *array.List) (elems arrow.Array, offsets []int32) {
 	return array.NewSlice(l.ListValues(), first, last), offsets
 }
 
-// WithElements returns l with other elements at the offsets that Elements gives.
+// WithElements returns a list column like l but with different elements. offsets must come from
+// Elements.
 func WithElements(mem memory.Allocator, l *array.List, elems arrow.Array, offsets []int32) arrow.Array {
 	nulls := NewNulls(mem, l.Len())
 	nulls.Merge(ValidityOf(l))
@@ -29,7 +31,8 @@ func WithElements(mem memory.Allocator, l *array.List, elems arrow.Array, offset
 	return NewList(mem, elems, offsets, &nulls)
 }
 
-// WithFields returns s with other fields, whose references stay the caller's.
+// WithFields returns a struct column like s but with different fields. The caller keeps its
+// references to the fields.
 func WithFields(mem memory.Allocator, s *array.Struct, fields []arrow.Array, names []string) arrow.Array {
 	shape := make([]arrow.Field, len(fields))
 	for i, x := range fields {

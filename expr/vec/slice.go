@@ -6,14 +6,16 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// ZeroedSlice is a slice in the memory of an allocator that gives zeros, for tables that may become large. T has no pointers. The zero value is empty.
+// A ZeroedSlice is a growable slice for large tables, backed by an allocator that returns zeroed
+// memory. T must not contain pointers. The zero value is an empty slice.
 type ZeroedSlice[T any] struct {
 	V    []T
 	buf  []byte
-	used int // the longest V: what lies beyond it has not been touched, and may have no memory yet
+	used int // high-water mark of len(V); memory beyond it is untouched
 }
 
-// Resize makes it n long; what is new is zero. It takes more than it needs, so that it can grow often.
+// Resize sets the length to n. New elements are zero. The capacity grows geometrically, so frequent
+// small increases are cheap.
 func (s *ZeroedSlice[T]) Resize(mem memory.Allocator, n int) {
 	old := len(s.V)
 	if n > cap(s.V) {
@@ -37,10 +39,10 @@ func (s *ZeroedSlice[T]) Resize(mem memory.Allocator, n int) {
 	s.used = max(s.used, n)
 }
 
-// Bytes is the memory held.
+// Bytes returns the size of the allocation.
 func (s *ZeroedSlice[T]) Bytes() int64 { return int64(cap(s.buf)) }
 
-// Release frees it. The slice can be used again.
+// Release frees the memory and resets s to an empty slice.
 func (s *ZeroedSlice[T]) Release(mem memory.Allocator) {
 	if s.buf != nil {
 		mem.Free(s.buf)

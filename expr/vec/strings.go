@@ -9,8 +9,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// view is one 16-byte header of a view array: the length, then either up to
-// twelve bytes inline, or a prefix, a buffer's number and an offset into it.
+// A view is the 16-byte header of one value in a view array. It holds the length, followed by
+// either up to twelve inline bytes or a prefix, a buffer index and an offset.
 type view struct {
 	size   int32
 	prefix [4]byte
@@ -24,21 +24,20 @@ func (v *view) inline() []byte {
 	return unsafe.Slice(&v.prefix[0], inlineMax)[:v.size]
 }
 
-// StringReader gives the values of a STRING or BYTES column without copying,
-// whatever its layout. It borrows the array and may be shared.
+// A StringReader reads the values of a STRING or BYTES column in any layout without copying them.
+// It borrows the array and may be shared.
 type StringReader struct {
 	views []view
 	bufs  [][]byte
-	offs  []int32 // plain
-	offs8 []int64 // plain, large
+	offs  []int32 // offsets for String and Binary
+	offs8 []int64 // offsets for LargeString and LargeBinary
 	data  []byte
 	codes []int32
 	Validity
 }
 
-// Strings reads a column of StringView, BinaryView, String, Binary, their large
-// forms, or a dictionary of them. It panics on any other layout, which is a bug
-// of the caller.
+// Strings returns a reader for a column of StringView, BinaryView, String, Binary, their large
+// variants, or a dictionary of any of these. It panics on any other layout.
 func Strings(a arrow.Array) StringReader {
 	var r StringReader
 	if d, ok := a.(*array.Dictionary); ok {
@@ -85,12 +84,12 @@ func bytesOf(b *memory.Buffer) []byte {
 	return b.Bytes()
 }
 
-// At returns the bytes of row i, to be read only, alive as long as the array.
-// A NULL row gives some harmless value.
+// At returns the bytes of row i. They must not be modified and are valid only until the array is
+// released. The result for a NULL row is unspecified.
 func (r *StringReader) At(i int) []byte {
 	if r.codes != nil {
 		if i = int(r.codes[i]); uint(i) >= uint(len(r.views)) && r.views != nil {
-			return nil // the code under a NULL may be anything
+			return nil // the code of a NULL row may be out of range
 		}
 	}
 	if r.views != nil {
@@ -103,11 +102,12 @@ func (r *StringReader) At(i int) []byte {
 	return r.plain(i)
 }
 
-// InlineMax is the length of the longest text that Inline gives.
+// InlineMax is the maximum length of a string that is stored inline in a view.
 const InlineMax = inlineMax
 
-// Inline returns row i where its text is short and the layout has it in place: the first n bytes. What the others are is not said. Otherwise
-// it returns nil, and At has the text.
+// Inline returns the inline storage of row i, of which the first n bytes are the value and the rest
+// are unspecified. If the value is not stored inline, Inline returns nil and the caller must use
+// At.
 func (r *StringReader) Inline(i int) (text *[InlineMax]byte, n int) {
 	if r.codes != nil {
 		i = int(r.codes[i])
@@ -129,35 +129,35 @@ func (r *StringReader) plain(i int) []byte {
 	return nil
 }
 
-// Str is At as a string that shares the column's memory.
+// Str is like At but returns a string that shares the column's memory.
 func (r *StringReader) Str(i int) string {
 	b := r.At(i)
 	return unsafe.String(unsafe.SliceData(b), len(b))
 }
 
-// Len returns the bytes of row i without touching them.
+// Len returns the length of row i in bytes without reading its data.
 func (r *StringReader) Len(i int) int {
 	if r.views == nil {
 		return len(r.At(i))
 	}
 	if r.codes != nil {
 		if i = int(r.codes[i]); uint(i) >= uint(len(r.views)) {
-			return 0 // the code under a NULL may be anything
+			return 0 // the code of a NULL row may be out of range
 		}
 	}
 	return int(r.views[i].size)
 }
 
-// EqualTo compares rows with one constant, mostly without leaving the headers:
-// length and first bytes settle nearly every row.
+// EqualTo compares rows with a constant. The length and prefix in the view header decide almost
+// every comparison without reading the data buffer.
 type EqualTo struct {
 	r    *StringReader
 	want []byte
 	head uint64 // length and prefix
-	tail uint64 // the eight bytes after, of an inline value
+	tail uint64 // remaining eight bytes of an inline value
 }
 
-// EqualTo returns a comparison of the reader's rows with want.
+// EqualTo returns a matcher that compares the reader's rows with want.
 func (r *StringReader) EqualTo(want []byte) EqualTo {
 	v := view{size: int32(len(want))}
 	if len(want) <= inlineMax {
@@ -169,7 +169,7 @@ func (r *StringReader) EqualTo(want []byte) EqualTo {
 	return EqualTo{r: r, want: want, head: w[0], tail: w[1]}
 }
 
-// At reports whether row i, not NULL, equals the constant.
+// At reports whether row i, which must not be NULL, equals the constant.
 func (e *EqualTo) At(i int) bool {
 	r := e.r
 	if r.views == nil || r.codes != nil {

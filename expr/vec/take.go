@@ -9,10 +9,12 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// Take gathers rows of a: row i of the result is row idx[i] of a, NULL where
-// idx[i] is -1. The layout stays: views and dictionaries share a's memory, only
-// headers and codes are copied. idx must lie within a. An error means a layout
-// that the engine does not hold, plain strings of more than 2 GiB, or refused memory.
+// Take gathers rows of a. Row i of the result is row idx[i] of a, or NULL if idx[i] is -1. All
+// other indexes must be in range. The layout is preserved, and views and dictionaries share the
+// memory of a, so only headers and codes are copied.
+//
+// Take fails if the layout is not supported, if plain strings would exceed 2 GiB, or if a memory
+// request is rejected.
 func Take(mem memory.Allocator, a arrow.Array, idx []int32) (arrow.Array, error) {
 	if err := RequestMemory(mem, 0); err != nil {
 		return nil, err
@@ -37,7 +39,7 @@ func Take(mem memory.Allocator, a arrow.Array, idx []int32) (arrow.Array, error)
 	case arrow.BOOL:
 		return finish(dt, len(idx), nulls, []*memory.Buffer{valid, takeBits(mem, a, idx)}, nil), nil
 	case arrow.STRING_VIEW, arrow.BINARY_VIEW:
-		// Sharing buffers: each keeps a reference of its own.
+		// The data buffers are shared, so each needs another reference.
 		bufs := append([]*memory.Buffer{valid, takeWidth[[16]byte](mem, a, idx)}, a.Data().Buffers()[2:]...)
 		for _, b := range bufs[2:] {
 			if b != nil {
@@ -62,7 +64,7 @@ func Take(mem memory.Allocator, a arrow.Array, idx []int32) (arrow.Array, error)
 		if valid != nil {
 			valid.Release()
 		}
-		return nil, fmt.Errorf("cannot gather rows of Arrow %s", dt)
+		return nil, fmt.Errorf("cannot gather rows of Arrow type %s", dt)
 	}
 	return finish(dt, len(idx), nulls, []*memory.Buffer{valid, buf}, nil), nil
 }
@@ -81,7 +83,7 @@ func takeWidth[T FixedWidth](mem memory.Allocator, a arrow.Array, idx []int32) *
 		if j >= 0 {
 			dst[i] = src[j]
 		} else {
-			dst[i] = t // a clean header: a NULL view must not point anywhere
+			dst[i] = t // zero it so that a NULL view does not point to data
 		}
 	}
 	return buf
@@ -98,7 +100,8 @@ func takeBits(mem memory.Allocator, a arrow.Array, idx []int32) *memory.Buffer {
 	return buf
 }
 
-// takeValidity returns nil where the result has no NULL.
+// takeValidity returns the validity bitmap and NULL count for Take. The bitmap is nil if there are
+// no NULLs.
 func takeValidity(mem memory.Allocator, a arrow.Array, idx []int32) (*memory.Buffer, int) {
 	v := ValidityOf(a)
 	b := NewNulls(mem, len(idx))
@@ -143,9 +146,9 @@ func takePlain(mem memory.Allocator, a arrow.Array, idx []int32) (arrow.Array, e
 		}
 	}
 	if total > math.MaxInt32 {
-		return nil, fmt.Errorf("%d bytes of text do not fit one plain column", total)
+		return nil, fmt.Errorf("%d bytes of string data do not fit in one Arrow string column", total)
 	}
-	release, err := reserveGrowth(mem, int64(total)-Bytes(a)) // a text may be taken several times
+	release, err := reserveGrowth(mem, int64(total)-Bytes(a)) // a string may be taken more than once
 	if err != nil {
 		return nil, err
 	}
@@ -178,11 +181,11 @@ func takeList(mem memory.Allocator, a *array.List, idx []int32) (arrow.Array, er
 		}
 		offs = append(offs, int32(min(total, math.MaxInt32)))
 	}
-	repeated := total - int64(a.ListValues().Len()) // a list may be taken several times
+	repeated := total - int64(a.ListValues().Len()) // a list may be taken more than once
 	release, err := reserveGrowth(mem, repeated*int64(4+ElementBytes(a.ListValues().DataType())))
 	defer release()
 	if err == nil && total > math.MaxInt32 {
-		err = fmt.Errorf("lists of more than %d elements do not fit one column", math.MaxInt32)
+		err = fmt.Errorf("lists with more than %d elements in total do not fit in one column", math.MaxInt32)
 	}
 	if err != nil {
 		nulls.Release()
@@ -206,7 +209,8 @@ func takeList(mem memory.Allocator, a *array.List, idx []int32) (arrow.Array, er
 	return NewList(mem, elems, offs, &nulls), nil
 }
 
-// ElementBytes is about how much memory a row of a column takes, without the text and the elements that it refers to.
+// ElementBytes returns the approximate size of one row of type dt, excluding string data and list
+// elements.
 func ElementBytes(dt arrow.DataType) int {
 	switch dt.ID() {
 	case arrow.NULL:
@@ -243,7 +247,7 @@ func takeStruct(mem memory.Allocator, a *array.Struct, idx []int32) (arrow.Array
 	return NewStruct(structOf(a.DataType().(*arrow.StructType), fields), len(idx), fields, &nulls), nil
 }
 
-// structOf is dt with the layouts that the fields really have.
+// structOf returns a struct type with the field names of dt and the actual layouts of fields.
 func structOf(dt *arrow.StructType, fields []arrow.Array) *arrow.StructType {
 	fs := make([]arrow.Field, len(fields))
 	for i, f := range fields {

@@ -8,10 +8,12 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// A text can be two words, which are those of its view: its length and first four bytes, then the other eight of a short one. The code that keeps
-// a long text chooses its second word: a TextHeap writes the place there.
+// A string can be represented by the two 64-bit words of its view. The first word holds the length
+// and the first four bytes. The second holds the remaining eight bytes of a short string. For a
+// long string, the second word is defined by the code that stores it: a TextHeap uses it for the
+// location.
 
-// IsLong tells by the first word whether a text is longer than InlineMax.
+// IsLong reports whether the string with the given first word is longer than InlineMax.
 func IsLong(head uint64) bool { return int32(uint32(head)) > inlineMax }
 
 func wordsOf(v view) (head, tail uint64) {
@@ -19,7 +21,7 @@ func wordsOf(v view) (head, tail uint64) {
 	return w[0], w[1]
 }
 
-// TextWords are the words of one text. The second is 0 if it is long.
+// TextWords returns the two words of a string. The second word is 0 for a long string.
 func TextWords(text []byte) (head, tail uint64) {
 	v := view{size: int32(min(len(text), math.MaxInt32))}
 	if len(text) > inlineMax {
@@ -30,8 +32,9 @@ func TextWords(text []byte) (head, tail uint64) {
 	return wordsOf(v)
 }
 
-// Words writes the words of rows from up to to, one row every stride of them. The second word of a long text is its row; long tells whether there is
-// one. The words of a NULL are undefined.
+// Words writes the two words of each row in [from, to) to dst, advancing by stride words per row.
+// For a long string, the second word is the row index. long reports whether any string was long.
+// The words of a NULL row are undefined.
 func (r *StringReader) Words(dst []uint64, stride, from, to int) (long bool) {
 	if r.views == nil || r.codes != nil {
 		for i := from; i < to; i++ {
@@ -53,18 +56,19 @@ func (r *StringReader) Words(dst []uint64, stride, from, to int) (long bool) {
 	return long
 }
 
-// TextHeap keeps long texts whose words lie elsewhere. The zero value of all but Mem is an empty one.
+// A TextHeap stores the data of long strings whose words are stored elsewhere. Only Mem must be set
+// before use.
 type TextHeap struct {
 	Mem    memory.Allocator
 	blocks []*memory.Buffer
-	used   int // of the last block
+	used   int // bytes used in the last block
 	bytes  int64
 }
 
-// Bytes is the memory held.
+// Bytes returns the total size of the heap's blocks.
 func (h *TextHeap) Bytes() int64 { return h.bytes }
 
-// Add copies a long text, and returns its second word.
+// Add copies a long string into the heap and returns its second word.
 func (h *TextHeap) Add(text []byte) (tail uint64) {
 	last := len(h.blocks) - 1
 	if last < 0 || h.used+len(text) > h.blocks[last].Len() {
@@ -80,18 +84,19 @@ func (h *TextHeap) Add(text []byte) (tail uint64) {
 	return tail
 }
 
-// At returns a text that Add has copied.
+// At returns a string that was stored with Add.
 func (h *TextHeap) At(head, tail uint64) []byte {
 	buf, off := uint32(tail), int(tail>>32)
 	return h.blocks[buf].Bytes()[off : off+int(uint32(head))]
 }
 
-// Column makes a column of n texts, whose words row gives; those of a NULL are 0. Long texts are shared with the heap, which must have got them in this order.
+// Column builds a column of n strings from the words that row returns, which must be 0 for NULL.
+// Long strings share memory with the heap and must have been added in row order.
 func (h *TextHeap) Column(dt arrow.DataType, n int, row func(i int) (head, tail uint64), nulls *Nulls) arrow.Array {
 	heads := memory.NewResizableBuffer(h.Mem)
 	heads.Resize(n * sizeOf(view{}))
 	words := cast[[2]uint64](heads.Bytes())
-	first, last := uint32(0), uint32(0) // the blocks that these rows need
+	first, last := uint32(0), uint32(0) // range of blocks that the rows refer to
 	some := false
 	for i := range n {
 		head, tail := row(i)
@@ -115,7 +120,7 @@ func (h *TextHeap) Column(dt arrow.DataType, n int, row func(i int) (head, tail 
 	return finish(dt, n, num, bufs, nil)
 }
 
-// Release frees the texts. The heap can be used again.
+// Release frees all strings and resets the heap for reuse.
 func (h *TextHeap) Release() {
 	for _, b := range h.blocks {
 		b.Release()

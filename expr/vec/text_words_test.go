@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestTextsAsWords keeps texts as two words each and makes a column of them again: short ones, long ones, and some that fill blocks of their own.
+// TestTextsAsWords converts strings to words and back to a column. It covers short strings, long
+// strings, and strings that need a dedicated block.
 func TestTextsAsWords(t *testing.T) {
 	mem := checked(t)
 	vals := []any{"", "a", "exactly twelv", "twelve bytes", nil}

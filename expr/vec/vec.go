@@ -1,12 +1,10 @@
-// Package vec is helpers over Arrow arrays in the layouts of the engine: those
-// of types.Type.Arrow(), dictionaries of strings, and plain strings at the
-// edges. It knows values, not expressions: gathering, joining, hashing,
-// comparing and building columns.
+// Package vec gathers, concatenates, hashes, compares and builds Arrow arrays. It supports the
+// layouts that the engine uses: those returned by types.Type.Arrow, dictionaries of strings, and
+// plain strings for input and output. It operates on values and knows nothing about expressions.
 //
-// Unless said otherwise a function borrows the arrays passed to it, returns
-// arrays that the caller owns and releases, and may be called concurrently on
-// shared arrays. The values of a dictionary must not be NULL themselves: NULL
-// is a property of the row, in the validity of the codes.
+// Unless documented otherwise, a function borrows the arrays passed to it, returns arrays that the
+// caller must release, and may be called concurrently on shared arrays. Dictionary values must not
+// be NULL. A NULL row is represented in the validity bitmap of the codes.
 package vec
 
 import (
@@ -19,16 +17,16 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// FixedWidth is a Go type whose memory is that of an Arrow value buffer.
-// Booleans are not among them: Arrow packs those into bits.
+// FixedWidth is the set of Go types that have the same memory layout as Arrow values. It excludes
+// bool, which Arrow packs into bits.
 type FixedWidth interface {
 	~int8 | ~int16 | ~int32 | ~int64 | ~uint8 | ~uint16 | ~uint32 | ~uint64 | ~float32 | ~float64 |
 		decimal128.Num | arrow.MonthDayNanoInterval | [16]byte
 }
 
-// Values returns the rows of a as T without copying; T must have the width of
-// the array's values (int64 reads INT and TIMESTAMP alike). The slice lives as
-// long as the array and must not be written. What NULL rows hold is undefined.
+// Values returns the rows of a as a []T without copying. T must have the same width as the array's
+// values, so int64 works for both INT and TIMESTAMP. The slice must not be modified and is valid
+// only until the array is released. The values of NULL rows are undefined.
 func Values[T FixedWidth](a arrow.Array) []T {
 	d := a.Data()
 	if d.Len() == 0 {
@@ -45,7 +43,7 @@ func cast[T any](b []byte) []T {
 	return unsafe.Slice((*T)(unsafe.Pointer(&b[0])), len(b)/int(unsafe.Sizeof(t)))
 }
 
-// Codes returns the codes of a dictionary array, copied if they are not INT32.
+// Codes returns the codes of a dictionary array. They are copied if their type is not INT32.
 func Codes(d *array.Dictionary) []int32 {
 	if d.Len() == 0 {
 		return nil
@@ -62,14 +60,14 @@ func Codes(d *array.Dictionary) []int32 {
 	return codes
 }
 
-// Validity tells which rows of an array are NULL. Its zero value says none.
+// Validity indicates which rows of an array are NULL. The zero value has no NULLs.
 type Validity struct {
 	bits []byte
 	off  int
-	all  bool // every row is NULL: the array of the type of NULL
+	all  bool // all rows are NULL, as in an array of type NULL
 }
 
-// ValidityOf reads the validity of a. It borrows the array's bitmap.
+// ValidityOf returns the validity of a. It borrows the array's bitmap.
 func ValidityOf(a arrow.Array) Validity {
 	if a.DataType().ID() == arrow.NULL {
 		return Validity{all: true}
@@ -81,7 +79,8 @@ func ValidityOf(a arrow.Array) Validity {
 	return Validity{bits: d.Buffers()[0].Bytes(), off: d.Offset()}
 }
 
-// None reports that no row is NULL. When it is false there may still be none.
+// None reports whether the array is known to have no NULLs. A false result does not imply that it
+// has any.
 func (v Validity) None() bool { return v.bits == nil && !v.all }
 
 // Null reports whether row i is NULL.
@@ -93,16 +92,16 @@ func (v Validity) Null(i int) bool {
 	return v.bits[i>>3]>>(i&7)&1 == 0
 }
 
-// Valid is the opposite of Null.
+// Valid reports whether row i is not NULL.
 func (v Validity) Valid(i int) bool { return !v.Null(i) }
 
-// Bools reads a BOOL column a bit at a time. It borrows the array.
+// Bools reads the values of a BOOL column. It borrows the array.
 type Bools struct {
 	bits []byte
 	off  int
 }
 
-// BoolsOf reads the values of a BOOL array.
+// BoolsOf returns a reader for a BOOL array.
 func BoolsOf(a arrow.Array) Bools {
 	d := a.Data()
 	if d.Len() == 0 {
@@ -111,14 +110,14 @@ func BoolsOf(a arrow.Array) Bools {
 	return Bools{bits: d.Buffers()[1].Bytes(), off: d.Offset()}
 }
 
-// At returns row i; what a NULL row returns is undefined.
+// At returns the value of row i. The result for a NULL row is undefined.
 func (b Bools) At(i int) bool {
 	i += b.off
 	return b.bits[i>>3]>>(i&7)&1 == 1
 }
 
-// Bytes estimates the memory that a keeps alive: the whole of its buffers,
-// children and dictionary, however little of them it shows.
+// Bytes estimates the memory that a keeps alive. It counts entire buffers, children and
+// dictionaries, even if a is a slice that uses only part of them.
 func Bytes(a arrow.Array) int64 { return dataBytes(a.Data()) }
 
 func dataBytes(d arrow.ArrayData) int64 {
@@ -149,7 +148,7 @@ func newBitmap(mem memory.Allocator, n int, set bool) *memory.Buffer {
 	return b
 }
 
-// finish makes an array of buffers whose references it takes over. Nil buffers are allowed.
+// finish builds an array and takes ownership of bufs, which may contain nil buffers.
 func finish(dt arrow.DataType, n, nulls int, bufs []*memory.Buffer, children []arrow.ArrayData) arrow.Array {
 	d := array.NewData(dt, n, bufs, children, nulls, 0)
 	defer d.Release()
@@ -161,8 +160,8 @@ func finish(dt arrow.DataType, n, nulls int, bufs []*memory.Buffer, children []a
 	return array.MakeFromData(d)
 }
 
-// copyValidity returns the validity of rows [0, len) of a as a bitmap that
-// begins at bit 0, or nil where no row is NULL, with the number of NULLs.
+// copyValidity copies the validity of a to a bitmap with offset 0 and returns it with the number of
+// NULLs. The bitmap is nil if there are no NULLs.
 func copyValidity(mem memory.Allocator, a arrow.Array) (*memory.Buffer, int) {
 	v := ValidityOf(a)
 	if v.None() {
@@ -182,8 +181,8 @@ func copyValidity(mem memory.Allocator, a arrow.Array) (*memory.Buffer, int) {
 	return b, nulls
 }
 
-// Width returns the bytes of one value of a fixed-width layout, or 0 where the
-// layout is something else (bits, strings, nested).
+// Width returns the size in bytes of one value of a fixed-width layout. It returns 0 for other
+// layouts, such as booleans, strings and nested types.
 func Width(dt arrow.DataType) int {
 	if dt.ID() == arrow.BOOL || dt.ID() == arrow.DICTIONARY || dt.ID() == arrow.EXTENSION {
 		return 0

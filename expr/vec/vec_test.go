@@ -23,7 +23,7 @@ func checked(t testing.TB) *memory.CheckedAllocator {
 
 func dec(v int64) decimal128.Num { return decimal128.FromI64(v) }
 
-// samples has values of every type, each with a NULL among them.
+// samples has values of every type, each including a NULL.
 var samples = []struct {
 	t    types.Type
 	vals []any
@@ -46,7 +46,7 @@ var samples = []struct {
 		[]any{[]any{int64(1), []any{int64(2)}}, nil, []any{nil, nil}}},
 }
 
-// build makes a column of values, by way of FromLiteral and Concat.
+// build returns a column of vals, built with FromLiteral and Concat.
 func build(t testing.TB, mem memory.Allocator, typ types.Type, vals []any) arrow.Array {
 	t.Helper()
 	var parts []arrow.Array
@@ -63,7 +63,7 @@ func build(t testing.TB, mem memory.Allocator, typ types.Type, vals []any) arrow
 		t.Fatal(err)
 	}
 	defer all.Release()
-	return array.NewSlice(all, 1, int64(all.Len())) // never at offset 0
+	return array.NewSlice(all, 1, int64(all.Len())) // use a nonzero offset
 }
 
 func read(a arrow.Array) []any {
@@ -74,14 +74,14 @@ func read(a arrow.Array) []any {
 	return out
 }
 
-// dictionary encodes a text column.
+// dictionary dictionary-encodes a string column.
 func dictionary(t testing.TB, mem memory.Allocator, a arrow.Array) arrow.Array {
 	var idx []int32
 	codes, nulls := make([]int32, a.Len()), NewNulls(mem, a.Len())
 	for i := range codes {
 		if ValidityOf(a).Null(i) {
 			nulls.Set(i)
-			codes[i] = 1 << 30 // anything at all may stand under a NULL
+			codes[i] = 1 << 30 // the code of a NULL row may be arbitrary
 			continue
 		}
 		at := slices.IndexFunc(idx, func(j int32) bool { return Equal(a, i, a, int(j)) })
@@ -98,8 +98,8 @@ func dictionary(t testing.TB, mem memory.Allocator, a arrow.Array) arrow.Array {
 	return NewDictionary(mem, codes, vals, &nulls)
 }
 
-// layouts returns a column in each of the layouts that its type may have; the
-// caller releases them.
+// layouts returns a column of vals in each layout that its type supports. The caller must release
+// them.
 func layouts(t testing.TB, mem memory.Allocator, typ types.Type, vals []any) map[string]arrow.Array {
 	a := build(t, mem, typ, vals)
 	plain, err := ToPlainLayout(mem, a)
@@ -179,8 +179,8 @@ func TestLayouts(t *testing.T) {
 	}
 }
 
-// TestHashGolden pins the hash: a change here breaks clusters and checkpoints.
-// TestLayoutsOfTypes compares the layout of each type with every other type: a kernel that trusts a wrong one would read other memory.
+// TestLayoutsOfTypes checks the layout of each type against every other type. A kernel that
+// accepted a wrong layout would read out of bounds.
 func TestLayoutsOfTypes(t *testing.T) {
 	all := []types.Type{
 		types.NULL, types.BOOL, types.INT8, types.INT16, types.INT32, types.INT, types.FLOAT32, types.FLOAT, types.DATE, types.INTERVAL, types.STRING, types.BYTES, types.JSON,
@@ -200,6 +200,7 @@ func TestLayoutsOfTypes(t *testing.T) {
 	}
 }
 
+// TestHashGolden pins the hash values. Changing them breaks mixed-version clusters and checkpoints.
 func TestHashGolden(t *testing.T) {
 	mem := checked(t)
 	hash := func(typ types.Type, v any) uint64 {
@@ -218,11 +219,11 @@ func TestHashGolden(t *testing.T) {
 		want uint64
 	}{
 		{types.INT, nil, 0x6a09e667f3bcc909},
-		{types.INT, int64(0), 0xe220a8397b1dcdaf}, // splitmix64 from 0: its published first output
+		{types.INT, int64(0), 0xe220a8397b1dcdaf}, // the published first output of splitmix64 with seed 0
 		{types.INT8, int64(0), 0xe220a8397b1dcdaf},
 		{types.INT, int64(-1), 0xe4d971771b652c20},
 		{types.DecimalOf(5, 2), dec(-100), 0xe4d971771b652c20}, // -1.00
-		{types.STRING, "", 0x2d06800538d394c2},                 // XXH3_64bits of nothing
+		{types.STRING, "", 0x2d06800538d394c2},                 // XXH3_64bits of the empty input
 		{types.BYTES, []byte{}, 0x2d06800538d394c2},
 		{types.FLOAT, math.Copysign(0, -1), 0xe220a8397b1dcdaf},
 	} {
@@ -245,7 +246,8 @@ func TestHashGolden(t *testing.T) {
 	}
 }
 
-// TestFoldedHashes: the hash of several columns is made of theirs, in their order, whatever the types.
+// TestFoldedHashes checks that a multicolumn hash combines the column hashes in order, for all
+// types.
 func TestFoldedHashes(t *testing.T) {
 	mem := checked(t)
 	for _, typ := range []types.Type{types.BOOL, types.INT8, types.INT32, types.INT, types.FLOAT, types.DATE, types.TIMESTAMP, types.STRING, types.DecimalOf(5, 2)} {
@@ -274,7 +276,7 @@ func TestFoldedHashes(t *testing.T) {
 func TestOrder(t *testing.T) {
 	for _, s := range []struct {
 		t    types.Type
-		vals []any // ascending, all different
+		vals []any // strictly ascending
 	}{
 		{types.INT, []any{int64(math.MinInt64), int64(-1), int64(0), int64(math.MaxInt64), nil}},
 		{types.FLOAT, []any{math.Inf(-1), -1.0, 0.0, math.Inf(1), math.NaN(), nil}},
@@ -315,7 +317,7 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-// upTo is the order of n ascending rows of which the last is NULL.
+// upTo returns the expected sort order of n ascending rows, the last of which is NULL.
 func upTo(n int, desc, nullsFirst bool) []int {
 	out := make([]int, n-1)
 	for i := range out {
@@ -354,7 +356,7 @@ func TestCompareDecimals(t *testing.T) {
 	}
 }
 
-// TestCompactUnpins checks that a few rows do not keep a large buffer.
+// TestCompactUnpins checks that a few compacted rows do not keep a large buffer alive.
 func TestCompactUnpins(t *testing.T) {
 	mem := checked(t)
 	b := NewViewBuilder(mem, arrow.BinaryTypes.StringView, 0)
@@ -436,8 +438,8 @@ func BenchmarkTakeViews(b *testing.B) {
 	}
 }
 
-// TestStructOrder sorts structs as DuckDB does: field by field, with what is
-// NULL within one last upward and first downward, and a NULL struct last.
+// TestStructOrder checks that structs sort field by field, as in DuckDB. NULL fields sort last in
+// ascending order and first in descending order, and a NULL struct sorts last.
 func TestStructOrder(t *testing.T) {
 	mem := checked(t)
 	st := types.StructOf(types.Field{Name: "a", Type: types.INT}, types.Field{Name: "b", Type: types.STRING})
@@ -471,7 +473,8 @@ func TestStructOrder(t *testing.T) {
 	}
 }
 
-// TestBytesOfDictionary: a column that looks its values up keeps both its codes and the values in memory.
+// TestBytesOfDictionary checks that the size of a dictionary column includes both its codes and its
+// values.
 func TestBytesOfDictionary(t *testing.T) {
 	mem := checked(t)
 	values, err := FromLiteral(mem, int64(7), types.INT, 1000)

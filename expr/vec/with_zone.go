@@ -7,8 +7,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// WithZone returns a, a column of t, with its TIMESTAMPs in a time zone and its DATETIMEs in none, by which they are printed. The values stay; the caller
-// releases the result.
+// WithZone returns a, a column of type t, with its TIMESTAMPs labeled with the given time zone and
+// its DATETIMEs with no zone. This affects only how the values are formatted. The caller must
+// release the result.
 func WithZone(a arrow.Array, t types.Type, zone string) arrow.Array {
 	data := withZoneData(a.Data(), t, zone)
 	if data == nil {
@@ -19,7 +20,7 @@ func WithZone(a arrow.Array, t types.Type, zone string) arrow.Array {
 	return array.MakeFromData(data)
 }
 
-// withZoneData returns nil if nothing changes.
+// withZoneData implements WithZone. It returns nil if d needs no change.
 func withZoneData(d arrow.ArrayData, t types.Type, zone string) arrow.ArrayData {
 	switch dt := d.DataType().(type) {
 	case *arrow.TimestampType:

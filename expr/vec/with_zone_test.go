@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestWithZone: moments get a time zone wherever they stand in a type. All other columns stay the same.
+// TestWithZone checks that TIMESTAMPs get the time zone at any depth and that other columns are
+// unchanged.
 func TestWithZone(t *testing.T) {
 	mem := checked(t)
 	for text, want := range map[string]string{
@@ -49,7 +50,8 @@ func TestWithZone(t *testing.T) {
 	}
 }
 
-// TestPartsOfIntervals: fractions go from months to days, and from days to the time. A quantile between two intervals mixes their months, days and times each by itself.
+// TestPartsOfIntervals checks that fractions carry from months to days and from days to time, and
+// that interpolation handles each component separately.
 func TestPartsOfIntervals(t *testing.T) {
 	const hour = 3600 * 1_000_000
 	for _, tt := range []struct {

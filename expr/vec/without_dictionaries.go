@@ -6,8 +6,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// WithoutDictionaries returns a without dictionaries, at any depth, and in memory of
-// its own: a file needs the rows and nothing else.
+// WithoutDictionaries returns a compact copy of a with dictionaries decoded at any depth, for
+// writing to a file.
 func WithoutDictionaries(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	switch a := a.(type) {
 	case *array.Dictionary:

@@ -6,14 +6,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// largePages is from which size on they are asked for. The system fills 2 MB at a time then, however little of them is used.
+// largePages is the minimum mapping size for which huge pages are requested. The kernel then
+// commits 2 MB at a time, even if only a small part is used.
 const largePages = 16 << 20
 
 var page = os.Getpagesize()
 
 func pages(size int) int { return (size + page - 1) &^ (page - 1) }
 
-// mapMemory returns new memory, or nil if the system has none.
+// mapMemory returns a new anonymous mapping, or nil if mmap fails.
 func mapMemory(size int) []byte {
 	b, err := unix.Mmap(-1, 0, pages(size), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_ANON|unix.MAP_PRIVATE)
 	if err != nil {
@@ -22,7 +23,8 @@ func mapMemory(size int) []byte {
 	return adviseHugePages(b)
 }
 
-// remapMemory changes the size of mapped memory; nil: b is not mapped, or there is no more.
+// remapMemory resizes a mapping. It returns nil if b is not a mapping or the system is out of
+// memory.
 func remapMemory(b []byte, size int) []byte {
 	b, err := unix.Mremap(b[:cap(b)], pages(size), unix.MREMAP_MAYMOVE)
 	if err != nil {
@@ -33,10 +35,10 @@ func remapMemory(b []byte, size int) []byte {
 
 func adviseHugePages(b []byte) []byte {
 	if len(b) >= largePages {
-		_ = unix.Madvise(b, unix.MADV_HUGEPAGE) // without them it has small ones
+		_ = unix.Madvise(b, unix.MADV_HUGEPAGE) // on failure, the mapping uses normal pages
 	}
 	return b
 }
 
-// unmapMemory gives memory back; false: it is not mapped.
+// unmapMemory unmaps b. It returns false if b is not a mapping.
 func unmapMemory(b []byte) bool { return unix.Munmap(b[:cap(b)]) == nil }

@@ -1,5 +1,7 @@
-// Package offheap has an allocator that takes large memory from the system instead of the Go heap. The collector lets as much garbage lie around as
-// there is live memory, and to grow is to copy. Here memory is given back as soon as it is freed, and growing moves pages.
+// Package offheap provides an allocator that maps large blocks directly from the operating system
+// instead of using the Go heap. The garbage collector allows as much garbage as live memory, and
+// growing a heap block requires a copy. Mapped memory is returned as soon as it is freed and grows
+// by remapping pages.
 package offheap
 
 import (
@@ -8,29 +10,32 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// MinBytes is from which size on requests go to the system, if nothing else is said: a mapping costs some microseconds.
+// MinBytes is the default minimum size of a mapped allocation. Smaller ones are not worth the few
+// microseconds that a mapping costs.
 const MinBytes = 64 << 10
 
-// A process may have about 65,000 mappings, of which the Go heap needs some. So many may be small.
+// A process is limited to about 65,000 mappings, and the Go heap needs some of them. Each allocator
+// therefore creates at most mostSmall mappings of less than small bytes.
 const (
 	mostSmall = 16_000
 	small     = 4 << 20
 )
 
-// Allocator takes small memory from the one under it. It is safe for concurrent use if that is.
+// An Allocator maps large blocks and passes small requests to a fallback allocator. It is safe for
+// concurrent use if the fallback is.
 type Allocator struct {
 	under  memory.Allocator
 	least  int
 	smalls atomic.Int32
 }
 
-// New returns an allocator that takes requests of minBytes and more from the system, and others from fallback. The caller frees all that it allocates,
-// and does not use it afterwards.
+// New returns an allocator that maps requests of at least minBytes and passes smaller ones to
+// fallback. The caller must free every allocation and must not use it afterward.
 func New(fallback memory.Allocator, minBytes int) *Allocator {
 	return &Allocator{under: fallback, least: minBytes}
 }
 
-// Allocate implements memory.Allocator. Large memory is zero.
+// Allocate implements memory.Allocator. Mapped memory is zeroed.
 func (a *Allocator) Allocate(size int) []byte {
 	if size >= a.least && (size >= small || a.smalls.Load() < mostSmall) {
 		if b := mapMemory(size); b != nil {
@@ -70,7 +75,7 @@ func (a *Allocator) Free(b []byte) {
 	a.under.Free(b)
 }
 
-// count adds (n = 1) or removes (n = -1) a mapping.
+// count records that a mapping was added (n = 1) or removed (n = -1).
 func (a *Allocator) count(b []byte, n int32) {
 	mappedBytes.Add(int64(n) * int64(cap(b)))
 	if cap(b) < small {

@@ -7,7 +7,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// TestContentStays grows and shrinks memory across the least size for the system, and looks for what was written.
+// TestContentStays checks that contents are preserved when an allocation grows and shrinks across
+// the mapping threshold.
 func TestContentStays(t *testing.T) {
 	under := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer under.AssertSize(t, 0)

@@ -7,7 +7,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// TestPoolIsBounded allocates, grows and frees buffers of any size in any order. The idle buffers never exceed the bound, and buffers in use keep their content.
+// TestPoolIsBounded allocates, grows and frees buffers at random. It checks that idle memory never
+// exceeds the limit and that buffers in use keep their contents.
 func TestPoolIsBounded(t *testing.T) {
 	const most = 300 << 10
 	checked := memory.NewCheckedAllocator(memory.DefaultAllocator)

@@ -1,5 +1,6 @@
-// Package recycle has an allocator that keeps freed memory for the next caller: the work on a stream of batches wants the same
-// few sizes again and again. Fresh memory has to be mapped, cleared and collected each time, and is in no cache of the processor.
+// Package recycle provides an allocator that reuses freed memory. Processing a stream of batches
+// allocates the same few sizes repeatedly, and new memory would have to be mapped, zeroed and
+// garbage collected each time and would not be in the CPU cache.
 package recycle
 
 import (
@@ -11,60 +12,64 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// Pool is an allocator over another one. It is safe for concurrent use.
+// A Pool is an allocator that caches freed blocks from an underlying allocator. It is safe for
+// concurrent use.
 type Pool struct {
 	under  memory.Allocator
 	keep   int
 	clears bool
-	lent   atomic.Int64 // bytes that callers hold
+	lent   atomic.Int64 // bytes in use by callers
 
 	mu     sync.Mutex
 	free   [classes][][]byte
-	idle   int // bytes that lie in free
+	idle   int // total bytes in the free lists
 	closed bool
 }
 
-// Idle memory of all pools in the process, and its limit (0: none).
+// The idle memory of all pools in the process, and its limit (0 means unlimited).
 var totalIdle, totalIdleLimit atomic.Int64
 
 // LimitTotalIdle bounds the freed memory that all pools of the process keep together. Without it,
 // idle memory grows with the number of concurrent queries. 0 removes the bound.
 func LimitTotalIdle(bytes int64) { totalIdleLimit.Store(bytes) }
 
-// mayKeep reports whether the process has room for more idle memory.
+// mayKeep reports whether the process-wide limit allows the given number of additional idle bytes.
 func mayKeep(bytes int) bool {
 	limit := totalIdleLimit.Load()
 	return limit == 0 || totalIdle.Load()+int64(bytes) <= limit
 }
 
-// OverwriteFreed has what is freed overwritten, so that tests show a use after that. It is set before the first Pool is made.
+// OverwriteFreed causes freed memory to be overwritten, so that tests detect use after free. It
+// must be set before the first Pool is created.
 var OverwriteFreed bool
 
 const (
-	smallest = 1 << 10 // smaller requests are not worth keeping
-	largest  = 8 << 20 // larger ones are too rare
-	classes  = 4 * 14  // four sizes to each power of two between them
+	smallest = 1 << 10 // smaller blocks are not worth pooling
+	largest  = 8 << 20 // larger blocks are too rare to pool
+	classes  = 4 * 14  // four size classes per power of two
 )
 
-// New returns a pool that keeps at most maxBytes. What it allocates holds old content. Close must follow.
+// New returns a pool that keeps at most maxBytes of idle memory. Its allocations are not zeroed.
+// The caller must call Close.
 func New(parent memory.Allocator, maxBytes int) *Pool { return &Pool{under: parent, keep: maxBytes} }
 
-// NewCleared is New for callers that rely on zeros.
+// NewCleared is like New, but the pool zeroes its allocations.
 func NewCleared(parent memory.Allocator, maxBytes int) *Pool {
 	return &Pool{under: parent, keep: maxBytes, clears: true}
 }
 
-// sizeClass returns the kept size that holds n bytes; ok is false if there is none.
+// sizeClass returns the smallest size class that holds n bytes. ok is false if blocks of that size
+// are not pooled.
 func sizeClass(n int) (index, size int, ok bool) {
 	if n < smallest || n > largest {
 		return 0, n, false
 	}
-	step := 1 << (bits.Len(uint(n-1)) - 3) // a quarter of the power of two below
+	step := 1 << (bits.Len(uint(n-1)) - 3) // a quarter of the next lower power of two
 	steps := (n + step - 1) / step         // 5 to 8
 	return 4*(bits.Len(uint(n-1))-10) + steps - 5, steps * step, true
 }
 
-// Allocate implements memory.Allocator. The capacity of what it returns is the kept size.
+// Allocate implements memory.Allocator. The capacity of the result is that of its size class.
 func (p *Pool) Allocate(size int) []byte {
 	b := p.allocate(size)
 	p.lent.Add(int64(cap(b)))
@@ -142,10 +147,10 @@ func (p *Pool) Free(b []byte) {
 // Buffer returns a buffer of n bytes.
 func (p *Pool) Buffer(n int) *memory.Buffer { return memory.NewBufferWithAllocator(p.Allocate(n), p) }
 
-// Close frees idle memory. What is in use is freed as it comes back.
+// Close frees all idle memory. Blocks that are still in use are released when they are freed.
 func (p *Pool) Close() {
 	p.mu.Lock()
-	p.closed = true // first: what comes back from now on is not kept
+	p.closed = true // set before Trim so that blocks freed from now on are not pooled
 	p.mu.Unlock()
 	p.Trim()
 }
@@ -164,16 +169,17 @@ func (p *Pool) Trim() {
 	p.idle = 0
 }
 
-// Pools has one pool for each allocator that the readers of a source bring. The zero value is ready.
+// Pools keeps a Pool for each allocator that the readers of a source use. The zero value is ready
+// to use.
 type Pools struct {
 	mu  sync.Mutex
 	all []*Pool
 }
 
-// mostIdle is how many bytes a pool of Pools keeps.
+// mostIdle is the idle memory limit of each pool in a Pools.
 const mostIdle = 48 << 20
 
-// Of returns the pool over an allocator.
+// Of returns the pool for alloc, creating it if necessary.
 func (ps *Pools) Of(alloc memory.Allocator) *Pool {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
@@ -187,12 +193,12 @@ func (ps *Pools) Of(alloc memory.Allocator) *Pool {
 	if comparable {
 		ps.all = append(ps.all, p)
 	} else {
-		p.closed = true // it keeps nothing
+		p.closed = true // a closed pool caches nothing
 	}
 	return p
 }
 
-// Trim frees the idle memory of all.
+// Trim frees the idle memory of all pools.
 func (ps *Pools) Trim() {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
