@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// call parses what follows a function's name: arguments, and the clauses of
-// aggregates and windows.
+// call parses the rest of a function call after its name: the arguments and any aggregate or window
+// clauses.
 func (c *cursor) call(name ast.Name) ast.Expr {
 	f := &ast.Call{Name: name}
 	open := c.peek().Pos
@@ -21,7 +21,7 @@ func (c *cursor) call(name ast.Name) ast.Expr {
 	case c.sqlArguments(f):
 	default:
 		if startsPipeline(*c.peek()) {
-			c.refuseSQL(name.Text)
+			c.rejectSQLClause(name.Text)
 		}
 		if f.Distinct = c.acceptWord("DISTINCT"); !f.Distinct && c.isWord("ALL") {
 			if t := c.peek2(); isName(t) || t.Type == lex.Number || lex.WordOf(t) != "" && startsExpr(t) {
@@ -38,7 +38,7 @@ func (c *cursor) call(name ast.Name) ast.Expr {
 		}
 	}
 	c.parseNullTreatment(f)
-	c.refuseSQL(name.Text)
+	c.rejectSQLClause(name.Text)
 	c.expectClose(")", "to end the arguments of "+name.Text, open)
 	f.Brackets = c.span(open)
 	c.parseNullTreatment(f)
@@ -59,8 +59,9 @@ func (c *cursor) call(name ast.Name) ast.Expr {
 	return f
 }
 
-// sqlArguments parses the arguments that SQL parts by words: substring(x FROM 2 FOR 3), position(x IN y) and trim(BOTH 'x' FROM y). It changes nothing
-// and returns false where others follow.
+// sqlArguments parses arguments that SQL separates with keywords: substring(x FROM 2 FOR 3),
+// position(x IN y) and trim(BOTH 'x' FROM y). For any other argument list, it consumes nothing and
+// returns false.
 func (c *cursor) sqlArguments(f *ast.Call) bool {
 	at, end, name := c.lex.MakeCheckpoint(), c.end, f.Name
 	ok := false
@@ -108,7 +109,8 @@ func (c *cursor) sqlArguments(f *ast.Call) bool {
 	return ok
 }
 
-// parseNullTreatment takes IGNORE NULLS or RESPECT NULLS, which stands within the arguments or behind them.
+// parseNullTreatment parses an optional IGNORE NULLS or RESPECT NULLS, which may appear inside or
+// after the argument list.
 func (c *cursor) parseNullTreatment(f *ast.Call) {
 	if !strings.EqualFold(c.peek2().Value, "NULLS") || !c.isWord("IGNORE") && !c.isWord("RESPECT") {
 		return
@@ -117,14 +119,16 @@ func (c *cursor) parseNullTreatment(f *ast.Call) {
 	c.next()
 }
 
-// refuseSQL ends the parse at a clause of SQL where only a bracket could close.
-func (c *cursor) refuseSQL(function string) {
+// rejectSQLClause reports a syntax error if an unsupported SQL clause appears in place of the
+// closing parenthesis of a call.
+func (c *cursor) rejectSQLClause(function string) {
 	if d := sqlArgument(*c.peek(), function); d != nil {
 		panic(syntaxPanic{d})
 	}
 }
 
-// filterFollows tells FILTER (WHERE …) of an aggregate from the verb FILTER (…).
+// filterFollows reports whether the next tokens are an aggregate's FILTER (WHERE …) clause rather
+// than the verb FILTER (…).
 func (c *cursor) filterFollows() bool {
 	at := c.lex.MakeCheckpoint()
 	defer c.lex.LoadCheckpoint(at)
@@ -139,7 +143,7 @@ func (c *cursor) sortKeys() []*ast.SortKey {
 	var keys []*ast.SortKey
 	for first := true; first || c.acceptOp(","); first = false {
 		start := c.peek().Pos
-		k := &ast.SortKey{Expr: c.operand(precOr, "to order by")}
+		k := &ast.SortKey{Expr: c.operand(precOr, "in ORDER BY")}
 		for _, dir := range []string{"ASC", "DESC"} {
 			if k.Dir == "" && c.acceptWord(dir) {
 				k.Dir = dir
@@ -152,7 +156,7 @@ func (c *cursor) sortKeys() []*ast.SortKey {
 			case c.acceptWord("LAST"):
 				k.Nulls = "LAST"
 			default:
-				c.fail("expected FIRST or LAST after NULLS, not %s", describe(*c.peek()))
+				c.fail("expected FIRST or LAST after NULLS, found %s", describe(*c.peek()))
 			}
 		}
 		k.Span = c.span(start)
@@ -196,7 +200,7 @@ func (c *cursor) frame() *ast.Frame {
 	start := t.Pos
 	if c.acceptWord("BETWEEN") {
 		f.Start = c.bound()
-		c.expectWord("AND", "between the bounds of the frame")
+		c.expectWord("AND", "between the frame bounds")
 		f.End = c.bound()
 	} else {
 		f.Start = c.bound()
@@ -216,7 +220,7 @@ func (c *cursor) bound() *ast.Bound {
 		c.next()
 		b.Kind = "CURRENT ROW"
 	default:
-		b.Offset = c.operand(precConcat, "as the bound of the frame")
+		b.Offset = c.operand(precConcat, "as the frame bound")
 		b.Kind = c.direction()
 	}
 	b.Span = c.span(start)
@@ -229,6 +233,6 @@ func (c *cursor) direction() string {
 			return d
 		}
 	}
-	c.fail("expected PRECEDING or FOLLOWING, not %s", describe(*c.peek()))
+	c.fail("expected PRECEDING or FOLLOWING, found %s", describe(*c.peek()))
 	return ""
 }

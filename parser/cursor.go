@@ -12,21 +12,21 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// cursor reads tokens for the parts of the grammar written by hand:
-// expressions, pipelines, types. It shares participle's token stream.
+// A cursor reads tokens for the hand-written parts of the grammar: expressions, pipelines and
+// types. It shares its token stream with participle.
 type cursor struct {
 	lex   *lexer.PeekingLexer
-	ctx   context.Context // nil in the cursors that participle's rules create
-	end   lexer.Position  // just after the last token taken
-	depth int             // of recursion into expressions and pipelines
-	types int             // of recursion into types
+	ctx   context.Context // nil in cursors created by participle rules
+	end   lexer.Position  // position just after the last consumed token
+	depth int             // recursion depth of expressions and pipelines
+	types int             // recursion depth of types
 
-	selected    []*ast.Item    // the items of the SELECT whose FROM is being parsed
-	unitlessEnd lexer.Position // the end of the latest INTERVAL that is a number without a unit
+	selected    []*ast.Item    // select list of the query whose FROM is being parsed
+	unitlessEnd lexer.Position // end of the last INTERVAL literal that had no unit
 }
 
-// syntaxPanic carries a syntax error out of the grammar to parseBody. Participle
-// would otherwise take an error inside an optional group for its absence.
+// syntaxPanic unwinds the parser to runGrammar with a syntax error. If the error were returned
+// instead, participle would treat an error inside an optional group as a missing group.
 type syntaxPanic struct{ diag *Diagnostic }
 
 func (c *cursor) peek() *lexer.Token { return c.lex.Peek() }
@@ -40,11 +40,11 @@ func (c *cursor) next() *lexer.Token {
 	return t
 }
 
-// after is the position just after a token.
+// after returns the position just after t.
 func after(t lexer.Token) lexer.Position {
 	p := t.Pos
 	p.Offset += len(t.Value)
-	if i := strings.LastIndexByte(t.Value, '\n'); i >= 0 { // only texts in quotes have more lines
+	if i := strings.LastIndexByte(t.Value, '\n'); i >= 0 { // only quoted text can span lines
 		p.Line += strings.Count(t.Value, "\n")
 		p.Column = 1 + utf8.RuneCountInString(t.Value[i+1:])
 		return p
@@ -53,7 +53,7 @@ func after(t lexer.Token) lexer.Position {
 	return p
 }
 
-// peek2 is the token after the next.
+// peek2 returns the token after the next one without consuming either.
 func (c *cursor) peek2() lexer.Token {
 	at := c.lex.MakeCheckpoint()
 	c.lex.Next()
@@ -93,26 +93,27 @@ func (c *cursor) acceptWord(word string) bool {
 
 func (c *cursor) expectOp(op, where string) {
 	if !c.acceptOp(op) {
-		c.fail("expected %s %s, not %s", quoteToken(op), where, describe(*c.peek()))
+		c.fail("expected %s %s, found %s", quoteToken(op), where, describe(*c.peek()))
 	}
 }
 
-// expectClose is expectOp for the bracket that closes the one at open.
+// expectClose is like expectOp, but for a closing bracket. Its error also shows open, the position
+// of the opening bracket.
 func (c *cursor) expectClose(op, where string, open lexer.Position) {
 	if !c.acceptOp(op) {
 		t := *c.peek()
-		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("expected %s %s, not %s", quoteToken(op), where, describe(t)),
-			fmt.Sprintf("it was opened at %d:%d", open.Line, open.Column))})
+		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("expected %s %s, found %s", quoteToken(op), where, describe(t)),
+			fmt.Sprintf("the opening bracket is at %d:%d", open.Line, open.Column))})
 	}
 }
 
 func (c *cursor) expectWord(word, where string) {
 	if !c.acceptWord(word) {
-		c.fail("expected %s %s, not %s", word, where, describe(*c.peek()))
+		c.fail("expected %s %s, found %s", word, where, describe(*c.peek()))
 	}
 }
 
-// fail ends the parse of this verb with an error at the next token.
+// fail aborts parsing of the current verb with an error at the next token.
 func (c *cursor) fail(format string, args ...any) { c.failExpecting(expectedOther, format, args...) }
 
 func (c *cursor) failExpecting(e expectation, format string, args ...any) {
@@ -122,9 +123,9 @@ func (c *cursor) failExpecting(e expectation, format string, args ...any) {
 
 func (c *cursor) span(start lexer.Position) ast.Span { return ast.Span{Pos: start, EndPos: c.end} }
 
-// maxDepth bounds recursion. A nesting level of the text takes several: one for
-// each level of precedence it passes through. The text itself is bounded by
-// tooDeep, across the verbs of nested pipelines; this is the second line of defence.
+// maxDepth limits the parser's recursion. One level of nesting in the query takes several levels of
+// recursion, one for each precedence level. This limit is only a safeguard: the tooDeep function
+// checks the query's nesting beforehand, including across nested pipelines.
 const maxDepth = 10 * MaxNesting
 
 func (c *cursor) enter() {
@@ -136,14 +137,14 @@ func (c *cursor) enter() {
 
 func (c *cursor) tooDeep() {
 	t := *c.peek()
-	panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("nested deeper than %d", MaxNesting), nestingHint)})
+	panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("nesting depth exceeds the limit of %d", MaxNesting), nestingHint)})
 }
 
-const nestingHint = "name parts of it with LET"
+const nestingHint = "use LET to split the query into named parts"
 
 func (c *cursor) leave() { c.depth-- }
 
-// name takes an identifier. Behind a dot any word will do.
+// name parses an identifier. If afterDot is set, reserved words are accepted too.
 func (c *cursor) name(afterDot bool, what string) ast.Name {
 	t := *c.peek()
 	switch {
@@ -155,14 +156,14 @@ func (c *cursor) name(afterDot bool, what string) ast.Name {
 		return ast.Name{Span: c.span(t.Pos), Text: lex.Unquote(t.Value), Quoted: true}
 	}
 	if w := lex.WordOf(t); w != "" {
-		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("%s is a reserved word, not %s", w, what),
-			fmt.Sprintf(`to use it as a name write "%s"`, t.Value))})
+		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("%s is a reserved word and cannot be used as %s", w, what),
+			fmt.Sprintf(`to use it as a name, write "%s"`, t.Value))})
 	}
-	c.failExpecting(expectationOf(what), "expected %s, not %s", what, describe(t))
+	c.failExpecting(expectationOf(what), "expected %s, found %s", what, describe(t))
 	return ast.Name{}
 }
 
-// describe names a token in a message.
+// describe returns a description of t for use in an error message.
 func describe(t lexer.Token) string {
 	switch {
 	case t.EOF():
@@ -172,7 +173,7 @@ func describe(t lexer.Token) string {
 	case lex.WordOf(t) != "":
 		return lex.WordOf(t)
 	}
-	if strings.HasPrefix(t.Value, `"`) || strings.HasPrefix(t.Value, "`") { // a name, which has its own
+	if strings.HasPrefix(t.Value, `"`) || strings.HasPrefix(t.Value, "`") { // already a quoted identifier
 		return clip(t.Value)
 	}
 	return quoteToken(t.Value)
@@ -180,7 +181,7 @@ func describe(t lexer.Token) string {
 
 func quoteToken(s string) string { return `"` + clip(s) + `"` }
 
-// clip keeps messages short and on one line.
+// clip collapses whitespace in s and truncates it so that messages stay short and on one line.
 func clip(s string) string {
 	const most = 40
 	var kept []rune

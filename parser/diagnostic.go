@@ -14,26 +14,26 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// Diagnostic is one error in a text: its place, the fault, and advice.
+// A Diagnostic is a single error in a query, with its position, message and hint.
 type Diagnostic struct {
-	Start, End lexer.Position // the words at fault, [Start, End)
+	Start, End lexer.Position // range of the offending text, [Start, End)
 	Msg        string
-	Hint       string       // what to do; may be empty
-	Kind       errkind.Kind // a syntax error if unknown
+	Hint       string       // suggested fix; may be empty
+	Kind       errkind.Kind // defaults to errkind.Syntax
 	// NeedsQuotes is set if single quotes are missing, which a shell may have removed.
 	NeedsQuotes bool
 
 	expected expectation // selects the hints that depend on the preceding tokens
 }
 
-// expectation is what the parser expected where it found a syntax error.
+// An expectation classifies what the parser expected at a syntax error.
 type expectation uint8
 
 const (
-	expectedOther     expectation = iota // a particular keyword or symbol, or nothing in particular
-	expectedVerbEnd                      // the verb is complete, but a word follows
-	expectedEquals                       // "=" in the grammar of a verb or statement
-	expectedName                         // a name, likewise
+	expectedOther     expectation = iota // a specific keyword or symbol, or unspecified
+	expectedVerbEnd                      // the end of a complete verb
+	expectedEquals                       // "=" in a verb or statement
+	expectedName                         // a name in a verb or statement
 	expectedExpr                         // an expression
 	expectedConstruct                    // any other construct, such as a type or a query
 )
@@ -48,12 +48,13 @@ func (d *Diagnostic) needingQuotes(needs bool) *Diagnostic {
 	return d
 }
 
-// expectsConstruct reports whether something other than a particular token is missing.
+// expectsConstruct reports whether the parser expected a construct, such as a name or an
+// expression, rather than a specific token.
 func (d *Diagnostic) expectsConstruct() bool {
 	return d.expected == expectedName || d.expected == expectedExpr || d.expected == expectedConstruct
 }
 
-// Error is "file:line:column: message", without the source line.
+// Error returns "file:line:column: message", without the source line.
 func (d *Diagnostic) Error() string {
 	return fmt.Sprintf("%s:%d:%d: %s", d.Start.Filename, d.Start.Line, d.Start.Column, d.Msg)
 }
@@ -65,23 +66,24 @@ func diagAt(start, end lexer.Position, msg, hint string) *Diagnostic {
 	return &Diagnostic{Start: start, End: end, Msg: msg, Hint: hint}
 }
 
-// At makes a diagnostic about a node.
+// At returns a diagnostic that covers the extent of n.
 func At(n ast.Node, hint, format string, args ...any) *Diagnostic {
 	start, end := n.Extent()
 	return diagAt(start, end, fmt.Sprintf(format, args...), hint)
 }
 
-// Diagnostics is every error of one text, in the order of the text. As an error
-// it prints all of them with source lines and carets.
+// Diagnostics holds all errors found in one source text. Its Error method prints them in source
+// order, with source lines and carets.
 type Diagnostics struct {
 	Source string
 	List   []*Diagnostic
 }
 
-// MaxShownErrors bounds the errors that are shown: a text with more is probably the wrong file.
+// MaxShownErrors is the maximum number of errors that are shown. Input with more errors is probably
+// the wrong file.
 const MaxShownErrors = 50
 
-// Error renders the diagnostics, the first fifty of them.
+// Error formats the first MaxShownErrors diagnostics.
 func (d *Diagnostics) Error() string {
 	list := slices.Clone(d.List)
 	slices.SortStableFunc(list, func(a, b *Diagnostic) int { return cmp.Compare(a.Start.Offset, b.Start.Offset) })
@@ -107,7 +109,8 @@ func (d *Diagnostics) ErrorKind() errkind.Kind {
 	return d.List[0].ErrorKind()
 }
 
-// Err returns d, or nil when it is empty. An error that was found twice, as where an expression stands for several, stays once.
+// Err returns d, or nil if d is empty. It removes duplicate errors, which occur when one expression
+// is expanded in several places.
 func (d *Diagnostics) Err() error {
 	if len(d.List) == 0 {
 		return nil
@@ -121,11 +124,11 @@ func (d *Diagnostics) Err() error {
 	return d
 }
 
-// maxWidth is how long a source line is shown at most, with its number, in
-// runes: carets below a line that a terminal has broken point at nothing.
+// maxWidth is the maximum width in runes of a displayed source line, including its line number. If
+// the terminal wrapped the line, the carets would no longer line up.
 const maxWidth = 79
 
-// render writes the message, the source line and the caret range under the words at fault.
+// render writes the message, the source line and a row of carets under the offending text.
 func (d *Diagnostic) render(sb *strings.Builder, src string) {
 	sb.WriteString(d.Error())
 	if d.Start.Offset > len(src) {
@@ -139,12 +142,12 @@ func (d *Diagnostic) render(sb *strings.Builder, src string) {
 	line = strings.TrimRight(line, "\r \t")
 	at := min(d.Start.Offset-from, len(line))
 	end := at + len(strings.TrimRight(clampRange(src, d.Start.Offset, d.End.Offset, from+len(line)), " \t\r\n"))
-	before, marked, behind := line[:at], line[at:end], line[end:]
+	before, marked, rest := line[:at], line[at:end], line[end:]
 	number := fmt.Sprintf("%3d", d.Start.Line)
-	before, marked, behind = window(before, marked, behind, maxWidth-len(number)-len(" | "))
-	fmt.Fprintf(sb, "\n%s | %s%s%s\n", number, printable(before), printable(marked), printable(behind))
+	before, marked, rest = window(before, marked, rest, maxWidth-len(number)-len(" | "))
+	fmt.Fprintf(sb, "\n%s | %s%s%s\n", number, printable(before), printable(marked), printable(rest))
 	carets := strings.Repeat("^", max(1, utf8.RuneCountInString(printable(marked))))
-	fmt.Fprintf(sb, "%s | %s%s", strings.Repeat(" ", len(number)), blanks(before), carets)
+	fmt.Fprintf(sb, "%s | %s%s", strings.Repeat(" ", len(number)), padding(before), carets)
 	if d.Hint != "" {
 		sb.WriteString(" " + d.Hint)
 	}
@@ -158,21 +161,21 @@ func clampRange(src string, start, end, limit int) string {
 	return src[start:end]
 }
 
-// window cuts a long line to the part around the fault, in so many runes.
-func window(before, marked, behind string, room int) (string, string, string) {
+// window trims a long line to at most width runes around the marked text.
+func window(before, marked, rest string, width int) (string, string, string) {
 	// Converting a line of several megabytes to runes would take four times its size.
-	enough := utf8.UTFMax * (room + 2)
-	before, marked, behind = before[max(0, len(before)-enough):], marked[:min(len(marked), enough)], behind[:min(len(behind), enough)]
-	b, m, e := []rune(before), []rune(marked), []rune(behind)
-	if len(b)+len(m)+len(e) <= room {
-		return before, marked, behind
+	enough := utf8.UTFMax * (width + 2)
+	before, marked, rest = before[max(0, len(before)-enough):], marked[:min(len(marked), enough)], rest[:min(len(rest), enough)]
+	b, m, e := []rune(before), []rune(marked), []rune(rest)
+	if len(b)+len(m)+len(e) <= width {
+		return before, marked, rest
 	}
-	if most := room * 2 / 3; len(m) > most {
+	if most := width * 2 / 3; len(m) > most {
 		m = append(m[:most-1], '…')
 		e = nil
 	}
-	left := min(len(b), max((room-len(m))/2, room-len(m)-len(e)))
-	right := min(len(e), room-len(m)-left)
+	left := min(len(b), max((width-len(m))/2, width-len(m)-len(e)))
+	right := min(len(e), width-len(m)-left)
 	if left < len(b) {
 		b = append([]rune{'…'}, b[len(b)-left+1:]...)
 	}
@@ -182,7 +185,7 @@ func window(before, marked, behind string, room int) (string, string, string) {
 	return string(b), string(m), string(e)
 }
 
-// printable replaces characters that a terminal would act on by a mark.
+// printable replaces control characters and invalid UTF-8 with a placeholder, and tabs with spaces.
 func printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '\t' {
@@ -195,4 +198,4 @@ func printable(s string) string {
 	}, s)
 }
 
-func blanks(s string) string { return strings.Repeat(" ", utf8.RuneCountInString(s)) }
+func padding(s string) string { return strings.Repeat(" ", utf8.RuneCountInString(s)) }

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the golden files anew")
+var rewrite = flag.Bool("rewrite", false, "rewrite the golden files")
 
-// TestErrors compares what a user sees for each wrong script with the text beside it.
+// TestErrors compares the error output for each invalid script with its golden file.
 func TestErrors(t *testing.T) {
 	files, err := filepath.Glob("testdata/errors/*.rql")
 	if err != nil || len(files) == 0 {
@@ -45,7 +45,8 @@ func TestErrors(t *testing.T) {
 	}
 }
 
-// TestNestedSelects: a SELECT within a SELECT within … is parsed once, however deep; doubled at each depth this would not end.
+// TestNestedSelects checks that each nested SELECT is parsed only once. If the work doubled at each
+// level, the test would never finish.
 func TestNestedSelects(t *testing.T) {
 	const depth = 100
 	text := "SELECT k FROM f WHERE v > " + strings.Repeat("(SELECT 1 + ", depth) + "2" + strings.Repeat(")", depth)

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// eventRule reads EVENT TIME as a verb.
+// eventRule parses the EVENT TIME verb.
 func eventRule(l *lexer.PeekingLexer) (ast.Verb, error) {
 	v := &ast.EventTime{}
 	return v, v.Parse(l)
@@ -41,7 +41,7 @@ func parseEventTime(l *lexer.PeekingLexer, to *ast.EventTime) error {
 			return nil
 		}
 		if duration != nil && *duration != nil || late && to.Late != nil {
-			panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("EVENT TIME has %s twice", word), "")})
+			panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("%s is specified more than once in EVENT TIME", word), "")})
 		}
 		c.next()
 		if duration != nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// explainError turns participle's error into one for people. word is the verb's.
+// explainError converts a participle error into a user-friendly diagnostic. word is the keyword of
+// the verb or statement being parsed.
 func explainError(err error, word string) *Diagnostic {
 	var unexpected *participle.UnexpectedTokenError
 	if errors.As(err, &unexpected) {
@@ -25,16 +26,16 @@ func explainError(err error, word string) *Diagnostic {
 		case word == "AGGREGATE" && want == "BY" && lex.WordOf(t) == "AND":
 			return sqlConstruct{"GROUP AND ORDER BY", "write AGGREGATE … BY keys, then SORT keys"}.at(t.Pos, after(t))
 		case word == "CREATE FUNCTION" && lex.WordOf(t) == "AS":
-			hint = "write = for it: CREATE FUNCTION f(x INT) = x + 1"
+			hint = "use = instead of AS: CREATE FUNCTION f(x INT) = x + 1"
 		case word == "CREATE FUNCTION" && want == "a type":
-			hint = "each parameter has one: CREATE FUNCTION f(x INT) = x + 1"
+			hint = "each parameter needs a type: CREATE FUNCTION f(x INT) = x + 1"
 		case word == "SET" && t.Value == ".":
-			hint = "SET takes columns alone: a = … for t.a, s = {…} for a field of s"
+			hint = "SET takes unqualified column names: write a = … instead of t.a, or s = {…} to change a field of s"
 		}
 		if want == "" {
 			return diagAt(t.Pos, after(t), fmt.Sprintf("unexpected %s in %s", describe(t), word), hint)
 		}
-		d := diagAt(t.Pos, after(t), fmt.Sprintf("expected %s in %s, not %s", want, word, describe(t)), hint)
+		d := diagAt(t.Pos, after(t), fmt.Sprintf("expected %s in %s, found %s", want, word, describe(t)), hint)
 		if want == aName {
 			return d.expecting(expectedName)
 		}
@@ -53,15 +54,15 @@ const (
 	aSource = "a path in single quotes, a name or a pipeline"
 )
 
-// expected puts participle's name for the missing part into words, with a hint
-// about the token in its place.
+// expected translates participle's name for the missing grammar element into English. It also
+// returns a hint about t, the token that was found instead.
 func expected(grammar string, t lexer.Token) (want, hint string) {
 	first, _, _ := strings.Cut(strings.TrimLeft(grammar, "( "), " ")
 	first = strings.TrimRight(first, ")?*+")
 	switch {
 	case strings.HasPrefix(grammar, "((<on> ("):
 		want = "ON CLOSE, ON CHANGE or EVERY"
-	case grammar == "": // only what stands behind the = of an option
+	case grammar == "": // occurs only for the value after an option's =
 		want, hint = "a value", reservedHint(t)
 	case choice(grammar) != "":
 		want = choice(grammar)
@@ -81,12 +82,12 @@ func expected(grammar string, t lexer.Token) (want, hint string) {
 	case first == "Source":
 		want, hint = aSource, sourceHint(t)
 	case first == "Pipeline":
-		want = "a pipeline that begins with FROM"
+		want = "a pipeline starting with FROM"
 	case first == "TypeName":
 		want = "a type"
 	case first == "Expr", first == "Item", first == "Star", first == "SortKey", first == "Argument":
 		want, hint = "an expression", reservedHint(t)
-	case strings.HasPrefix(first, "<"): // a reserved word, as participle shows its token type
+	case strings.HasPrefix(first, "<"): // participle shows a reserved word as <word>
 		want = strings.ToUpper(strings.Trim(first, "<>"))
 	case first != "":
 		want, hint = aName, reservedHint(t)
@@ -95,7 +96,7 @@ func expected(grammar string, t lexer.Token) (want, hint string) {
 }
 
 // expectationOf classifies the description of a grammar element. Constructs have an indefinite
-// article, keywords are in upper case, and symbols are quoted.
+// article, keywords are uppercase, and symbols are quoted.
 func expectationOf(element string) expectation {
 	switch {
 	case element == `"="`:
@@ -108,7 +109,8 @@ func expectationOf(element string) expectation {
 	return expectedOther
 }
 
-// choice puts a choice of words, ("A" | "B"), into words.
+// choice translates a grammar alternation such as ("A" | "B") into "A or B". It returns "" for any
+// other grammar.
 func choice(grammar string) string {
 	inner, found := strings.CutPrefix(grammar, "(")
 	inner, _, closed := strings.Cut(inner, ")")
@@ -125,7 +127,7 @@ func choice(grammar string) string {
 
 const aPipeline = "a pipeline in parentheses"
 
-// expectedText names literal text of the grammar: punctuation or a word, with its alternatives.
+// expectedText describes a literal in the grammar, either punctuation or a keyword.
 func expectedText(text, grammar string) string {
 	switch {
 	case text == "*":
@@ -138,17 +140,18 @@ func expectedText(text, grammar string) string {
 	return text
 }
 
-// reservedHint tells how to use a reserved word as a name, where that may have been meant.
+// reservedHint returns a hint on quoting t if it is a reserved word that may have been meant as a
+// name.
 func reservedHint(t lexer.Token) string {
 	switch w := lex.WordOf(t); w {
 	case "", "AND", "OR", "IN", "IS", "LIKE", "ILIKE", "BETWEEN", "AS", "THEN", "ELSE", "END", "WHEN", "ON", "USING":
 		return ""
 	default:
-		return fmt.Sprintf(`to use it as a name write "%s"`, t.Value)
+		return fmt.Sprintf(`to use it as a name, write "%s"`, t.Value)
 	}
 }
 
-// sourceHint is reservedHint where a source is missing.
+// sourceHint returns the hint for a token found where a source was expected.
 func sourceHint(t lexer.Token) string {
 	if lex.WordOf(t) == "UNNEST" {
 		return useUnnest

@@ -10,9 +10,9 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// parseExpr is the grammar's production for an expression: precedence climbing.
-// From loosest to tightest: OR, AND, NOT, comparisons (which do not chain),
-// ||, + -, * / // %, unary + -, AT TIME ZONE, then :: [] and dots.
+// parseExpr parses an expression by precedence climbing. From lowest to highest precedence, the
+// operators are: OR, AND, NOT, comparisons (which cannot be chained), ||, + -, * / // %, unary + -,
+// AT TIME ZONE, and finally ::, [] and the dot.
 func parseExpr(l *lexer.PeekingLexer) (ast.Expr, error) {
 	c := &cursor{lex: l}
 	if !startsExpr(*c.peek()) && !c.callsFilter() {
@@ -39,7 +39,7 @@ var binaryPrec = map[string]int{
 	"||": precConcat, "&": precConcat, "->": precUnary, "->>": precUnary, "+": precAdd, "-": precAdd, "*": precMul, "/": precMul, "//": precMul, "%": precMul,
 }
 
-// startsExpr reports whether a token can begin an expression.
+// startsExpr reports whether t can start an expression.
 func startsExpr(t lexer.Token) bool {
 	switch t.Type {
 	case lex.Ident, lex.Quoted, lex.String, lex.Number, lex.Unit, lex.Param:
@@ -54,10 +54,10 @@ func startsExpr(t lexer.Token) bool {
 	return false
 }
 
-// operand parses an expression that must be there.
+// operand parses a required expression. where describes its context for the error message.
 func (c *cursor) operand(min int, where string) ast.Expr {
 	if !startsExpr(*c.peek()) && !c.callsFilter() {
-		c.failExpecting(expectedExpr, "expected an expression %s, not %s", where, describe(*c.peek()))
+		c.failExpecting(expectedExpr, "expected an expression %s, found %s", where, describe(*c.peek()))
 	}
 	return c.expr(min)
 }
@@ -89,7 +89,7 @@ func (c *cursor) expr(min int) ast.Expr {
 			if !ok || prec < min {
 				return x
 			}
-			c.refuseChained(&compared, prec, t)
+			c.rejectChained(&compared, prec, t)
 			c.checkChainLength(chain, MaxNesting)
 			c.next()
 			x = c.binary(start, x, normalOp(t.Value), t, prec+1)
@@ -97,7 +97,7 @@ func (c *cursor) expr(min int) ast.Expr {
 		}
 		switch word := lex.WordOf(t); {
 		case min <= precCompare && c.isNearestNext():
-			c.refuseChained(&compared, precCompare, t)
+			c.rejectChained(&compared, precCompare, t)
 			c.next()
 			x = c.binary(start, x, "NEAREST", t, precConcat)
 		case min <= precCompare && (c.isWord("ISNULL") || c.isWord("NOTNULL")):
@@ -116,7 +116,7 @@ func (c *cursor) expr(min int) ast.Expr {
 			if word == "NOT" && !c.isNotOfComparison() {
 				return x
 			}
-			c.refuseChained(&compared, precCompare, t)
+			c.rejectChained(&compared, precCompare, t)
 			x = c.comparison(start, x)
 		default:
 			return x
@@ -124,24 +124,26 @@ func (c *cursor) expr(min int) ast.Expr {
 	}
 }
 
-// maxConditions is how many AND or OR may stand in a row. Conditions that
-// programs write are long, so these may go further than other operators.
+// maxConditions is the maximum length of a chain of AND or OR operators. It is higher than the
+// limit for other operators because generated conditions are often long.
 const maxConditions = 100 * MaxNesting
 
-// checkChainLength bounds a op b op c …, a tree as deep as it is long.
+// checkChainLength limits the length of a chain a op b op c …, whose syntax tree is as deep as the
+// chain is long.
 func (c *cursor) checkChainLength(n, limit int) {
 	if n > limit {
-		c.fail("more than %d operators in a row", limit)
+		c.fail("expression has more than %d chained operators", limit)
 	}
 }
 
-// refuseChained refuses a < b < c, which reads as something it is not.
-func (c *cursor) refuseChained(compared *bool, prec int, t lexer.Token) {
+// rejectChained rejects a chained comparison such as a < b < c, which would not have its
+// mathematical meaning.
+func (c *cursor) rejectChained(compared *bool, prec int, t lexer.Token) {
 	if prec != precCompare {
 		return
 	}
 	if *compared {
-		panic(syntaxPanic{diagAt(t.Pos, after(t), "comparisons do not chain", "join them with AND, or use parentheses")})
+		panic(syntaxPanic{diagAt(t.Pos, after(t), "comparisons cannot be chained", "combine them with AND, or use parentheses")})
 	}
 	*compared = true
 }
@@ -174,7 +176,8 @@ func (c *cursor) binary(start lexer.Position, x ast.Expr, op string, t lexer.Tok
 	return &ast.Binary{Span: c.span(start), Op: op, OpAt: opAt, X: x, Y: y}
 }
 
-// quantified parses ANY (…), SOME (…) or ALL (…) behind a comparison; nil: none is next.
+// quantified parses ANY (…), SOME (…) or ALL (…) after a comparison operator. It returns nil if
+// none of them follows.
 func (c *cursor) quantified(start lexer.Position, x ast.Expr, op string) ast.Expr {
 	word := strings.ToUpper(c.peek().Value)
 	if c.peek().Type != lex.Ident || word != "ANY" && word != "SOME" && word != "ALL" || c.peek2().Value != "(" {
@@ -193,7 +196,7 @@ func (c *cursor) quantified(start lexer.Position, x ast.Expr, op string) ast.Exp
 	return q
 }
 
-// isNearestNext reports whether a NEAREST b goes on here, which ASOF JOIN takes.
+// isNearestNext reports whether the next token is the NEAREST operator of an ASOF JOIN condition.
 func (c *cursor) isNearestNext() bool {
 	t := c.peek()
 	return t.Type == lex.Ident && strings.EqualFold(t.Value, "NEAREST") && startsExpr(c.peek2())
@@ -207,13 +210,14 @@ func isComparisonWord(w string) bool {
 	return false
 }
 
-// isNotOfComparison reports whether NOT here belongs to NOT IN, NOT LIKE and the like.
+// isNotOfComparison reports whether the next token, NOT, is part of an operator such as NOT IN or
+// NOT LIKE.
 func (c *cursor) isNotOfComparison() bool {
 	w := lex.WordOf(c.peek2())
 	return w != "IS" && w != "NOT" && isComparisonWord(w)
 }
 
-// comparison parses the comparisons that are words: IS, IN, LIKE, BETWEEN.
+// comparison parses a comparison whose operator is a keyword: IS, IN, LIKE or BETWEEN.
 func (c *cursor) comparison(start lexer.Position, x ast.Expr) ast.Expr {
 	not := c.acceptWord("NOT")
 	t := *c.next()
@@ -236,7 +240,7 @@ func (c *cursor) comparison(start lexer.Position, x ast.Expr) ast.Expr {
 				return &ast.Is{Span: c.span(start), X: x, What: what, Not: not}
 			}
 		}
-		c.fail("expected NULL, TRUE, FALSE or DISTINCT FROM after IS, not %s", describe(*c.peek()))
+		c.fail("expected NULL, TRUE, FALSE or DISTINCT FROM after IS, found %s", describe(*c.peek()))
 	case "BETWEEN":
 		lo := c.operand(precConcat, "after BETWEEN")
 		c.expectWord("AND", "after the lower bound of BETWEEN")
@@ -255,23 +259,23 @@ func (c *cursor) comparison(start lexer.Position, x ast.Expr) ast.Expr {
 			return q
 		}
 		if t := *c.peek(); t.Type == lex.Ident {
-			hint := "list_contains(" + t.Value + ", x) looks in a list, IN (FROM " + t.Value + ") in a table"
-			panic(syntaxPanic{diagAt(t.Pos, after(t), `expected "(" after IN, not `+describe(t), hint)})
+			hint := "list_contains(" + t.Value + ", x) searches a list; IN (FROM " + t.Value + ") searches a table"
+			panic(syntaxPanic{diagAt(t.Pos, after(t), `expected "(" after IN, found `+describe(t), hint)})
 		}
 		c.expectOp("(", "after IN")
 		if c.startsQuery() {
 			in.Sub = c.pipeline()
 		} else {
-			in.List = c.list("in the list of IN")
+			in.List = c.list("in the IN list")
 		}
-		c.expectClose(")", "to end the list of IN", open)
+		c.expectClose(")", "to end the IN list", open)
 		in.Span = c.span(start)
 		return in
 	}
 	if t := *c.peek(); t.Type == lex.Ident && c.peek2().Value == "(" {
 		switch up := strings.ToUpper(t.Value); up {
 		case "ANY", "ALL", "SOME":
-			panic(syntaxPanic{sqlConstruct{word + " " + up, "join comparisons with OR or AND, or write x ~ 'a|b'"}.at(t.Pos, after(t))})
+			panic(syntaxPanic{sqlConstruct{word + " " + up, "combine comparisons with OR or AND, or write x ~ 'a|b'"}.at(t.Pos, after(t))})
 		}
 	}
 	op := word
@@ -322,12 +326,12 @@ func (c *cursor) unary() ast.Expr {
 
 func (c *cursor) unaryOperand(op string) ast.Expr {
 	if !startsExpr(*c.peek()) || c.isWord("NOT") {
-		c.failExpecting(expectedExpr, "expected an expression after %q, not %s", op, describe(*c.peek()))
+		c.failExpecting(expectedExpr, "expected an expression after %q, found %s", op, describe(*c.peek()))
 	}
 	return c.unary()
 }
 
-// postfix parses the parts after a value: .name, [i], ::TYPE.
+// postfix parses the postfix operators .name, [i] and ::TYPE.
 func (c *cursor) postfix(start lexer.Position, x ast.Expr) ast.Expr {
 	for n := 0; ; n++ {
 		if n > MaxNesting {
@@ -336,7 +340,7 @@ func (c *cursor) postfix(start lexer.Position, x ast.Expr) ast.Expr {
 		switch {
 		case c.isOp("."):
 			if _, ok := x.(*ast.NumberLit); ok {
-				c.fail("a number does not end in a point here")
+				c.fail(`unexpected "." after a number`)
 			}
 			c.next()
 			name := c.name(true, "a name after the dot")
@@ -352,7 +356,7 @@ func (c *cursor) postfix(start lexer.Position, x ast.Expr) ast.Expr {
 			if t := *c.peek(); c.peek2().Value == "(" {
 				switch up := strings.ToUpper(t.Value); up {
 				case "OFFSET", "SAFE_OFFSET", "ORDINAL", "SAFE_ORDINAL":
-					panic(syntaxPanic{sqlConstruct{up + " of an element", "write l[n]: elements are counted from 1, and one that is not there is NULL"}.at(t.Pos, after(t))})
+					panic(syntaxPanic{sqlConstruct{up + " in subscripts", "write l[n]; indexes start at 1, and an out-of-range index returns NULL"}.at(t.Pos, after(t))})
 				}
 			}
 			i := c.operand(precOr, "between [ and ]")

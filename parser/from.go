@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// sources parses what follows FROM: sources, with commas or joins between them. items are those of the
-// SELECT that it belongs to.
+// sources parses a FROM clause: sources separated by commas or joins. items is the select list of
+// the enclosing SELECT.
 func (c *cursor) sources(pipe *ast.Pipeline, items []*ast.Item) {
 	outer := c.selected
 	c.selected = items
@@ -53,13 +53,14 @@ func (c *cursor) joinedSource() (*ast.Source, []ast.Verb) {
 	return s, joins
 }
 
-// asSubquery returns the source (FROM s verbs), which began at start.
+// asSubquery wraps s and verbs in the subquery (FROM s verbs), positioned at start.
 func (c *cursor) asSubquery(start lexer.Position, s *ast.Source, verbs ...ast.Verb) *ast.Source {
 	return &ast.Source{Span: c.span(start), Sub: &ast.Pipeline{Span: c.span(start), From: s, Verbs: verbs}}
 }
 
-// pivot parses PIVOT (…) or UNPIVOT (…) as a part of FROM, or returns nil. If the SELECT lists a column
-// that the operation consumes, it can only be the verb that follows the SELECT, and is left for that.
+// pivot parses PIVOT (…) or UNPIVOT (…) inside a FROM clause, or returns nil. If the select list
+// names a column that the operation consumes, the operation must be a verb applied after the
+// SELECT, so pivot does not consume it.
 func (c *cursor) pivot() ast.Verb {
 	word := strings.ToUpper(c.peek().Value)
 	if !c.isWord("PIVOT") && !c.isWord("UNPIVOT") || c.peek2().Value != "(" {
@@ -97,7 +98,7 @@ func columnName(e ast.Expr) string {
 	return ""
 }
 
-// joins parses the joins behind a source.
+// joins parses the joins that follow a source.
 func (c *cursor) joins() (list []ast.Verb) {
 	for {
 		j := c.join()
@@ -108,13 +109,14 @@ func (c *cursor) joins() (list []ast.Verb) {
 	}
 }
 
-// dependsOnLeftSide reports a join that gives other rows if the tables before a comma belong to its left side. A comma binds less than JOIN.
+// dependsOnLeftSide reports whether v is a join whose result would change if the tables before a
+// comma were included in its left side. A comma has lower precedence than JOIN.
 func dependsOnLeftSide(v ast.Verb) bool {
 	j, ok := v.(*ast.Join)
 	return ok && (j.Natural || len(j.Using) > 0 || j.Kind == "RIGHT" || j.Kind == "FULL")
 }
 
-// source parses one source of FROM with its alias.
+// source parses one source in a FROM clause, including its alias.
 func (c *cursor) source() *ast.Source {
 	start := c.peek().Pos
 	var s *ast.Source
@@ -151,7 +153,7 @@ func (c *cursor) source() *ast.Source {
 	return s
 }
 
-// sourceAlias parses the alias of a source and its column names, if it has none yet.
+// sourceAlias parses an optional alias and column list for s, unless s already has an alias.
 func (c *cursor) sourceAlias(s *ast.Source) {
 	if s.Alias == nil && !(c.isWord("OUTER") && lex.WordOf(c.peek2()) == "JOIN") {
 		if s.Alias = c.alias(false); s.Alias != nil && c.isOp("(") {
@@ -164,16 +166,17 @@ func (c *cursor) sourceAlias(s *ast.Source) {
 // columnNames parses (a, b).
 func (c *cursor) columnNames() (list []*ast.Name) {
 	open := c.peek().Pos
-	c.expectOp("(", "before the names of columns")
+	c.expectOp("(", "before the column list")
 	for first := true; first || c.acceptOp(","); first = false {
 		n := c.name(true, "a column")
 		list = append(list, &n)
 	}
-	c.expectClose(")", "to end the columns", open)
+	c.expectClose(")", "to end the column list", open)
 	return list
 }
 
-// joinedSources parses (a JOIN b ON …), where a source could stand. The names of its tables hold outside, too.
+// joinedSources parses a parenthesized join, (a JOIN b ON …), used as a source. Its table names
+// remain visible outside the parentheses.
 func (c *cursor) joinedSources() *ast.Pipeline {
 	c.enter()
 	defer c.leave()
@@ -211,14 +214,14 @@ func (c *cursor) unnest(start lexer.Position) *ast.Unnest {
 				position := c.name(true, "a column")
 				u.OrdinalityAlias = &position
 			}
-			c.expectClose(")", "to end the columns", open)
+			c.expectClose(")", "to end the column list", open)
 		}
 	}
 	u.Span = c.span(start)
 	return u
 }
 
-// join parses a join with its condition; nil: none is next.
+// join parses a join and its condition. It returns nil if no join follows.
 func (c *cursor) join() ast.Verb {
 	start := c.peek().Pos
 	at := c.lex.MakeCheckpoint()
@@ -233,7 +236,7 @@ func (c *cursor) join() ast.Verb {
 		j.Kind = strings.ToUpper(c.next().Value)
 	}
 	if t := *c.peek(); c.acceptWord("OUTER") && j.Kind == "" && c.isWord("JOIN") {
-		panic(syntaxPanic{diagAt(t.Pos, after(t), "OUTER JOIN does not say which side to keep", "write LEFT, RIGHT or FULL before it")})
+		panic(syntaxPanic{diagAt(t.Pos, after(t), "OUTER JOIN requires a side", "write LEFT, RIGHT or FULL before OUTER JOIN")})
 	}
 	j.Asof = c.acceptWord("ASOF")
 	if j.Asof && c.acceptWord("LEFT") {
@@ -247,7 +250,7 @@ func (c *cursor) join() ast.Verb {
 	if c.isWord("UNNEST") && (j.Kind == "" || j.Kind == "CROSS" || j.Kind == "INNER") {
 		u := c.unnest(start)
 		if c.acceptWord("ON") && !c.acceptWord("TRUE") {
-			c.fail("expected TRUE after ON of UNNEST, not %s", describe(*c.peek()))
+			c.fail("expected TRUE after JOIN UNNEST … ON, found %s", describe(*c.peek()))
 		}
 		u.EndPos = c.end
 		return u

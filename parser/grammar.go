@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// rule is the participle parser of one verb or statement, built when it is
-// first needed: a query pays only for the grammar that it uses.
+// rule returns the participle parser for one verb or statement. The parser is built on first use,
+// so a query pays only for the grammar it needs.
 func rule[G any]() func(*lexer.PeekingLexer) (*G, error) {
 	build := sync.OnceValue(func() *participle.Parser[G] { return participle.MustBuild[G](grammarOptions()...) })
 	return func(l *lexer.PeekingLexer) (*G, error) {
@@ -25,13 +25,13 @@ func grammarOptions() []participle.Option {
 		participle.Lexer(lex.Definition{}),
 		participle.Elide("Comment"),
 		participle.CaseInsensitive("Ident"),
-		participle.UseLookahead(0), // so that an error is at the first token that fits nowhere
+		participle.UseLookahead(0), // report errors at the first token that does not match
 		participle.ParseTypeWith(ast.Productions.Expr),
 	}
 }
 
-// The grammar refers to itself through these productions; they are set here,
-// and not in the rules, because of Go's order of initialisation.
+// The grammar is recursive through these productions. They are set in init to avoid an
+// initialization cycle.
 func init() {
 	ast.Productions.Expr = parseExpr
 	ast.Productions.Pipeline = parsePipeline
@@ -60,13 +60,13 @@ func verbRule[G any, P interface {
 	parse := rule[G]()
 	return func(l *lexer.PeekingLexer) (ast.Verb, error) {
 		g, err := parse(l)
-		settleVerb(P(g))
+		normalizeVerb(P(g))
 		return P(g), err
 	}
 }
 
-// bracketed is the rule of a verb whose rest may stand in parentheses, as
-// GoogleSQL and Spark write it. Of the words one may stand before them, and means nothing.
+// bracketed returns the rule for a verb whose arguments may be enclosed in parentheses, as in
+// GoogleSQL and Spark. Any of words may precede the parentheses and is ignored.
 func bracketed[G any, P interface {
 	*G
 	ast.Verb
@@ -100,7 +100,7 @@ func bodyRule[G any, P interface {
 	parse := rule[G]()
 	return func(l *lexer.PeekingLexer) (ast.Body, error) {
 		g, err := parse(l)
-		settleBody(P(g))
+		normalizeBody(P(g))
 		return P(g), err
 	}
 }
@@ -141,7 +141,7 @@ var (
 	settingRule   = bodyRule[ast.Setting]()
 )
 
-// verbs maps the word that begins a verb to its rule.
+// verbs maps the first keyword of a verb to its rule.
 var verbs = map[string]verbParser{
 	"FILTER": filterRule, "WHERE": filterRule, "TRANSFORM": transformRule, "SELECT": transformRule,
 	"EXTEND": extendRule, "SET": setRule, "DROP": dropRule, "RENAME": renameRule, "AGGREGATE": aggregateRule,
@@ -151,15 +151,15 @@ var verbs = map[string]verbParser{
 	"UNNEST": unnestRule, "TEE": teeRule, "AS": asRule, "INTO": intoRule,
 }
 
-// softVerbs are the verbs whose words are no reserved ones: they are verbs only
-// where one begins, and free as names everywhere else.
+// softVerbs are the verbs whose keywords are not reserved. They are recognized only where a verb
+// can start and are ordinary names everywhere else.
 var softVerbs = map[string]verbParser{
 	"PIVOT": pivotRule, "UNPIVOT": unpivotRule, "SAMPLE": sampleRule, "TABLESAMPLE": sampleRule,
 	"ASOF": joinRule, "EVENT": eventRule, "HAVING": filterRule, "QUALIFY": filterRule,
 }
 
-// verbAt returns the word of the verb that t begins, of which ahead is the next
-// token, and its rule; nil if t begins none.
+// verbAt returns the keyword and rule of the verb that starts at t, where ahead is the token after
+// t. The rule is nil if t does not start a verb.
 func verbAt(t, ahead lexer.Token) (string, verbParser) {
 	if word := lex.WordOf(t); word != "" {
 		return word, verbs[word]
@@ -168,7 +168,7 @@ func verbAt(t, ahead lexer.Token) (string, verbParser) {
 	if t.Type != lex.Ident || softVerbs[word] == nil {
 		return "", nil
 	}
-	follows := startsExpr(ahead) // or it is an alias that lacks its AS
+	follows := startsExpr(ahead) // otherwise t is an alias without AS
 	switch next := lex.WordOf(ahead); word {
 	case "ASOF":
 		follows = next == "JOIN" || next == "LEFT" || next == "INNER"
@@ -185,7 +185,7 @@ func verbAt(t, ahead lexer.Token) (string, verbParser) {
 	return word, softVerbs[word]
 }
 
-// Verbs lists the words that begin a verb, for completion and suggestions.
+// Verbs returns the keywords that start a verb, for completion and suggestions.
 func Verbs() []string {
 	words := []string{
 		"FROM", "FILTER", "WHERE", "TRANSFORM", "SELECT", "EXTEND", "SET", "DROP", "RENAME", "AGGREGATE", "GROUP BY",
@@ -198,12 +198,12 @@ func Verbs() []string {
 	return append(words, "ASOF JOIN", "EVENT TIME")
 }
 
-// setOpRule reads a set operation as a verb.
+// setOpRule parses a set operation used as a verb.
 func setOpRule(l *lexer.PeekingLexer) (ast.Verb, error) {
 	return (&cursor{lex: l}).setOperation(false), nil
 }
 
-// offsetRule reads OFFSET m [ROWS] without a LIMIT before it.
+// offsetRule parses OFFSET m [ROWS] without a preceding LIMIT.
 func offsetRule(l *lexer.PeekingLexer) (ast.Verb, error) {
 	c := &cursor{lex: l}
 	v := &ast.Limit{}
@@ -216,18 +216,18 @@ func offsetRule(l *lexer.PeekingLexer) (ast.Verb, error) {
 	return v, nil
 }
 
-// naturalRule reads NATURAL JOIN s.
+// naturalRule parses NATURAL JOIN s.
 func naturalRule(l *lexer.PeekingLexer) (ast.Verb, error) {
 	c := &cursor{lex: l}
 	if j := c.join(); j != nil {
 		return j, nil
 	}
 	c.next()
-	c.fail("expected JOIN after NATURAL, not %s", describe(*c.peek()))
+	c.fail("expected JOIN after NATURAL, found %s", describe(*c.peek()))
 	return nil, nil
 }
 
-// fetchRule reads FETCH FIRST n ROWS ONLY.
+// fetchRule parses FETCH FIRST n ROWS ONLY.
 func fetchRule(l *lexer.PeekingLexer) (ast.Verb, error) {
 	c := &cursor{lex: l}
 	v := &ast.Limit{}
@@ -240,7 +240,7 @@ func fetchRule(l *lexer.PeekingLexer) (ast.Verb, error) {
 		c.expectWord("ROW", "in FETCH FIRST")
 	}
 	c.expectWord("ONLY", "to end FETCH FIRST")
-	if c.acceptWord("OFFSET") { // it applies first, wherever it is written
+	if c.acceptWord("OFFSET") { // OFFSET applies first even when written last
 		v.Offset = c.operand(precOr, "after OFFSET")
 		if !c.acceptWord("ROWS") {
 			c.acceptWord("ROW")
@@ -253,7 +253,7 @@ func fetchRule(l *lexer.PeekingLexer) (ast.Verb, error) {
 func parseName(l *lexer.PeekingLexer, to *ast.Name) error {
 	c := &cursor{lex: l}
 	t := *c.peek()
-	if c.isWord("NULL") && c.peek2().Value == "=" { // the option null = 'NA'
+	if c.isWord("NULL") && c.peek2().Value == "=" { // an option name, as in null = 'NA'
 		c.next()
 		*to = ast.Name{Span: c.span(t.Pos), Text: t.Value}
 		return nil

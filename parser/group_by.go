@@ -59,7 +59,8 @@ func (c *cursor) groupingKey() *ast.GroupingKey {
 	return k
 }
 
-// isKeySet reports whether a parenthesis is () or holds a comma of its own, and is no expression.
+// isKeySet reports whether the next parenthesized group is a set of grouping keys rather than an
+// expression, that is, whether it is empty or contains a top-level comma.
 func (c *cursor) isKeySet() bool {
 	at := c.lex.MakeCheckpoint()
 	defer c.lex.LoadCheckpoint(at)

@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// Interval units in the singular.
+// Interval units, without a trailing S.
 var (
 	unitNames = []string{
 		"MILLENNIUM", "MILLENNIA", "CENTURY", "CENTURIE", "DECADE", "YEAR", "QUARTER", "MONTH", "WEEK", "DAY",
@@ -46,11 +46,12 @@ func (c *cursor) interval(t lexer.Token) ast.Expr {
 	return iv
 }
 
-// refuseUnknownUnit refuses a word after INTERVAL n. As an alias, it would leave n seconds.
-func (c *cursor) refuseUnknownUnit() {
+// rejectUnknownUnit rejects an unknown word after INTERVAL n. Treating the word as an alias would
+// silently make the interval n seconds.
+func (c *cursor) rejectUnknownUnit() {
 	if t := *c.peek(); c.end == c.unitlessEnd && t.Type == lex.Ident && isName(t) && !slices.Contains(clauseWords, strings.ToUpper(t.Value)) {
-		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("%q is not a unit of INTERVAL", t.Value),
-			"use a unit such as SECOND, MINUTE or DAY; an alias needs AS here")})
+		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("unknown INTERVAL unit %q", t.Value),
+			"use a unit such as SECOND, MINUTE or DAY, or add AS if this is an alias")})
 	}
 }
 

@@ -10,11 +10,11 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// overElements are the functions whose second argument is a lambda. Only there x -> 'a' is one, too: elsewhere it takes a
-// field of JSON.
+// overElements lists the functions whose second argument is a lambda. Only in that position is x ->
+// 'a' a lambda; everywhere else it extracts a JSON field.
 var overElements = []string{"list_transform", "array_transform", "list_apply", "array_apply", "apply", "list_filter", "array_filter", "filter"}
 
-// arguments parses those of a function, each an expression or a lambda.
+// arguments parses the arguments of a function call. Each is an expression or a lambda.
 func (c *cursor) arguments(function string) []ast.Expr {
 	var list []ast.Expr
 	for first := true; first || c.acceptOp(","); first = false {
@@ -27,8 +27,8 @@ func (c *cursor) arguments(function string) []ast.Expr {
 	return list
 }
 
-// lambda parses x -> e, (x, i) -> e, or lambda x, i: e as DuckDB writes them, too; nil if none begins here. If none is wanted
-// x -> 'a' and x -> 1 are parts of JSON.
+// lambda parses x -> e, (x, i) -> e, or DuckDB's lambda x, i: e. It returns nil if no lambda
+// follows. Unless wanted is set, x -> 'a' and x -> 1 are left to be parsed as JSON extraction.
 func (c *cursor) lambda(wanted bool) ast.Expr {
 	at, before := c.lex.MakeCheckpoint(), c.end
 	start := c.peek().Pos
@@ -56,7 +56,8 @@ func (c *cursor) lambda(wanted bool) ast.Expr {
 
 func isName(t lexer.Token) bool { return t.Type == lex.Ident || t.Type == lex.Quoted }
 
-// callsFilter tells the function filter(l, x -> e) from the verb, which takes no lambda.
+// callsFilter reports whether the next tokens are a call of filter(l, x -> e) rather than the
+// FILTER verb, which never takes a lambda.
 func (c *cursor) callsFilter() bool {
 	if !c.isWord("FILTER") || c.peek2().Value != "(" {
 		return false

@@ -9,10 +9,10 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// findLostQuote looks for an error at a word that touches the closing quote of a text
-// before it, as in 'O'Brien'. That quote was meant to be part of the text, and all
-// that is found behind it is its consequence: the one error about it takes the place
-// of the others. from is where they begin, or -1 where there is no such word.
+// findLostQuote looks for an error at a word that directly follows the closing quote of a string,
+// as in 'O'Brien'. The quote was meant to be part of the string, so all later errors are spurious
+// and are replaced by a single error about the quote. from is the offset of the string, or -1 if
+// there is no such word.
 func findLostQuote(diags []*Diagnostic, toks []lexer.Token) (list []*Diagnostic, from int) {
 	if len(diags) == 0 {
 		return diags, -1
@@ -32,14 +32,14 @@ func findLostQuote(diags []*Diagnostic, toks []lexer.Token) (list []*Diagnostic,
 		if r := []rune(text); len(r) > maxRepeated {
 			text = "…" + string(r[len(r)-maxRepeated:])
 		}
-		d := diagAt(s.Pos, after(t), fmt.Sprintf("this text ends before %q", t.Value),
-			fmt.Sprintf("a quote inside a text is written twice: %s''%s…", text, t.Value))
+		d := diagAt(s.Pos, after(t), fmt.Sprintf("string ends unexpectedly before %q", t.Value),
+			fmt.Sprintf("to include a quote in a string, double it: %s''%s…", text, t.Value))
 		return append(list, d), s.Pos.Offset
 	}
 	return diags, -1
 }
 
-// maxRepeated is how much of a text a hint repeats, in runes.
+// maxRepeated is the maximum number of runes of a string that a hint quotes.
 const maxRepeated = 30
 
 // indexByOffset returns the indexes of the diagnostics that start at each offset.

@@ -8,18 +8,18 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// Upper estimates of live memory, checked by TestMemoryEstimates.
+// Upper bounds on live memory in bytes, checked by TestMemoryEstimates.
 const (
-	tokenBytes   = 112 // a lexer.Token in a slice that grows
-	literalBytes = 224 // a literal with the list item around it
-	nameBytes    = 560 // a name, which may be a source with its join
+	tokenBytes   = 112 // a lexer.Token in a growing slice
+	literalBytes = 224 // a literal and its enclosing list item
+	nameBytes    = 560 // a name, which may become a source and a join
 	nodeBytes    = 352 // any other node
 	errorBytes   = 512 // a lex.Error and its Diagnostic
 	layoutBytes  = 288 // the formatter's index entry and layout nodes for a token
-	indentBytes  = 16  // the formatter's output for a token, for each level of nesting
+	indentBytes  = 16  // formatter output per token and nesting level
 )
 
-// treeBytes estimates what a token adds to the syntax tree.
+// treeBytes estimates the memory that t adds to the syntax tree.
 func treeBytes(t lexer.Token) int64 {
 	switch t.Type {
 	case lex.Op:
@@ -36,8 +36,8 @@ func treeBytes(t lexer.Token) int64 {
 	return nodeBytes
 }
 
-// MemoryEstimate returns an upper bound of the memory that Parse or format.Source uses for src at
-// any one time. It reads src once and does not allocate.
+// MemoryEstimate returns an upper bound on the peak memory that Parse or format.Source uses for
+// src. It scans src once and does not allocate.
 func MemoryEstimate(src string) int64 {
 	const perToken = 2*tokenBytes + layoutBytes // the formatter tokenizes the text a second time
 	total := 4<<10 + 6*int64(len(src))
@@ -77,7 +77,7 @@ func MemoryEstimate(src string) int64 {
 		case c == '@', c >= 0x80:
 			n = 0 // the lexer's error recovery may skip quotes here
 		}
-		if n == 0 { // token boundaries are unknown from here on: assume the worst for each byte
+		if n == 0 { // remaining token boundaries are unknown; assume the worst
 			return total + int64(len(rest))*(perToken+nameBytes+errorBytes)
 		}
 		total += perToken + node + min(depth, MaxNesting)*indentBytes
@@ -90,8 +90,8 @@ func isWordByte(c byte) bool {
 	return c == '_' || c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z'
 }
 
-// lengthThrough returns the length of s up to and including the first end after skip bytes. Without
-// one, it returns len(s) for a line comment and 0 otherwise.
+// lengthThrough returns the length of s up to and including the first occurrence of end after skip
+// bytes. If end does not occur, it returns len(s) for a line comment and 0 otherwise.
 func lengthThrough(s string, skip int, end string) int {
 	if i := strings.Index(s[skip:], end); i >= 0 {
 		return skip + i + len(end)

@@ -66,7 +66,7 @@ func TestParsingStops(t *testing.T) {
 	}
 }
 
-// Packing must change neither the rows, nor their positions, nor the errors.
+// TestPackedRows checks that packing does not change the rows, their positions or the errors.
 func TestPackedRows(t *testing.T) {
 	rows := strings.Repeat("(-1, 'a''\nb', NULL, CAST(1.5 AS INT)),\n", 100)
 	for _, odd := range []string{

@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// maxHeight bounds how deep the tree of a statement may be where it is deep by
-// long chains (a AND b AND …) rather than by nesting.
+// maxHeight limits the height of a syntax tree that is deep because of long operator chains (a AND
+// b AND …) rather than nesting.
 const maxHeight = 300 * MaxNesting
 
 // maxNestedTokens bounds the sum of the nesting depths of a statement's tokens. The parser looks
@@ -18,19 +18,19 @@ const maxNestedTokens = 200_000_000
 
 // bracketLevel is the state of one open bracket or CASE, for tooDeep.
 type bracketLevel struct {
-	isCase  bool // opened by CASE, which END closes
-	run     int  // prefix operators, NOT and signs, just before this token
-	prefix  int  // the longest run so far
-	chain   int  // the height of the tree so far in this item
-	highest int  // of the items before it
+	isCase  bool // opened by CASE and closed by END
+	run     int  // number of NOTs and signs directly before this token
+	prefix  int  // longest run of prefix operators so far
+	chain   int  // tree height of the current list item
+	highest int  // greatest tree height among earlier list items
 }
 
-// tooDeep finds text that would exhaust the stack of the parser, or of code
-// that walks its tree, before anything recurses into it. The cursor counts too, but
-// only within one verb; this counts across them.
+// tooDeep rejects input that would overflow the stack of the parser or of code that walks the
+// syntax tree. It runs before parsing and measures nesting across verbs, whereas the cursor tracks
+// depth only within one verb.
 func tooDeep(toks []lexer.Token) *Diagnostic {
 	open := []bracketLevel{{}}
-	prefixes := 0 // the sum over the open levels
+	prefixes := 0 // sum of prefix over all open levels
 	dotted := false
 	nestedTokens := 0
 	closeLevel := func() {
@@ -45,7 +45,7 @@ func tooDeep(toks []lexer.Token) *Diagnostic {
 	for _, t := range toks {
 		top := &open[len(open)-1]
 		word := ""
-		if t.Type != lex.Op && !dotted { // behind a dot END is a name
+		if t.Type != lex.Op && !dotted { // after a dot, END is a name
 			word = lex.WordOf(t)
 		}
 		dotted = t.Type == lex.Op && t.Value == "."
@@ -55,7 +55,7 @@ func tooDeep(toks []lexer.Token) *Diagnostic {
 		case word == "CASE":
 			open = append(open, bracketLevel{isCase: true})
 		case t.Type == lex.Op && (t.Value == ")" || t.Value == "]" || t.Value == "}"):
-			for len(open) > 1 && open[len(open)-1].isCase { // a CASE without END, or a field of that name
+			for len(open) > 1 && open[len(open)-1].isCase { // an unterminated CASE, or a field named case
 				closeLevel()
 			}
 			closeLevel()
@@ -79,10 +79,10 @@ func tooDeep(toks []lexer.Token) *Diagnostic {
 			top.run = 0
 		}
 		if prefixes > MaxNesting || len(open)-1 > MaxNesting || open[len(open)-1].chain > maxHeight {
-			return diagAt(t.Pos, after(t), fmt.Sprintf("nested deeper than %d", MaxNesting), nestingHint)
+			return diagAt(t.Pos, after(t), fmt.Sprintf("nesting depth exceeds the limit of %d", MaxNesting), nestingHint)
 		}
 		if nestedTokens += len(open) - 1; nestedTokens > maxNestedTokens {
-			msg := fmt.Sprintf("the statement is too long for its nesting: tokens times depth exceed %d", maxNestedTokens)
+			msg := fmt.Sprintf("statement is too long and too deeply nested: tokens times nesting depth exceeds %d", maxNestedTokens)
 			return diagAt(t.Pos, after(t), msg, nestingHint)
 		}
 	}

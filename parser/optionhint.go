@@ -9,13 +9,13 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// addOptionHint completes the error at token i of toks where an option lacks its =, as in
-// (delimiter ';') or (null 'n/a'). It reports whether that is the fault.
+// addOptionHint rewrites the error at toks[i] if it is caused by an option without "=", as in
+// (delimiter ';') or (null 'n/a'). It reports whether it changed the error.
 func addOptionHint(d *Diagnostic, toks []lexer.Token, i int) bool {
 	name := i
 	switch {
 	case d.expected == expectedName && lex.WordOf(toks[i]) == "NULL":
-		// null is a word of the language, and a name only before an =.
+		// NULL is a reserved word and is accepted as a name only before "=".
 	case d.expected == expectedEquals && i > 0 && toks[i-1].Type == lex.Ident:
 		name = i - 1
 	default:
@@ -33,7 +33,7 @@ func addOptionHint(d *Diagnostic, toks []lexer.Token, i int) bool {
 		value = clip(next.Value)
 	}
 	word := strings.ToLower(toks[name].Value)
-	d.Msg = fmt.Sprintf(`"=" is missing after %s`, word)
+	d.Msg = fmt.Sprintf(`missing "=" after %s`, word)
 	d.Hint = fmt.Sprintf("write %s = %s", word, value)
 	return true
 }

@@ -13,21 +13,21 @@ import (
 // Tokens and syntax trees take about 100 times the space of their text. With Options.PackRows, a run
 // of VALUES rows is therefore checked, replaced by one lex.Rows token, and parsed again when needed.
 const (
-	unpackedRows  = 16      // at the start of a list, so that short lists are never packed
+	unpackedRows  = 16      // leading rows left unpacked, so short lists stay as is
 	packTokens    = 256     // a run ends with the row that reaches this many tokens
-	maxPackTokens = 1 << 14 // a run with a row that exceeds this is not packed
+	maxPackTokens = 1 << 14 // a run is not packed beyond this many tokens
 )
 
-// rowPacker finds the rows of VALUES lists in the tokens of one statement.
+// A rowPacker finds and packs the rows of VALUES lists in the tokens of one statement.
 type rowPacker struct {
 	emitted  int
 	queue    []lexer.Token // scanned, but not yet emitted
-	buffer   []lexer.Token // backs queue
+	buffer   []lexer.Token // backing array of queue
 	previous lexer.Token   // the last emitted token other than a comment
 	lexer    rowLexer
 	inList   bool
-	depth    int // of parentheses within the list
-	rows     int // of the list so far
+	depth    int // parenthesis depth within the list
+	rows     int // number of rows seen in the list
 }
 
 func (p *rowPacker) next(r *statementReader) lexer.Token {
@@ -47,7 +47,7 @@ func (p *rowPacker) next(r *statementReader) lexer.Token {
 	return t
 }
 
-// track follows the shape VALUES (…), (…), … through the emitted tokens.
+// track advances the state machine that recognizes VALUES (…), (…), … by one emitted token.
 func (p *rowPacker) track(t lexer.Token) {
 	switch {
 	case !p.inList:
@@ -66,10 +66,11 @@ func (p *rowPacker) track(t lexer.Token) {
 	}
 }
 
-// readRun scans the next rows into the queue, packed if they are valid and contain no subquery.
+// readRun scans the next rows into the queue. It packs them if they are valid and contain no
+// subquery.
 func (p *rowPacker) readRun(r *statementReader) {
 	run, errs := p.buffer[:0], len(r.errs)
-	whole := 0 // the number of tokens up to the end of the last complete row
+	whole := 0 // number of tokens in complete rows
 	for depth := 0; whole < packTokens && len(run) < maxPackTokens; {
 		t := r.scan()
 		run = append(run, t)
@@ -86,14 +87,14 @@ func (p *rowPacker) readRun(r *statementReader) {
 	}
 	stopIfDone(r.ctx)
 	p.buffer, p.queue = run, run
-	if whole > 0 && (r.isTrial || p.lexer.checkRows(run[:whole])) { // otherwise the parser reports the error
+	if whole > 0 && (r.isTrial || p.lexer.checkRows(run[:whole])) { // invalid rows are left for the parser to report
 		start, end := run[0].Pos, run[whole-1].Pos.Offset+len(")")
 		p.queue = run[whole-1:]
 		p.queue[0] = lexer.Token{Type: lex.Rows, Value: r.src[start.Offset:end], Pos: start}
 	}
 }
 
-// checkRows reports whether the tokens are rows without a syntax error.
+// checkRows reports whether toks is a syntactically valid list of rows.
 func (r *rowLexer) checkRows(toks []lexer.Token) bool {
 	complete := false
 	return tooDeep(toks) == nil && runGrammar("VALUES", func() error {
@@ -104,7 +105,8 @@ func (r *rowLexer) checkRows(toks []lexer.Token) bool {
 	}) == nil && complete
 }
 
-// isPackable reports whether a token can only be part of an expression without a subquery.
+// isPackable reports whether t may appear in a packed row. It excludes every token that could start
+// a subquery.
 func isPackable(t lexer.Token) bool {
 	switch t.Type {
 	case lex.Op, lex.Number, lex.String, lex.Unit, lex.Param, lex.Quoted:
@@ -124,7 +126,7 @@ func isPackable(t lexer.Token) bool {
 type rowLexer struct {
 	lex   *lexer.PeekingLexer
 	start lexer.Checkpoint
-	toks  []lexer.Token // the lexer's own slice
+	toks  []lexer.Token // token slice owned by lex
 }
 
 // load returns a cursor over toks, which contain no comments. It invalidates the previous cursor.
@@ -149,8 +151,8 @@ func (r *rowTokens) Next() (t lexer.Token, _ error) {
 	return t, nil
 }
 
-// ValueRows yields all rows of a VALUES list in order, each with whether it is packed. A packed row
-// is parsed again on every iteration and contains no subquery.
+// ValueRows yields each row of a VALUES list in order, along with a flag that indicates whether the
+// row is packed. A packed row is parsed again on every iteration and contains no subquery.
 func ValueRows(v *ast.Values) iter.Seq2[[]ast.Expr, bool] {
 	return func(yield func([]ast.Expr, bool) bool) {
 		packed := v.Packed

@@ -1,7 +1,7 @@
-// Package parser turns RQL text into an ast, or into errors that point at the
-// words at fault. Statements and verbs are participle grammars (the tags of
-// package ast); expressions are parsed by precedence. It knows nothing of
-// tables, types or files.
+// Package parser parses RQL into a syntax tree and reports syntax errors with their positions.
+// Statements and verbs are participle grammars, defined by the struct tags in package ast.
+// Expressions are parsed by precedence climbing. The parser knows nothing about tables, types or
+// files.
 package parser
 
 import (
@@ -16,17 +16,18 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// MaxNesting is how deep parentheses, pipelines and operators may nest.
+// MaxNesting is the maximum nesting depth of parentheses, pipelines and operators.
 const MaxNesting = 1000
 
-// Parse reads a script. All syntax errors come together, as *Diagnostics: after
-// an error reading goes on at the next verb or statement. The script holds
-// every statement, those with errors marked Broken; it is never nil.
+// Parse parses a script. It recovers from a syntax error at the next verb or statement and returns
+// all errors together as a *Diagnostics. The returned script is never nil. It contains every
+// statement, and statements with errors are marked Broken.
 func Parse(file, src string) (*ast.Script, error) {
 	return ParseAt(lexer.Position{Filename: file, Line: 1, Column: 1}, src)
 }
 
-// ParseAt is Parse for a part of a script that begins at a line and column, which errors then name.
+// ParseAt is like Parse, but src is a fragment of a script that starts at the given line and
+// column. Error positions are offset accordingly.
 func ParseAt(at lexer.Position, src string) (*ast.Script, error) {
 	return ParseContext(context.Background(), at, src, Options{})
 }
@@ -34,16 +35,16 @@ func ParseAt(at lexer.Position, src string) (*ast.Script, error) {
 // Options control the resources that ParseContext uses.
 type Options struct {
 	// Reserve is called with an estimate of the memory that parsing is about to use, and with a
-	// negative amount for memory that it no longer needs. What remains reserved afterwards covers the
-	// syntax tree. An error stops parsing. nil means no accounting.
+	// negative amount to release memory. The amount still reserved after parsing covers the syntax
+	// tree. If Reserve returns an error, parsing stops. A nil Reserve disables accounting.
 	Reserve func(bytes int64) error
 	// PackRows keeps most rows of a long VALUES list as text instead of as syntax trees. Use ValueRows
 	// to read them.
 	PackRows bool
 }
 
-// ParseContext is ParseAt with cancellation and memory accounting. If ctx ends or Reserve fails, it
-// returns an empty script and that error instead of *Diagnostics.
+// ParseContext is like ParseAt, but supports cancellation and memory accounting. If ctx is done or
+// Reserve fails, it returns an empty script and that error instead of a *Diagnostics.
 func ParseContext(ctx context.Context, at lexer.Position, src string, o Options) (script *ast.Script, err error) {
 	diags := &Diagnostics{Source: src}
 	script = &ast.Script{}
@@ -51,7 +52,7 @@ func ParseContext(ctx context.Context, at lexer.Position, src string, o Options)
 		n := notText(src)
 		pos := at
 		pos.Advance(src[:n])
-		diags.List = append(diags.List, diagAt(pos, pos, "bytes that are not text", "a script is UTF-8 text: save it as that, unless this is the wrong file"))
+		diags.List = append(diags.List, diagAt(pos, pos, "script contains binary data or invalid UTF-8", "check that this is the right file, and save it as UTF-8"))
 		return script, diags
 	}
 	defer func() {
@@ -77,8 +78,8 @@ func ParseContext(ctx context.Context, at lexer.Position, src string, o Options)
 			st := p.parse(&cursor{lex: l, ctx: ctx}, part)
 			st.Broken = st.Broken || holdsAny(part, errs)
 			script.Statements = append(script.Statements, st)
-			if p.moot >= 0 {
-				errs = slices.DeleteFunc(errs, func(e *lex.Error) bool { return e.Start.Offset >= p.moot })
+			if p.spuriousFrom >= 0 {
+				errs = slices.DeleteFunc(errs, func(e *lex.Error) bool { return e.Start.Offset >= p.spuriousFrom })
 			}
 			diags.List = append(diags.List, p.diags...)
 		}
@@ -91,7 +92,7 @@ func ParseContext(ctx context.Context, at lexer.Position, src string, o Options)
 	return script, diags.Err()
 }
 
-// stopPanic carries a cancellation or memory error out of the grammar to ParseContext.
+// stopPanic unwinds the parser to ParseContext with a cancellation or memory error.
 type stopPanic struct{ err error }
 
 func stopIfDone(ctx context.Context) {
@@ -122,7 +123,7 @@ func notText(src string) int {
 	return 0
 }
 
-// holdsAny reports whether a text error lies within the statement.
+// holdsAny reports whether any of the lexical errors overlaps the statement's tokens.
 func holdsAny(part []lexer.Token, errs []*lex.Error) bool {
 	from, to := part[0].Pos.Offset, part[len(part)-1].Pos.Offset
 	for _, e := range errs {
@@ -133,7 +134,8 @@ func holdsAny(part []lexer.Token, errs []*lex.Error) bool {
 	return false
 }
 
-// withoutTextErrors drops syntax errors on a line that already has a text error, which is their cause.
+// withoutTextErrors drops syntax errors on lines that have a lexical error, since the lexical error
+// is their cause.
 func withoutTextErrors(list []*Diagnostic, errs []*lex.Error) []*Diagnostic {
 	lines := map[int]bool{}
 	for _, e := range errs {

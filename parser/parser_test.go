@@ -21,7 +21,7 @@ func first(t *testing.T, text string) ast.Expr {
 	return script.Statements[0].Body.(*ast.Pipeline).Verbs[0].(*ast.Transform).Items[0].Expr
 }
 
-// TestContext: words that mean one thing or another by what follows them.
+// TestContext checks words whose meaning depends on the tokens that follow them.
 func TestContext(t *testing.T) {
 	for text, want := range map[string]ast.Expr{
 		"left(s, 1)":                 &ast.Call{},
@@ -55,7 +55,7 @@ func TestContext(t *testing.T) {
 	}
 }
 
-// TestVerbContext: words that belong to the verb before them or begin the next.
+// TestVerbContext checks keywords that can either continue the current verb or start a new one.
 func TestVerbContext(t *testing.T) {
 	for text, want := range map[string]string{
 		"FROM x AGGREGATE count(*) FILTER (WHERE a)":    "Aggregate",
@@ -86,7 +86,8 @@ func TestVerbContext(t *testing.T) {
 	}
 }
 
-// TestNesting: what is deep in ways that add up is refused, and what is merely long is not.
+// TestNesting checks that excessive nesting is rejected, even when it accumulates across different
+// constructs, and that long but shallow queries are accepted.
 func TestNesting(t *testing.T) {
 	rep := strings.Repeat
 	for name, c := range map[string]struct {
@@ -168,7 +169,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-// BenchmarkParse reads a script of 10,000 statements, and one of a single line.
+// BenchmarkParse parses a script of 10,000 statements and a one-line script.
 func BenchmarkParse(b *testing.B) {
 	const one = "FROM 'signs.csv' FILTER Sign_Post = 'Punched Telespar' AND n > 10\n" +
 		"AGGREGATE count(*) AS signs, max(n) AS top BY Category\nSORT signs DESC\nLIMIT 10;\n"

@@ -8,13 +8,14 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// aFile is the message about a path without quotes, and pathHint the advice.
-const aFile = "the name of a file stands in single quotes"
+// aFile is the error message for an unquoted path. pathHint returns the matching hint.
+const aFile = "file names must be enclosed in single quotes"
 
 func pathHint(path string) string { return "write " + quotePath(path) }
 
-// quotePath writes a path as RQL has it. A bare name is taken for a file of this
-// folder: a user who writes no quotes has the shell in mind, not the file store.
+// quotePath formats path as an RQL string literal. It prefixes a bare name with "./", because a
+// user who omits the quotes is thinking of a local file, as in the shell, and not of the file
+// store.
 func quotePath(path string) string {
 	if !strings.HasPrefix(path, ".") && !strings.HasPrefix(path, "/") && !strings.HasPrefix(path, "~/") && !strings.Contains(path, "://") {
 		path = "./" + path
@@ -22,8 +23,8 @@ func quotePath(path string) string {
 	return "'" + path + "'"
 }
 
-// findBarePath finds a path without quotes that token i of toks is part of: a run of
-// tokens that touch and hold a dot, a slash or the like. from is where it begins.
+// findBarePath returns the unquoted path that contains toks[i], along with its first and last
+// tokens. An unquoted path is a run of adjacent tokens that includes a dot, a slash or a tilde.
 func findBarePath(toks []lexer.Token, i int) (path string, from, to lexer.Token, ok bool) {
 	if i >= len(toks) || !pathToken(toks[i]) {
 		return "", from, to, false
@@ -43,7 +44,7 @@ func findBarePath(toks []lexer.Token, i int) (path string, from, to lexer.Token,
 	return path, toks[first], toks[last], strings.ContainsAny(path, "./~") && strings.Trim(path, "./~-*+%:") != ""
 }
 
-// pathToken reports whether a token may be a part of a path without quotes.
+// pathToken reports whether t may be part of an unquoted path.
 func pathToken(t lexer.Token) bool {
 	switch t.Type {
 	case lex.Ident, lex.Number, lex.Unit:
@@ -54,7 +55,7 @@ func pathToken(t lexer.Token) bool {
 	return lex.WordOf(t) != ""
 }
 
-// isBeforePath reports the words that a path follows.
+// isBeforePath reports whether t is a keyword that can be followed by a path.
 func isBeforePath(t lexer.Token) bool {
 	switch lex.WordOf(t) {
 	case "FROM", "JOIN", "INTO":
@@ -63,8 +64,8 @@ func isBeforePath(t lexer.Token) bool {
 	return t.Type == lex.Ident && (strings.EqualFold(t.Value, "DESCRIBE") || strings.EqualFold(t.Value, "SUMMARIZE") || strings.EqualFold(t.Value, "DESC"))
 }
 
-// barePathError is the error about a path without quotes in place of d, which is about
-// token i of toks, or nil.
+// barePathError returns an "unquoted path" error to replace d, the error at toks[i]. It returns nil
+// if toks[i] is not part of an unquoted path.
 func barePathError(d *Diagnostic, toks []lexer.Token, i int) *Diagnostic {
 	path, from, to, ok := findBarePath(toks, i)
 	if !ok {
@@ -81,8 +82,8 @@ func barePathError(d *Diagnostic, toks []lexer.Token, i int) *Diagnostic {
 	return nil
 }
 
-// pathAhead is how the path without quotes that begins at the next token would be
-// written, or "".
+// pathAhead returns the quoted form of the unquoted path that starts at the next token, or "" if no
+// path starts there.
 func (c *cursor) pathAhead() string {
 	at := c.lex.MakeCheckpoint()
 	defer c.lex.LoadCheckpoint(at)
@@ -96,7 +97,8 @@ func (c *cursor) pathAhead() string {
 	return ""
 }
 
-// itemsAhead is the text up to the next verb or the end of the pipeline, and where it ends.
+// itemsAhead returns the text up to the next verb or the end of the pipeline, and its end position.
+// It consumes nothing.
 func (c *cursor) itemsAhead() (text string, end lexer.Position) {
 	at := c.lex.MakeCheckpoint()
 	defer c.lex.LoadCheckpoint(at)
@@ -117,7 +119,7 @@ func (c *cursor) itemsAhead() (text string, end lexer.Position) {
 	}
 }
 
-// tokenText is the text of tokens, with one blank where there was a gap.
+// tokenText joins toks, with a single space between tokens that were not adjacent in the source.
 func tokenText(toks []lexer.Token) string {
 	var sb strings.Builder
 	for i, t := range toks {

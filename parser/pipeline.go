@@ -11,13 +11,13 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// startsPipeline reports whether a token begins a pipeline.
+// startsPipeline reports whether t starts a pipeline.
 func startsPipeline(t lexer.Token) bool {
 	w := lex.WordOf(t)
 	return w == "FROM" || w == "TRANSFORM" || w == "SELECT"
 }
 
-// pipeline parses a nested pipeline; its first error is the statement's.
+// pipeline parses a nested pipeline. Only its first error is reported to the enclosing statement.
 func (c *cursor) pipeline() *ast.Pipeline {
 	c.enter()
 	defer c.leave()
@@ -29,8 +29,8 @@ func (c *cursor) pipeline() *ast.Pipeline {
 	return pipe
 }
 
-// pipeline parses FROM and the verbs. After an error it goes on at the next
-// verb that begins a line or follows a pipe. It reports whether all was well.
+// pipeline parses FROM and the verbs, and reports whether it found no errors. After an error, it
+// resumes at the next verb that starts a line or follows a pipe.
 func (p *statementParser) pipeline(c *cursor, pipe *ast.Pipeline) bool {
 	before := len(p.diags)
 	pipe.Pos = c.peek().Pos
@@ -75,14 +75,15 @@ func (p *statementParser) pipeline(c *cursor, pipe *ast.Pipeline) bool {
 func parseSource(c *cursor) (*ast.Source, error) {
 	t := *c.peek()
 	if t.Type == lex.Op && t.Value != "(" || t.EOF() || t.Type == lex.Number || t.Type == lex.Unit || lex.WordOf(t) != "" {
-		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("expected %s after FROM, not %s", aSource, describe(t)), sourceHint(t)).expecting(expectedConstruct).needingQuotes(true)})
+		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("expected %s after FROM, found %s", aSource, describe(t)), sourceHint(t)).expecting(expectedConstruct).needingQuotes(true)})
 	}
 	s, err := sourceRule(c.lex)
-	settleSource(s)
+	normalizeSource(s)
 	return s, err
 }
 
-// endsSQL reports whether what was read of a pipeline is a query of SQL, to which set operations belong.
+// endsSQL reports whether the pipeline parsed so far ends in an SQL query, so that a following set
+// operation is part of that query.
 func endsSQL(pipe *ast.Pipeline) bool {
 	if len(pipe.Verbs) == 0 {
 		return false
@@ -96,7 +97,7 @@ func endsSQL(pipe *ast.Pipeline) bool {
 	return false
 }
 
-// examineVerbs updates what isSQL knows with the verbs that were added since the last call.
+// examineVerbs updates the state used by isSQL with the verbs added since the last call.
 func (p *statementParser) examineVerbs(pipe *ast.Pipeline) {
 	for _, v := range pipe.Verbs[p.examined:] {
 		if _, ok := v.(*ast.Select); ok && !p.hasSelect {
@@ -108,13 +109,14 @@ func (p *statementParser) examineVerbs(pipe *ast.Pipeline) {
 	p.examined = len(pipe.Verbs)
 }
 
-// isSQL reports whether the examined verbs of a pipeline are a block of SQL or a query in parentheses,
-// followed only by set operations.
+// isSQL reports whether the examined verbs are a SELECT block or a parenthesized query, followed
+// only by set operations.
 func (p *statementParser) isSQL(pipe *ast.Pipeline) bool {
 	return (p.hasSelect || p.nested == pipe) && !p.hasOtherVerb
 }
 
-// lastEnd is where the last verb ends, as participle saw it.
+// lastEnd returns the end position that participle recorded for the last verb or the source of
+// pipe, or end if pipe is empty.
 func lastEnd(pipe *ast.Pipeline, end lexer.Position) lexer.Position {
 	if n := len(pipe.Verbs); n > 0 {
 		_, end = pipe.Verbs[n-1].Extent()
@@ -126,7 +128,8 @@ func lastEnd(pipe *ast.Pipeline, end lexer.Position) lexer.Position {
 
 func endOfPipeline(c *cursor) bool { return c.peek().EOF() || c.isOp(")") }
 
-// run parses one piece and, if it fails, skips to where the next verb begins.
+// run calls f to parse part of a pipeline. If f fails, run records the error and skips to the next
+// verb.
 func (p *statementParser) run(c *cursor, word string, f func() error) bool {
 	d := runGrammar(word, f)
 	if d == nil {
@@ -137,9 +140,9 @@ func (p *statementParser) run(c *cursor, word string, f func() error) bool {
 	return false
 }
 
-// skipToVerb moves to the next verb at the start of a line or behind a pipe, from
-// offset on and outside the parentheses opened on the way. Where the lexer
-// stands after an error is only known to be no further than offset.
+// skipToVerb advances to the next verb that starts a line or follows a pipe, at or after offset and
+// outside any parentheses opened along the way. After an error, the lexer may be at any position up
+// to offset.
 func skipToVerb(c *cursor, offset int) {
 	depth := 0
 	line := c.peek().Pos.Line
@@ -166,7 +169,7 @@ func skipToVerb(c *cursor, offset int) {
 	}
 }
 
-// atVerb reports whether the next token begins a verb.
+// atVerb reports whether the next token starts a verb.
 func (c *cursor) atVerb() bool {
 	_, parse := verbAt(*c.peek(), c.peek2())
 	return parse != nil
@@ -174,7 +177,7 @@ func (c *cursor) atVerb() bool {
 
 func isPipe(t lexer.Token) bool { return t.Type == lex.Op && (t.Value == "|>" || t.Value == "|") }
 
-// verb parses one verb into pipe.
+// verb parses one verb and appends it to pipe.
 func (p *statementParser) verb(c *cursor, pipe *ast.Pipeline, first bool) {
 	piped := !first && isPipe(*c.peek())
 	if piped {
@@ -200,12 +203,12 @@ func (p *statementParser) verb(c *cursor, pipe *ast.Pipeline, first bool) {
 	}
 	if n := len(pipe.Verbs); !piped && n > 0 && (word == "WHERE" || word == "GROUP") {
 		if _, ok := pipe.Verbs[n-1].(*ast.Select); ok {
-			hint := "HAVING chooses groups; |> WHERE chooses rows of what SELECT gives"
+			hint := "use HAVING to filter groups, or |> WHERE to filter the result of the SELECT"
 			if word == "GROUP" {
-				hint = "the order is FROM, WHERE, GROUP BY, HAVING, ORDER BY, LIMIT"
+				hint = "the clause order is FROM, WHERE, GROUP BY, HAVING, ORDER BY, LIMIT"
 			}
 			p.run(c, word, func() error {
-				panic(syntaxPanic{diagAt(t.Pos, after(t), word+" behind the clauses that follow it", hint)})
+				panic(syntaxPanic{diagAt(t.Pos, after(t), word+" clause is out of order", hint)})
 			})
 			return
 		}
@@ -213,7 +216,7 @@ func (p *statementParser) verb(c *cursor, pipe *ast.Pipeline, first bool) {
 	if n := len(pipe.Verbs); n > 0 {
 		if _, ended := pipe.Verbs[n-1].(*ast.Into); ended {
 			p.run(c, word, func() error {
-				panic(syntaxPanic{diagAt(t.Pos, after(t), word+" after INTO, which ends a pipeline", "write TEE INTO to go on, or ; to begin another statement")})
+				panic(syntaxPanic{diagAt(t.Pos, after(t), word+" cannot follow INTO, which ends the pipeline", "use TEE INTO to continue the pipeline, or ; to start a new statement")})
 			})
 			return
 		}
@@ -237,7 +240,8 @@ func (p *statementParser) verb(c *cursor, pipe *ast.Pipeline, first bool) {
 	})
 }
 
-// misplacedVerbError recognises SQL order and other things that follow a whole verb but begin no other.
+// misplacedVerbError diagnoses tokens that follow a complete verb but do not start another one,
+// such as clauses written in SQL order.
 func misplacedVerbError(c *cursor, v ast.Verb, word string, first bool) error {
 	t := *c.peek()
 	if c.peek().EOF() || c.isOp(")") || isPipe(t) || c.atVerb() {
@@ -246,7 +250,7 @@ func misplacedVerbError(c *cursor, v ast.Verb, word string, first bool) error {
 	start, _ := v.Extent()
 	if lex.WordOf(t) == "FROM" && !first {
 		if _, ok := v.(*ast.Transform); ok {
-			panic(syntaxPanic{diagAt(t.Pos, after(t), "FROM stands only at the beginning of a pipeline", "to combine two sources write JOIN or UNION")})
+			panic(syntaxPanic{diagAt(t.Pos, after(t), "FROM is only allowed at the start of a pipeline", "use JOIN or UNION to combine two sources")})
 		}
 	}
 	if d := sqlVerbError(t, c.peek2(), false); d != nil {
@@ -266,7 +270,7 @@ func misplacedVerbError(c *cursor, v ast.Verb, word string, first bool) error {
 	panic(syntaxPanic{unknownVerb(t, c.peek2(), word, false)})
 }
 
-// strayHintAt is strayHint, but for an order where none can stand.
+// strayHintAt is like strayHint, but also recognizes a sort direction after AGGREGATE or GROUP BY.
 func strayHintAt(t lexer.Token, verb string) string {
 	switch strings.ToUpper(t.Value) {
 	case "ASC", "DESC", "NULLS":
@@ -277,9 +281,10 @@ func strayHintAt(t lexer.Token, verb string) string {
 	return strayHint(verb)
 }
 
-const sortAfter = "write SORT after the AGGREGATE"
+const sortAfter = "add a SORT after the AGGREGATE"
 
-// distinctSynonymError is the error of a word that others have for DISTINCT, if one is next.
+// distinctSynonymError returns an error if the next token is another language's name for DISTINCT,
+// such as DEDUP or UNIQ, and nil otherwise.
 func (c *cursor) distinctSynonymError() *Diagnostic {
 	t := *c.peek()
 	switch word := strings.ToUpper(t.Value); word {
@@ -293,7 +298,8 @@ func (c *cursor) distinctSynonymError() *Diagnostic {
 	return nil
 }
 
-// distinctOf is the error of columns right behind DISTINCT, or a word for it, which begins at start.
+// distinctOf returns the error for a column list directly after DISTINCT or one of its synonyms.
+// start is the position of the keyword.
 func (c *cursor) distinctOf(start lexer.Position, word string) *Diagnostic {
 	if lex.WordOf(*c.peek()) == "BY" {
 		c.next()
@@ -305,57 +311,58 @@ func (c *cursor) distinctOf(start lexer.Position, word string) *Diagnostic {
 	} else if word != "DISTINCT" {
 		hint = "write DISTINCT ON (" + keys + ")"
 	}
-	return diagAt(start, end, "DISTINCT alone compares whole rows", hint)
+	return diagAt(start, end, "DISTINCT compares whole rows and does not take a column list", hint)
 }
 
-// strayHint is the advice for a word left over at the end of a verb.
+// strayHint returns the hint for an unexpected word at the end of a verb.
 func strayHint(verb string) string {
 	switch verb {
 	case "FILTER", "WHERE":
-		return "join conditions with AND or OR"
+		return "combine conditions with AND or OR"
 	case "SORT", "ORDER":
-		return "a comma stands between keys; DESC and NULLS FIRST follow one"
+		return "separate sort keys with commas, and put DESC or NULLS FIRST after a key"
 	case "LIMIT":
-		return "to leave out rows before them write LIMIT n OFFSET m"
+		return "to skip rows, write LIMIT n OFFSET m"
 	case "SET", "DROP", "RENAME":
-		return "a comma stands between columns"
+		return "separate columns with commas"
 	case "TRANSFORM", "SELECT", "EXTEND", "AGGREGATE", "GROUP":
-		return "an alias is written with AS, and a comma stands between items"
+		return "use AS before an alias, and separate items with commas"
 	case "FROM", "JOIN", "LEFT", "RIGHT", "FULL", "CROSS", "INNER", "SEMI", "ANTI", "UNNEST":
-		return "an alias is written with AS"
+		return "use AS before an alias"
 	}
 	return ""
 }
 
-// unknownVerb is the error of something that follows a whole verb and begins no other.
+// unknownVerb returns the error for a token that follows a complete verb but does not start another
+// one.
 func unknownVerb(t, ahead lexer.Token, verb string, piped bool) *Diagnostic {
 	if d := sqlVerbError(t, ahead, piped); d != nil {
 		return d
 	}
 	if t.Type != lex.Ident {
-		msg := fmt.Sprintf("expected a verb, not %s", describe(t))
+		msg := fmt.Sprintf("expected a verb, found %s", describe(t))
 		hint := ""
 		switch {
 		case t.Value == "," && (verb == "FILTER" || verb == "WHERE"):
 			hint = strayHint(verb)
 		case t.Value == "||":
-			hint = "a pipe is | or |>"
+			hint = "the pipe operator is | or |>"
 		case lex.WordOf(t) == "NOT":
-			hint = "behind a value it stands only in NOT IN, NOT LIKE, NOT ILIKE, NOT BETWEEN and IS NOT"
+			hint = "after a value, NOT is only valid in NOT IN, NOT LIKE, NOT ILIKE, NOT BETWEEN and IS NOT"
 		case isPipe(t):
-			hint = "one pipe, then a verb"
+			hint = "remove the extra pipe"
 		case verb == "LIMIT":
 			hint = strayHint(verb)
 		case lex.WordOf(t) == "ON":
-			hint = "it belongs to JOIN s ON condition, or to DISTINCT ON (keys)"
+			hint = "ON is only valid in JOIN s ON condition and DISTINCT ON (keys)"
 		case lex.WordOf(t) == "USING":
-			hint = "it belongs to JOIN s USING (columns)"
+			hint = "USING belongs in a join: JOIN s USING (columns)"
 		case lex.WordOf(t) == "EMIT":
-			hint = "it follows AGGREGATE … BY …: EMIT ON CLOSE, EMIT ON CHANGE or EMIT EVERY 1s"
+			hint = "EMIT must follow AGGREGATE … BY …, as EMIT ON CLOSE, EMIT ON CHANGE or EMIT EVERY 1s"
 		case t.Value == "(":
-			hint = "options are written (name = value, …)"
+			hint = "write options as (name = value, …)"
 		case lex.WordOf(t) == "FROM":
-			hint = "end the statement before it with ;"
+			hint = "end the previous statement with ;"
 		}
 		return diagAt(t.Pos, after(t), msg, hint).expecting(expectedConstruct)
 	}

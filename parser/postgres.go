@@ -9,12 +9,14 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// Programs that speak PostgreSQL's protocol write some things in ways of that system. They mean the same here.
+// This file parses PostgreSQL-specific syntax that PostgreSQL clients send. It has the same meaning
+// as in PostgreSQL.
 
-// patternOperators are PostgreSQL's operators that are words elsewhere.
+// patternOperators maps PostgreSQL's pattern-matching operators to the equivalent keywords.
 var patternOperators = map[string]string{"~~": "LIKE", "!~~": "NOT LIKE", "~~*": "ILIKE", "!~~*": "NOT ILIKE"}
 
-// wrappedOperator takes OPERATOR(pg_catalog.=) and returns "=". "": none is next.
+// wrappedOperator parses an operator of the form OPERATOR(pg_catalog.=) and returns the bare
+// operator, here "=". It returns "" if no such operator follows.
 func (c *cursor) wrappedOperator() (op string, at lexer.Token) {
 	at = *c.peek()
 	if at.Type != lex.Ident || !strings.EqualFold(at.Value, "OPERATOR") || c.peek2().Value != "(" {
@@ -24,7 +26,7 @@ func (c *cursor) wrappedOperator() (op string, at lexer.Token) {
 	open := c.next().Pos
 	for isName(*c.peek()) {
 		c.next()
-		c.expectOp(".", "behind the schema of the operator")
+		c.expectOp(".", "after the operator's schema")
 	}
 	for t := c.peek(); t.Type == lex.Op && t.Value != ")"; t = c.peek() {
 		op += c.next().Value
@@ -34,12 +36,13 @@ func (c *cursor) wrappedOperator() (op string, at lexer.Token) {
 		op = word
 	}
 	if binaryPrec[op] == 0 && patternOperators[op] == "" && !strings.HasSuffix(op, "LIKE") {
-		panic(syntaxPanic{diagAt(at.Pos, c.end, "no operator "+quoteToken(op), "")})
+		panic(syntaxPanic{diagAt(at.Pos, c.end, "unknown operator "+quoteToken(op), "")})
 	}
 	return op, at
 }
 
-// matchOperator takes the rest of ~* and ~~, of which the first sign is taken: the regular expression that ignores case, and LIKE.
+// matchOperator parses the rest of an operator such as ~* (case-insensitive match) or ~~ (LIKE).
+// first is the token that has already been consumed.
 func (c *cursor) matchOperator(first string) (op string, ignoresCase bool) {
 	op = first
 	for t := *c.peek(); t.Pos == c.end && (t.Value == "~" || t.Value == "*"); t = *c.peek() {
@@ -51,7 +54,7 @@ func (c *cursor) matchOperator(first string) (op string, ignoresCase bool) {
 	return first, op != first
 }
 
-// ignoringCase parses what follows x ~*, a regular expression that ignores case.
+// ignoringCase parses the right operand of ~* and makes the regular expression case-insensitive.
 func (c *cursor) ignoringCase(prec int) ast.Expr {
 	y := c.operand(prec, "after ~*")
 	start, end := y.Extent()
@@ -62,14 +65,15 @@ func (c *cursor) ignoringCase(prec int) ast.Expr {
 	return &ast.Paren{Span: at, X: &ast.Binary{Span: at, Op: "||", OpAt: at, X: &ast.StringLit{Span: at, Value: "(?i)"}, Y: y}}
 }
 
-// escapedString parses E'…', in which a backslash begins an escape.
+// escapedString parses E'…', a string with backslash escapes.
 func (c *cursor) escapedString(t lexer.Token) ast.Expr {
 	c.next()
 	s := c.next()
 	return &ast.StringLit{Span: c.span(t.Pos), Value: unescape(lex.Unquote(s.Value))}
 }
 
-// unescape resolves the escapes of a text: \n, \t, \x41, \u00e9, \101; a backslash before another character stands for that.
+// unescape decodes backslash escapes such as \n, \t, \x41, \u00e9 and \101. A backslash before
+// any other character is dropped.
 func unescape(text string) string {
 	var out strings.Builder
 	for {
@@ -115,7 +119,8 @@ func unescape(text string) string {
 	}
 }
 
-// isLongTypeOfText reports whether TIMESTAMP WITH TIME ZONE '…' or DOUBLE PRECISION '…' is next, of which ahead is the second word.
+// isLongTypeOfText reports whether the next tokens are a literal with a multiword type, such as
+// TIMESTAMP WITH TIME ZONE '…' or DOUBLE PRECISION '…'. ahead is the second word.
 func (c *cursor) isLongTypeOfText(ahead lexer.Token) bool {
 	words := map[string]int{"WITH": 4, "WITHOUT": 4, "PRECISION": 2}[strings.ToUpper(ahead.Value)]
 	if words == 0 {
@@ -129,7 +134,8 @@ func (c *cursor) isLongTypeOfText(ahead lexer.Token) bool {
 	return c.lex.Peek().Type == lex.String
 }
 
-// arrayLiteral parses ARRAY[a, b]. With one element it may also be an element of a column called array: planning tells.
+// arrayLiteral parses ARRAY[a, b]. With a single element, it could also be a subscript of a column
+// named array, so the analyzer resolves that case.
 func (c *cursor) arrayLiteral(t lexer.Token) ast.Expr {
 	name := c.name(false, "a name")
 	list := c.listLit().(*ast.ListLit)
@@ -152,7 +158,8 @@ func (c *cursor) arrayQuery(t lexer.Token) ast.Expr {
 // isCollation reports whether COLLATE name is next.
 func (c *cursor) isCollation() bool { return c.isWord("COLLATE") && isName(c.peek2()) }
 
-// collation takes COLLATE name behind a value. Text is in the order of its bytes, which has these names.
+// collation parses COLLATE name after a value. Strings are always compared bytewise, so only the
+// names of bytewise collations are accepted.
 func (c *cursor) collation() {
 	at := *c.next()
 	name := c.name(false, "a collation")
@@ -162,6 +169,6 @@ func (c *cursor) collation() {
 	switch name.Text {
 	case "default", "C", "POSIX", "ucs_basic":
 	default:
-		panic(syntaxPanic{diagAt(at.Pos, c.end, "no collation "+quoteToken(name.Text), useLower)})
+		panic(syntaxPanic{diagAt(at.Pos, c.end, "unsupported collation "+quoteToken(name.Text), useLower)})
 	}
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// primary parses a value that stands by itself.
+// primary parses a primary expression, such as a literal, a name, a call or a parenthesized
+// expression.
 func (c *cursor) primary() ast.Expr {
 	t := *c.peek()
 	switch t.Type {
@@ -53,26 +54,26 @@ func (c *cursor) primary() ast.Expr {
 		c.next()
 		c.expectOp("(", "after EXISTS")
 		if !c.startsQuery() {
-			c.failExpecting(expectedConstruct, "expected a pipeline after EXISTS (, not %s", describe(*c.peek()))
+			c.failExpecting(expectedConstruct, "expected a pipeline after EXISTS (, found %s", describe(*c.peek()))
 		}
 		sub := c.pipeline()
 		c.expectOp(")", "to end EXISTS")
 		return &ast.Exists{Span: c.span(t.Pos), Sub: sub}
-	case "LEFT", "RIGHT", "FILTER", "UNNEST": // unnest(list) is an item of SELECT
+	case "LEFT", "RIGHT", "FILTER", "UNNEST": // unnest(list) can appear in a select list
 		if c.peek2().Value == "(" {
 			c.next()
 			return c.call(ast.Name{Span: c.span(t.Pos), Text: t.Value})
 		}
 	}
 	if w := lex.WordOf(t); w != "" {
-		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("expected an expression, not %s", w),
-			fmt.Sprintf(`to use it as a name write "%s"`, t.Value)).expecting(expectedExpr)})
+		panic(syntaxPanic{diagAt(t.Pos, after(t), fmt.Sprintf("expected an expression, found %s", w),
+			fmt.Sprintf(`to use it as a name, write "%s"`, t.Value)).expecting(expectedExpr)})
 	}
-	c.failExpecting(expectedExpr, "expected an expression, not %s", describe(t))
+	c.failExpecting(expectedExpr, "expected an expression, found %s", describe(t))
 	return nil
 }
 
-// word parses what begins with an identifier: a typed literal, a call, a name.
+// word parses an expression that starts with an identifier: a typed literal, a call or a name.
 func (c *cursor) word(t lexer.Token) ast.Expr {
 	ahead := c.peek2()
 	if t.Type == lex.Ident {
@@ -116,7 +117,7 @@ func (c *cursor) word(t lexer.Token) ast.Expr {
 	return &ast.Ref{Span: name.Span, Name: name}
 }
 
-// callHasQuery reports whether the arguments of the call that is next are a query.
+// callHasQuery reports whether the argument of the upcoming call is a query.
 func (c *cursor) callHasQuery() bool {
 	at := c.lex.MakeCheckpoint()
 	defer c.lex.LoadCheckpoint(at)
@@ -125,7 +126,7 @@ func (c *cursor) callHasQuery() bool {
 	return c.startsQuery()
 }
 
-// extract parses extract(part FROM x); extract(a, b) is an ordinary call, for which it returns nil.
+// extract parses extract(part FROM x). It returns nil for extract(a, b), which is an ordinary call.
 func (c *cursor) extract() ast.Expr {
 	at := c.lex.MakeCheckpoint()
 	start := c.next().Pos
@@ -204,7 +205,7 @@ func (c *cursor) cast(try bool) ast.Expr {
 	x := c.operand(precOr, "after "+word+"(")
 	c.expectWord("AS", "and a type in "+word)
 	typ := c.typeName()
-	c.refuseSQL(word)
+	c.rejectSQLClause(word)
 	c.expectOp(")", "to end "+word)
 	return &ast.Cast{Span: c.span(t.Pos), X: x, Type: typ, Try: try}
 }

@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// startsQuery reports whether a pipeline or a query of SQL begins here. One in parentheses counts if a set operation, an order or a limit follows them.
+// startsQuery reports whether a pipeline or an SQL query starts at the next token. A parenthesized
+// query counts only if a set operation, ORDER BY or LIMIT follows it.
 func (c *cursor) startsQuery() bool { return c.startsBareQuery() || c.startsNestedQuery(false) }
 
 func (c *cursor) startsBareQuery() bool {
@@ -20,13 +21,14 @@ func (c *cursor) startsBareQuery() bool {
 		return true
 	case t.Type == lex.Ident && strings.EqualFold(t.Value, "VALUES"):
 		return c.peek2().Value == "("
-	case t.Type == lex.Ident && (strings.EqualFold(t.Value, "WITH") || strings.EqualFold(t.Value, "TABLE")): // TABLE t is FROM t
+	case t.Type == lex.Ident && (strings.EqualFold(t.Value, "WITH") || strings.EqualFold(t.Value, "TABLE")): // TABLE t means FROM t
 		return isName(c.peek2())
 	}
 	return false
 }
 
-// startsNestedQuery reports whether a query in parentheses begins here that belongs to another, or that may stand alone.
+// startsNestedQuery reports whether the next tokens are a parenthesized query that is part of a
+// larger query. If alone is set, a parenthesized query with nothing after it also counts.
 func (c *cursor) startsNestedQuery(alone bool) bool {
 	if !c.isOp("(") {
 		return false
@@ -55,7 +57,8 @@ func (c *cursor) startsNestedQuery(alone bool) bool {
 	return isSetOp(next) || lex.WordOf(next) == "ORDER" || lex.WordOf(next) == "LIMIT" || alone && (next.EOF() || next.Value == ")")
 }
 
-// isSQLSelect tells a SELECT of SQL, which has a FROM behind its list, from the verb at the beginning of a pipeline.
+// isSQLSelect reports whether the next SELECT is an SQL query, with FROM after its select list,
+// rather than the SELECT verb at the start of a pipeline.
 func (c *cursor) isSQLSelect() bool {
 	at := c.lex.MakeCheckpoint()
 	defer c.lex.LoadCheckpoint(at)
@@ -75,14 +78,14 @@ func (c *cursor) isSQLSelect() bool {
 		case depth > 0:
 		case isPipe(t):
 			return false
-		case before.Value == ".", lex.WordOf(before) == "AS": // t.from and AS select are names
-		case strings.EqualFold(before.Value, "WITHIN"): // … GROUP (ORDER BY x) belongs to an aggregate
-		case word == "FROM" && lex.WordOf(before) != "DISTINCT": // x IS DISTINCT FROM y
+		case before.Value == ".", lex.WordOf(before) == "AS": // in t.from and AS select, the keyword is a name
+		case strings.EqualFold(before.Value, "WITHIN"): // WITHIN GROUP is part of an aggregate call
+		case word == "FROM" && lex.WordOf(before) != "DISTINCT": // ignore the FROM in IS DISTINCT FROM
 			return true
-		case isSetOp(t) && before.Value != "*": // the FROM behind it is that of another block
+		case isSetOp(t) && before.Value != "*": // any later FROM belongs to another SELECT
 			return false
 		case isSetOp(t):
-		case word == "UNNEST" && c.peek().Value == "(": // the function; no FROM can follow the verb
+		case word == "UNNEST" && c.peek().Value == "(": // the function, since FROM cannot follow the verb
 		case verbs[word] != nil && word != "LEFT" && word != "RIGHT" && word != "AS" && word != "DISTINCT" && word != "FILTER":
 			return false
 		}
@@ -90,7 +93,8 @@ func (c *cursor) isSQLSelect() bool {
 	}
 }
 
-// selectBlock parses SELECT and its clauses up to ORDER BY into the pipeline: the sources of FROM first, then the rest as one verb.
+// selectBlock parses a SELECT up to but not including ORDER BY. It adds the sources in FROM to
+// pipe, followed by a single verb for the remaining clauses.
 func (c *cursor) selectBlock(pipe *ast.Pipeline) {
 	if d := c.sqlPrefix("SELECT"); d != nil {
 		panic(syntaxPanic{d})
@@ -132,7 +136,7 @@ func (c *cursor) selectClauses(s *ast.Select) {
 		for first := true; first || c.acceptOp(","); first = false {
 			at := c.peek().Pos
 			name := c.name(false, "the name of a window")
-			c.expectWord("AS", "after the name of a window")
+			c.expectWord("AS", "after the window name")
 			w := &ast.NamedWindow{Name: &name, Over: c.over()}
 			w.Span = c.span(at)
 			s.Windows = append(s.Windows, w)
@@ -143,9 +147,10 @@ func (c *cursor) selectClauses(s *ast.Select) {
 	}
 }
 
-// selectWithoutFrom parses a SELECT over no source. With clauses it is a block of SQL, and otherwise
-// the verb, whose aliases may lack their AS here. The operand of a set operation takes all clauses,
-// which would otherwise be verbs over the combined rows.
+// selectWithoutFrom parses a SELECT that has no FROM. If SQL clauses follow, it returns a SELECT
+// block. Otherwise it returns the SELECT verb, in which AS is optional in this position. An operand
+// of a set operation consumes all its clauses, which would otherwise be parsed as verbs applied to
+// the combined rows.
 func (c *cursor) selectWithoutFrom(isOperand bool) ast.Verb {
 	if d := c.sqlPrefix("SELECT"); d != nil {
 		panic(syntaxPanic{d})
@@ -168,8 +173,8 @@ func (c *cursor) selectWithoutFrom(isOperand bool) ast.Verb {
 
 var selectClauseWords = []string{"WHERE", "GROUP", "HAVING", "WINDOW", "QUALIFY"}
 
-// mentionsAlias reports whether the clauses up to ORDER BY name the alias of an item. A WHERE among
-// them is then the verb, which filters the selected rows.
+// mentionsAlias reports whether the clauses before ORDER BY refer to an alias in items. If so,
+// WHERE is parsed as the verb, which filters the output of the SELECT.
 func (c *cursor) mentionsAlias(items []*ast.Item) bool {
 	aliases := map[string]bool{}
 	for _, it := range items {
@@ -194,7 +199,8 @@ func (c *cursor) mentionsAlias(items []*ast.Item) bool {
 	return false
 }
 
-// selectQuery parses a block of SQL with its order, which can name what its list leaves out.
+// selectQuery parses a SELECT block and its ORDER BY, which may refer to columns that are not in
+// the select list.
 func (c *cursor) selectQuery(pipe *ast.Pipeline) {
 	c.selectBlock(pipe)
 	if s := pipe.Verbs[len(pipe.Verbs)-1].(*ast.Select); c.isWord("ORDER") {
@@ -205,7 +211,7 @@ func (c *cursor) selectQuery(pipe *ast.Pipeline) {
 	}
 }
 
-// nestedQuery parses a query in parentheses at the beginning of another.
+// nestedQuery parses a parenthesized query at the start of another query.
 func (c *cursor) nestedQuery() *ast.Source {
 	s := &ast.Source{}
 	open := c.next().Pos
@@ -215,12 +221,13 @@ func (c *cursor) nestedQuery() *ast.Source {
 	return s
 }
 
-// selectItems parses the list of a SELECT. Where verbs can follow, an alias without AS is one only if nothing but the end of its item follows.
+// selectItems parses a select list. If beforeVerbs is set, a name without AS is treated as an alias
+// only if the item ends right after it.
 func (c *cursor) selectItems(beforeVerbs bool) []*ast.Item {
 	var list []*ast.Item
 	for first := true; first || c.acceptOp(","); first = false {
-		if len(list) > 0 && c.isWord("FROM") { // a comma too many
-			c.failExpecting(expectedExpr, "expected an expression after the comma, not FROM")
+		if len(list) > 0 && c.isWord("FROM") { // trailing comma
+			c.failExpecting(expectedExpr, "expected an expression after the comma, found FROM")
 		}
 		list = append(list, c.selectItem(beforeVerbs))
 	}
@@ -241,14 +248,14 @@ func (c *cursor) selectItem(beforeVerbs bool) *ast.Item {
 	}
 	it.Expr = c.operand(precOr, "in SELECT")
 	if !beforeVerbs || c.isWord("AS") || c.endsItem(c.peek2()) {
-		c.refuseUnknownUnit()
+		c.rejectUnknownUnit()
 		it.Alias = c.alias(true)
 	}
 	it.Span = c.span(start)
 	return it
 }
 
-// endsItem reports whether an item of a SELECT ends before a token.
+// endsItem reports whether t terminates a select list item.
 func (c *cursor) endsItem(t lexer.Token) bool {
 	return t.EOF() || t.Type == lex.Op && (t.Value == "," || t.Value == ")") || isPipe(t) || verbs[lex.WordOf(t)] != nil ||
 		t.Type == lex.Ident && slices.Contains(selectClauseWords, strings.ToUpper(t.Value))
@@ -261,12 +268,13 @@ func (c *cursor) isQualifiedStar() bool {
 	return c.lex.Next().Value == "." && c.lex.Next().Value == "*"
 }
 
-// clauseWords are words that are free as names, but begin a clause where an alias without AS could stand.
+// clauseWords are unreserved words that start a clause and therefore cannot be an alias without AS.
 var clauseWords = []string{
 	"HAVING", "WINDOW", "QUALIFY", "NATURAL", "LATERAL", "FETCH", "TABLESAMPLE", "ASOF", "ANTI", "SEMI", "MINUS", "PIVOT", "UNPIVOT",
 }
 
-// alias parses AS name, or the name alone. Behind AS any word is a name if it may be one of a column.
+// alias parses an optional alias, with or without AS. If ofColumn is set, a reserved word is
+// accepted after AS.
 func (c *cursor) alias(ofColumn bool) *ast.Name {
 	if c.acceptWord("AS") {
 		name := c.name(ofColumn, "a name")
@@ -295,8 +303,8 @@ func (c *cursor) valueRows(v *ast.Values) {
 			v.Packed = append(v.Packed, ast.PackedRows{After: len(v.Rows) - 1, Pos: open, Text: c.next().Value})
 			continue
 		}
-		c.expectOp("(", "to begin a row of VALUES")
-		v.Rows = append(v.Rows, c.list("in a row of VALUES"))
+		c.expectOp("(", "to start a VALUES row")
+		v.Rows = append(v.Rows, c.list("in the VALUES row"))
 		c.expectClose(")", "to end the row", open)
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// setOperation parses UNION, INTERSECT or EXCEPT and what is combined: pipelines in parentheses, or a query of SQL without them. There INTERSECT binds
-// more tightly than the others.
+// setOperation parses UNION, INTERSECT or EXCEPT and its operands, which are parenthesized
+// pipelines or a bare SQL query. If sql is set, INTERSECT has higher precedence than the other two.
 func (c *cursor) setOperation(sql bool) *ast.SetOp {
 	v := &ast.SetOp{Op: strings.ToUpper(c.peek().Value)}
 	start := c.next().Pos
@@ -35,7 +35,8 @@ func (c *cursor) setOperation(sql bool) *ast.SetOp {
 	return v
 }
 
-// isBareOperand reports whether a set operation has a query without parentheses behind it: it is one of SQL.
+// isBareOperand reports whether the next set operator is followed by a query without parentheses,
+// which makes it an SQL set operation.
 func (c *cursor) isBareOperand() bool {
 	at := c.lex.MakeCheckpoint()
 	defer c.lex.LoadCheckpoint(at)
@@ -44,12 +45,12 @@ func (c *cursor) isBareOperand() bool {
 	return !c.isOp("(")
 }
 
-// setOperand parses a query in parentheses, or a block of SQL without ORDER BY.
+// setOperand parses a parenthesized query, or a SELECT block without ORDER BY.
 func (c *cursor) setOperand() *ast.Pipeline {
 	if c.isOp("(") {
 		open := c.next().Pos
 		if !c.startsQuery() {
-			c.failExpecting(expectedConstruct, "expected a pipeline that begins with FROM, not %s", describe(*c.peek()))
+			c.failExpecting(expectedConstruct, "expected a pipeline starting with FROM, found %s", describe(*c.peek()))
 		}
 		p := c.pipeline()
 		c.expectClose(")", "to end the query", open)
@@ -72,7 +73,7 @@ func (c *cursor) setOperand() *ast.Pipeline {
 		if isName(t) || t.Type == lex.String {
 			hint = "write (FROM " + t.Value + ")"
 		}
-		panic(syntaxPanic{diagAt(t.Pos, after(t), "expected a query, not "+describe(t), hint).expecting(expectedConstruct)})
+		panic(syntaxPanic{diagAt(t.Pos, after(t), "expected a query, found "+describe(t), hint).expecting(expectedConstruct)})
 	}
 	p.Span = c.span(start)
 	return p

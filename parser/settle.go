@@ -6,11 +6,11 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// The settle functions finish what a grammar has captured as it was written:
-// words become upper case, and the two parts of system.nodes one name. They bear
-// a half-read node, which participle hands out beside an error.
+// The normalize functions canonicalize the nodes that participle captures verbatim. They convert
+// keywords to uppercase and merge a qualified name such as system.nodes into a single name. They
+// accept the partially parsed node that participle returns with an error.
 
-func settleVerb(v ast.Verb) {
+func normalizeVerb(v ast.Verb) {
 	switch v := v.(type) {
 	case *ast.Join:
 		if v != nil {
@@ -18,7 +18,7 @@ func settleVerb(v ast.Verb) {
 				v.Kind, v.Late = strings.ToUpper(v.Late), ""
 			}
 			v.Kind = strings.ToUpper(v.Kind)
-			settleSource(v.Source)
+			normalizeSource(v.Source)
 		}
 	case *ast.Sort:
 		if v != nil {
@@ -33,7 +33,7 @@ func settleVerb(v ast.Verb) {
 	}
 }
 
-func settleBody(b ast.Body) {
+func normalizeBody(b ast.Body) {
 	switch b := b.(type) {
 	case *ast.Control:
 		if b != nil {
@@ -41,20 +41,20 @@ func settleBody(b ast.Body) {
 		}
 	case *ast.CreateSource:
 		if b != nil {
-			settleSource(b.Source)
+			normalizeSource(b.Source)
 		}
 	case *ast.Describe:
 		if b != nil {
-			settleSource(b.Source)
+			normalizeSource(b.Source)
 		}
 	case *ast.Summarize:
 		if b != nil {
-			settleSource(b.Source)
+			normalizeSource(b.Source)
 		}
 	}
 }
 
-func settleSource(s *ast.Source) {
+func normalizeSource(s *ast.Source) {
 	if s != nil && s.Schema != nil && s.Name != nil {
 		s.Name.Text = s.Schema.Text + "." + s.Name.Text
 		s.Name.Pos = s.Schema.Pos

@@ -11,52 +11,52 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// sqlConstruct is a construct of SQL that RQL writes in another way: its name in SQL, and
-// the text to write instead.
+// An sqlConstruct is an SQL construct that RQL expresses differently. It holds the SQL name and a
+// hint on what to write instead.
 type sqlConstruct struct{ name, instead string }
 
 func (n sqlConstruct) at(start, end lexer.Position) *Diagnostic {
-	return diagAt(start, end, "RQL has no "+n.name, n.instead)
+	return diagAt(start, end, "RQL does not support "+n.name, n.instead)
 }
 
 const (
 	useInto   = "end the pipeline with INTO 'name.parquet'"
-	useLet    = "write LET name = (FROM …); before it"
-	useUnnest = "write UNNEST list AS x, a verb of its own"
-	useOrder  = "columns meet by position: SELECT them in one order on both sides"
-	useLimit  = "write LIMIT n for the first n rows"
-	useLower  = "text is ordered by its bytes; SORT lower(x) ignores case"
-	useParam  = "a parameter is written $name and given by --param name=value"
+	useLet    = "write LET name = (FROM …); before this statement"
+	useUnnest = "use UNNEST list AS x as a separate verb"
+	useOrder  = "columns are matched by position; SELECT them in the same order on both sides"
+	useLimit  = "use LIMIT n to keep the first n rows"
+	useLower  = "strings are compared bytewise; use SORT lower(x) to ignore case"
+	useParam  = "write a parameter as $name and set it with --param name=value"
 )
 
-// sqlVerbs are the pipe operators and clauses of GoogleSQL and Spark that RQL does not have.
+// sqlVerbs lists the GoogleSQL and Spark pipe operators and clauses that RQL does not support.
 var sqlVerbs = map[string]sqlConstruct{
 	"WINDOW":    {"WINDOW", "write EXTEND sum(x) OVER (PARTITION BY …) AS s"},
 	"LATERAL":   {"LATERAL as a verb", "write JOIN LATERAL (…), or UNNEST list AS x"},
-	"CALL":      {"CALL", "a table function stands behind FROM, as in FROM range(10)"},
+	"CALL":      {"CALL", "call table functions in FROM, as in FROM range(10)"},
 	"WITH":      {"WITH", useLet},
-	"RECURSIVE": {"recursion", "FROM range(n) makes a row for each number"},
-	"IF":        {"IF", "choose values by CASE, rows by FILTER"},
-	"FORK":      {"FORK", "name the pipeline with LET, and read it in a statement for each branch"},
-	"LOG":       {"LOG", "TEE INTO 'name.jsonl' writes what passes"},
-	"FINISH":    {"FINISH", "a pipeline that ends with INTO gives no rows"},
+	"RECURSIVE": {"recursion", "use FROM range(n) to generate a row for each number"},
+	"IF":        {"IF", "use CASE to choose values or FILTER to choose rows"},
+	"FORK":      {"FORK", "name the pipeline with LET, and read it in a separate statement for each branch"},
+	"LOG":       {"LOG", "use TEE INTO 'name.jsonl' to write intermediate rows to a file"},
+	"FINISH":    {"FINISH", "a pipeline that ends with INTO returns no rows"},
 	"CREATE":    {"CREATE TABLE", useInto}, "EXPORT": {"EXPORT DATA", useInto}, "INSERT": {"INSERT as a verb", "write INSERT INTO t FROM …, or end the pipeline with INTO 'name.csv' (mode = 'append')"},
 	"DESCRIBE": {"DESCRIBE as a verb", "write DESCRIBE (FROM …)"}, "STATIC_DESCRIBE": {"STATIC_DESCRIBE", "write DESCRIBE (FROM …)"},
-	"MATCH_RECOGNIZE": {"MATCH_RECOGNIZE", "compare a row with its neighbours by lag(x) and lead(x) OVER (…)"},
+	"MATCH_RECOGNIZE": {"MATCH_RECOGNIZE", "use lag(x) and lead(x) OVER (…) to compare a row with its neighbors"},
 	"MINUS":           {"MINUS", "write EXCEPT"},
-	"CLUSTER":         {"CLUSTER BY", "rows are distributed for you; SORT defines an order"},
-	"DISTRIBUTE":      {"DISTRIBUTE BY", "rows are distributed for you; SORT defines an order"},
+	"CLUSTER":         {"CLUSTER BY", "rows are distributed automatically; use SORT to order them"},
+	"DISTRIBUTE":      {"DISTRIBUTE BY", "rows are distributed automatically; use SORT to order them"},
 	"COLLATE":         {"COLLATE", useLower},
 	"MATCHES":         {"MATCHES", "write ~"},
 	"RLIKE":           {"RLIKE", "write x ~ 're'"}, "REGEXP": {"REGEXP", "write x ~ 're'"},
-	"DIV": {"DIV", "write x // y"}, "ESCAPE": {"ESCAPE", "write x ~ 're', where a backslash escapes"},
-	"FOR":  {"FOR SYSTEM_TIME", "a file is read as it is now"},
+	"DIV": {"DIV", "write x // y"}, "ESCAPE": {"ESCAPE", "write x ~ 're' and escape special characters with a backslash"},
+	"FOR":  {"FOR SYSTEM_TIME", "queries always read the current version of a file"},
 	"HEAD": {"HEAD", useLimit}, "TOP": {"TOP", useLimit}, "TAKE": {"TAKE", useLimit},
-	"TAIL": {"TAIL", "SORT the other way and write LIMIT n"},
+	"TAIL": {"TAIL", "SORT in reverse order and use LIMIT n"},
 }
 
-// sqlVerbError returns the error about a verb or clause of SQL, or nil. A word that
-// nothing follows may as well be an alias, unless it stands behind a pipe.
+// sqlVerbError returns an error if t starts an unsupported SQL verb or clause, and nil otherwise. A
+// word with no arguments could be an alias, so it is reported only if it follows a pipe.
 func sqlVerbError(t, ahead lexer.Token, piped bool) *Diagnostic {
 	word := strings.ToUpper(t.Value)
 	n, ok := sqlVerbs[word]
@@ -74,17 +74,18 @@ func sqlVerbError(t, ahead lexer.Token, piped bool) *Diagnostic {
 	return n.at(t.Pos, after(t))
 }
 
-// checkKeys refuses a key that means something else in SQL: the number of a column.
+// checkKeys rejects a numeric grouping key, which in SQL would be a column position.
 func checkKeys(v *ast.Aggregate) *Diagnostic {
 	for _, k := range slices.Concat(v.Keys, v.Alone) {
 		if x, ok := k.Expr.(*ast.NumberLit); ok && k.Alias == nil {
-			return At(x, "name the column", "BY %s groups by a constant", x.Text)
+			return At(x, "refer to the column by name", "BY %s groups by a constant", x.Text)
 		}
 	}
 	return nil
 }
 
-// sqlPrefix recognises the clauses of SQL that stand right behind a verb.
+// sqlPrefix returns an error if an unsupported SQL clause directly follows the verb's keyword, and
+// nil otherwise.
 func (c *cursor) sqlPrefix(verb string) *Diagnostic {
 	at := c.lex.MakeCheckpoint()
 	defer c.lex.LoadCheckpoint(at)
@@ -97,11 +98,11 @@ func (c *cursor) sqlPrefix(verb string) *Diagnostic {
 	case (verb == "SELECT" || verb == "TRANSFORM") && word == "AS" && up == "STRUCT":
 		return sqlConstruct{verb + " AS STRUCT", "write {a: a, b: b} AS s"}.at(second.Pos, after(third))
 	case (verb == "SELECT" || verb == "TRANSFORM") && word == "AS" && up == "VALUE":
-		return sqlConstruct{verb + " AS VALUE", "write the item alone"}.at(second.Pos, after(third))
+		return sqlConstruct{verb + " AS VALUE", "remove AS VALUE"}.at(second.Pos, after(third))
 	case verb == "SORT" && word == "BY":
 		return sqlConstruct{"SORT BY", "write SORT keys, or ORDER BY keys"}.at(first.Pos, after(second))
 	case verb == "TEE" && (second.Value == "(" || isPipe(second)):
-		return sqlConstruct{"TEE of pipelines", "write TEE INTO 'name.jsonl', or name the pipeline with LET and read it twice"}.at(first.Pos, after(first))
+		return sqlConstruct{"TEE with subpipelines", "write TEE INTO 'name.jsonl', or name the pipeline with LET and read it twice"}.at(first.Pos, after(first))
 	case outerUnion[verb] && (isSetOp(second) || strings.EqualFold(second.Value, "OUTER") && isSetOp(third)):
 		return sqlConstruct{verb + " before a set operation", useOrder}.at(first.Pos, after(first))
 	}
@@ -115,7 +116,8 @@ func isSetOp(t lexer.Token) bool {
 	return w == "UNION" || w == "INTERSECT" || w == "EXCEPT"
 }
 
-// sqlValueError recognises values as GoogleSQL and Spark write them where ours cannot stand: t, then ahead.
+// sqlValueError returns an error if t and the following token, ahead, form an unsupported literal,
+// such as GoogleSQL's or Spark's r'…'. Otherwise it returns nil.
 func sqlValueError(t, ahead lexer.Token) *Diagnostic {
 	switch ahead.Type {
 	case lex.String, lex.Quoted, lex.Number, lex.Unit:
@@ -126,13 +128,13 @@ func sqlValueError(t, ahead lexer.Token) *Diagnostic {
 	n := sqlConstruct{name: word + "'…'"}
 	switch {
 	case word == "INTERVAL" && ahead.Type == lex.Unit:
-		return diagAt(t.Pos, after(ahead), "a duration with its unit needs no INTERVAL", "write "+ahead.Value)
+		return diagAt(t.Pos, after(ahead), "a duration literal with a unit does not need INTERVAL", "write "+ahead.Value)
 	case (word == "DATE" || word == "TIMESTAMP" || word == "DATETIME") && ahead.Type == lex.Quoted && strings.HasPrefix(ahead.Value, `"`):
-		return diagAt(ahead.Pos, after(ahead), "text is written in single quotes", fmt.Sprintf("write %s '%s'", word, lex.Unquote(ahead.Value)))
+		return diagAt(ahead.Pos, after(ahead), "strings must be enclosed in single quotes", fmt.Sprintf("write %s '%s'", word, lex.Unquote(ahead.Value)))
 	case ahead.Type != lex.String || after(t) != ahead.Pos && len(word) < 3:
 		return nil
 	case word == "R", word == "RB", word == "BR":
-		n.instead = "write '…': a backslash stands for itself"
+		n.instead = "write '…'; backslashes in strings are already literal"
 	case word == "B":
 		n.instead = "write '…'::BYTES"
 	case typesOfText[word]:
@@ -143,14 +145,16 @@ func sqlValueError(t, ahead lexer.Token) *Diagnostic {
 	return n.at(t.Pos, after(ahead))
 }
 
-// typesOfText are those that may stand before a text, which they read, beside DATE, TIMESTAMP and DATETIME.
+// typesOfText lists the types, besides DATE, TIMESTAMP and DATETIME, that can prefix a string to
+// form a typed literal.
 var typesOfText = map[string]bool{
 	"NUMERIC": true, "DECIMAL": true, "TIMESTAMPTZ": true, "JSON": true, "JSONB": true, "BYTEA": true, "TEXT": true, "VARCHAR": true, "BOOL": true, "BOOLEAN": true,
 	"INT": true, "INTEGER": true, "BIGINT": true, "SMALLINT": true, "INT2": true, "INT4": true, "INT8": true, "FLOAT": true, "FLOAT4": true, "FLOAT8": true, "REAL": true,
 	"OID": true, "REGCLASS": true, "REGTYPE": true,
 }
 
-// sqlArgument returns advice about a clause of SQL inside the arguments of a function.
+// sqlArgument returns an error if t starts an unsupported SQL clause inside the arguments of a
+// function, and nil otherwise.
 func sqlArgument(t lexer.Token, function string) *Diagnostic {
 	var n sqlConstruct
 	function = strings.ToUpper(function)
@@ -175,8 +179,8 @@ func sqlArgument(t lexer.Token, function string) *Diagnostic {
 	return n.at(t.Pos, after(t))
 }
 
-// mayBeName reports whether two words where one could stand may have been meant as
-// one name; hint is the advice for other cases.
+// mayBeName reports whether two adjacent words may have been meant as a single name that contains a
+// space. hint is the error's current hint, which identifies the verb.
 func mayBeName(hint string, words ...lexer.Token) bool {
 	for _, t := range words {
 		switch strings.ToUpper(t.Value) {
@@ -187,7 +191,7 @@ func mayBeName(hint string, words ...lexer.Token) bool {
 	return hint == strayHint("TRANSFORM") || hint == strayHint("FILTER") || hint == strayHint("SORT") || hint == strayHint("DROP")
 }
 
-// addHintsFromTokens adds what to do to errors that only the tokens before them explain.
+// addHintsFromTokens adds hints to errors whose cause is visible only from the preceding tokens.
 func addHintsFromTokens(diags []*Diagnostic, toks []lexer.Token) []*Diagnostic {
 	if len(diags) == 0 {
 		return nil
@@ -199,7 +203,7 @@ func addHintsFromTokens(diags []*Diagnostic, toks []lexer.Token) []*Diagnostic {
 	var prev lexer.Token
 	for at, t := range toks {
 		for _, i := range errorsAt[t.Pos.Offset] {
-			if i >= MaxShownErrors { // never shown, and a hint may scan the whole statement
+			if i >= MaxShownErrors { // not shown, so skip the potentially slow hint
 				return diags
 			}
 			d := diags[i]
@@ -209,9 +213,9 @@ func addHintsFromTokens(diags []*Diagnostic, toks []lexer.Token) []*Diagnostic {
 				diags[i] = file
 			case addOptionHint(d, toks, at):
 			case prev.Type == lex.Ident && t.Type == lex.Ident && d.expected == expectedVerbEnd && mayBeName(d.Hint, prev, t):
-				d.Hint += fmt.Sprintf(`; "%s %s" would be one name`, prev.Value, t.Value)
+				d.Hint += fmt.Sprintf(`; write "%s %s" if this is a single name`, prev.Value, t.Value)
 			case prev.Type == lex.Op && prev.Value == "," && d.expectsConstruct() && !startsExpr(t):
-				d.Hint = "leave out the comma before it"
+				d.Hint = "remove the trailing comma"
 			case t.Type == lex.Op && t.Value == ":" && d.expected == expectedExpr:
 				d.Hint = useParam
 			case t.Value == ">" && prev.Value == "<=" && after(prev) == t.Pos:

@@ -12,18 +12,19 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// statementParser reads one statement and collects its errors.
+// A statementParser parses one statement and collects its errors.
 type statementParser struct {
-	nested *ast.Pipeline // the pipeline that begins with a query in parentheses, without FROM
-	diags  []*Diagnostic
-	moot   int // from this offset on, errors follow from the last of diags; -1 where it does not
+	nested       *ast.Pipeline // pipeline that starts with a parenthesized query
+	diags        []*Diagnostic
+	spuriousFrom int // offset from which errors are spurious, or -1
 
-	// What examineVerbs has found, so that a chain of set operations examines each verb once.
+	// State cached by examineVerbs, so that each verb in a chain of set operations is examined only
+	// once.
 	examined                int
 	hasSelect, hasOtherVerb bool
 }
 
-// runGrammar runs a piece of the grammar and turns its error into a diagnostic.
+// runGrammar calls f and converts its error or syntaxPanic into a diagnostic.
 func runGrammar(word string, f func() error) (d *Diagnostic) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -41,7 +42,7 @@ func runGrammar(word string, f func() error) (d *Diagnostic) {
 }
 
 func (p *statementParser) parse(c *cursor, part []lexer.Token) *ast.Statement {
-	p.moot = -1
+	p.spuriousFrom = -1
 	st := &ast.Statement{}
 	st.Pos = c.peek().Pos
 	word, parse := bodyFor(c)
@@ -68,15 +69,15 @@ func (p *statementParser) parse(c *cursor, part []lexer.Token) *ast.Statement {
 		st.Broken = true
 		p.diags = append(p.diags, notAStatement(c))
 	}
-	if p.diags, p.moot = findLostQuote(p.diags, part); p.moot < 0 {
+	if p.diags, p.spuriousFrom = findLostQuote(p.diags, part); p.spuriousFrom < 0 {
 		p.diags = addHintsFromTokens(findUnclosedString(p.diags, part), part)
 	}
 	st.EndPos = part[len(part)-1].Pos
 	return st
 }
 
-// letName keeps the name of a LET that could not be read, so that what reads it has
-// no error of its own.
+// letName recovers the name of a LET that failed to parse, so that references to the name do not
+// cause further errors.
 func letName(part []lexer.Token) ast.Body {
 	seen := 0
 	for _, t := range part {
@@ -93,7 +94,8 @@ func letName(part []lexer.Token) ast.Body {
 	return nil
 }
 
-// bodyFor chooses the grammar of a statement that is not a pipeline.
+// bodyFor returns the keyword and rule for the next statement. The rule is nil if the statement is
+// a pipeline or is not recognized.
 func bodyFor(c *cursor) (string, func(*lexer.PeekingLexer) (ast.Body, error)) {
 	t, ahead := *c.peek(), c.peek2()
 	word := lex.WordOf(t)
@@ -133,11 +135,12 @@ func bodyFor(c *cursor) (string, func(*lexer.PeekingLexer) (ast.Body, error)) {
 	return word, nil
 }
 
-// MayBeginStatement reports whether text, which may be cut anywhere, can be the beginning of a statement.
+// MayBeginStatement reports whether text could be a prefix of a statement. The text may be
+// truncated at any point.
 func MayBeginStatement(text string) bool {
 	toks, _ := lex.Tokens("", text)
 	toks = slices.DeleteFunc(toks, func(t lexer.Token) bool { return t.Type == lex.Comment })
-	const ahead = 3 // tokens that tell what a statement is, where no parentheses or words behind CREATE do
+	const ahead = 3 // tokens needed to identify a statement, except after ( or CREATE
 	if len(toks) <= ahead || toks[0].Value == "(" || lex.WordOf(toks[0]) == "CREATE" {
 		return true
 	}
@@ -156,26 +159,26 @@ func notAStatement(c *cursor) *Diagnostic {
 	if lex.WordOf(t) == "CREATE" {
 		c.next()
 		n := *c.peek()
-		return diagAt(n.Pos, after(n), fmt.Sprintf("cannot CREATE %s", describe(n)), "what can be created is a TABLE, a VIEW, a FUNCTION or a JOB")
+		return diagAt(n.Pos, after(n), fmt.Sprintf("cannot CREATE %s", describe(n)), "CREATE supports TABLE, VIEW, FUNCTION and JOB")
 	}
 	if verb, parse := verbAt(t, c.peek2()); parse != nil {
-		return diagAt(t.Pos, after(t), fmt.Sprintf("%s cannot begin a statement", verb), "a pipeline begins with FROM, e.g. FROM './file.csv' "+verb+" …")
+		return diagAt(t.Pos, after(t), fmt.Sprintf("a statement cannot start with %s", verb), "start the pipeline with FROM, as in FROM './file.csv' "+verb+" …")
 	}
 	switch word {
 	case "UPDATE", "DELETE", "MERGE":
-		return diagAt(t.Pos, after(t), fmt.Sprintf("RQL has no %s", word), "rows of a key are replaced by INTO 't.parquet' (key = id), and removed with delete = …; else write the whole table anew")
+		return diagAt(t.Pos, after(t), fmt.Sprintf("RQL does not support %s", word), "upsert rows with INTO 't.parquet' (key = id), add delete = … to delete rows, or rewrite the whole table")
 	case "EXPORT", "UNLOAD":
-		return diagAt(t.Pos, after(t), fmt.Sprintf("RQL has no %s", word), "write FROM … INTO './name.parquet', with (partition_by = (country)) behind './{country}.parquet' for a file each")
+		return diagAt(t.Pos, after(t), fmt.Sprintf("RQL does not support %s", word), "write FROM … INTO './name.parquet', or INTO './{country}.parquet' (partition_by = (country)) for one file per value")
 	case "DECLARE":
-		return diagAt(t.Pos, after(t), "RQL has no DECLARE", useParam)
+		return diagAt(t.Pos, after(t), "RQL does not support DECLARE", useParam)
 	}
-	hint := "a statement begins with FROM, SELECT, LET, CREATE, DROP, EXPLAIN, DESCRIBE, SUMMARIZE, SHOW or SET"
+	hint := "a statement starts with FROM, SELECT, LET, CREATE, DROP, EXPLAIN, DESCRIBE, SUMMARIZE, SHOW or SET"
 	known := []string{"FROM", "LET", "CREATE", "DROP", "EXPLAIN", "DESCRIBE", "SUMMARIZE", "SHOW", "SET", "TRANSFORM", "SELECT", "PAUSE", "RESUME"}
 	if path := c.pathAhead(); path != "" || t.Type == lex.String {
 		if path == "" {
 			path = clip(t.Value)
 		}
-		hint = "a pipeline begins with FROM: write FROM " + path
+		hint = "a pipeline starts with FROM: write FROM " + path
 	} else if s := suggest.Nearest(word, known); s != "" {
 		hint = fmt.Sprintf("did you mean %s?", s)
 	}
@@ -184,12 +187,12 @@ func notAStatement(c *cursor) *Diagnostic {
 
 func unmatchedBracketError(c *cursor) *Diagnostic {
 	t := *c.peek()
-	return diagAt(t.Pos, after(t), fmt.Sprintf("unexpected %s", describe(t)), "no parenthesis is open here")
+	return diagAt(t.Pos, after(t), fmt.Sprintf("unexpected %s", describe(t)), "there is no matching opening parenthesis")
 }
 
-// findUnclosedString looks for an error just behind a string of several lines. Such a
-// string has most likely lost its closing quote and ended at the opening one of
-// the next; that is then the only error worth telling.
+// findUnclosedString looks for an error directly after a multiline string. Such a string is
+// probably missing its closing quote and ended at the opening quote of the next string. In that
+// case, the missing quote is the only error reported.
 func findUnclosedString(diags []*Diagnostic, toks []lexer.Token) []*Diagnostic {
 	if len(diags) == 0 {
 		return diags
@@ -198,7 +201,7 @@ func findUnclosedString(diags []*Diagnostic, toks []lexer.Token) []*Diagnostic {
 	for i, t := range toks[1:] {
 		s := toks[i]
 		if (s.Type == lex.String || s.Type == lex.Quoted) && strings.Contains(s.Value, "\n") && errorsAt[t.Pos.Offset] != nil {
-			return []*Diagnostic{diagAt(s.Pos, after(s), fmt.Sprintf("this text in quotes goes on to line %d", t.Pos.Line), "is its closing quote missing?")}
+			return []*Diagnostic{diagAt(s.Pos, after(s), fmt.Sprintf("quoted text continues to line %d", t.Pos.Line), "is the closing quote missing?")}
 		}
 	}
 	return diags

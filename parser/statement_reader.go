@@ -10,8 +10,9 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// statementReader tokenizes a script one statement at a time, so that only the tokens of the current
-// statement are in memory. It reserves memory for them and for the syntax tree that they become.
+// A statementReader tokenizes a script one statement at a time, so that only the current
+// statement's tokens are in memory. It reserves memory for the tokens and for the resulting syntax
+// tree.
 type statementReader struct {
 	Options
 	ctx     context.Context
@@ -19,16 +20,16 @@ type statementReader struct {
 	scanner *lex.Scanner
 
 	atEnd        bool          // the last statement has been read
-	errs         []*lex.Error  // of the current statement
-	comments     []ast.Comment // of the whole script
-	lastLine     int           // on which the previous token ends
-	pending      int64         // bytes not yet passed to Reserve; negative if they are prepaid
+	errs         []*lex.Error  // lexical errors in the current statement
+	comments     []ast.Comment // all comments in the script so far
+	lastLine     int           // line on which the previous token ends
+	pending      int64         // bytes not yet passed to Reserve; negative if prepaid
 	reservations int
-	isTrial      bool // it only counts, for prepay
+	isTrial      bool // dry run by prepay that only counts bytes
 	packer       rowPacker
 }
 
-// readStatement returns the tokens up to the next ";", which becomes an EOF token.
+// readStatement returns the tokens up to the next ";", which is replaced by an EOF token.
 func (r *statementReader) readStatement() (*lexer.PeekingLexer, []lexer.Token, []*lex.Error) {
 	r.errs, r.packer = nil, rowPacker{}
 	l, _ := lexer.Upgrade(r, lex.Comment) // Next never fails
@@ -42,7 +43,7 @@ func (r *statementReader) Next() (lexer.Token, error) {
 	return t, nil
 }
 
-// scan returns the next token of the text and records errors and comments.
+// scan returns the next token and records lexical errors and comments.
 func (r *statementReader) scan() lexer.Token {
 	t, err := r.scanner.Scan()
 	for ; err != nil; t, err = r.scanner.Scan() {
@@ -63,13 +64,14 @@ func (r *statementReader) scan() lexer.Token {
 }
 
 const (
-	reserveStep = 64 << 10 // batches the calls of Reserve
-	// A script of at least minPrepaidText bytes reserves its memory before it allocates any. Large
-	// scripts that compete for memory would otherwise all take a part, fail, and leave it as garbage.
+	reserveStep = 64 << 10 // bytes to accumulate before calling Reserve
+	// A script of at least minPrepaidText bytes reserves all its memory up front. Otherwise, large
+	// scripts competing for memory would each allocate part of it and then fail, leaving only
+	// garbage.
 	minPrepaidText = 128 << 10
 )
 
-// prepay reserves what parsing the whole script needs at its peak, by scanning it once.
+// prepay scans the whole script once and reserves the peak memory needed to parse it.
 func (r *statementReader) prepay() {
 	if r.Reserve == nil || len(r.src) < minPrepaidText {
 		return

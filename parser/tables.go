@@ -9,9 +9,11 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// The statements by which SQL makes and fills tables are pipelines that end with a target.
+// This file parses the SQL statements that create and fill tables. Each is translated into a
+// pipeline that ends in a sink.
 
-// tableStatement returns the rule of a statement about tables; nil: the words begin none.
+// tableStatement returns the name and rule of the INSERT, COPY, CREATE TABLE or CREATE VIEW
+// statement at the cursor. The rule is nil for any other statement.
 func tableStatement(c *cursor) (string, func(*lexer.PeekingLexer) (ast.Body, error)) {
 	at := c.lex.MakeCheckpoint()
 	defer c.lex.LoadCheckpoint(at)
@@ -37,7 +39,8 @@ func tableStatement(c *cursor) (string, func(*lexer.PeekingLexer) (ast.Body, err
 	return "", nil
 }
 
-// createTable parses CREATE [OR REPLACE] TABLE t AS query, or with columns: a file t.parquet in the store.
+// createTable parses CREATE [OR REPLACE] TABLE t, followed by AS query or a column list. The table
+// is stored as the file t.parquet in the file store.
 func (c *cursor) createTable() *ast.Pipeline {
 	start := c.next().Pos
 	mode := "error"
@@ -46,7 +49,7 @@ func (c *cursor) createTable() *ast.Pipeline {
 		mode = "replace"
 	}
 	if t := *c.peek(); c.isWord("TEMP") || c.isWord("TEMPORARY") {
-		panic(syntaxPanic{diagAt(t.Pos, after(t), "a table is a file, and stays", "write LET name = (SELECT …); for the rest of the script")})
+		panic(syntaxPanic{diagAt(t.Pos, after(t), "temporary tables are not supported", "write LET name = (SELECT …); to name a result for the rest of the script")})
 	}
 	c.expectWord("TABLE", "after CREATE")
 	table := &ast.CreateTable{Replace: mode == "replace", IfNotExists: c.acceptIfNotExists(mode == "replace")}
@@ -56,7 +59,7 @@ func (c *cursor) createTable() *ast.Pipeline {
 	if c.isOp("(") {
 		p = c.emptyTable()
 	} else {
-		c.expectWord("AS", "or (columns) after the name of the table")
+		c.expectWord("AS", "or a column list after the table name")
 		p = c.query("after AS")
 	}
 	p.Verbs = append(p.Verbs, &ast.Into{Span: name.Span, Sink: tableSink(name, mode), Table: table})
@@ -73,12 +76,13 @@ func (c *cursor) acceptIfNotExists(replaces bool) bool {
 	c.next()
 	c.expectWord("EXISTS", "after IF NOT")
 	if replaces {
-		panic(syntaxPanic{diagAt(t.Pos, c.end, "OR REPLACE and IF NOT EXISTS contradict each other", "")})
+		panic(syntaxPanic{diagAt(t.Pos, c.end, "OR REPLACE and IF NOT EXISTS cannot be used together", "")})
 	}
 	return true
 }
 
-// tableName parses the name of a table or view, also behind the schema public, in which they all are.
+// tableName parses the name of a table or view, optionally qualified with public, the schema that
+// contains all of them.
 func (c *cursor) tableName() ast.Name {
 	name := c.name(false, "the name of a table")
 	if strings.EqualFold(name.Text, "public") && c.acceptOp(".") {
@@ -87,28 +91,28 @@ func (c *cursor) tableName() ast.Name {
 	return name
 }
 
-// query parses a query that must be there, also in parentheses.
+// query parses a required query, which may be parenthesized.
 func (c *cursor) query(where string) *ast.Pipeline {
 	if !c.startsBareQuery() && !c.startsNestedQuery(true) {
-		c.failExpecting(expectedConstruct, "expected a query %s, not %s", where, describe(*c.peek()))
+		c.failExpecting(expectedConstruct, "expected a query %s, found %s", where, describe(*c.peek()))
 	}
 	return c.pipeline()
 }
 
-// emptyTable parses (name TYPE, …): a query that gives no row of these columns.
+// emptyTable parses (name TYPE, …) and returns a query with those columns and no rows.
 func (c *cursor) emptyTable() *ast.Pipeline {
 	open := c.next().Pos
 	block := &ast.Transform{}
 	for first := true; first || c.acceptOp(","); first = false {
 		column := c.name(true, "a column")
 		typ := c.typeName()
-		for c.isWord("NOT") || c.isWord("NULL") || c.isWord("PRIMARY") || c.isWord("KEY") || c.isWord("UNIQUE") { // a file has no constraints
+		for c.isWord("NOT") || c.isWord("NULL") || c.isWord("PRIMARY") || c.isWord("KEY") || c.isWord("UNIQUE") { // constraints are ignored
 			c.next()
 		}
 		null := &ast.Cast{Span: column.Span, X: &ast.NullLit{Span: column.Span}, Type: typ}
 		block.Items = append(block.Items, &ast.Item{Span: column.Span, Expr: null, Alias: &column})
 	}
-	c.expectClose(")", "to end the columns", open)
+	c.expectClose(")", "to end the column list", open)
 	block.Span = c.span(open)
 	none := &ast.Limit{Span: block.Span, Count: &ast.NumberLit{Span: block.Span, Text: "0"}}
 	return &ast.Pipeline{Span: block.Span, Verbs: []ast.Verb{block, none}}
@@ -125,7 +129,7 @@ func tableSink(table ast.Name, mode string) *ast.Sink {
 	}
 }
 
-// createView parses CREATE [OR REPLACE] VIEW v AS query. With TEMP it is a LET.
+// createView parses CREATE [OR REPLACE] VIEW v AS query. A temporary view is parsed as a LET.
 func (c *cursor) createView() ast.Body {
 	start := c.next().Pos
 	replace := c.acceptWord("OR")
@@ -136,10 +140,10 @@ func (c *cursor) createView() ast.Body {
 	c.expectWord("VIEW", "after CREATE")
 	ifNotExists := c.acceptIfNotExists(replace)
 	if temp && ifNotExists {
-		panic(syntaxPanic{diagAt(start, c.end, "a temporary view does not take IF NOT EXISTS", "")})
+		panic(syntaxPanic{diagAt(start, c.end, "IF NOT EXISTS is not supported for temporary views", "")})
 	}
 	name := c.tableName()
-	c.expectWord("AS", "after the name of the view")
+	c.expectWord("AS", "after the view name")
 	query := c.query("after AS")
 	if temp {
 		return &ast.Let{Span: c.span(start), Name: &name, Value: query}
@@ -155,7 +159,7 @@ func (c *cursor) insert() *ast.Pipeline {
 	if t := *c.peek(); t.Type == lex.String || t.Type == lex.Param {
 		v.Path = &ast.Text{}
 		if err := parseText(c.lex, v.Path); err != nil {
-			c.failExpecting(expectedConstruct, "expected a table after INSERT INTO, not %s", describe(t))
+			c.failExpecting(expectedConstruct, "expected a table after INSERT INTO, found %s", describe(t))
 		}
 		c.end = after(t)
 	} else {
@@ -188,9 +192,9 @@ func (c *cursor) copy() *ast.Pipeline {
 		p.From = from
 	}
 	if t := *c.peek(); lex.WordOf(t) == "FROM" {
-		panic(syntaxPanic{diagAt(t.Pos, after(t), "COPY … FROM reads a file into a table", "write INSERT INTO t FROM 'file.csv'")})
+		panic(syntaxPanic{diagAt(t.Pos, after(t), "COPY … FROM is not supported", "write INSERT INTO t FROM 'file.csv'")})
 	}
-	c.expectWord("TO", "after what COPY copies")
+	c.expectWord("TO", "after the source of COPY")
 	sink, err := sinkRule(c.lex)
 	if err != nil {
 		panic(syntaxPanic{explainError(err, "COPY")})

@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// typeName parses INT, DECIMAL(18, 3), LIST<INT>, STRUCT<a INT>, INT[].
+// typeName parses a type such as INT, DECIMAL(18, 3), LIST<INT>, STRUCT<a INT> or INT[].
 func (c *cursor) typeName() *ast.TypeName {
 	start := c.peek().Pos
 	text := c.typeText()
@@ -33,7 +33,7 @@ func (c *cursor) typeText() string {
 	if c.types > MaxNesting {
 		c.tooDeep()
 	}
-	if isName(*c.peek()) && c.peek2().Value == "." { // pg_catalog.text
+	if isName(*c.peek()) && c.peek2().Value == "." { // skip the schema, as in pg_catalog.text
 		c.next()
 		c.next()
 	}
@@ -41,11 +41,11 @@ func (c *cursor) typeText() string {
 	switch t := *c.peek(); t.Type {
 	case lex.Ident:
 		text = strings.ToUpper(c.next().Value)
-	case lex.Quoted: // "char" is not char in PostgreSQL
+	case lex.Quoted: // PostgreSQL distinguishes "char" from char
 		c.next()
 		text = t.Value
 	default:
-		c.failExpecting(expectedConstruct, "expected a type, not %s", describe(t))
+		c.failExpecting(expectedConstruct, "expected a type, found %s", describe(t))
 	}
 	text = c.longTypeName(text)
 	switch {
@@ -63,7 +63,7 @@ func (c *cursor) typeText() string {
 		c.expectOp(">", "after the element type")
 	case text == "STRUCT":
 		end := ">"
-		if c.acceptOp("(") { // as DuckDB writes it
+		if c.acceptOp("(") { // DuckDB syntax
 			end = ")"
 		} else {
 			c.expectOp("<", "after STRUCT")
@@ -90,13 +90,14 @@ func (c *cursor) typeText() string {
 		c.next()
 		text += "[]"
 	}
-	if t := *c.peek(); text == "INTERVAL" && isUnitIn(unitNames, t) { // as an alias, it would leave seconds
-		panic(syntaxPanic{diagAt(t.Pos, after(t), "the type INTERVAL takes no unit; write the unit in the value", "")})
+	if t := *c.peek(); text == "INTERVAL" && isUnitIn(unitNames, t) { // the unit would otherwise be misread as an alias
+		panic(syntaxPanic{diagAt(t.Pos, after(t), "type INTERVAL does not take a unit; put the unit in the value", "")})
 	}
 	return text
 }
 
-// longTypeName takes the further words of types that SQL names by several, and returns the short name.
+// longTypeName consumes the remaining words of a multiword SQL type name and returns the equivalent
+// short name.
 func (c *cursor) longTypeName(first string) string {
 	switch {
 	case first == "DOUBLE" && c.acceptWord("PRECISION"):
@@ -119,7 +120,7 @@ func (c *cursor) longTypeName(first string) string {
 func (c *cursor) typeArg() string {
 	t := *c.peek()
 	if t.Type != lex.Number {
-		c.failExpecting(expectedConstruct, "expected a number, not %s", describe(t))
+		c.failExpecting(expectedConstruct, "expected a number, found %s", describe(t))
 	}
 	c.next()
 	return t.Value

@@ -18,19 +18,19 @@ func (c *cursor) commonTables() (list []*ast.CommonTable) {
 		if c.isOp("(") {
 			t.Columns = c.columnNames()
 		}
-		c.expectWord("AS", "after the name of a table in WITH")
+		c.expectWord("AS", "after the table name in WITH")
 		if c.acceptWord("NOT") {
 			c.expectWord("MATERIALIZED", "after NOT")
 		} else {
 			c.acceptWord("MATERIALIZED")
 		}
 		open := c.peek().Pos
-		c.expectOp("(", "to begin the query of WITH")
+		c.expectOp("(", "to start the WITH query")
 		if !c.startsQuery() {
-			c.failExpecting(expectedConstruct, "expected a query, not %s", describe(*c.peek()))
+			c.failExpecting(expectedConstruct, "expected a query, found %s", describe(*c.peek()))
 		}
 		t.Value = c.pipeline()
-		c.expectClose(")", "to end the query of WITH", open)
+		c.expectClose(")", "to end the WITH query", open)
 		t.Span = c.span(start)
 		list = append(list, t)
 	}

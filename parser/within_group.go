@@ -7,8 +7,9 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// withinGroup parses WITHIN GROUP (ORDER BY keys) and rewrites the call to its plain form. For the
-// ordered-set aggregates, the key is the aggregated value. For all others it orders their arguments.
+// withinGroup parses WITHIN GROUP (ORDER BY keys) and rewrites the call to its plain form. For
+// ordered-set aggregates, the key is the aggregated value. For other aggregates, the keys order the
+// input.
 func (c *cursor) withinGroup(f *ast.Call) {
 	c.next()
 	c.next()
@@ -20,16 +21,16 @@ func (c *cursor) withinGroup(f *ast.Call) {
 	c.expectClose(")", "to end WITHIN GROUP", open)
 	name := strings.ToLower(f.Name.Text)
 	if len(f.OrderBy) > 0 {
-		panic(syntaxPanic{At(keys[0], "", "%s has both ORDER BY and WITHIN GROUP", name)})
+		panic(syntaxPanic{At(keys[0], "", "%s cannot have both ORDER BY and WITHIN GROUP", name)})
 	}
 	if !isQuantile(name) && len(f.Args) > 0 {
 		f.OrderBy = keys
 		return
 	}
 	if len(keys) > 1 {
-		panic(syntaxPanic{At(keys[1], "", "%s takes one key in WITHIN GROUP", name)})
+		panic(syntaxPanic{At(keys[1], "", "%s takes exactly one sort key in WITHIN GROUP", name)})
 	}
-	if !isQuantile(name) { // mode() breaks ties by the order
+	if !isQuantile(name) { // mode() uses the order to break ties
 		f.OrderBy = keys
 	} else if keys[0].Dir == "DESC" && len(f.Args) == 1 {
 		f.Args[0] = descendingFraction(name, f.Args[0], keys[0])
@@ -41,8 +42,9 @@ func isQuantile(function string) bool {
 	return strings.Contains(function, "percentile") || strings.Contains(function, "quantile")
 }
 
-// descendingFraction converts the fraction of a quantile over descending values. For a discrete quantile,
-// 1 - p would give the neighbouring value at a boundary, so it gets -p, which counts from the top.
+// descendingFraction converts the fraction p of a quantile over descending values to its ascending
+// equivalent, normally 1 - p. For a discrete quantile, 1 - p would select the neighboring value at
+// a boundary, so it returns -p, which counts from the top.
 func descendingFraction(function string, p ast.Expr, key *ast.SortKey) ast.Expr {
 	fraction := new(big.Rat)
 	n, ok := p.(*ast.NumberLit)
@@ -50,7 +52,7 @@ func descendingFraction(function string, p ast.Expr, key *ast.SortKey) ast.Expr 
 		_, ok = fraction.SetString(n.Text)
 	}
 	if !ok {
-		panic(syntaxPanic{At(key, "leave out DESC, and count the share from the other end", "with DESC, the fraction must be a numeric literal")})
+		panic(syntaxPanic{At(key, "remove DESC and use 1 minus the fraction", "with DESC, the fraction must be a numeric literal")})
 	}
 	if isDiscrete := function == "quantile" || strings.HasSuffix(function, "_disc"); isDiscrete && fraction.Sign() > 0 {
 		return &ast.Unary{Span: n.Span, Op: "-", X: n}

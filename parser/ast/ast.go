@@ -1,19 +1,19 @@
-// Package ast is the syntax tree of RQL: the written text and its positions, without
-// its meaning. Grammar tags on the verbs and statements are read by the
-// parser (participle); expressions carry none, they are parsed by precedence.
+// Package ast defines the syntax tree of RQL. The tree records the source text and its positions,
+// without semantic information. Verbs and statements carry grammar tags for participle. Expressions
+// have no tags because they are parsed by precedence climbing.
 //
-// Every node knows its extent: Pos is its first byte, EndPos the byte where the
-// next token begins (blanks and comments in between belong to it).
+// Every node records its extent. Pos is the node's first byte and EndPos is the start of the next
+// token, so the extent includes trailing whitespace and comments.
 package ast
 
 import "github.com/alecthomas/participle/v2/lexer"
 
-// Node is anything with an extent in the text.
+// A Node is any element of the syntax tree that has a source extent.
 type Node interface {
 	Extent() (start, end lexer.Position)
 }
 
-// Span is the extent of a node; participle fills it in.
+// A Span is the source extent of a node. Participle fills it in.
 type Span struct {
 	Pos    lexer.Position
 	EndPos lexer.Position
@@ -22,40 +22,40 @@ type Span struct {
 // Extent implements Node.
 func (s Span) Extent() (start, end lexer.Position) { return s.Pos, s.EndPos }
 
-// Script is a parsed text.
+// A Script is a parsed sequence of statements.
 type Script struct {
 	Statements []*Statement
-	Comments   []Comment // in order; the formatter puts them back
+	Comments   []Comment // in source order; used by the formatter
 }
 
-// Comment is a comment with its marks, without the line feed that ends it.
+// A Comment is a source comment, including its delimiters but not the terminating newline.
 type Comment struct {
 	Text  string
 	Start int  // byte offset
-	Line  int  // of its first byte, from 1
-	Own   bool // nothing else stands before it on its line
+	Line  int  // 1-based line on which the comment starts
+	Own   bool // the comment is the first token on its line
 }
 
 // Statement is one statement of a script.
 type Statement struct {
 	Span
-	Body   Body // nil when nothing of it could be read
-	Broken bool // it holds a syntax error, already reported; Body is the readable part
+	Body   Body // nil if nothing could be parsed
+	Broken bool // has a reported syntax error; Body may be partial
 }
 
-// Body is the content of a statement: *Pipeline or one of the statements of this package.
+// Body is the content of a statement: a *Pipeline or one of this package's statement types.
 type Body interface{ body() }
 
-// Name is an identifier as it is meant: quotes removed, case kept.
+// A Name is an identifier with its quotes removed and its case preserved.
 type Name struct {
 	Span
 	Text   string
 	Quoted bool
 }
 
-// Pipeline is a source and the verbs applied to it, top to bottom. A pipeline
-// over one empty row has no From; it begins with TRANSFORM. A query of SQL has its FROM
-// and its joins first, then a Select.
+// A Pipeline is a source followed by the verbs applied to it, in order. If From is nil, the input
+// is a single empty row and the pipeline starts with TRANSFORM. An SQL query is represented as its
+// FROM and joins, followed by a Select.
 type Pipeline struct {
 	Span
 	With  []*CommonTable

@@ -1,12 +1,12 @@
 package ast
 
-// Expr is an expression as written.
+// An Expr is an expression node.
 type Expr interface {
 	Node
 	expr()
 }
 
-// Ref is a bare name: a column, or a table where a dot follows.
+// A Ref is an unqualified name. It refers to a column or, if a dot follows, possibly to a table.
 type Ref struct {
 	Span
 	Name Name
@@ -25,7 +25,7 @@ type Index struct {
 	X, I Expr
 }
 
-// NumberLit is 1, 1.5, 1.5e0, 0xff or 1_000 as written.
+// NumberLit is a numeric literal such as 1, 1.5, 1.5e0, 0xff or 1_000, in its original spelling.
 type NumberLit struct {
 	Span
 	Text string
@@ -37,7 +37,7 @@ type UnitLit struct {
 	Text string
 }
 
-// StringLit is 'text', unescaped.
+// StringLit is a string literal. Value has its quotes and escapes removed.
 type StringLit struct {
 	Span
 	Value string
@@ -52,14 +52,14 @@ type BoolLit struct {
 // NullLit is NULL.
 type NullLit struct{ Span }
 
-// TypedLit is DATE '…', TIMESTAMP '…', DATETIME '…'; Type is upper case.
+// TypedLit is DATE '…', TIMESTAMP '…' or DATETIME '…'. Type is uppercase.
 type TypedLit struct {
 	Span
 	Type  string
 	Value string
 }
 
-// IntervalLit is INTERVAL '10' SECOND or INTERVAL '10 seconds' (Unit empty).
+// IntervalLit is INTERVAL '10' SECOND or INTERVAL '10 seconds'. Unit is empty in the second form.
 type IntervalLit struct {
 	Span
 	Value string
@@ -72,7 +72,8 @@ type Param struct {
 	Name string
 }
 
-// Paren is (x); kept so that the formatter returns what was written.
+// Paren is a parenthesized expression. The node is kept so that the formatter can preserve the
+// parentheses.
 type Paren struct {
 	Span
 	X Expr
@@ -89,25 +90,24 @@ func Unparen(e Expr) Expr {
 	}
 }
 
-// Unary is -x, +x or NOT x. Op is upper case.
+// Unary is -x, +x or NOT x. Op is uppercase.
 type Unary struct {
 	Span
 	Op string
 	X  Expr
 }
 
-// Binary is x op y. Op is upper case: arithmetic, comparison, ||, AND, OR,
-// LIKE, ILIKE, ~, and the negated NOT LIKE, NOT ILIKE, !~; IS DISTINCT FROM
-// and IS NOT DISTINCT FROM.
+// Binary is x op y. Op is an arithmetic or comparison operator, ||, AND, OR, [NOT] LIKE, [NOT]
+// ILIKE, ~, !~ or IS [NOT] DISTINCT FROM. Keywords are uppercase.
 type Binary struct {
 	Span
 	Op     string
 	OpAt   Span
 	X, Y   Expr
-	Escape Expr // of LIKE and ILIKE; nil without ESCAPE
+	Escape Expr // ESCAPE operand of LIKE or ILIKE, or nil
 }
 
-// Is is x IS [NOT] NULL | TRUE | FALSE; What is upper case.
+// Is represents x IS [NOT] NULL | TRUE | FALSE. What is uppercase.
 type Is struct {
 	Span
 	X    Expr
@@ -137,36 +137,38 @@ type Exists struct {
 	Sub *Pipeline
 }
 
-// Subquery is a pipeline used as a value: that of its one row, or with Array the list of its rows' values.
+// A Subquery is a pipeline used as a value. It evaluates to the value in its single row or, if
+// Array is set, to a list of the values in all rows.
 type Subquery struct {
 	Span
 	Sub   *Pipeline
 	Array bool
 }
 
-// Call is f(args), an aggregate with its clauses, or a window function.
+// A Call is a call of a scalar, aggregate or window function, including its clauses.
 type Call struct {
 	Span
-	Schema   *Name // pg_catalog of pg_catalog.now(); nil: there is none
+	Schema   *Name // qualifier, as in pg_catalog.now(), or nil
 	Name     Name
 	Star     bool // count(*)
 	Distinct bool
 	Args     []Expr
 	OrderBy  []*SortKey
 	NoNulls  bool // IGNORE NULLS
-	Brackets Span // of the arguments
+	Brackets Span // extent of the parenthesized argument list
 	Filter   Expr
 	Over     *Over
 }
 
-// Lambda is x -> body or (x, i) -> body, an argument of a function over lists.
+// Lambda is x -> body or (x, i) -> body, used as an argument of a list function.
 type Lambda struct {
 	Span
 	Params []Name
 	Body   Expr
 }
 
-// Over is OVER (PARTITION BY … ORDER BY … frame). Base names a window of the clause WINDOW, to which the rest is added.
+// Over is OVER (PARTITION BY … ORDER BY … frame). Base, if set, names a window from the WINDOW
+// clause that the other fields extend.
 type Over struct {
 	Span
 	Base      *Name
@@ -175,15 +177,15 @@ type Over struct {
 	Frame     *Frame
 }
 
-// Frame is ROWS or RANGE BETWEEN start AND end. End is nil in the short form.
+// Frame is a window frame, such as ROWS BETWEEN start AND end. End is nil if BETWEEN is omitted.
 type Frame struct {
 	Span
 	Unit       string // ROWS, RANGE or GROUPS
 	Start, End *Bound
 }
 
-// Bound is one end of a frame: Kind is "UNBOUNDED PRECEDING", "PRECEDING",
-// "CURRENT ROW", "FOLLOWING" or "UNBOUNDED FOLLOWING"; Offset is set for the second and fourth.
+// A Bound is one end of a window frame. Kind is "UNBOUNDED PRECEDING", "PRECEDING", "CURRENT ROW",
+// "FOLLOWING" or "UNBOUNDED FOLLOWING". Offset is set for "PRECEDING" and "FOLLOWING".
 type Bound struct {
 	Span
 	Kind   string
@@ -199,7 +201,7 @@ type Cast struct {
 	Short bool
 }
 
-// Extract is extract(part FROM x); Part is lower case.
+// Extract is extract(part FROM x); Part is lowercase.
 type Extract struct {
 	Span
 	Part string
@@ -220,10 +222,10 @@ type Case struct {
 	Else    Expr
 }
 
-// CaseWhen is one branch.
+// CaseWhen is one WHEN … THEN … branch of a Case.
 type CaseWhen struct{ If, Then Expr }
 
-// Row is (a, b): several values that are compared as one.
+// Row is a row constructor (a, b), whose values are compared as a unit.
 type Row struct {
 	Span
 	Items []Expr
@@ -252,7 +254,7 @@ type StructLit struct {
 	Values []Expr
 }
 
-// TypeName is a type as written: Text has single blanks and upper-case words.
+// A TypeName is an unresolved type. Text is normalized to single spaces and uppercase keywords.
 type TypeName struct {
 	Span
 	Text string

@@ -5,8 +5,8 @@ import (
 	"github.com/alecthomas/participle/v2/lexer"
 )
 
-// Productions are the parts of the grammar that package parser writes by hand.
-// It sets them once, before anything is parsed.
+// Productions holds the hand-written parts of the grammar. Package parser sets them once, before
+// any parsing.
 var Productions struct {
 	Expr     func(*lexer.PeekingLexer) (Expr, error)
 	Pipeline func(*lexer.PeekingLexer, *Pipeline) error
@@ -33,9 +33,10 @@ func (e *EventTime) Parse(l *lexer.PeekingLexer) error { return Productions.Even
 
 // SoftVerb is an entry of SoftVerbs.
 type SoftVerb struct {
-	Word    string // in upper case
+	Word    string // uppercase keyword
 	Summary string // shown by completion
-	// Grammar builds a parser from the verb's struct tags. It is nil if package parser has the rule.
+	// Grammar builds a parser from the verb's struct tags. It is nil if package parser defines the
+	// rule itself.
 	Grammar func(...participle.Option) func(*lexer.PeekingLexer) (Verb, error)
 }
 

@@ -2,11 +2,12 @@ package ast
 
 import "github.com/alecthomas/participle/v2/lexer"
 
-// Select is a block of SQL: SELECT with its clauses, over the sources and joins before it in the pipeline, which are its FROM.
+// Select is an SQL SELECT block with its clauses. Its FROM clause is represented by the source and
+// joins that precede it in the pipeline.
 type Select struct {
 	Span
 	Distinct bool
-	On       []Expr // of DISTINCT ON (…)
+	On       []Expr // keys of DISTINCT ON (…)
 	Items    []*Item
 	Where    Expr
 	GroupBy  *GroupBy
@@ -23,8 +24,10 @@ type GroupBy struct {
 	Keys []*GroupingKey
 }
 
-// GroupingKey is a key, or sets of keys. Kind is "" for a key, which is Expr, or ROLLUP, CUBE, GROUPING SETS or, for keys in parentheses that
-// count as one, SET: these have Parts. The sets are also keys of AGGREGATE … BY, as expressions.
+// A GroupingKey is a single grouping key or a collection of grouping sets. For a single key, Kind
+// is "" and Expr is set. Otherwise Parts is set, and Kind is ROLLUP, CUBE, GROUPING SETS, or SET
+// for a parenthesized list of keys. GroupingKey implements Expr so that grouping sets can also
+// appear in AGGREGATE … BY.
 type GroupingKey struct {
 	Span
 	Kind  string
@@ -32,14 +35,14 @@ type GroupingKey struct {
 	Parts []*GroupingKey
 }
 
-// NamedWindow is w AS (…) of the clause WINDOW.
+// NamedWindow is w AS (…) in a WINDOW clause.
 type NamedWindow struct {
 	Span
 	Name *Name
 	Over *Over
 }
 
-// CommonTable is name (columns) AS (query) of the clause WITH.
+// CommonTable is a common table expression: name (columns) AS (query) in a WITH clause.
 type CommonTable struct {
 	Span
 	Name      *Name
@@ -48,26 +51,27 @@ type CommonTable struct {
 	Value     *Pipeline
 }
 
-// Values is VALUES (a, b), (c, d): a row for each parenthesis.
+// Values is VALUES (a, b), (c, d), where each parenthesized list is a row.
 type Values struct {
 	Span
 	Rows   [][]Expr
-	Packed []PackedRows // further rows, only with parser.Options.PackRows
+	Packed []PackedRows // additional rows; only with parser.Options.PackRows
 }
 
-// PackedRows is a run of VALUES rows that is kept as text; parser.ValueRows reads it.
+// PackedRows is a run of VALUES rows stored as text. Use parser.ValueRows to read it.
 type PackedRows struct {
-	After int // the index in Values.Rows of the preceding row
+	After int // index of the preceding row in Values.Rows
 	Pos   lexer.Position
 	Text  string
 }
 
-// Insert is INSERT INTO t (columns), the end of a pipeline whose rows it appends to a table: one by name, or the file at Path.
+// Insert is INSERT INTO t (columns). It ends a pipeline and appends the rows to the named Table or
+// to the file at Path.
 type Insert struct {
 	Span
 	Table   *Name
 	Path    *Text
-	Columns []*Name // those that the pipeline gives, in its order; none: all
+	Columns []*Name // target columns in pipeline order; empty means all
 }
 
 func (*Insert) verb()      {}

@@ -7,7 +7,7 @@ type Let struct {
 	Value *Pipeline `parser:"'(' @@ ')'"`
 }
 
-// CreateView is CREATE [OR REPLACE] VIEW name AS query: one that lasts.
+// CreateView is CREATE [OR REPLACE] VIEW name AS query, which defines a persistent view.
 type CreateView struct {
 	Span
 	Replace     bool
@@ -16,7 +16,7 @@ type CreateView struct {
 	Value       *Pipeline
 }
 
-// CreateFunction is CREATE FUNCTION f(x TYPE, …) = e: a macro.
+// CreateFunction is CREATE FUNCTION f(x TYPE, …) = e, which defines a macro.
 type CreateFunction struct {
 	Span
 	Name   *Name        `parser:"CREATE 'FUNCTION' @@"`
@@ -60,13 +60,13 @@ type Explain struct {
 	Value   *Pipeline `parser:"@@"`
 }
 
-// Describe is DESCRIBE source: its columns and types.
+// Describe is DESCRIBE source, which lists the source's columns and types.
 type Describe struct {
 	Span
 	Source *Source `parser:"( 'DESCRIBE' | 'DESC' ) FROM? @@"`
 }
 
-// Summarize is SUMMARIZE source: statistics of each column.
+// Summarize is SUMMARIZE source, which computes statistics for each column.
 type Summarize struct {
 	Span
 	Source *Source `parser:"'SUMMARIZE' FROM? @@"`
@@ -78,7 +78,7 @@ type Show struct {
 	What *Name `parser:"'SHOW' @@"`
 }
 
-// Setting is SET name = value, where a statement begins.
+// Setting is the statement SET name = value, as opposed to the SET verb.
 type Setting struct {
 	Span
 	Name  *Name `parser:"SET @@ '='"`

@@ -1,18 +1,19 @@
 package ast
 
-// SoftVerbs lists the verbs that start with one word that is not reserved, followed by an expression.
-// The parser, the formatter and completion all read this list.
+// SoftVerbs lists the verbs that consist of one unreserved keyword followed by an expression. The
+// parser, the formatter and completion all use this list.
 var SoftVerbs = []SoftVerb{
-	{"PARSE", "takes text apart by a regular expression", grammar[Parse]},
-	{"PIVOT", "a column for each value", nil},
-	{"UNPIVOT", "a row for each column", nil},
-	{"SAMPLE", "rows by chance", nil},
-	{"ASSERT", "stops the query where a condition is not true", grammar[Assert]},
+	{"PARSE", "splits text with a regular expression", grammar[Parse]},
+	{"PIVOT", "turns values into columns", nil},
+	{"UNPIVOT", "turns columns into rows", nil},
+	{"SAMPLE", "takes a random sample of rows", nil},
+	{"ASSERT", "fails the query unless a condition is true", grammar[Assert]},
 }
 
-// Source is the source of FROM, JOIN and CREATE SOURCE. Exactly one of Path, Stdin, Sub
-// and Name is set; Stdin is the word stdin, which a LET may have as its name, too; Call belongs to a Name that is called. Of system.nodes, Name
-// is all, "system.nodes", and Schema its first part; otherwise Schema is nil.
+// A Source is the input of FROM, JOIN or CREATE SOURCE. Exactly one of Path, Stdin, Sub and Name is
+// set. Stdin is the word stdin, which may also be the name of a LET. Call is set if Name is a table
+// function call. For a qualified name such as system.nodes, Name holds the full name and Schema
+// holds the first part. Otherwise Schema is nil.
 type Source struct {
 	Span
 	Path       *Text      `parser:"( ( @@"`
@@ -30,13 +31,14 @@ type Source struct {
 	Columns    []*Name    `parser:"( '(' @@ ( ',' @@ )* ')' )? )?"`
 }
 
-// Text is a string where a path or value stands: a literal or a $parameter.
+// Text is a path or other string argument, written as a literal or a $parameter.
 type Text struct {
 	Span
 	Value Expr // *StringLit or *Param
 }
 
-// Arguments are those of a table function: positional, or name = value.
+// Arguments is the argument list of a table function. Arguments are positional or named (name =
+// value).
 type Arguments struct {
 	Span
 	List []*Argument `parser:"'(' ( @@ ( ',' @@ )* )? ')'"`
@@ -49,7 +51,8 @@ type Argument struct {
 	Value Expr  `parser:"@@"`
 }
 
-// EventTime is EVENT TIME c [WATERMARK d] [IDLE d] [AHEAD d] [LATE INTO sink], behind a source or as a verb. The clauses may have any order.
+// EventTime is EVENT TIME c [WATERMARK d] [IDLE d] [AHEAD d] [LATE INTO sink], written after a
+// source or as a verb. The clauses may appear in any order.
 type EventTime struct {
 	Span
 	Column                 *Name
@@ -57,14 +60,14 @@ type EventTime struct {
 	Late                   *Sink
 }
 
-// Options is (name = value, …) behind a source, a sink or EXPLAIN.
+// Options is the list (name = value, …) after a source, a sink or EXPLAIN.
 type Options struct {
 	Span
 	List []*Option `parser:"'(' @@ ( ',' @@ )* ')'"`
 }
 
-// Option is one of them. Names is set for partition_by = (name, …), Columns for
-// columns = (name TYPE, …), Value for all others.
+// An Option is one name = value pair. Names is set for partition_by = (name, …), Columns for
+// columns = (name TYPE, …), and Value for all other options.
 type Option struct {
 	Span
 	Name    *Name        `parser:"@@ '='"`
@@ -80,7 +83,7 @@ type ColumnDef struct {
 	Type *TypeName `parser:"@@"`
 }
 
-// Sink is the target of INTO and TEE INTO: a path, or a broker's address.
+// A Sink is the target of INTO or TEE INTO: a path or a broker URL.
 type Sink struct {
 	Span
 	Path    *Text    `parser:"@@"`
@@ -93,7 +96,7 @@ type Filter struct {
 	Cond Expr `parser:"( FILTER | WHERE | 'HAVING' | 'QUALIFY' ) @@"`
 }
 
-// Transform is TRANSFORM items: exactly these columns.
+// Transform is TRANSFORM items, which outputs only the listed columns.
 type Transform struct {
 	Span
 	Distinct bool    `parser:"( TRANSFORM | SELECT ) @DISTINCT?"`
@@ -108,13 +111,13 @@ type Exec struct {
 	Options *Options `parser:"@@?"`
 }
 
-// Extend is EXTEND items: the present columns, and these.
+// Extend is EXTEND items, which adds columns to the input.
 type Extend struct {
 	Span
 	Items []*Item `parser:"EXTEND @@ ( ',' @@ )*"`
 }
 
-// Item is an expression with its name, or a star.
+// An Item is an element of a select list: a star, or an expression with an optional alias.
 type Item struct {
 	Span
 	Star  *Star `parser:"( @@"`
@@ -122,7 +125,7 @@ type Item struct {
 	Alias *Name `parser:"( AS @@ )? )"`
 }
 
-// Star is * or t.*, without some columns, with some replaced.
+// Star is * or t.*, with optional EXCEPT and REPLACE lists.
 type Star struct {
 	Span
 	Table   *Name      `parser:"( (?= ( Ident | Quoted ) '.' '*' ) @@ '.' )? '*'"`
@@ -130,7 +133,7 @@ type Star struct {
 	Replace []*Replace `parser:"( 'REPLACE' '(' @@ ( ',' @@ )* ')' )?"`
 }
 
-// Replace is one e AS a of REPLACE.
+// Replace is one element, e AS a, of a REPLACE list.
 type Replace struct {
 	Span
 	Expr Expr  `parser:"@@"`
@@ -143,7 +146,7 @@ type Set struct {
 	List []*Assign `parser:"SET @@ ( ',' @@ )*"`
 }
 
-// Assign is one a = e.
+// Assign is one assignment, a = e, in a SET verb.
 type Assign struct {
 	Span
 	Name *Name `parser:"@@ '='"`
@@ -156,7 +159,7 @@ type Drop struct {
 	Names []*Column `parser:"DROP @@ ( ',' @@ )*"`
 }
 
-// Column is a column by its name, with its table where several have one of that name.
+// Column is a column name, optionally qualified with a table name.
 type Column struct {
 	Span
 	Table *Name `parser:"( (?= ( Ident | Quoted ) '.' ) @@ '.' )?"`
@@ -169,14 +172,15 @@ type Rename struct {
 	List []*Renaming `parser:"RENAME @@ ( ',' @@ )*"`
 }
 
-// Renaming is one a AS b.
+// Renaming is one element, a AS b, of a RENAME verb.
 type Renaming struct {
 	Span
 	From *Column `parser:"@@ AS"`
 	To   *Name   `parser:"@@"`
 }
 
-// Aggregate is AGGREGATE items [BY keys] [EMIT …]. Keys alone (GROUP BY k) are allowed.
+// Aggregate is AGGREGATE items [BY keys] [EMIT …]. Alone holds the keys of a GROUP BY written
+// without AGGREGATE.
 type Aggregate struct {
 	Span
 	Items []*Item `parser:"( AGGREGATE ( @@ ( ',' @@ )* )?"`
@@ -192,9 +196,10 @@ type Emit struct {
 	Every Expr   `parser:"| 'EVERY' @@ )"`
 }
 
-// Join is [LEFT | …] [ASOF] JOIN source ON e | USING (k, …) [WITHIN d]. Kind is
-// empty for plain JOIN. Late is a kind written behind ASOF; the parser makes it Kind.
-// A Natural join has the columns of one name as its keys. The source of a Lateral one sees the columns before it.
+// Join is [LEFT | …] [ASOF] JOIN source ON e | USING (k, …) [WITHIN d]. Kind is empty for a plain
+// JOIN. Late holds a join kind written after ASOF; the parser moves it to Kind. A Natural join
+// matches on the columns that have the same name on both sides. The source of a Lateral join can
+// refer to the columns of the left side.
 type Join struct {
 	Span
 	Natural bool
@@ -228,7 +233,7 @@ type SortKey struct {
 	Nulls string `parser:"( 'NULLS' @( 'FIRST' | 'LAST' ) )?"`
 }
 
-// Limit is LIMIT n [OFFSET m] [BY keys]. In SQL, OFFSET may stand alone: then there is no Count.
+// Limit is LIMIT n [OFFSET m] [BY keys]. Count is nil for an SQL OFFSET without LIMIT.
 type Limit struct {
 	Span
 	Count  Expr   `parser:"LIMIT @@"`
@@ -246,7 +251,7 @@ type Parse struct {
 // Parts implements SimpleVerb.
 func (v *Parse) Parts() []any { return []any{"PARSE ", v.Expr, " WITH ", v.Pattern.Value} }
 
-// Assert is ASSERT e [, 'message']: it stops the query where e is not true.
+// Assert is ASSERT e [, 'message'], which fails the query if e is not true for some row.
 type Assert struct {
 	Span
 	Cond    Expr  `parser:"'ASSERT' @@"`
@@ -261,8 +266,8 @@ func (v *Assert) Parts() []any {
 	return []any{"ASSERT ", v.Cond, ", ", v.Message.Value}
 }
 
-// Pivot is PIVOT aggregates FOR c [IN (v AS name, …)]. The grammar has the part
-// after the first word.
+// Pivot is PIVOT aggregates FOR c [IN (v AS name, …)]. The grammar tags cover only the part after
+// the keyword.
 type Pivot struct {
 	Span
 	Items  []*Item `parser:"@@ ( ',' @@ )*"`
@@ -270,7 +275,7 @@ type Pivot struct {
 	Values []*Item `parser:"( IN '(' @@ ( ',' @@ )* ')' )?"`
 }
 
-// Unpivot is UNPIVOT v FOR k IN (a, b, …), in the grammar without its first word.
+// Unpivot is UNPIVOT v FOR k IN (a, b, …). The grammar tags cover only the part after the keyword.
 type Unpivot struct {
 	Span
 	Value *Name   `parser:"@@"`
@@ -278,7 +283,7 @@ type Unpivot struct {
 	Items []*Item `parser:"IN '(' @@ ( ',' @@ )* ')'"`
 }
 
-// Sample is SAMPLE n [PERCENT] [SEED s], in the grammar without its first word.
+// Sample is SAMPLE n [PERCENT] [SEED s]. The grammar tags cover only the part after the keyword.
 type Sample struct {
 	Span
 	Count   Expr `parser:"@@"`
@@ -286,7 +291,8 @@ type Sample struct {
 	Seed    Expr `parser:"( 'SEED' @@ )?"`
 }
 
-// SetOp is UNION, INTERSECT or EXCEPT, with one or more pipelines. Columns meet by position, or ByName.
+// SetOp is UNION, INTERSECT or EXCEPT with one or more pipelines. Columns are matched by position
+// unless ByName is set.
 type SetOp struct {
 	Span
 	Op     string
@@ -295,7 +301,8 @@ type SetOp struct {
 	Inputs []*Pipeline
 }
 
-// Unnest is UNNEST e AS x. Table is the name by which SQL reaches the column, too, as in UNNEST(l) AS t(x).
+// Unnest is UNNEST e AS x. Table is the optional SQL table alias that qualifies the column, such as
+// t in UNNEST(l) AS t(x).
 type Unnest struct {
 	Span
 	Expr  Expr  `parser:"UNNEST @@"`
@@ -304,7 +311,7 @@ type Unnest struct {
 
 	// Ordinality is SQL's WITH ORDINALITY, which adds a column with each element's position.
 	Ordinality bool
-	// OrdinalityAlias names that column, as n does in AS t(x, n). It may be nil.
+	// OrdinalityAlias names the position column, such as n in AS t(x, n). It may be nil.
 	OrdinalityAlias *Name
 }
 
@@ -320,7 +327,7 @@ type As struct {
 	Name *Name `parser:"AS @@"`
 }
 
-// Into is INTO sink: the end of a pipeline.
+// Into is INTO sink, which ends a pipeline.
 type Into struct {
 	Span
 	Sink *Sink `parser:"INTO @@"`

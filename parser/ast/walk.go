@@ -1,6 +1,7 @@
 package ast
 
-// Walk calls visit for an expression and, while it returns true, for those within, the outer ones first. It does not enter subqueries.
+// Walk traverses e in preorder, calling visit for each expression. If visit returns false, Walk
+// skips that expression's children. Walk does not enter subqueries.
 func Walk(e Expr, visit func(Expr) bool) {
 	if e == nil || !visit(e) {
 		return
@@ -10,7 +11,7 @@ func Walk(e Expr, visit func(Expr) bool) {
 	}
 }
 
-// children are the expressions right within one.
+// children returns the direct subexpressions of e.
 func children(e Expr) []Expr {
 	switch e := e.(type) {
 	case *Field:

@@ -6,8 +6,8 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// ofParts are functions whose first argument names a part of a date.
-var ofParts = []string{"DATE_TRUNC", "DATETRUNC", "DATE_PART", "DATEPART", "DATE_DIFF", "DATEDIFF", "DATE_SUB", "DATESUB"}
+// datePartFuncs lists the functions whose first argument names a date part.
+var datePartFuncs = []string{"DATE_TRUNC", "DATETRUNC", "DATE_PART", "DATEPART", "DATE_DIFF", "DATEDIFF", "DATE_SUB", "DATESUB"}
 
 // extract reads extract(part FROM x), or an ordinary call.
 func (w *walker) extract() {
@@ -30,7 +30,7 @@ func (w *walker) extract() {
 	w.call("EXTRACT")
 }
 
-// nulls reads IGNORE NULLS, within the parentheses or behind them.
+// nulls reads IGNORE NULLS or RESPECT NULLS, inside or after the argument list.
 func (w *walker) nulls() {
 	w.offerRarely("IGNORE NULLS")
 	if w.acceptWord("IGNORE", "RESPECT") != "" {
@@ -38,10 +38,10 @@ func (w *walker) nulls() {
 	}
 }
 
-// call reads the arguments of a function, and its clauses.
+// call reads the arguments and clauses of a function call.
 func (w *walker) call(function string) {
 	w.needOp("(")
-	if w.end() && slices.Contains(ofParts, function) {
+	if w.end() && slices.Contains(datePartFuncs, function) {
 		w.offerKinds(Values)
 		w.want.Option = DatePart
 	}
@@ -78,8 +78,8 @@ func (w *walker) call(function string) {
 	}
 }
 
-// filterClause reads FILTER (WHERE …) of an aggregate. Up to the parenthesis it
-// may as well be the verb.
+// filterClause reads an aggregate's FILTER (WHERE …) clause. Until WHERE appears, the text could
+// also be the FILTER verb.
 func (w *walker) filterClause(grouping bool) {
 	w.at += 2
 	if w.end() && !grouping {
@@ -116,7 +116,7 @@ func (w *walker) over() {
 	w.needOp(")")
 }
 
-// bound reads one end of a frame.
+// bound reads one bound of a window frame.
 func (w *walker) bound() {
 	w.offer("UNBOUNDED PRECEDING", "CURRENT ROW", "UNBOUNDED FOLLOWING")
 	switch w.acceptWord("UNBOUNDED", "CURRENT") {

@@ -1,7 +1,7 @@
-// Package complete finds the words and the kinds of names that fit at a place of
-// an RQL text that is being typed. It reads the tokens before the place by the
-// language's grammar and tolerates errors in them. It knows nothing of tables,
-// types or files: its caller lists the names of each kind.
+// Package complete determines which keywords and which kinds of names are valid at the cursor in a
+// partially typed RQL query. It walks the tokens before the cursor according to the grammar and
+// tolerates syntax errors. It knows nothing about tables, types or files, so the caller must list
+// the actual names of each kind.
 package complete
 
 import (
@@ -13,88 +13,89 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// Kind is a set of kinds of names.
+// Kind is a bit set of the kinds of names that can be completed.
 type Kind uint
 
-// The kinds of names that may fit.
+// Kinds of names.
 const (
-	Columns      Kind = 1 << iota // of the innermost pipeline, or of what Qualifier names
-	Tables                        // the qualifiers by which columns can be reached
-	Scalars                       // functions of values
-	Aggregates                    // functions of groups
-	Windows                       // functions that need OVER
-	EventWindows                  // tumble and its like
-	Macros                        // functions that CREATE FUNCTION made
-	Sources                       // names that can be read: those of LET, and table functions
-	Files                         // paths to read
-	Targets                       // paths to write
+	Columns      Kind = 1 << iota // columns of the innermost pipeline or of Qualifier
+	Tables                        // table names that can qualify a column
+	Scalars                       // scalar functions
+	Aggregates                    // aggregate functions
+	Windows                       // window functions, which require OVER
+	EventWindows                  // event-time windows such as tumble
+	Macros                        // functions defined with CREATE FUNCTION
+	Sources                       // LET names and table functions
+	Files                         // input paths
+	Targets                       // output paths
 	Programs                      // paths of external programs
 	Types
 	Settings
-	Options   // the names of options, of Use
-	Values    // what the option or statement named by Option may be set to
+	Options   // option names for Expected.Use
+	Values    // values for Expected.Option
 	Params    // $name
-	Common    // with Columns: only those that both sides of a JOIN have
-	DateParts // of extract
-	System    // the tables of the system, behind "system."
+	Common    // restricts Columns to those on both sides of a JOIN
+	DateParts // date parts in extract
+	System    // system tables, after "system."
 )
 
-// Word is a word of the grammar that fits.
+// A Word is a keyword that is valid at the cursor.
 type Word struct {
-	Text   string // as fmt writes it; may be two words, such as LEFT JOIN
-	Verb   bool   // it begins a verb or a statement
-	Rarely bool   // a synonym, or seldom meant: to be shown where its beginning is typed
+	Text   string // canonical spelling; may be several words, as in LEFT JOIN
+	Verb   bool   // starts a verb or a statement
+	Rarely bool   // uncommon; show only once a prefix is typed
 }
 
-// Pipeline is a pipeline that is open at the place.
+// A Pipeline describes an unfinished pipeline that encloses the cursor.
 type Pipeline struct {
-	From, To int   // bytes of the text: what comes before the verb at the place
-	Starts   []int // where its source and each of its verbs begin, in From..To
-	Join     bool  // the last verb is a JOIN as far as its source: columns of both sides fit
-	Close    bool  // a ) in place of the byte at To makes it whole
-	Sees     bool  // it stands in an expression, so that it sees the columns of the one around it
-	Select   bool  // it is the FROM of a SELECT, which stands before it
+	From, To int   // byte range of the pipeline before the current verb
+	Starts   []int // start offsets of the source and verbs in From..To
+	Join     bool  // ends in a JOIN's source, so both sides are in scope
+	Close    bool  // the text needs a ")" appended at To to be complete
+	Sees     bool  // subquery expression that can use outer columns
+	Select   bool  // the FROM clause of an SQL SELECT
 }
 
-// Expected is the list of things that fit at a place. The zero value is nothing.
+// Expected describes what is valid at the cursor. The zero value means that nothing can be
+// completed.
 type Expected struct {
-	From, To  int    // the bytes that take the place of a completion
-	Typed     string // what of them stands before the cursor, without the quote
-	Quote     byte   // the quote that begins them: ' " ` or 0; $ of a parameter
+	From, To  int    // byte range that a completion replaces
+	Typed     string // prefix before the cursor, without the opening quote
+	Quote     byte   // opening ', " or `; $ for a parameter; otherwise 0
 	Kinds     Kind
 	Words     []Word
-	Qualifier []string   // what stands before the dot at the place; Element where an index does
+	Qualifier []string   // path before the dot; subscripts appear as Element
 	Pipelines []Pipeline // outermost first
-	Arguments []string   // parameters of the function that is being created
-	Option    string     // lower case; whose value is wanted; or DatePart, or Zone
-	Use       Use        // where the option stands
-	Params    []string   // the $names that stand elsewhere in the text
-	Statement int        // where the statement at the place begins; whole statements stand before it
+	Arguments []string   // parameters of the function being defined
+	Option    string     // lowercase option being set, DatePart or Zone
+	Use       Use        // the construct that the option belongs to
+	Params    []string   // $names used elsewhere in the text
+	Statement int        // start offset of the statement at the cursor
 }
 
-// Element stands in a qualifier for an element of a list.
+// Element represents a list subscript in Expected.Qualifier.
 const Element = "[]"
 
-// The kinds of text in an expression that is one of a few, in the place of an option's name.
+// Special values of Expected.Option for string arguments that take one of a fixed set of values.
 const (
 	DatePart = "date part"
 	Zone     = "time zone"
 )
 
-// Use is the kind of thing that options belong to.
+// Use identifies the construct that an option belongs to.
 type Use string
 
-// The things that have options.
+// Constructs that take options.
 const (
 	OfSource  Use = "source"
 	OfSink    Use = "sink"
 	OfProgram Use = "program"
 	OfExplain Use = "explain"
-	OfSetting Use = "setting" // SET name = value, where a statement begins
+	OfSetting Use = "setting" // the statement SET name = value
 )
 
-// At returns the things that fit at a byte offset of a text, which may be unfinished or
-// wrong in any way.
+// At returns what is valid at the byte offset cursor in text. The text may be incomplete or contain
+// arbitrary errors.
 func At(text string, cursor int) Expected {
 	cursor = min(max(cursor, 0), len(text))
 	for cursor > 0 && cursor < len(text) && !utf8.RuneStart(text[cursor]) {
@@ -122,7 +123,7 @@ func At(text string, cursor int) Expected {
 	return want
 }
 
-// keepMatching keeps only the things that fit the beginning of the typed text.
+// keepMatching drops the candidates that are inconsistent with the opening quote.
 func (w *Expected) keepMatching() {
 	switch w.Quote {
 	case '\'':
@@ -137,7 +138,7 @@ func (w *Expected) keepMatching() {
 	}
 }
 
-// expectedAt walks through the text before a place.
+// expectedAt walks head, the text before the word being completed, and returns what may follow.
 func expectedAt(head string, at int) Expected {
 	toks, errs := lex.Tokens("", head)
 	w := &walker{offset: at}
@@ -163,7 +164,7 @@ func expectedAt(head string, at int) Expected {
 	return w.want
 }
 
-// params lists the parameters of a text but for the one at a place.
+// params returns the names of the parameters in text, except for the one at offset but.
 func params(text string, but int) []string {
 	toks, errs := lex.Tokens("", text)
 	wrong := map[int]bool{}
@@ -181,5 +182,4 @@ func params(text string, but int) []string {
 	return names
 }
 
-// isOp reports whether a token is that operator.
 func isOp(t lexer.Token, op string) bool { return t.Type == lex.Op && t.Value == op }

@@ -8,11 +8,11 @@ import (
 	"github.com/rainsql/rainsql/parser/complete"
 )
 
-// TestPipelines tells which part of a text is the pipeline so far.
+// TestPipelines checks the text range reported for each pipeline that encloses the cursor.
 func TestPipelines(t *testing.T) {
 	for _, c := range []struct {
 		name, text string
-		want       []string // of each open pipeline the text so far
+		want       []string // text of each enclosing pipeline
 	}{
 		{"a verb begun", "FROM a FILTER ▮", []string{"FROM a"}},
 		{"verbs before it", "FROM a FILTER x = 1 |> EXTEND y AS z SORT ▮", []string{"FROM a FILTER x = 1 |> EXTEND y AS z"}},
@@ -21,9 +21,9 @@ func TestPipelines(t *testing.T) {
 		{"an EXPLAIN", "EXPLAIN ANALYZE FROM a FILTER ▮", []string{"FROM a"}},
 		{"no source", "TRANSFORM 1 AS one EXTEND ▮", []string{"TRANSFORM 1 AS one"}},
 		{"within a subquery", "FROM a FILTER x IN (FROM b FILTER y = ▮", []string{"FROM a", "FROM b"}},
-		{"behind a subquery", "FROM a FILTER x IN (FROM b FILTER y) AND ▮", []string{"FROM a"}},
+		{"after a subquery", "FROM a FILTER x IN (FROM b FILTER y) AND ▮", []string{"FROM a"}},
 		{"a JOIN's condition", "FROM a JOIN b AS c ON ▮", []string{"FROM a JOIN b AS c"}},
-		{"behind a JOIN", "FROM a JOIN b ON x = y FILTER ▮", []string{"FROM a JOIN b ON x = y"}},
+		{"after a JOIN", "FROM a JOIN b ON x = y FILTER ▮", []string{"FROM a JOIN b ON x = y"}},
 		{"a parenthesis left open", "FROM a FILTER (x = = 1 SORT x LIMIT 1 EXTEND ▮", []string{"FROM a FILTER (x = = 1 SORT x LIMIT 1"}},
 		{"FILTER of an aggregate", "FROM a AGGREGATE sum(x) FILTER (WHERE ▮", []string{"FROM a"}},
 		{"EXCEPT of a star", "FROM a EXTEND b AS c TRANSFORM * EXCEPT (▮", []string{"FROM a EXTEND b AS c"}},
@@ -47,7 +47,7 @@ func TestPipelines(t *testing.T) {
 	}
 }
 
-// TestReplaced tells what a completion takes the place of.
+// TestReplaced checks the range of text that a completion replaces.
 func TestReplaced(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"FROM a ▮", ""},
@@ -72,7 +72,7 @@ func TestReplaced(t *testing.T) {
 	}
 }
 
-// FuzzAt: whatever the text, the answer is about places within it.
+// FuzzAt checks that all returned offsets are within the text.
 func FuzzAt(f *testing.F) {
 	for _, text := range []string{
 		"FROM './a.csv' FILTER x IN (FROM b) AND y::INT > 1 |> SORT z DESC NULLS FIRST",

@@ -1,6 +1,6 @@
 package complete
 
-// Describe returns a short description of a word, or nothing if the word is clear by itself.
+// Describe returns a short description of w, or "" if w needs none.
 func Describe(w Word) string {
 	if !w.Verb {
 		return ""
@@ -12,20 +12,20 @@ func Describe(w Word) string {
 }
 
 var descriptions = map[string]string{
-	"FROM": "what to read", "LET": "a name for a pipeline", "EXPLAIN": "how a query is run", "DESCRIBE": "the columns of a source",
-	"SUMMARIZE": "statistics of each column", "SHOW": "files, functions, settings, or a cluster's nodes, jobs and tasks",
-	"CREATE FUNCTION": "a function of your own", "DROP FUNCTION": "forgets one",
-	"FILTER": "keeps the rows for which a condition is true", "WHERE": "keeps the rows for which a condition is true",
-	"TRANSFORM": "exactly these columns", "SELECT": "exactly these columns", "EXTEND": "adds columns",
-	"SET": "replaces columns, or changes a setting", "DROP": "leaves columns out", "RENAME": "renames columns",
-	"AGGREGATE": "a row for each group", "GROUP BY": "a row for each group",
-	"JOIN": "rows of both sides that match", "INNER JOIN": "rows of both sides that match", "LEFT JOIN": "also rows of the left without a match",
-	"RIGHT JOIN": "also rows of the right without a match", "FULL JOIN": "also rows of either side without a match",
-	"SEMI JOIN": "rows of the left that have a match", "ANTI JOIN": "rows of the left that have none", "CROSS JOIN": "every row with every row",
-	"DISTINCT": "each row once", "SORT": "orders the rows", "ORDER BY": "orders the rows", "LIMIT": "the first rows",
-	"UNION": "rows of either", "INTERSECT": "rows of both", "EXCEPT": "rows that the other does not have",
-	"ASOF JOIN": "with the latest row of another source",
-	"UNNEST":    "a row for each element of a list", "TEE INTO": "writes the rows, and passes them on",
-	"EVENT TIME": "names the time of the rows, by which windows close",
-	"AS":         "names the table so far", "INTO": "writes the rows",
+	"FROM": "reads a source", "LET": "names a pipeline", "EXPLAIN": "shows the query plan", "DESCRIBE": "lists the columns of a source",
+	"SUMMARIZE": "computes statistics for each column", "SHOW": "lists files, functions, settings, or cluster nodes, jobs and tasks",
+	"CREATE FUNCTION": "defines a function", "DROP FUNCTION": "removes a function",
+	"FILTER": "keeps rows that match a condition", "WHERE": "keeps rows that match a condition",
+	"TRANSFORM": "selects and computes columns", "SELECT": "selects and computes columns", "EXTEND": "adds columns",
+	"SET": "replaces columns, or changes a setting", "DROP": "removes columns", "RENAME": "renames columns",
+	"AGGREGATE": "computes one row per group", "GROUP BY": "computes one row per group",
+	"JOIN": "combines matching rows", "INNER JOIN": "combines matching rows", "LEFT JOIN": "also keeps unmatched left rows",
+	"RIGHT JOIN": "also keeps unmatched right rows", "FULL JOIN": "keeps unmatched rows of both sides",
+	"SEMI JOIN": "keeps left rows that have a match", "ANTI JOIN": "keeps left rows that have no match", "CROSS JOIN": "combines every pair of rows",
+	"DISTINCT": "removes duplicate rows", "SORT": "sorts the rows", "ORDER BY": "sorts the rows", "LIMIT": "keeps the first n rows",
+	"UNION": "keeps rows from either input", "INTERSECT": "keeps rows found in both inputs", "EXCEPT": "removes rows found in another input",
+	"ASOF JOIN": "joins the latest row of another source",
+	"UNNEST":    "expands a list into rows", "TEE INTO": "writes the rows and passes them through",
+	"EVENT TIME": "sets the timestamp column that closes windows",
+	"AS":         "sets a table alias", "INTO": "writes the rows",
 }

@@ -6,7 +6,7 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// fitsExpr notes the beginnings of an expression; not is whether NOT may stand here.
+// fitsExpr offers everything that can start an expression. It offers NOT only if not is set.
 func (w *walker) fitsExpr(not bool) {
 	w.offerKinds(w.exprs)
 	if w.exprs&Scalars == 0 {
@@ -19,7 +19,7 @@ func (w *walker) fitsExpr(not bool) {
 	w.offer("NULL", "TRUE", "FALSE", "CAST(", "TRY_CAST(", "EXISTS (", "DATE", "TIMESTAMP", "DATETIME", "INTERVAL")
 }
 
-// expr reads an expression: conditions that AND and OR join.
+// expr reads an expression, which is a sequence of conditions joined by AND and OR.
 func (w *walker) expr() {
 	w.enter()
 	defer w.leave()
@@ -32,7 +32,7 @@ func (w *walker) expr() {
 	}
 }
 
-// sum reads operands joined by operators that bind tighter than a comparison.
+// sum reads operands joined by operators with higher precedence than comparisons.
 func (w *walker) sum(not bool) {
 	w.operand(not)
 	for w.op("||", "&", "->>", "->", "+", "-", "*", "/", "//", "%") {
@@ -40,7 +40,7 @@ func (w *walker) sum(not bool) {
 	}
 }
 
-// comparison reads what may follow a sum once, and offers what may follow the whole.
+// comparison reads an optional comparison after a sum and offers the operators that may follow.
 func (w *walker) comparison() {
 	if w.exprs&Scalars != 0 {
 		w.offer("AND", "OR", "IN", "IS", "LIKE", "BETWEEN", "NOT IN", "NOT LIKE", "NOT BETWEEN")
@@ -77,14 +77,15 @@ func (w *walker) comparison() {
 	w.offerAfterComparison()
 }
 
-// offerAfterComparison offers what may follow a comparison, which takes no other.
+// offerAfterComparison offers the operators that may follow a comparison. Comparisons cannot be
+// chained.
 func (w *walker) offerAfterComparison() {
 	if w.exprs&Scalars != 0 {
 		w.offer("AND", "OR")
 	}
 }
 
-// operand reads a value and the parts attached to it.
+// operand reads a value and its postfix operators.
 func (w *walker) operand(not bool) {
 	for w.op("-", "+") {
 		not = false
@@ -105,10 +106,10 @@ func (w *walker) operand(not bool) {
 	w.attached(path)
 }
 
-// literal reads a value that stands for itself, such as a number of rows.
+// literal reads a constant, such as a row count.
 func (w *walker) literal() { w.within(Params, func() { w.operand(false) }) }
 
-// bracketed reads what begins with a bracket.
+// bracketed reads an expression that starts with a bracket.
 func (w *walker) bracketed(bracket string) {
 	w.at++
 	switch bracket {
@@ -134,7 +135,7 @@ func (w *walker) bracketed(bracket string) {
 			if w.end() {
 				w.fail()
 			}
-			w.at++ // any word will do as a name, and a string, too
+			w.at++ // a field name can be any word or a string
 			w.needOp(":")
 			w.expr()
 		})
@@ -145,7 +146,7 @@ func (w *walker) bracketed(bracket string) {
 	}
 }
 
-// reserved reads what begins with a reserved word.
+// reserved reads an expression that starts with a reserved word.
 func (w *walker) reserved() {
 	switch word := w.acceptWord("NULL", "TRUE", "FALSE", "CASE", "CAST", "EXISTS", "LEFT", "RIGHT", "FILTER"); word {
 	case "NULL", "TRUE", "FALSE":
@@ -166,8 +167,8 @@ func (w *walker) reserved() {
 	}
 }
 
-// named reads what begins with a name. It returns the name if it is one of a
-// table or column.
+// named reads an expression that starts with a name. It returns the name if it refers to a table or
+// column.
 func (w *walker) named() []string {
 	t := w.toks[w.at]
 	w.at++
@@ -198,7 +199,7 @@ func (w *walker) named() []string {
 	return nil
 }
 
-// attached reads .name, [i], ::TYPE and AT TIME ZONE behind a value.
+// attached reads the postfix operators .name, [i], ::TYPE and AT TIME ZONE.
 func (w *walker) attached(path []string) {
 	for {
 		switch {

@@ -14,14 +14,13 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// TestWordsFitTheGrammar cuts scripts at each token and puts every word that is
-// offered there in: the parser must find no fault with it, only with what is
-// missing behind it.
+// TestWordsFitTheGrammar truncates scripts at each token and appends each offered word. The parser
+// must accept the word itself, although it may report that the rest of the statement is missing.
 func TestWordsFitTheGrammar(t *testing.T) {
-	tried := map[string]bool{} // at the same few letters a word is tried once
+	tried := map[string]bool{} // try each word once per preceding context
 	for _, src := range corpus(t) {
 		if _, err := parser.Parse("", src); err != nil {
-			continue // what follows a fault is guesswork
+			continue // completion after a syntax error is best effort
 		}
 		toks, _ := lex.Tokens("", src)
 		for _, tok := range toks {
@@ -31,7 +30,7 @@ func TestWordsFitTheGrammar(t *testing.T) {
 			head := src[:tok.Pos.Offset]
 			want := complete.At(head, len(head))
 			if want.Typed != "" {
-				continue // the end of a name
+				continue // the cursor is at the end of a name
 			}
 			for _, w := range want.Words {
 				key := head[max(0, len(head)-20):] + w.Text
@@ -40,12 +39,12 @@ func TestWordsFitTheGrammar(t *testing.T) {
 				}
 				tried[key] = true
 				if testing.Short() && len(tried)%4 != 0 {
-					continue // make test-all tries them all
+					continue // make test-all tries every word
 				}
 				begin := head[want.Statement:]
 				text := begin + " " + w.Text
-				d := faultIn(text, len(begin), len(text))
-				if d != nil && faultIn(text+" (FROM y)", len(begin), len(text)) != nil { // which tells * EXCEPT from the verb
+				d := errorIn(text, len(begin), len(text))
+				if d != nil && errorIn(text+" (FROM y)", len(begin), len(text)) != nil { // distinguishes * EXCEPT from the EXCEPT verb
 					t.Errorf("%s\n%s is offered: %s", tail(head), w.Text, d.Msg)
 				}
 			}
@@ -56,8 +55,8 @@ func TestWordsFitTheGrammar(t *testing.T) {
 	}
 }
 
-// TestWordsOfTheGrammar cuts the scripts again: each reserved word must be
-// offered where it stands.
+// TestWordsOfTheGrammar truncates scripts before each reserved word and checks that the word is
+// offered there.
 func TestWordsOfTheGrammar(t *testing.T) {
 	for _, src := range corpus(t) {
 		if _, err := parser.Parse("", src); err != nil {
@@ -79,14 +78,15 @@ func TestWordsOfTheGrammar(t *testing.T) {
 				text := strings.TrimLeft(w.Text, "(")
 				offered = offered || strings.HasPrefix(text, word)
 			}
-			if !offered && want.Kinds&complete.Values == 0 && !strings.HasSuffix(head, "CREATE JOB hot ") { // which is not offered yet
+			if !offered && want.Kinds&complete.Values == 0 && !strings.HasSuffix(head, "CREATE JOB hot ") { // FROM SAVEPOINT is not offered yet
 				t.Errorf("%s\n%s is not offered", tail(head), word)
 			}
 		}
 	}
 }
 
-// unlikely reports a word that is a name where it stands, or opens what begins with an operator.
+// unlikely reports whether the reserved word is used as a name or a function at this position,
+// where completion is not expected to offer it.
 func unlikely(word, src string, tok lexer.Token) bool {
 	head := strings.TrimRight(src[:tok.Pos.Offset], " \n\t")
 	rest := strings.TrimSpace(src[tok.Pos.Offset+len(tok.Value):])
@@ -94,7 +94,7 @@ func unlikely(word, src string, tok lexer.Token) bool {
 		strings.HasPrefix(rest, ":") || strings.HasPrefix(rest, "=") && word == "NULL"
 }
 
-// corpus are the scripts that the formatter is tested with.
+// corpus returns the formatter's test scripts, the example queries and the examples in the manual.
 func corpus(t *testing.T) []string {
 	t.Helper()
 	var all []string
@@ -123,8 +123,8 @@ func corpus(t *testing.T) []string {
 	return all
 }
 
-// faultIn returns what the parser finds wrong with the bytes from..to, or nil.
-func faultIn(text string, from, to int) *parser.Diagnostic {
+// errorIn returns the first syntax error that starts in the byte range from..to, or nil.
+func errorIn(text string, from, to int) *parser.Diagnostic {
 	_, err := parser.Parse("", text)
 	var diags *parser.Diagnostics
 	if errors.As(err, &diags) {

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// arguments reads those of a function, of which the second may be a lambda over the elements of the first.
+// arguments reads the arguments of a function call. The second may be a lambda over the elements of
+// the first.
 func (w *walker) arguments() {
 	list := []string(nil)
 	w.list(func() {
@@ -24,13 +25,14 @@ func (w *walker) arguments() {
 	})
 }
 
-// elementOf is the parameter of a lambda that stands for an element.
+// An elementOf is a lambda parameter that is bound to the elements of a list.
 type elementOf struct {
 	name string
-	path []string // of the element, as a qualifier has it
+	path []string // path of the element, as in Expected.Qualifier
 }
 
-// parameters reads x ->, (x, i) -> or lambda x, i: and returns the first name, or "".
+// parameters reads x ->, (x, i) -> or lambda x, i: and returns the first parameter's name. It
+// returns "" if no lambda follows.
 func (w *walker) parameters() string {
 	t := w.peek(0)
 	switch {
@@ -40,7 +42,7 @@ func (w *walker) parameters() string {
 		t = w.peek(1)
 		for w.at++; !w.op(":"); w.at++ {
 			if w.end() {
-				w.fail() // a new name
+				w.fail() // nothing to offer for a new name
 			}
 		}
 	case isOp(t, "(") && isOp(w.peek(2), ",") && isOp(w.peek(4), ")") && isOp(w.peek(5), "->"):
@@ -54,7 +56,8 @@ func (w *walker) parameters() string {
 
 func isName(t lexer.Token) bool { return t.Type == lex.Ident || t.Type == lex.Quoted }
 
-// qualifier is a path with the element of a list in place of the parameter that stands for it.
+// qualifier returns path with a leading lambda parameter replaced by the path of the list element
+// it is bound to.
 func (w *walker) qualifier(path []string) []string {
 	for _, e := range slices.Backward(w.elements) {
 		if len(path) > 0 && strings.EqualFold(e.name, path[0]) {

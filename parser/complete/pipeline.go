@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// verbs returns the verbs that may follow in a pipeline, in the order in which they are offered.
+// verbs returns all verbs in the order in which they are offered.
 func verbs() []Word {
 	var list []Word
 	add := func(rarely bool, words ...string) {
@@ -28,8 +28,8 @@ func verbs() []Word {
 	return list
 }
 
-// beginners are the words that begin a verb.
-var beginners = map[string]bool{
+// verbKeywords is the set of reserved words that start a verb.
+var verbKeywords = map[string]bool{
 	"FILTER": true, "WHERE": true, "TRANSFORM": true, "SELECT": true, "EXTEND": true, "SET": true, "DROP": true,
 	"RENAME": true, "AGGREGATE": true, "GROUP": true, "INNER": true, "LEFT": true, "RIGHT": true, "FULL": true,
 	"SEMI": true, "ANTI": true, "CROSS": true, "JOIN": true, "DISTINCT": true, "SORT": true, "ORDER": true,
@@ -44,7 +44,7 @@ func softVerb(word string) *ast.SoftVerb {
 	return nil
 }
 
-// verbOf is the word of the verb that a token begins where one must begin.
+// verbOf returns the verb keyword for t, assuming that a verb starts at t.
 func verbOf(t lexer.Token) string {
 	if word := wordOf(t); softVerb(word) != nil || word == "TABLESAMPLE" || word == "ASOF" || word == "EVENT" {
 		return word
@@ -52,9 +52,9 @@ func verbOf(t lexer.Token) string {
 	return lex.WordOf(t)
 }
 
-// pipelineUse is where a pipeline stands.
+// pipelineUse describes the context in which a pipeline appears.
 type pipelineUse struct {
-	top  bool // it is the statement's own, and may end with INTO
+	top  bool // top-level pipeline, which may end with INTO
 	sees bool // see Pipeline.Sees
 }
 
@@ -66,7 +66,7 @@ func (w *walker) subquery(sees bool) {
 	w.needOp(")")
 }
 
-// startsPipeline reports whether the next token begins a pipeline.
+// startsPipeline reports whether the next token starts a pipeline.
 func (w *walker) startsPipeline() bool {
 	switch lex.WordOf(w.peek(0)) {
 	case "FROM", "TRANSFORM", "SELECT":
@@ -97,7 +97,7 @@ func (w *walker) pipeline(use pipelineUse) {
 		w.guarded(level, func() { w.selectQuery(p) })
 		w.last = "SELECT"
 	} else {
-		p.Starts = nil // its first verb will be the first
+		p.Starts = nil // no source; the first verb adds its own offset
 	}
 	for !w.end() && !isOp(w.peek(0), ")") {
 		w.guarded(level, func() { w.verb(p) })
@@ -108,9 +108,9 @@ func (w *walker) pipeline(use pipelineUse) {
 	w.open = w.open[:level-1]
 }
 
-// offerVerbs notes the verbs that may come next.
+// offerVerbs offers the verbs that may come next.
 func (w *walker) offerVerbs(use pipelineUse) {
-	if w.last == "INTO" { // which ends a pipeline
+	if w.last == "INTO" { // INTO ends a pipeline
 		return
 	}
 	for _, v := range verbs() {
@@ -120,8 +120,8 @@ func (w *walker) offerVerbs(use pipelineUse) {
 	}
 }
 
-// guarded reads a source or a verb. What does not belong there is passed over
-// up to the next verb; with no verb behind it, anything may be meant.
+// guarded calls part to read a source or a verb, and recovers from a syntax error by skipping to
+// the next verb. If no verb follows, any expression or verb is offered.
 func (w *walker) guarded(level int, part func()) {
 	begin, depth, exprs := w.at, w.depth, w.exprs
 	defer func() {
@@ -129,7 +129,7 @@ func (w *walker) guarded(level int, part func()) {
 		case nil:
 		case endOfVerb:
 			w.open, w.depth, w.exprs = w.open[:level], depth, exprs
-			w.at = max(w.at, begin+1) // so that the walk goes on whatever stands here
+			w.at = max(w.at, begin+1) // always make progress
 			w.skip()
 		default:
 			panic(r)
@@ -138,8 +138,8 @@ func (w *walker) guarded(level int, part func()) {
 	part()
 }
 
-// skip moves to the next verb outside the parentheses that open on the way, or
-// to the parenthesis that ends the pipeline.
+// skip advances to the next verb outside any parentheses opened along the way, or to the
+// parenthesis that ends the pipeline.
 func (w *walker) skip() {
 	open := 0
 	for !w.end() {
@@ -168,8 +168,8 @@ func (w *walker) skip() {
 	panic(endOfWalk{})
 }
 
-// isVerb reports whether the next token begins a verb, not left( and not an AS
-// that may as well belong to what is passed over.
+// isVerb reports whether the next token starts a verb. It excludes calls of left and right, and AS,
+// which could be part of the text being skipped.
 func (w *walker) isVerb() bool {
 	switch word := lex.WordOf(w.peek(0)); word {
 	case "LEFT", "RIGHT":
@@ -177,11 +177,12 @@ func (w *walker) isVerb() bool {
 	case "AS":
 		return false
 	default:
-		return beginners[word]
+		return verbKeywords[word]
 	}
 }
 
-// source reads the source of FROM or JOIN. own is the pipeline whose source it is, or nil.
+// source reads the source of a FROM or JOIN. For FROM, own is the pipeline that the source starts;
+// otherwise it is nil.
 func (w *walker) source(own *Pipeline) {
 	w.offerKinds(Sources | Files | Params)
 	soFar := func() {
@@ -201,7 +202,7 @@ func (w *walker) source(own *Pipeline) {
 	case t.Type == lex.Ident, t.Type == lex.Quoted:
 		w.at++
 		if w.op(".") {
-			w.name(behindDot(w.text(t)))
+			w.name(kindsInSchema(w.text(t)))
 		}
 		if w.op("(") && !w.op(")") {
 			w.within(Params, func() { w.list(w.argument) })
@@ -222,7 +223,7 @@ func (w *walker) source(own *Pipeline) {
 	if w.acceptWord("EVENT") != "" {
 		w.eventTime(own)
 	}
-	if own == nil { // elsewhere AS is offered as a verb
+	if own == nil { // after FROM, AS is already offered as a verb
 		w.offer("AS")
 	}
 	if w.acceptWord("AS") != "" {
@@ -232,15 +233,15 @@ func (w *walker) source(own *Pipeline) {
 	}
 }
 
-// behindDot returns the kinds of names of a source behind a schema.
-func behindDot(schema string) Kind {
+// kindsInSchema returns the kinds of source names that may follow "schema.".
+func kindsInSchema(schema string) Kind {
 	if strings.EqualFold(schema, "system") {
 		return System
 	}
 	return 0
 }
 
-// argument reads one of a table function's.
+// argument reads one argument of a table function.
 func (w *walker) argument() {
 	if isOp(w.peek(1), "=") {
 		w.name(0)
@@ -272,7 +273,7 @@ func (w *walker) eventTime(own *Pipeline) {
 	}
 }
 
-// sink reads what INTO writes.
+// sink reads the target of INTO.
 func (w *walker) sink() {
 	w.path(Targets)
 	if isOp(w.peek(0), "(") {
@@ -280,8 +281,8 @@ func (w *walker) sink() {
 	}
 }
 
-// began notes that the verb at hand begins here.
-func (p *Pipeline) began(offset int) {
+// startVerb records that the current verb starts at offset.
+func (p *Pipeline) startVerb(offset int) {
 	if !slices.Contains(p.Starts, offset) {
 		p.Starts = append(p.Starts, offset)
 	}

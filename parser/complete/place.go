@@ -10,15 +10,15 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// place is the word, name or string at the cursor.
+// A place is the word, name or string at the cursor.
 type place struct {
-	from, to int  // the bytes of it; to is behind the cursor where the word goes on there
-	inner    int  // where its text begins, behind a quote
+	from, to int  // byte range; to may extend past the cursor
+	inner    int  // start of the text after the opening quote
 	quote    byte // see Expected.Quote
 }
 
-// placeAt finds the word that is being typed at the cursor; ok is false where nothing can
-// be completed: in a comment, in a number, behind a closing quote.
+// placeAt finds the word being typed at the cursor. ok is false if nothing can be completed, such
+// as in a comment, in a number or right after a closing quote.
 func placeAt(text string, cursor int) (p place, ok bool) {
 	p = place{from: cursor, to: cursor, inner: cursor}
 	head := text[:cursor]
@@ -28,7 +28,7 @@ func placeAt(text string, cursor int) (p place, ok bool) {
 			return placeInError(text, cursor, e)
 		}
 	}
-	toks = toks[:len(toks)-1] // EOF
+	toks = toks[:len(toks)-1] // drop the EOF token
 	if len(toks) == 0 {
 		return p, true
 	}
@@ -40,7 +40,7 @@ func placeAt(text string, cursor int) (p place, ok bool) {
 	case lex.Op:
 		return p, true
 	case lex.Comment:
-		// A comment of a line goes on until the line ends; the other kind is closed.
+		// The cursor is still inside a line comment, but a block comment has been closed.
 		return p, !strings.HasPrefix(t.Value, "--")
 	case lex.String, lex.Quoted, lex.Number, lex.Unit:
 		return place{}, false
@@ -53,14 +53,14 @@ func placeAt(text string, cursor int) (p place, ok bool) {
 	return p, true
 }
 
-// placeInError is placeAt for text that is no token, or none yet.
+// placeInError is like placeAt, but for text that is an invalid or incomplete token.
 func placeInError(text string, cursor int, e *lex.Error) (place, bool) {
 	p := place{from: e.Start.Offset, inner: e.Start.Offset, to: cursor}
 	switch e.Stands {
 	case lex.String, lex.Quoted:
 		q := text[p.from]
 		if q >= utf8.RuneSelf || strings.HasPrefix(text[p.from+1:cursor], string(q)) {
-			return place{}, false // typographic quotes; an empty name
+			return place{}, false // typographic quotes or an empty name
 		}
 		p.inner, p.quote = p.from+1, q
 		p.to = closing(text, cursor, q)
@@ -70,7 +70,7 @@ func placeInError(text string, cursor int, e *lex.Error) (place, bool) {
 		}
 		p.inner, p.quote = p.from+1, '$'
 		p.to = wordEnd(text, cursor)
-	case lex.Ident: // letters that need quotes
+	case lex.Ident: // a name with characters that require quotes
 		p.to = wordEnd(text, cursor)
 	default:
 		return place{}, false
@@ -78,7 +78,7 @@ func placeInError(text string, cursor int, e *lex.Error) (place, bool) {
 	return p, true
 }
 
-// wordEnd is where the word ends that the cursor is in.
+// wordEnd returns the end offset of the word that contains the cursor.
 func wordEnd(text string, cursor int) int {
 	for i, r := range text[cursor:] {
 		if r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r) && !unicode.IsMark(r) {
@@ -88,8 +88,9 @@ func wordEnd(text string, cursor int) int {
 	return len(text)
 }
 
-// closing is the end of the quoted text that the cursor is in. A quote further
-// on closes it if no blank is in between; otherwise it more likely opens another.
+// closing returns the end offset of the quoted text that contains the cursor. A later quote counts
+// as the closing quote only if no whitespace precedes it; otherwise it probably opens another
+// string.
 func closing(text string, cursor int, q byte) int {
 	n := strings.IndexFunc(text[cursor:], func(r rune) bool { return r == rune(q) || unicode.IsSpace(r) })
 	if n >= 0 && text[cursor+n] == q {
@@ -98,7 +99,8 @@ func closing(text string, cursor int, q byte) int {
 	return cursor
 }
 
-// barePath finds a path that is typed without a quote: it is offered with them.
+// barePath returns the start of an unquoted path at the end of head. Completions for such a path
+// add the quotes.
 func barePath(head string) (from int, ok bool) {
 	from = strings.LastIndexAny(head, " \t\r\n(,;") + 1
 	for _, p := range []string{"./", "../", "~/", "/"} {
@@ -109,7 +111,7 @@ func barePath(head string) (from int, ok bool) {
 	return 0, false
 }
 
-// wordOf is the word that a token is, upper case, or "".
+// wordOf returns t in uppercase if it is a keyword or an unquoted identifier, and "" otherwise.
 func wordOf(t lexer.Token) string {
 	if t.Type == lex.Ident {
 		return strings.ToUpper(t.Value)

@@ -6,7 +6,7 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// clauses are those of a SELECT behind its FROM, in their order.
+// clauses lists the clauses that follow FROM in a SELECT, in order.
 var clauses = []struct {
 	word, next string
 	exprs      Kind
@@ -14,7 +14,8 @@ var clauses = []struct {
 	{"WHERE", "", ofRows}, {"GROUP", "BY", ofRows}, {"HAVING", "", ofGroups}, {"QUALIFY", "", ofWindows}, {"ORDER", "BY", ofWindows},
 }
 
-// selectQuery reads a query of SQL up to its ORDER BY. All its clauses have the columns of its FROM.
+// selectQuery reads an SQL query through ORDER BY. The columns of its FROM clause are in scope in
+// every clause.
 func (w *walker) selectQuery(p *Pipeline) {
 	before := w.sql
 	w.sql = true
@@ -66,7 +67,7 @@ func (w *walker) selectQuery(p *Pipeline) {
 	}
 }
 
-// joinOfQuery reads a join within FROM.
+// joinOfQuery reads a join in a FROM clause and reports whether there was one.
 func (w *walker) joinOfQuery(p *Pipeline) bool {
 	kinds := []string{"JOIN", "LEFT JOIN", "RIGHT JOIN", "FULL JOIN", "CROSS JOIN"}
 	w.offer(kinds...)
@@ -88,7 +89,7 @@ func (w *walker) bareAlias() {
 	}
 }
 
-// findFrom finds the FROM of a SELECT whose list is being typed: it stands behind the place.
+// findFrom locates the FROM clause after the cursor while the select list is being typed.
 func (p *Pipeline) findFrom(text string, at int) {
 	toks, _ := lex.Tokens("", text[at:])
 	depth := 0

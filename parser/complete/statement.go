@@ -6,13 +6,12 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// begins are the words with which a statement begins.
-var begins = []string{"FROM", "LET", "SET", "EXPLAIN", "DESCRIBE", "SUMMARIZE", "SHOW", "CREATE FUNCTION", "DROP FUNCTION", "TRANSFORM"}
+// statementKeywords lists the keywords offered at the start of a statement.
+var statementKeywords = []string{"FROM", "LET", "SET", "EXPLAIN", "DESCRIBE", "SUMMARIZE", "SHOW", "CREATE FUNCTION", "DROP FUNCTION", "TRANSFORM"}
 
-// statement reads a statement from its first word.
 func (w *walker) statement() {
 	if w.end() {
-		for _, text := range begins {
+		for _, text := range statementKeywords {
 			w.want.Words = append(w.want.Words, Word{Text: text, Verb: true})
 		}
 		w.want.Words = append(w.want.Words, Word{Text: "SELECT", Verb: true, Rarely: true})
@@ -103,7 +102,8 @@ func (w *walker) options(use Use, own *Pipeline) {
 	w.inParens(func() {
 		first := isOp(w.peek(-1), "(")
 		if own != nil && strings.EqualFold(w.peek(0).Value, "columns") {
-			// Options of the file before its columns tell how to find them.
+			// The options before columns affect how the file's columns are inferred, so include
+			// them.
 			own.To, own.Close = before, false
 			if !first {
 				own.To, own.Close = w.peek(-1).Pos.Offset, true
@@ -156,7 +156,7 @@ func (w *walker) value(use Use) {
 	w.at++
 }
 
-// path reads a path; kinds are the kinds of files for its place.
+// path reads a path, offering the given kinds of files.
 func (w *walker) path(kinds Kind) {
 	w.offerKinds(kinds | Params)
 	if t := w.peek(0); t.Type != lex.String && t.Type != lex.Param {
@@ -165,7 +165,6 @@ func (w *walker) path(kinds Kind) {
 	w.at++
 }
 
-// typeName reads a type.
 func (w *walker) typeName() {
 	w.enter()
 	defer w.leave()

@@ -2,7 +2,8 @@ package complete
 
 import "github.com/rainsql/rainsql/parser/lex"
 
-// The names that fit in an expression: over rows alone, with windows over them, over groups, in their keys.
+// Kinds of names that are valid in a plain row expression, an expression that may use window
+// functions, an aggregate expression and a grouping key, respectively.
 const (
 	ofRows    = Columns | Tables | Scalars | Macros | Params
 	ofWindows = ofRows | Aggregates | Windows
@@ -17,7 +18,7 @@ func (w *walker) verb(p *Pipeline) {
 		w.offerVerbs(pipelineUse{top: len(w.open) == 1})
 		w.fail()
 	}
-	p.began(offset)
+	p.startVerb(offset)
 	word := verbOf(w.peek(0))
 	w.at++
 	switch word {
@@ -138,7 +139,7 @@ func (w *walker) verb(p *Pipeline) {
 	w.last = word
 }
 
-// close reads the parenthesis that ends a verb, if one was opened.
+// close reads the closing parenthesis of a verb if opened is set.
 func (w *walker) close(opened bool) {
 	if opened {
 		w.needOp(")")
@@ -166,7 +167,7 @@ func (w *walker) transform() {
 	w.within(ofWindows, w.items)
 }
 
-// items reads what TRANSFORM, EXTEND and AGGREGATE compute.
+// items reads the item list of TRANSFORM, EXTEND or AGGREGATE.
 func (w *walker) items() { w.list(w.item) }
 
 func (w *walker) item() {
@@ -190,7 +191,8 @@ func (w *walker) alias() {
 	}
 }
 
-// star reads the part after *. EXCEPT before a pipeline is a verb.
+// star reads the modifiers after *. If a pipeline follows EXCEPT, it is the verb and not a
+// modifier.
 func (w *walker) star() {
 	w.offer("EXCEPT", "REPLACE")
 	if lex.WordOf(w.peek(0)) == "EXCEPT" && isOp(w.peek(1), "(") {
@@ -260,7 +262,7 @@ func (w *walker) join(p *Pipeline, cross bool) {
 	}
 }
 
-// condition reads ON or USING, which see the columns of both sides.
+// condition reads an ON or USING clause, in which the columns of both sides are in scope.
 func (w *walker) condition(p *Pipeline) {
 	to := w.peek(0).Pos.Offset
 	both := func() { p.To, p.Join = to, true }
@@ -272,13 +274,13 @@ func (w *walker) condition(p *Pipeline) {
 		both()
 		w.inParens(func() { w.name(Columns | Common) })
 	default:
-		if w.end() { // one of them must be
+		if w.end() { // ON or USING is required
 			w.fail()
 		}
 	}
 }
 
-// sortKeys reads what SORT and ORDER BY order by.
+// sortKeys reads the keys of SORT or ORDER BY.
 func (w *walker) sortKeys() {
 	w.list(func() {
 		w.expr()

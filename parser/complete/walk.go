@@ -8,35 +8,34 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// walker reads the tokens before the place as the parser would. When it has
-// read them all it notes everything that it looks for next, until it comes to
-// something that must be there; that is what fits.
+// A walker reads the tokens before the cursor the way the parser would. Once it runs out of tokens,
+// it records every alternative that it tries, up to and including the first required element. Those
+// alternatives are the completions.
 type walker struct {
-	toks   []lexer.Token // of the statement at the place; no comments
+	toks   []lexer.Token // tokens of the current statement, without comments
 	at     int
-	offset int          // of the place
-	wrong  map[int]bool // offsets of tokens that stand for faulty text
+	offset int          // start of the word being completed
+	wrong  map[int]bool // offsets of placeholder tokens for lexical errors
 	want   Expected
-	open   []*Pipeline // those around the walker
-	last   string      // the verb that was read last
-	exprs  Kind        // the kinds of names in an expression at the walker's position
+	open   []*Pipeline // pipelines that enclose the current position
+	last   string      // keyword of the last verb read
+	exprs  Kind        // kinds of names valid in the current expression
 	depth  int
-	sql    bool // the clauses of a SELECT are read, in which aliases need no AS
+	sql    bool // inside an SQL SELECT, where AS is optional
 
-	operandPath []string    // the column that the last operand was, with its fields; nil: it was none
-	elements    []elementOf // the parameters of the lambdas around
+	operandPath []string    // column and fields of the last operand, or nil
+	elements    []elementOf // parameters of the enclosing lambdas
 }
 
-// maxDepth bounds recursion: deeper text gets no completion.
+// maxDepth limits recursion. Queries that are nested more deeply get no completions.
 const maxDepth = 1000
 
-// endOfWalk ends the walk: what must come next has been noted.
+// endOfWalk is the panic value that ends the walk once all completions have been recorded.
 type endOfWalk struct{}
 
-// endOfVerb ends the walk through a verb: it holds something that does not belong there.
+// endOfVerb is the panic value that abandons a verb after a syntax error.
 type endOfVerb struct{}
 
-// run walks through the statement.
 func (w *walker) run() {
 	defer func() {
 		switch r := recover(); r.(type) {
@@ -50,7 +49,7 @@ func (w *walker) run() {
 
 func (w *walker) end() bool { return w.at >= len(w.toks) }
 
-// peek returns the token n further on, or EOF beyond either end.
+// peek returns the token n positions ahead, or EOF if that position is out of range.
 func (w *walker) peek(n int) lexer.Token {
 	if i := w.at + n; i >= 0 && i < len(w.toks) {
 		return w.toks[w.at+n]
@@ -58,14 +57,14 @@ func (w *walker) peek(n int) lexer.Token {
 	return lexer.EOFToken(lexer.Position{Offset: w.offset})
 }
 
-// offerKinds notes kinds of names, if this is the place.
+// offerKinds records the kinds of names in k if the walker has reached the cursor.
 func (w *walker) offerKinds(k Kind) {
 	if w.end() {
 		w.want.Kinds |= k
 	}
 }
 
-// offer notes words, if this is the place.
+// offer records words if the walker has reached the cursor.
 func (w *walker) offer(words ...string) {
 	if w.end() {
 		for _, text := range words {
@@ -74,7 +73,7 @@ func (w *walker) offer(words ...string) {
 	}
 }
 
-// offerRarely is offer for words that are shown only where they are typed.
+// offerRarely is like offer, but the words are shown only once a prefix has been typed.
 func (w *walker) offerRarely(words ...string) {
 	if w.end() {
 		for _, text := range words {
@@ -83,7 +82,7 @@ func (w *walker) offerRarely(words ...string) {
 	}
 }
 
-// fail ends this verb; at the place, the walk.
+// fail abandons the current verb, or ends the walk if the walker has reached the cursor.
 func (w *walker) fail() {
 	if w.end() {
 		panic(endOfWalk{})
@@ -91,7 +90,7 @@ func (w *walker) fail() {
 	panic(endOfVerb{})
 }
 
-// acceptWord reads one of the words, and returns it, or "".
+// acceptWord consumes and returns the next token if it is one of words. Otherwise it returns "".
 func (w *walker) acceptWord(words ...string) string {
 	if w.end() {
 		return ""
@@ -106,13 +105,13 @@ func (w *walker) acceptWord(words ...string) string {
 	return ""
 }
 
-// offerAndAccept is take that offers the words at the place.
+// offerAndAccept is like acceptWord, but also offers the words.
 func (w *walker) offerAndAccept(words ...string) string {
 	w.offer(words...)
 	return w.acceptWord(words...)
 }
 
-// expectWord is word where one of them must be.
+// expectWord is like offerAndAccept, but fails if none of the words is next.
 func (w *walker) expectWord(words ...string) string {
 	word := w.offerAndAccept(words...)
 	if word == "" {
@@ -121,8 +120,8 @@ func (w *walker) expectWord(words ...string) string {
 	return word
 }
 
-// phrase reads several words in a row. It offers them together, and behind the
-// first the rest of them.
+// phrase reads an optional sequence of words. It offers the whole phrase, or the remainder once the
+// first word has been read.
 func (w *walker) phrase(words ...string) bool {
 	if w.end() {
 		w.offer(strings.Join(words, " "))
@@ -135,7 +134,7 @@ func (w *walker) phrase(words ...string) bool {
 	return true
 }
 
-// rest reads the words that must follow the first of a phrase.
+// rest reads the remaining words of a phrase, which are required.
 func (w *walker) rest(words ...string) {
 	for i, word := range words {
 		w.offer(strings.Join(words[i:], " "))
@@ -145,7 +144,7 @@ func (w *walker) rest(words ...string) {
 	}
 }
 
-// op reads one of the operators.
+// op consumes the next token if it is one of ops, and reports whether it did.
 func (w *walker) op(ops ...string) bool {
 	if w.end() || w.toks[w.at].Type != lex.Op {
 		return false
@@ -165,7 +164,7 @@ func (w *walker) needOp(op string) {
 	}
 }
 
-// list reads what commas part.
+// list reads a comma-separated list.
 func (w *walker) list(item func()) {
 	item()
 	for w.op(",") {
@@ -180,7 +179,7 @@ func (w *walker) inParens(item func()) {
 	w.needOp(")")
 }
 
-// name reads a name; kinds are the kinds that it may have.
+// name reads a name, offering the given kinds.
 func (w *walker) name(kinds Kind) string {
 	w.offerKinds(kinds)
 	if w.end() {
@@ -194,7 +193,7 @@ func (w *walker) name(kinds Kind) string {
 	return w.text(t)
 }
 
-// text is the name that a token is.
+// text returns the name in t without its quotes.
 func (w *walker) text(t lexer.Token) string {
 	if t.Type == lex.Quoted && !w.wrong[t.Pos.Offset] && len(t.Value) >= 2 {
 		return lex.Unquote(t.Value)
@@ -202,7 +201,7 @@ func (w *walker) text(t lexer.Token) string {
 	return t.Value
 }
 
-// enter and leave bound recursion.
+// enter and leave limit the recursion depth.
 func (w *walker) enter() {
 	if w.depth++; w.depth > maxDepth {
 		w.want = Expected{}
@@ -212,7 +211,7 @@ func (w *walker) enter() {
 
 func (w *walker) leave() { w.depth-- }
 
-// within reads a part in which an expression may hold other things.
+// within calls part with exprs as the kinds of names that are valid in expressions.
 func (w *walker) within(exprs Kind, part func()) {
 	before := w.exprs
 	w.exprs = exprs

@@ -8,17 +8,17 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// printer writes lines and puts the comments back. Every line break knows where
-// the token behind it stands in the source, and so which comments belong before it.
+// A printer writes formatted lines and reinserts the comments. Each line break carries the source
+// offset of the next token, which determines the comments that precede the break.
 type printer struct {
 	src      string
 	toks     *tokens
-	comments []ast.Comment // not yet written
-	flat     bool          // everything on one line
+	comments []ast.Comment // comments not yet written
+	flat     bool          // print everything on one line
 	out      []byte
 	column   int
-	begin    int // in out: the first byte of the current line
-	indent   int // of comments above the current line
+	begin    int // offset in out of the current line
+	indent   int // indentation for comments above the current line
 }
 
 func (p *printer) write(s string) {
@@ -29,9 +29,9 @@ func (p *printer) write(s string) {
 	p.column += utf8.RuneCountInString(s)
 }
 
-// newline ends the current line and begins one whose first token begins at `at`
-// in the source. Comments that stand before that token go to the end of
-// the line that ends, or, if they had lines of their own, above the new one.
+// newline ends the current line and starts a new one, whose first token is at source offset at.
+// Comments before that token are appended to the old line, or placed above the new line if they
+// were on their own lines in the source.
 func (p *printer) newline(indent, commentIndent, at int, blank bool) {
 	own := p.endLine(at)
 	p.ownLines(own, commentIndent, at, blank)
@@ -43,8 +43,8 @@ func (p *printer) newline(indent, commentIndent, at int, blank bool) {
 	p.write(strings.Repeat(" ", indent))
 }
 
-// endLine ends the current line with the comments that are due there, and
-// returns those that go above the next.
+// endLine ends the current line with its trailing comments and returns the comments that belong
+// above the next line.
 func (p *printer) endLine(at int) []ast.Comment {
 	n := 0
 	for n < len(p.comments) && p.comments[n].Start < at {
@@ -64,15 +64,15 @@ func (p *printer) endLine(at int) []ast.Comment {
 	return due[k:]
 }
 
-// trail puts comments at the end of the current line. A -- comment ends its
-// line, so of several the last is put there, and the others above the line.
+// trail appends comments to the current line. A line can hold only one -- comment, so the last one
+// is appended and the others are moved above the line.
 func (p *printer) trail(list []ast.Comment) {
-	var above, behind []byte
+	var above, trailing []byte
 	final := ""
 	for _, c := range list {
 		switch {
 		case !strings.HasPrefix(c.Text, "--"):
-			behind = append(behind, " "+trimmed(c)...)
+			trailing = append(trailing, " "+trimmed(c)...)
 			continue
 		case final != "":
 			above = append(above, strings.Repeat(" ", p.indent)+final+"\n"...)
@@ -80,13 +80,13 @@ func (p *printer) trail(list []ast.Comment) {
 		final = trimmed(c)
 	}
 	if final != "" {
-		behind = append(behind, " "+final...)
+		trailing = append(trailing, " "+final...)
 	}
-	p.out = append(slices.Insert(p.out, p.begin, above...), behind...)
+	p.out = append(slices.Insert(p.out, p.begin, above...), trailing...)
 }
 
-// ownLines writes comments on lines of their own. Between them, and before
-// what follows, a blank line of the source is kept.
+// ownLines writes each comment on its own line. It preserves blank lines between and after the
+// comments.
 func (p *printer) ownLines(list []ast.Comment, indent, at int, blank bool) {
 	for i, c := range list {
 		if blank {
@@ -104,12 +104,12 @@ func (p *printer) ownLines(list []ast.Comment, indent, at int, blank bool) {
 	}
 }
 
-// start begins a statement.
+// start starts a new statement.
 func (p *printer) start(at int, blank bool) {
 	p.newline(0, 0, at, blank)
 }
 
-// finish ends the text with the comments that are left.
+// finish ends the output and writes the remaining comments.
 func (p *printer) finish() {
 	written := len(p.out) > 0
 	own := p.endLine(len(p.src))

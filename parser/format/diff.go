@@ -7,13 +7,12 @@ import (
 	"strings"
 )
 
-// contextLines is how many unchanged lines a difference shows around a changed one.
+// contextLines is the number of unchanged lines that a diff shows around each change.
 const contextLines = 3
 
-// Diff returns the unified difference of two texts, line by line, or "" where
-// they are equal. It takes time in proportion to n log n: lines that occur
-// once in both texts are matched first, and their neighbours after them, so the
-// result is right but not always the shortest.
+// Diff returns a unified diff of two texts, or "" if they are equal. It runs in O(n log n) time by
+// first matching lines that occur exactly once in both texts and then extending the matches to
+// neighboring lines. The diff is correct but not always minimal.
 func Diff(oldName, newName, before, after string) string {
 	if before == after {
 		return ""
@@ -43,16 +42,18 @@ func Diff(oldName, newName, before, after string) string {
 	return sb.String()
 }
 
-// edit is one line of either text: ' ' is in both, '-' in the old, '+' in the new.
+// An edit is one line of a diff. op is ' ' for an unchanged line, '-' for a deleted line and '+'
+// for an added line.
 type edit struct {
 	op       byte
 	line     string
-	old, new int // lines of each text before this one
+	old, new int // number of preceding lines in each text
 }
 
 func (e edit) changes() bool { return e.op != ' ' }
 
-// splitLines keeps the line feeds, so that a missing last one is a difference.
+// splitLines splits s into lines that keep their newlines, so that a missing final newline counts
+// as a difference.
 func splitLines(s string) []string {
 	lines := strings.SplitAfter(s, "\n")
 	if lines[len(lines)-1] == "" {
@@ -80,7 +81,7 @@ func editScript(a, b []string) []edit {
 	same()
 	for _, m := range append(anchors(a, b), [2]int{len(a), len(b)}) {
 		if m[0] < i || m[1] < j {
-			continue // already passed as a neighbour of the one before
+			continue // already covered by the previous match
 		}
 		x, y := m[0], m[1]
 		for x > i && y > j && a[x-1] == b[y-1] {
@@ -92,7 +93,8 @@ func editScript(a, b []string) []edit {
 	return out
 }
 
-// anchors are pairs of lines that occur once in each text, in an order that is ascending in both.
+// anchors returns the index pairs of lines that occur exactly once in each text and appear in the
+// same order in both.
 func anchors(a, b []string) [][2]int {
 	type place struct{ inA, inB, at, to int }
 	seen := map[string]*place{}
@@ -118,9 +120,9 @@ func anchors(a, b []string) [][2]int {
 	return ascending(pairs)
 }
 
-// ascending is the longest run of pairs whose second parts ascend as their first do.
+// ascending returns the longest subsequence of pairs whose second elements are increasing.
 func ascending(pairs [][2]int) [][2]int {
-	var tails []int // tails[n] is the pair that ends the best run of length n+1
+	var tails []int // tails[n] ends the best subsequence of length n+1
 	previous := make([]int, len(pairs))
 	for k, p := range pairs {
 		n := sort.Search(len(tails), func(n int) bool { return pairs[tails[n]][1] >= p[1] })
@@ -165,7 +167,7 @@ func writeHunk(sb *strings.Builder, edits []edit) {
 	}
 }
 
-// hunkRange is the first line and the number of lines, as diff writes them.
+// hunkRange formats the start line and line count for a hunk header.
 func hunkRange(before, n int) string {
 	switch n {
 	case 0:

@@ -32,11 +32,11 @@ func TestDiff(t *testing.T) {
 	}
 }
 
-// TestDiffApplies lets patch(1) turn one text into the other by what Diff wrote.
+// TestDiffApplies checks that patch(1) can apply the output of Diff.
 func TestDiffApplies(t *testing.T) {
 	patch, err := exec.LookPath("patch")
 	if err != nil {
-		t.Skip("there is no patch(1) here")
+		t.Skip("patch(1) is not installed")
 	}
 	rnd := rand.New(rand.NewPCG(1, 2))
 	random := func() string {

@@ -12,9 +12,9 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// different says where two asts differ in meaning, or "". Positions do not
-// count, nor whether a name had quotes, the case of a function's name, SHOW's word, or in which
-// of its two forms GROUP BY alone stood.
+// different describes the first semantic difference between two syntax trees, or returns "". It
+// ignores positions, the quoting of names, the case of function names and of SHOW's argument, and
+// which of the two forms of a bare GROUP BY was used.
 func different(path string, a, b reflect.Value) string {
 	if a.Kind() != b.Kind() || a.IsValid() && a.Type() != b.Type() {
 		return fmt.Sprintf("%s: %s and %s", path, describe(a), describe(b))
@@ -82,8 +82,8 @@ func describe(v reflect.Value) string {
 	return v.Type().String()
 }
 
-// check formats a text that parses and fails the test unless the result has
-// the same ast and comments, and is its own canonical form. It returns the result.
+// check formats src, which must be valid, and returns the result. It fails the test unless
+// formatting preserves the syntax tree and comments and is idempotent.
 func check(t *testing.T, src string) string {
 	t.Helper()
 	before, err := parser.Parse("a.rql", src)

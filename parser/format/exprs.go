@@ -97,8 +97,8 @@ func (b *builder) expr(e ast.Expr) *doc {
 	return text("")
 }
 
-// chain is x op y op z with a possible break before every AND, or OR, of its
-// outermost level. It walks down the left side, which may be very deep.
+// chain formats x op y op z, allowing a line break before each top-level AND or OR. It iterates
+// down the left spine, which may be very deep.
 func (b *builder) chain(e ast.Expr) *doc {
 	var spine []*ast.Binary
 	x := e
@@ -132,7 +132,7 @@ func (b *builder) chain(e ast.Expr) *doc {
 	return d
 }
 
-// logical is AND or OR, and "" for every other operator.
+// logical returns op if it is AND or OR, and "" otherwise.
 func logical(op string) string {
 	if op == "AND" || op == "OR" {
 		return op
@@ -145,7 +145,7 @@ func (b *builder) unary(e *ast.Unary) *doc {
 	if op == "NOT" {
 		op = "NOT "
 	} else if _, again := e.X.(*ast.Unary); again {
-		op += " " // two in a row would begin a comment
+		op += " " // "--" would start a comment
 	}
 	return cat(text(op), b.expr(e.X))
 }
@@ -169,7 +169,7 @@ func (b *builder) call(e *ast.Call) *doc {
 	return cat(text(functionName(e)), b.bracketed("(", args, at, e.Brackets.EndPos.Offset-1, ")"), b.callTail(e))
 }
 
-// functionName is the name of a function with its schema.
+// functionName returns the name of the called function, including any schema.
 func functionName(e *ast.Call) string {
 	if e.Schema != nil {
 		return name(e.Schema) + "." + callName(e.Name)
@@ -189,7 +189,7 @@ func (b *builder) lambda(e *ast.Lambda) *doc {
 	return cat(text(head+" -> "), b.chain(e.Body))
 }
 
-// callTail is the part after the arguments: FILTER and OVER.
+// callTail formats the FILTER and OVER clauses of a call.
 func (b *builder) callTail(e *ast.Call) *doc {
 	var kids []*doc
 	if e.Filter != nil {

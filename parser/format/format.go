@@ -1,7 +1,6 @@
-// Package format writes RQL in its canonical form: one verb a line, canonical
-// verbs, reserved words in upper case. The meaning stays: parsing
-// the result gives the same ast, and formatting it again changes nothing. Comments are
-// all kept.
+// Package format formats RQL in canonical style: one verb per line, canonical verb names and
+// uppercase reserved words. Formatting preserves the syntax tree and all comments, and is
+// idempotent.
 package format
 
 import (
@@ -9,13 +8,12 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// Width is the column past which lists are broken, one item a line.
+// Width is the line width beyond which lists are broken into one item per line.
 const Width = 100
 
-// Source returns the canonical text of a script, ending in a line feed (or
-// empty, for a script with nothing in it). file names it in errors. A script
-// with syntax errors is not formatted: the error is the parser's
-// *parser.Diagnostics. It may be called concurrently.
+// Source formats a script. The result ends in a newline unless the script is empty. file is the
+// name used in error messages. If the script has syntax errors, Source returns a
+// *parser.Diagnostics. It is safe for concurrent use.
 func Source(file, src string) (string, error) {
 	script, err := parser.Parse(file, src)
 	if err != nil {
@@ -31,9 +29,9 @@ func Source(file, src string) (string, error) {
 	return string(p.out), nil
 }
 
-// Expr returns the canonical text of an expression on one line, as far as
-// its strings and subqueries allow, without comments. It is the name of an item that has no AS:
-// the same before and after formatting.
+// Expr formats an expression without comments and on one line, as far as its strings and subqueries
+// allow. The result is used as the column name of an item without an alias, so formatting a query
+// does not change its column names.
 func Expr(e ast.Expr) string {
 	p := &printer{flat: true}
 	p.doc((&builder{}).expr(e))

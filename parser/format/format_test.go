@@ -16,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the golden files anew")
+var rewrite = flag.Bool("rewrite", false, "rewrite the golden files")
 
 func TestGolden(t *testing.T) {
 	files, err := filepath.Glob("testdata/format/*.rql")
@@ -61,7 +61,8 @@ func TestConformance(t *testing.T) {
 	}
 }
 
-// An unquoted table name matches in any case and a quoted one does not, so the quotes must stay.
+// TestKeepsQuotesOfTableNames checks that quotes are preserved, because only unquoted table names
+// are case-insensitive.
 func TestKeepsQuotesOfTableNames(t *testing.T) {
 	for _, src := range []string{
 		`FROM "Sales"`, `SELECT * FROM "sales"`, `SELECT * FROM t JOIN "Sales" USING (k)`, `SELECT * FROM public."Sales"`,
@@ -131,7 +132,8 @@ func FuzzFormat(f *testing.F) {
 	})
 }
 
-// TestCommentsAnywhere puts comments between any two tokens of the golden texts.
+// TestCommentsAnywhere inserts comments between random tokens of the golden files and checks the
+// formatted result.
 func TestCommentsAnywhere(t *testing.T) {
 	files, err := filepath.Glob("testdata/format/*.rql")
 	if err != nil {

@@ -6,27 +6,27 @@ import (
 	"unicode/utf8"
 )
 
-// A doc is text with the places where it may break. A group is
-// laid flat when it fits, or else all of its own breaks are taken.
+// A doc is text with optional line breaks. A group is laid out on one line if it fits; otherwise
+// all of its own breaks are taken.
 type doc struct {
 	kind   docKind
-	text   string // of a text
-	at     int    // of a break: where the token behind it begins in the source
-	deeper bool   // of a break: comments before it are indented once more
+	text   string // content of a docText
+	at     int    // for a break, the source offset of the next token
+	deeper bool   // for a break, indent preceding comments one more level
 	kids   []*doc
-	breaks bool // it holds a break that must be taken
+	breaks bool // contains a forced break
 }
 
 type docKind uint8
 
 const (
 	docText docKind = iota
-	docLine         // a blank when flat
-	docSoft         // nothing when flat
-	docHard         // always a new line
-	docEdge         // a docHard just inside a bracket: nothing when flat
+	docLine         // a space when flat
+	docSoft         // empty when flat
+	docHard         // always a newline
+	docEdge         // a docHard just inside a bracket; empty when flat
 	docCat
-	docNest // four spaces deeper
+	docNest // indents its children by one level
 	docGroup
 )
 
@@ -37,7 +37,7 @@ func lineBreak(at int) *doc { return &doc{kind: docLine, at: at} }
 func softBreak(at int) *doc { return &doc{kind: docSoft, at: at} }
 func hardBreak(at int) *doc { return &doc{kind: docHard, at: at, breaks: true} }
 
-// edgeBreak is a hardBreak behind an opening bracket or before a closing one.
+// edgeBreak returns a hard break for use after an opening bracket or before a closing one.
 func edgeBreak(at int, closing bool) *doc {
 	return &doc{kind: docEdge, at: at, breaks: true, deeper: closing}
 }
@@ -51,14 +51,14 @@ func parent(kind docKind, kids []*doc) *doc {
 	return &doc{kind: kind, kids: kids, breaks: slices.ContainsFunc(kids, func(k *doc) bool { return k.breaks })}
 }
 
-// frame is a doc with the way it is to be laid out.
+// A frame is a doc together with its layout state.
 type frame struct {
 	doc    *doc
 	indent int
 	flat   bool
 }
 
-// doc lays d out from where the printer stands.
+// doc prints d at the printer's current position.
 func (p *printer) doc(d *doc) {
 	stack := []frame{{doc: d, flat: p.flat}}
 	for len(stack) > 0 {
@@ -94,11 +94,11 @@ func (p *printer) lineOrBlank(f frame) {
 	}
 }
 
-// fits reports whether d, laid flat, and what follows it up to the next
-// possible break need no more than room columns.
-func fits(room int, d *doc, rest []frame) bool {
+// fits reports whether d, laid out flat, and the text after it up to the next possible break fit in
+// width columns.
+func fits(width int, d *doc, rest []frame) bool {
 	stack := []frame{{doc: d, flat: true}}
-	for next := len(rest); room >= 0; {
+	for next := len(rest); width >= 0; {
 		if len(stack) == 0 {
 			if next == 0 {
 				return true
@@ -111,16 +111,16 @@ func fits(room int, d *doc, rest []frame) bool {
 		switch f.doc.kind {
 		case docText:
 			line, _, more := strings.Cut(f.doc.text, "\n")
-			room -= utf8.RuneCountInString(line)
+			width -= utf8.RuneCountInString(line)
 			if more {
-				return room >= 0
+				return width >= 0
 			}
 		case docLine, docSoft, docHard, docEdge:
 			if !f.flat {
 				return true
 			}
 			if f.doc.kind == docLine {
-				room--
+				width--
 			}
 		default:
 			for _, k := range slices.Backward(f.doc.kids) {

@@ -2,8 +2,8 @@ package format
 
 import "github.com/rainsql/rainsql/parser/ast"
 
-// bracketed is a list in brackets: on one line, or one item a line.
-// at are where the items begin in the source, and end where the bracket closes.
+// bracketed formats a bracketed list, either on one line or with one item per line. at holds the
+// source offsets of the items, and end is the offset of the closing bracket.
 func (b *builder) bracketed(open string, list []*doc, at []int, end int, closing string) *doc {
 	if len(list) == 0 {
 		return text(open + closing)
@@ -36,7 +36,7 @@ func (b *builder) exprs(list []ast.Expr) []*doc {
 	return docs
 }
 
-// joined is a list that never breaks.
+// joined returns a comma-separated list without line breaks.
 func joined(list []*doc) *doc {
 	var kids []*doc
 	for i, d := range list {
@@ -48,7 +48,7 @@ func joined(list []*doc) *doc {
 	return cat(kids...)
 }
 
-// starts is where each node begins in the source.
+// starts returns the source offset of each node.
 func starts[N ast.Node](list []N) []int {
 	at := make([]int, len(list))
 	for i, n := range list {
@@ -65,7 +65,7 @@ func exprStart(e ast.Expr) int {
 	return pos.Offset
 }
 
-// closeOf is where the bracket behind a list stands.
+// closeOf returns the source offset of the closing bracket after list.
 func closeOf[N ast.Node](t *tokens, list []N) int {
 	if len(list) == 0 {
 		return 0

@@ -7,21 +7,22 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// contextual words are free as names but mean something else in some places.
-// A quoted one keeps its quotes.
+// contextual lists the unreserved words that have a special meaning in some positions. If such a
+// name is quoted in the source, the quotes are preserved.
 var contextual = map[string]bool{
 	"DATE": true, "TIMESTAMP": true, "DATETIME": true, "INTERVAL": true, "TRY_CAST": true, "EXTRACT": true, "UNBOUNDED": true,
 	"CURRENT": true, "ALL": true, "OUTER": true, "EVENT": true, "REPLACE": true, "AT": true,
 }
 
-// Name writes a name as it must stand in a text: quoted if it is reserved or no
-// plain identifier.
+// Name formats text as an identifier, quoting it if it is a reserved word or not a plain
+// identifier.
 func Name(text string) string { return name(&ast.Name{Text: text}) }
 
-// IsPlain reports whether a name needs no quotes, unless it is reserved.
+// IsPlain reports whether name has the syntax of an unquoted identifier. It does not check for
+// reserved words.
 func IsPlain(name string) bool { return plain(name) }
 
-// name writes a name where any identifier may stand: quoted if it must be.
+// name formats an identifier, quoting it if necessary.
 func name(n *ast.Name) string {
 	up := strings.ToUpper(n.Text)
 	if !plain(n.Text) || lex.Word(up) != lex.Ident || n.Quoted && contextual[up] {
@@ -37,7 +38,7 @@ func column(c *ast.Column) string {
 	return name(c.Table) + "." + fieldName(c.Name)
 }
 
-// fieldName writes a name behind a dot, where every word will do.
+// fieldName formats a name after a dot, where reserved words need no quotes.
 func fieldName(n *ast.Name) string {
 	if plain(n.Text) && !n.Quoted {
 		return n.Text
@@ -45,7 +46,8 @@ func fieldName(n *ast.Name) string {
 	return name(n)
 }
 
-// structName writes the name of a field of a STRUCT literal. It alone may be empty.
+// structName formats a field name in a STRUCT literal. This is the only kind of name that may be
+// empty.
 func structName(n *ast.Name) string {
 	if n.Text == "" {
 		return "''"
@@ -53,7 +55,7 @@ func structName(n *ast.Name) string {
 	return fieldName(n)
 }
 
-// optionName writes the name of an option; null is one, though reserved.
+// optionName formats an option name. The option null needs no quotes even though NULL is reserved.
 func optionName(n *ast.Name) string {
 	if strings.EqualFold(n.Text, "null") {
 		return n.Text
@@ -61,7 +63,7 @@ func optionName(n *ast.Name) string {
 	return name(n)
 }
 
-// callName writes the name of a function: lower case, unless quotes keep its case.
+// callName formats a function name, in lowercase unless it is quoted.
 func callName(n ast.Name) string {
 	if !n.Quoted {
 		return strings.ToLower(n.Text)
@@ -72,7 +74,8 @@ func callName(n ast.Name) string {
 	return name(&n)
 }
 
-// plain reports whether text is an identifier that needs no quotes, unless reserved.
+// plain reports whether s has the syntax of an unquoted identifier. It does not check for reserved
+// words.
 func plain(s string) bool {
 	for i := range len(s) {
 		c := s[i]

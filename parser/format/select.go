@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// selectPosition is where in a pipeline the block of SQL stands whose FROM the source and the verbs before it are; -1: there is none.
+// selectPosition returns the index of the SELECT block in p whose FROM clause consists of the
+// source and all earlier verbs. It returns -1 if there is no such block.
 func selectPosition(p *ast.Pipeline) int {
 	at := slices.IndexFunc(p.Verbs, func(v ast.Verb) bool { _, ok := v.(*ast.Select); return ok })
 	if at < 0 || slices.ContainsFunc(p.Verbs[:at], func(v ast.Verb) bool { return !isOfFrom(v) }) {
@@ -25,7 +26,7 @@ func isOfFrom(v ast.Verb) bool {
 	return false
 }
 
-// with is the clause WITH, each table on lines of its own.
+// with formats a WITH clause, starting each table on a new line.
 func (b *builder) with(list []*ast.CommonTable) (kids []*doc) {
 	for i, t := range list {
 		head := "WITH "
@@ -41,7 +42,7 @@ func (b *builder) with(list []*ast.CommonTable) (kids []*doc) {
 	return kids
 }
 
-// columnNames is (a, b) behind the name of a table, or nothing.
+// columnNames formats the column list (a, b) after a table name. It returns "" for an empty list.
 func columnNames(list []*ast.Name) string {
 	if len(list) == 0 {
 		return ""
@@ -53,7 +54,7 @@ func columnNames(list []*ast.Name) string {
 	return "(" + strings.Join(names, ", ") + ")"
 }
 
-// query is the block of SQL at a position of a pipeline with its FROM, a clause a line.
+// query formats the SELECT block at index at in p and its FROM clause, with one clause per line.
 func (b *builder) query(p *ast.Pipeline, at int) (kids []*doc) {
 	v := p.Verbs[at].(*ast.Select)
 	head := "SELECT"
@@ -154,7 +155,8 @@ func (b *builder) values(v *ast.Values) *doc {
 	return b.clause("VALUES", v.Pos.Offset, rows, at)
 }
 
-// setOperation is a set operation behind a query of SQL: a block of SQL stands below it without parentheses.
+// setOperation formats a set operation that follows an SQL query. An operand that is a SELECT block
+// goes on the next line without parentheses.
 func (b *builder) setOperation(v *ast.SetOp) *doc {
 	head := v.Op
 	if v.Mode != "" {
@@ -170,14 +172,16 @@ func (b *builder) setOperation(v *ast.SetOp) *doc {
 	return cat(text(head+" "), b.nested(in))
 }
 
-// bindsTighter reports an INTERSECT that without a pipe would belong to the query that the set operation before it combines.
+// bindsTighter reports whether v is an INTERSECT that, without a pipe, would be parsed as part of
+// the previous set operation's operand.
 func bindsTighter(v, before ast.Verb) bool {
 	set, ok := v.(*ast.SetOp)
 	last, follows := before.(*ast.SetOp)
 	return ok && follows && strings.EqualFold(set.Op, "INTERSECT") && !strings.EqualFold(last.Op, "INTERSECT")
 }
 
-// followsQuery tells whether a verb behind a block of SQL belongs to it: all others have a pipe before them.
+// followsQuery reports whether v can continue the preceding SELECT block. All other verbs must be
+// preceded by a pipe.
 func followsQuery(v ast.Verb, ordered bool) bool {
 	switch v.(type) {
 	case *ast.SetOp:

@@ -7,17 +7,18 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// builder turns the ast into docs. Without tokens (Expr) no comments are placed.
+// A builder converts the syntax tree to docs. If toks is nil, as in Expr, comments are ignored.
 type builder struct {
 	toks     *tokens
 	comments []ast.Comment
 }
 
-// commented reports whether a comment, or only a -- comment, stands in [from, to).
+// commented reports whether a comment starts in [from, to). If onlyLine is set, only -- comments
+// count.
 //
-// A group that holds one is broken, so that the comment stays beside its item.
-// For the result to be its own canonical form, `to` must be a break of the
-// group: the comment then moves to a break that is still in the range.
+// A group that contains a comment is broken across lines, so that the comment stays next to its
+// item. For formatting to be idempotent, to must be the offset of one of the group's breaks, which
+// keeps a moved comment within the range.
 func (b *builder) commented(from, to int, onlyLine bool) bool {
 	i := sort.Search(len(b.comments), func(i int) bool { return b.comments[i].Start >= from })
 	for ; i < len(b.comments) && b.comments[i].Start < to; i++ {
@@ -28,8 +29,8 @@ func (b *builder) commented(from, to int, onlyLine bool) bool {
 	return false
 }
 
-// statement is a statement with its semicolon, which takes a line of its own
-// only to keep comments before it.
+// statement formats a statement and its semicolon. The semicolon goes on its own line only if that
+// is needed to keep comments before it.
 func (b *builder) statement(st *ast.Statement) *doc {
 	end := text(";")
 	semicolon := b.toks.at(st.EndPos.Offset)
@@ -121,7 +122,7 @@ func optional(isPresent bool, words string) string {
 	return ""
 }
 
-// pipeline is its source and verbs, one a line.
+// pipeline formats the source and verbs of p, one per line.
 func (b *builder) pipeline(p *ast.Pipeline) *doc {
 	kids := b.with(p.With)
 	if len(kids) > 0 {
@@ -134,7 +135,7 @@ func (b *builder) pipeline(p *ast.Pipeline) *doc {
 	case p.From != nil:
 		kids = append(kids, text("FROM "), b.source(p.From))
 	}
-	combined := false // by a set operation of SQL, whose order and limit follow
+	combined := false // after an SQL set operation, which ORDER BY may follow
 	for i, v := range p.Verbs {
 		if i <= block {
 			continue
@@ -158,7 +159,8 @@ func (b *builder) pipeline(p *ast.Pipeline) *doc {
 	return cat(kids...)
 }
 
-// nested is a pipeline in parentheses: on one line if it has no verbs beyond FROM and fits.
+// nested formats a parenthesized pipeline. It may stay on one line if it consists of only a FROM or
+// a single verb.
 func (b *builder) nested(p *ast.Pipeline) *doc {
 	start, end := p.Pos.Offset, b.toks.at(p.EndPos.Offset)
 	if p.From != nil && len(p.Verbs) == 0 {
@@ -170,7 +172,8 @@ func (b *builder) nested(p *ast.Pipeline) *doc {
 	return cat(text("("), nest(edgeBreak(start, false), b.pipeline(p)), edgeBreak(end, true), text(")"))
 }
 
-// takesAlias reports whether AS behind what precedes verb i would be read as its alias: the verb then keeps its pipe.
+// takesAlias reports whether an AS verb at index i would be parsed as an alias of the preceding
+// item or source. If so, the verb must keep its pipe.
 func takesAlias(p *ast.Pipeline, i int) bool {
 	if i == 0 {
 		return p.From != nil && p.From.Alias == nil
@@ -201,7 +204,7 @@ func takesAlias(p *ast.Pipeline, i int) bool {
 	return false
 }
 
-// source is the source of FROM, JOIN and the like.
+// source formats the source of FROM, JOIN and similar clauses.
 func (b *builder) source(s *ast.Source) *doc {
 	var kids []*doc
 	switch {
@@ -255,7 +258,7 @@ func (b *builder) eventTime(e *ast.EventTime) *doc {
 	return cat(kids...)
 }
 
-// sourceName writes a table, perhaps with its schema, or a table function.
+// sourceName formats the name of a table or table function, including any schema.
 func sourceName(s *ast.Source) string {
 	n, prefix := *s.Name, ""
 	if s.Schema != nil {
@@ -267,7 +270,8 @@ func sourceName(s *ast.Source) string {
 	return prefix + tableName(&n)
 }
 
-// tableName keeps the quotes of a name, because only a name without them matches in any case.
+// tableName formats a table name. It preserves quotes because only unquoted table names are
+// case-insensitive.
 func tableName(n *ast.Name) string {
 	if n.Quoted {
 		return quoteName(n.Text)
@@ -279,7 +283,7 @@ func (b *builder) sink(s *ast.Sink) *doc {
 	return cat(b.expr(s.Path.Value), b.options(s.Options))
 }
 
-// options is (name = value, …) with a blank before it, or nothing.
+// options formats (name = value, …) with a leading space. The result is empty if o is nil.
 func (b *builder) options(o *ast.Options) *doc {
 	if o == nil {
 		return text("")

@@ -7,11 +7,11 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// tokens are the extents of a text's tokens in order, comments left out and
-// the end of the text last. Comments are placed by asking between which two they stand.
+// tokens holds the extents of a script's tokens in order, excluding comments and ending with EOF.
+// The printer uses it to find the two tokens around each comment.
 type tokens struct {
 	start, end []int
-	group      []bool // the word GROUP, which may precede a BY
+	group      []bool // whether each token is GROUP, which may precede BY
 }
 
 func indexTokens(src string) *tokens {
@@ -27,7 +27,7 @@ func indexTokens(src string) *tokens {
 	return t
 }
 
-// lastEnd is where the last token that begins before off ends, or 0.
+// lastEnd returns the end offset of the last token that starts before off, or 0 if there is none.
 func (t *tokens) lastEnd(off int) int {
 	if i := sort.SearchInts(t.start, off); i > 0 {
 		return t.end[i-1]
@@ -35,8 +35,8 @@ func (t *tokens) lastEnd(off int) int {
 	return 0
 }
 
-// at is where the first token from off on begins. Nodes disagree on whether
-// blanks behind them are theirs; this is the same for both.
+// at returns the offset of the first token at or after off. The result is the same whether or not a
+// node's extent includes trailing whitespace, which varies between nodes.
 func (t *tokens) at(off int) int {
 	if t == nil || len(t.start) == 0 {
 		return 0
@@ -44,7 +44,7 @@ func (t *tokens) at(off int) int {
 	return t.start[min(sort.SearchInts(t.start, off), len(t.start)-1)]
 }
 
-// before is where the last token that begins before off begins.
+// before returns the offset of the last token that starts before off.
 func (t *tokens) before(off int) int {
 	if t == nil || len(t.start) == 0 {
 		return 0
@@ -52,7 +52,7 @@ func (t *tokens) before(off int) int {
 	return t.start[max(0, sort.SearchInts(t.start, off)-1)]
 }
 
-// by is where the BY, or GROUP BY, just before off begins.
+// by returns the offset of the BY or GROUP BY just before off.
 func (t *tokens) by(off int) int {
 	if t == nil || len(t.start) == 0 {
 		return 0

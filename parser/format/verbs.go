@@ -126,8 +126,8 @@ func (b *builder) verb(v ast.Verb) *doc {
 	return text("")
 }
 
-// clause is a word and its list: on one line, or one item a line if that is
-// too long or if a comment stands between the items. A single item stays with the word.
+// clause formats a keyword and its list. It puts one item per line if the list is too long for one
+// line or has comments between its items. A single item always stays on the keyword's line.
 func (b *builder) clause(word string, from int, list []*doc, at []int) *doc {
 	if len(list) == 1 {
 		return cat(text(word+" "), list[0])
@@ -142,7 +142,8 @@ func (b *builder) clause(word string, from int, list []*doc, at []int) *doc {
 	return group(kids...).force(b.commented(from, at[len(at)-1], false))
 }
 
-// aggregate puts BY and EMIT on lines of their own where it does not fit on one.
+// aggregate formats an AGGREGATE verb, moving BY and EMIT to separate lines if it does not fit on
+// one.
 func (b *builder) aggregate(v *ast.Aggregate) *doc {
 	keys := append(v.Keys, v.Alone...)
 	var kids []*doc

@@ -1,6 +1,6 @@
-// Package lex cuts RQL text into tokens. Each reserved word is a token type of
-// its own, so that the grammar matches words by type, in any case, at the cost
-// of an integer comparison; all other words are Ident.
+// Package lex splits RQL text into tokens. Each reserved word has its own token type, so the
+// grammar can match keywords case-insensitively with an integer comparison. All other words have
+// type Ident.
 package lex
 
 import (
@@ -12,22 +12,22 @@ import (
 	"github.com/alecthomas/participle/v2/lexer"
 )
 
-// The token types beside those of the reserved words.
+// Token types other than reserved words.
 const (
 	EOF     = lexer.EOF
 	Comment = lexer.EOF - iota - 1 // -- … or /* … */
 	Ident                          // a word that is not reserved
-	Quoted                         // "name" or `name`, with its quotes
-	String                         // '…', with its quotes
+	Quoted                         // "name" or `name`, including the quotes
+	String                         // '…', including the quotes
 	Number                         // 1, 1.5, 1e9, 0xff, 1_000
-	Unit                           // 10s, 64MB: a number and letters
+	Unit                           // a number followed by letters, such as 10s or 64MB
 	Param                          // $name
 	Op                             // operators and punctuation
-	Rows                           // rows of VALUES that the parser has packed; never from the scanner
+	Rows                           // packed VALUES rows; created only by the parser
 	firstWord
 )
 
-// reserved are the words that begin a verb or a clause or join an expression.
+// reserved lists the keywords that start a verb or clause or appear in expressions.
 var reserved = []string{
 	"FROM", "FILTER", "WHERE", "TRANSFORM", "SELECT", "EXTEND", "SET", "DROP", "RENAME", "AGGREGATE", "GROUP",
 	"BY", "EMIT", "INNER", "LEFT", "RIGHT", "FULL", "SEMI", "ANTI", "CROSS", "JOIN", "ON", "USING", "WITHIN",
@@ -58,7 +58,7 @@ var load = sync.OnceValue(func() *tables {
 	return t
 })
 
-// Word returns the type of a reserved word (upper case), or Ident.
+// Word returns the token type of an uppercase word, which is Ident unless the word is reserved.
 func Word(upper string) lexer.TokenType {
 	if t, ok := load().words[upper]; ok {
 		return t
@@ -66,10 +66,10 @@ func Word(upper string) lexer.TokenType {
 	return Ident
 }
 
-// WordOf returns the reserved word that a token is, upper case, or "".
+// WordOf returns the uppercase spelling of t if it is a reserved word, and "" otherwise.
 func WordOf(t lexer.Token) string { return load().names[t.Type] }
 
-// Definition is the lexer as participle takes it.
+// Definition implements participle's lexer.Definition.
 type Definition struct{}
 
 // Symbols implements lexer.Definition.
@@ -84,7 +84,8 @@ func (Definition) Lex(filename string, r io.Reader) (lexer.Lexer, error) {
 	return newScanner(lexer.Position{Filename: filename, Line: 1, Column: 1}, string(b)), nil
 }
 
-// newScanner begins behind a byte order mark, which some editors write. at is the place of src in its file.
+// newScanner returns a scanner for src, skipping the byte order mark that some editors write. at is
+// the position of src in its file.
 func newScanner(at lexer.Position, src string) *Scanner {
 	s := &Scanner{file: at.Filename, src: src, line: at.Line, col: at.Column, words: load().words}
 	if strings.HasPrefix(src, "\ufeff") {
@@ -93,29 +94,30 @@ func newScanner(at lexer.Position, src string) *Scanner {
 	return s
 }
 
-// Error is text that is no token. Its range is [Start, End) in bytes.
+// An Error describes text that is not a valid token. It covers the byte range [Start, End).
 type Error struct {
 	Start, End  lexer.Position
 	Msg         string
 	Hint        string
-	Stands      lexer.TokenType // what it would have been, or 0
+	Stands      lexer.TokenType // type of the intended token, or 0 if unknown
 	NeedsQuotes bool            // see parser.Diagnostic
 }
 
 // Error implements error.
 func (e *Error) Error() string { return fmt.Sprintf("%s: %s", e.Start, e.Msg) }
 
-// Tokens cuts all of src. Text that is no token is reported, and stepped over or
-// replaced by an empty token of the kind that was meant, so that the rest is
-// still read; the tokens end with EOF.
+// Tokens tokenizes all of src. The last token is EOF. Invalid text is reported in errs and is
+// either skipped or replaced by a placeholder token of the intended type, so scanning always
+// continues.
 func Tokens(file, src string) (toks []lexer.Token, errs []*Error) {
 	return TokensAt(lexer.Position{Filename: file, Line: 1, Column: 1}, src)
 }
 
-// TokensAt is Tokens for a part of a file that begins at a line and column. Offsets count from the beginning of src.
+// TokensAt is like Tokens, but src is a fragment of a file that starts at the given line and
+// column. Offsets are relative to src.
 func TokensAt(at lexer.Position, src string) (toks []lexer.Token, errs []*Error) {
 	s := newScanner(at, src)
-	toks = make([]lexer.Token, 0, len(src)/5+8) // RQL has about five bytes a token, blanks included
+	toks = make([]lexer.Token, 0, len(src)/5+8) // RQL averages about five bytes per token
 	for {
 		t, err := s.Scan()
 		if err != nil {
@@ -133,8 +135,8 @@ func TokensAt(at lexer.Position, src string) (toks []lexer.Token, errs []*Error)
 // NewScanner returns a scanner for src, which starts at the given line and column of its file.
 func NewScanner(at lexer.Position, src string) *Scanner { return newScanner(at, src) }
 
-// Scan returns the next token. With an error, the token is a placeholder if the error's Stands
-// field is set, and must be ignored otherwise.
+// Scan returns the next token. If it also returns an error, the token is a placeholder when the
+// error's Stands field is set and must be ignored otherwise.
 func (s *Scanner) Scan() (lexer.Token, *Error) {
 	t, err := s.scan()
 	if err != nil {
@@ -143,11 +145,11 @@ func (s *Scanner) Scan() (lexer.Token, *Error) {
 	return t, err
 }
 
-// placeholder has the text that the parser gets in place of a wrong token, so that one
-// mistake makes one error.
+// placeholder holds the text that the parser sees in place of an invalid token, so that one mistake
+// causes only one error.
 var placeholder = map[lexer.TokenType]string{String: "''", Quoted: `"?"`, Ident: "_", Number: "0", Param: "$_"}
 
-// NewParserLexer makes the lexer that participle parsers read from, comments left out.
+// NewParserLexer returns a lexer over toks for participle parsers. It skips comments.
 func NewParserLexer(toks []lexer.Token) (*lexer.PeekingLexer, error) {
 	return lexer.Upgrade(&tokenReplay{toks: toks}, Comment)
 }

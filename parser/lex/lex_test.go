@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// show writes tokens as kind:text, reserved words as their word.
+// show formats the tokens of src as kind:text, or as the bare keyword for reserved words.
 func show(src string) string {
 	toks, errs := Tokens("t", src)
 	kinds := map[int]string{

@@ -9,13 +9,13 @@ import (
 	"github.com/alecthomas/participle/v2/lexer"
 )
 
-// Scanner yields the tokens of one text.
+// A Scanner tokenizes RQL text.
 type Scanner struct {
 	file  string
 	src   string
 	off   int
 	line  int
-	col   int // in runes, from 1
+	col   int // 1-based, in runes
 	words map[string]lexer.TokenType
 }
 
@@ -32,7 +32,7 @@ func (s *Scanner) pos() lexer.Position {
 	return lexer.Position{Filename: s.file, Offset: s.off, Line: s.line, Column: s.col}
 }
 
-// take moves past n bytes, keeping count of lines and columns.
+// take consumes and returns the next n bytes, updating the line and column.
 func (s *Scanner) take(n int) string {
 	text := s.src[s.off : s.off+n]
 	s.off += n
@@ -56,7 +56,7 @@ func (s *Scanner) fail(n int, msg, hint string) *Error {
 	return &Error{Start: start, End: s.pos(), Msg: msg, Hint: hint}
 }
 
-// failAs is fail for a faulty token of type typ.
+// failAs is like fail, but records that the invalid text was meant as a token of type typ.
 func (s *Scanner) failAs(typ lexer.TokenType, n int, msg, hint string) *Error {
 	e := s.fail(n, msg, hint)
 	e.Stands = typ
@@ -83,11 +83,11 @@ func (s *Scanner) scan() (lexer.Token, *Error) {
 		n := strings.Index(rest[2:], "*/")
 		if n < 0 {
 			if path := s.barePattern(); path != "" {
-				err := s.fail(len(rest), "this begins a comment, which is never closed", fmt.Sprintf("the name of a file stands in single quotes: '%s'", path))
+				err := s.fail(len(rest), "/* starts a comment that is never closed", fmt.Sprintf("file names must be enclosed in single quotes: '%s'", path))
 				err.NeedsQuotes = true
 				return lexer.Token{}, err
 			}
-			return lexer.Token{}, s.fail(len(rest), "this comment is never closed", "end it with */")
+			return lexer.Token{}, s.fail(len(rest), "unterminated comment", "close it with */")
 		}
 		return s.token(Comment, n+4), nil
 	case isLetter(c):
@@ -108,7 +108,7 @@ func (s *Scanner) scan() (lexer.Token, *Error) {
 		if n := max(wordLen(rest[1:]), digitsLen(rest[1:])); n > 0 {
 			return s.token(Param, n+1), nil
 		}
-		return lexer.Token{}, s.failAs(Param, 1, "a parameter needs a name after $", "write $name and pass --param name=value")
+		return lexer.Token{}, s.failAs(Param, 1, "missing parameter name after $", "write $name and pass --param name=value")
 	}
 	if strings.HasPrefix(rest, "&&") {
 		return lexer.Token{}, s.fail(2, `unexpected "&&"`, "write AND")
@@ -121,13 +121,13 @@ func (s *Scanner) scan() (lexer.Token, *Error) {
 	return lexer.Token{}, s.strayTextError(rest)
 }
 
-// operators, longest first where one begins another.
+// operators is ordered so that each operator comes before its prefixes.
 var operators = []string{
 	"->>", "->", "|>", "||", "::", "<=", ">=", "<>", "!=", "!~", "==", "//", "+", "-", "*", "/", "%", "=", "<", ">", "~",
 	"(", ")", "[", "]", "{", "}", ",", ".", ";", ":", "|", "&",
 }
 
-// strayTextError reports a run of text that begins no token, as one error.
+// strayTextError returns a single error for a run of text that cannot start a token.
 func (s *Scanner) strayTextError(rest string) *Error {
 	n := 0
 	for n < len(rest) {
@@ -140,42 +140,43 @@ func (s *Scanner) strayTextError(rest string) *Error {
 	r, w := utf8.DecodeRuneInString(rest)
 	switch {
 	case r == utf8.RuneError && w == 1, r < ' ':
-		return s.fail(n, "bytes that are not text", "a script is UTF-8 text: save it as that, unless this is the wrong file")
+		return s.fail(n, "script contains binary data or invalid UTF-8", "check that this is the right file, and save it as UTF-8")
 	case r == '“' || r == '”' || r == '‘' || r == '’':
 		if end := strings.IndexAny(rest[w:], "“”‘’\n"); end >= 0 && rest[w+end] != '\n' {
 			_, last := utf8.DecodeRuneInString(rest[w+end:])
-			return s.failAs(String, w+end+last, "typographic quotes", "write 'text' or \"name\" with plain quotes")
+			return s.failAs(String, w+end+last, "curly quotes are not allowed", `use straight quotes: 'text' or "name"`)
 		}
-		return s.fail(w, "a typographic quote", "write 'text' or \"name\" with plain quotes")
+		return s.fail(w, "unexpected curly quote", `use straight quotes: 'text' or "name"`)
 	case r == '!':
-		return s.fail(1, `unexpected "!"`, "write NOT, or != between values")
+		return s.fail(1, `unexpected "!"`, "use NOT to negate a condition, or != to compare values")
 	case unicode.IsLetter(r):
 		return s.badName(rest[:lettersLen(rest)])
 	case strings.HasPrefix(rest, "@{"):
 		hints, _, _ := strings.Cut(rest, "}")
-		return s.fail(min(len(hints)+1, len(rest)), "RQL has no hints in @{…}", "leave them out; SET sets parallelism and limits")
+		return s.fail(min(len(hints)+1, len(rest)), "RQL does not support @{…} hints", "remove the hints; use SET to change parallelism and limits")
 	case r == '@' && len(rest) > 1 && isLetter(rest[1]):
-		return s.failAs(Param, 1+wordLen(rest[1:]), `unexpected "@"`, fmt.Sprintf("a parameter is written $%s and given by --param %[1]s=value", rest[1:1+wordLen(rest[1:])]))
+		return s.failAs(Param, 1+wordLen(rest[1:]), `unexpected "@"`, fmt.Sprintf("write the parameter as $%s and set it with --param %[1]s=value", rest[1:1+wordLen(rest[1:])]))
 	case r == '?':
-		return s.failAs(Param, 1, `unexpected "?"`, "a parameter is written $name and given by --param name=value")
+		return s.failAs(Param, 1, `unexpected "?"`, "write a parameter as $name and set it with --param name=value")
 	case r == '^':
-		return s.fail(1, `unexpected "^"`, "xor(x, y) has the bits set in one of both, power(x, y) is x to the power of y")
+		return s.fail(1, `unexpected "^"`, "use power(x, y) for exponentiation or xor(x, y) for bitwise XOR")
 	case r == '#':
-		return s.fail(1, `unexpected "#"`, "a comment begins with --")
+		return s.fail(1, `unexpected "#"`, "comments start with --")
 	case r == '\\':
-		return s.fail(1, `unexpected "\"`, "there are no escapes; in a string, a quote is written twice")
+		return s.fail(1, `unexpected "\"`, "backslash escapes are not supported; to include a quote in a string, double it")
 	}
 	return s.fail(n, fmt.Sprintf("unexpected character %q", r), "")
 }
 
-// badName reports a bare name with letters that need quotes.
+// badName returns the error for an unquoted name that contains non-ASCII letters.
 func (s *Scanner) badName(word string) *Error {
 	i := strings.IndexFunc(word, func(r rune) bool { return r >= utf8.RuneSelf })
 	r, _ := utf8.DecodeRuneInString(word[i:])
-	return s.failAs(Ident, len(word), fmt.Sprintf("%q is not allowed in a bare name", r), fmt.Sprintf(`write "%s"`, word))
+	return s.failAs(Ident, len(word), fmt.Sprintf("%q is not allowed in an unquoted name", r), fmt.Sprintf(`write "%s"`, word))
 }
 
-// lettersLen is the length of a word of letters and digits of any script.
+// lettersLen returns the length in bytes of the word at the start of s, allowing any Unicode letter
+// or digit.
 func lettersLen(s string) int {
 	for i, r := range s {
 		if r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r) && !unicode.IsMark(r) {
@@ -185,8 +186,8 @@ func lettersLen(s string) int {
 	return len(s)
 }
 
-// barePattern is the pattern of files, written without quotes, in which what
-// stands here is no comment, or "".
+// barePattern returns the unquoted glob that contains the /* at the current position, or "" if the
+// /* is not part of a path.
 func (s *Scanner) barePattern() string {
 	from := 1 + strings.LastIndexAny(s.src[:s.off], " \t\r\n(")
 	end := strings.IndexAny(s.src[s.off:], " \t\r\n;)")
@@ -211,7 +212,7 @@ func wordLen(s string) int {
 	return n
 }
 
-// digitsLen is the length of the number that $1 has.
+// digitsLen returns the number of leading digits in s.
 func digitsLen(s string) int {
 	n := 0
 	for n < len(s) && isDigit(s[n]) {
@@ -280,7 +281,7 @@ func unitLen(s string) int {
 	return n
 }
 
-// quoted reads text in quotes, in which the quote is doubled.
+// quoted scans a quoted string or name. A doubled quote character represents a literal quote.
 func (s *Scanner) quoted(rest string, typ lexer.TokenType, what string) (lexer.Token, *Error) {
 	q := rest[0]
 	for i := 1; i < len(rest); i++ {
@@ -292,19 +293,19 @@ func (s *Scanner) quoted(rest string, typ lexer.TokenType, what string) (lexer.T
 			continue
 		}
 		if typ == Quoted && i == 1 {
-			return lexer.Token{}, s.failAs(Quoted, 2, "an empty name", "a string is written in single quotes: ''")
+			return lexer.Token{}, s.failAs(Quoted, 2, "quoted name is empty", "for an empty string, use single quotes: ''")
 		}
 		if !utf8.ValidString(rest[:i]) {
-			return lexer.Token{}, s.failAs(typ, i+1, "bytes that are not text in this "+what, "a script is UTF-8 text")
+			return lexer.Token{}, s.failAs(typ, i+1, "invalid UTF-8 in "+what, "save the script as UTF-8")
 		}
 		return s.token(typ, i+1), nil
 	}
-	// The end is missing: point at the first line only, and go on behind it.
+	// The closing quote is missing. Report only the first line and resume after it.
 	n := strings.IndexByte(rest, '\n')
 	if n < 0 {
 		n = len(rest)
 	}
-	return lexer.Token{}, s.failAs(typ, max(n, 1), "this "+what+" is never closed", fmt.Sprintf("end it with %c; inside, write it twice", q))
+	return lexer.Token{}, s.failAs(typ, max(n, 1), "unterminated "+what, fmt.Sprintf("close it with %c; to include that character, double it", q))
 }
 
 // Unquote removes the quotes of a String or Quoted token.
