@@ -12,28 +12,29 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// aggregateContext is the context in which the items of an AGGREGATE are bound: a name
-// outside an aggregate function must be a key.
+// An aggregateContext holds the state for binding the items of an AGGREGATE. In these items, a
+// column outside an aggregate function must be a grouping key.
 type aggregateContext struct {
 	keys        []groupKey
 	aggs        aggregateList
-	keysByText  map[string]int // the first of keys[:indexedKeys] with each text or lowercase name
+	keysByText  map[string]int // first index in keys[:indexedKeys], by text or lowercase name
 	indexedKeys int
-	after       []func(*boundTable) bool // subqueries beside the aggregates, to be joined to the groups
-	// windowed says that there is a window of event time; session is set where
-	// that is one whose extent depends on the other keys.
+	after       []func(*boundTable) bool // deferred joins of subqueries to the aggregated rows
+	// windowed is set if the keys include an event-time window. session is set if that is a session
+	// window, whose extent depends on the other keys.
 	windowed bool
 	session  *sessionKey
-	closes   *closingWindow // nil: the window is none of a stream
+	closes   *closingWindow // nil unless the window is over a stream
 }
 
 // aggregateList collects distinct aggregates.
 type aggregateList struct {
-	items []logical.AggItem // in order of their IDs
+	items []logical.AggItem // sorted by ID
 	index expr.Index
 }
 
-// aggregateColumn returns the column of an aggregate, which it adds unless the list has an equal one.
+// aggregateColumn returns the output column for call, adding call to l unless l already has an
+// equal aggregate.
 func (a *Analyzer) aggregateColumn(l *aggregateList, written *ast.Call, call *expr.AggCall) logical.Column {
 	for _, i := range l.index.Candidates(call.Exprs()...) {
 		if expr.AggEqual(l.items[i].Call, call) {
@@ -49,8 +50,8 @@ func (a *Analyzer) aggregateColumn(l *aggregateList, written *ast.Call, call *ex
 type groupKey struct {
 	item   logical.Item
 	name   string
-	text   string // as written, to recognise the same expression in an item
-	window bool   // the start or end of a window of event time
+	text   string // source text, used to match the expression in items
+	window bool   // the start or end of an event-time window
 }
 
 func (a *Analyzer) bindAggregateVerb(t *boundTable, v *ast.Aggregate) {
@@ -59,10 +60,10 @@ func (a *Analyzer) bindAggregateVerb(t *boundTable, v *ast.Aggregate) {
 		keys = v.Alone
 	}
 	if v.Emit != nil && t.flow.kind == bounded && !strings.EqualFold(v.Emit.On, "CLOSE") {
-		a.errorf(v.Emit, "leave it out: a bounded query gives each group once, at its end", "EMIT needs a stream")
+		a.errorf(v.Emit, "remove EMIT; a bounded query returns each group once, at the end", "EMIT requires a stream")
 	}
 	if len(v.Items) == 0 && len(keys) == 0 {
-		a.errorf(v, "write e.g. AGGREGATE count(*) AS n BY column", "AGGREGATE needs an aggregate or a key")
+		a.errorf(v, "for example, write AGGREGATE count(*) AS n BY column", "AGGREGATE requires at least one aggregate or grouping key")
 		return
 	}
 	if block := selectOfGroupingSets(v, keys); block != nil && t.flow.kind == bounded {
@@ -83,7 +84,7 @@ func (a *Analyzer) bindAggregateVerb(t *boundTable, v *ast.Aggregate) {
 	}
 	for _, it := range v.Items {
 		if it.Star != nil {
-			a.errorf(it, "count rows with count(*)", "AGGREGATE takes no *")
+			a.errorf(it, "use count(*) to count rows", "* is not allowed in AGGREGATE")
 			continue
 		}
 		name := a.itemName(it)
@@ -117,7 +118,8 @@ func (a *Analyzer) bindAggregateVerb(t *boundTable, v *ast.Aggregate) {
 	t.sorted = false
 }
 
-// selectOfGroupingSets returns the block of SQL that an AGGREGATE with sets of keys is; nil: it has none.
+// selectOfGroupingSets rewrites an AGGREGATE with grouping sets as an equivalent SELECT block. It
+// returns nil if there are no grouping sets.
 func selectOfGroupingSets(v *ast.Aggregate, keys []*ast.Item) *ast.Select {
 	block := &ast.Select{Span: v.Span, GroupBy: &ast.GroupBy{Span: v.Span}}
 	sets := false
@@ -157,7 +159,8 @@ func selectOfGroupingSets(v *ast.Aggregate, keys []*ast.Item) *ast.Select {
 	return block
 }
 
-// renameAggregate gives an aggregate that is a whole item the item's name, for plans.
+// renameAggregate names an aggregate after its item if the item consists of only that aggregate.
+// This makes plans easier to read.
 func (g *aggregateContext) renameAggregate(item logical.Item, name string) {
 	i, found := slices.BinarySearchFunc(g.aggs.items, item.ID, func(agg logical.AggItem, id int) int { return cmp.Compare(agg.ID, id) })
 	if found && item.IsPassThrough() {
@@ -165,7 +168,8 @@ func (g *aggregateContext) renameAggregate(item logical.Item, name string) {
 	}
 }
 
-// projectUnlessSame leaves an aggregate as it is when the items add nothing to it.
+// projectUnlessSame adds a projection of items on top of agg, unless every item just passes a
+// column through.
 func projectUnlessSame(agg logical.Node, items []logical.Item) logical.Node {
 	for _, it := range items {
 		if !it.IsPassThrough() {
@@ -177,7 +181,7 @@ func projectUnlessSame(agg logical.Node, items []logical.Item) logical.Node {
 
 func (a *Analyzer) bindKey(t *boundTable, k *ast.Item, g *aggregateContext, out *scope) {
 	if k.Star != nil {
-		a.errorf(k, "name the columns, or use DISTINCT", "BY takes no *")
+		a.errorf(k, "list the columns, or use DISTINCT", "* is not allowed in BY")
 		return
 	}
 	if c, ok := k.Expr.(*ast.Call); ok && eventWindows[strings.ToLower(c.Name.Text)] != "" {
@@ -195,27 +199,27 @@ func (a *Analyzer) bindKey(t *boundTable, k *ast.Item, g *aggregateContext, out 
 	g.keys = append(g.keys, groupKey{item: item, name: name, text: strings.ToLower(a.nodeText(k.Expr))})
 }
 
-// bindAggregate binds an item: aggregates are collected into g, and the expression
-// around them is computed from their results and the keys.
+// bindAggregate binds one item of an AGGREGATE. It collects the aggregate calls in g and returns an
+// expression over their results and the keys.
 func (a *Analyzer) bindAggregate(t *boundTable, e ast.Expr, g *aggregateContext) expr.Expr {
 	b := &exprBinder{a: a, table: t, scope: t.scope, where: "AGGREGATE", group: g}
 	return b.bind(e)
 }
 
-// bindAggregateCall binds f(x) of an AGGREGATE and gives it a column.
+// bindAggregateCall binds an aggregate call and returns a reference to its output column.
 func (b *exprBinder) bindAggregateCall(c *ast.Call) expr.Expr {
 	if b.group == nil {
 		text := b.a.nodeText(c)
-		if b.scope.hasColumn(text) && !b.scope.poison { // an AGGREGATE before has computed it, and given it no other name
+		if b.scope.hasColumn(text) && !b.scope.poison { // the unaliased result of an earlier AGGREGATE
 			return b.bindColumn(c, "", ast.Name{Span: c.Name.Span, Text: text, Quoted: true})
 		}
 		switch {
 		case b.scope.names == nil:
-			b.a.errorf(c, b.aggregateHint(c), "%s is an aggregate, and stands only in AGGREGATE", strings.ToLower(c.Name.Text))
+			b.a.errorf(c, b.aggregateHint(c), "aggregate function %s is only allowed in AGGREGATE", strings.ToLower(c.Name.Text))
 		case b.inAggregate:
-			b.a.errorf(c, "compute the inner one in a subquery: FROM (SELECT … GROUP BY …)", "an aggregate cannot stand inside another")
+			b.a.errorf(c, "compute the inner aggregate in a subquery: FROM (SELECT … GROUP BY …)", "aggregate function calls cannot be nested")
 		default:
-			b.a.errorf(c, "HAVING "+text+" … chooses groups, behind GROUP BY", "%s is an aggregate, and %s takes rows", strings.ToLower(c.Name.Text), b.where)
+			b.a.errorf(c, "to filter groups, write HAVING "+text+" … after GROUP BY", "aggregate function %s is not allowed in %s", strings.ToLower(c.Name.Text), b.where)
 		}
 		return nil
 	}
@@ -227,7 +231,8 @@ func (b *exprBinder) bindAggregateCall(c *ast.Call) expr.Expr {
 	return b.a.aggregateColumn(&b.group.aggs, c, call).Ref()
 }
 
-// withoutAll takes the ALL of sum(ALL -x) away, which reads as a column that x is taken from.
+// withoutAll removes the ALL quantifier from an argument as in sum(ALL -x), which the parser reads
+// as the subtraction ALL - x.
 func withoutAll(e ast.Expr) ast.Expr {
 	bin, ok := e.(*ast.Binary)
 	if !ok {
@@ -241,7 +246,7 @@ func withoutAll(e ast.Expr) ast.Expr {
 	return &out
 }
 
-// newAggCall binds the call of an aggregate, whose arguments inner binds.
+// newAggCall binds an aggregate call, using inner to bind its arguments.
 func (b *exprBinder) newAggCall(c *ast.Call, inner *exprBinder) *expr.AggCall {
 	if len(c.Args) == 1 && !b.scope.hasColumn("all") {
 		bare := *c
@@ -250,12 +255,12 @@ func (b *exprBinder) newAggCall(c *ast.Call, inner *exprBinder) *expr.AggCall {
 	}
 	args, ok := inner.bindAll(c.Args)
 	if c.Star && !strings.EqualFold(c.Name.Text, "count") {
-		b.a.errorf(c, "", "%s(*) makes no sense: only count takes *", strings.ToLower(c.Name.Text))
+		b.a.errorf(c, "", "%s(*) is not valid; only count accepts *", strings.ToLower(c.Name.Text))
 		return nil
 	}
 	var filter expr.Expr
 	if c.Filter != nil {
-		if filter = inner.bindCondition(c.Filter, "FILTER (WHERE"); filter == nil {
+		if filter = inner.bindCondition(c.Filter, "FILTER (WHERE …)"); filter == nil {
 			ok = false
 		}
 	}
@@ -283,16 +288,16 @@ func (b *exprBinder) aggregateHint(c *ast.Call) string {
 	text := b.a.nodeText(c)
 	switch {
 	case b.inAggregate:
-		return "name the inner one, and go on behind it: AGGREGATE … AS s BY …, then EXTEND sum(s) OVER () or AGGREGATE sum(s)"
+		return "name the inner aggregate with AGGREGATE … AS s BY …, then use EXTEND sum(s) OVER () or AGGREGATE sum(s)"
 	case b.where == "FILTER":
-		return "FILTER the result after AGGREGATE"
-	case b.where == "EXTEND", b.where == "SET", b.whole != nil && b.whole != ast.Expr(c): // a share of the total, and the like
-		return "write " + text + " OVER () for that of all rows, beside each of them"
+		return "move the FILTER after the AGGREGATE"
+	case b.where == "EXTEND", b.where == "SET", b.whole != nil && b.whole != ast.Expr(c): // such as a percentage of the total
+		return "write " + text + " OVER () to add the aggregate of all rows to each row"
 	}
 	return "write AGGREGATE " + text
 }
 
-// findKey resolves a name outside an aggregate function in AGGREGATE.
+// findKey returns the grouping key that matches e, an expression outside any aggregate function.
 func (b *exprBinder) findKey(e ast.Expr) (expr.Expr, bool) {
 	g := b.group
 	if len(g.keys) == 0 {
@@ -310,17 +315,18 @@ func (b *exprBinder) findKey(e ast.Expr) (expr.Expr, bool) {
 	return nil, false
 }
 
-// reportNotAKey reports a column that is neither a key nor inside an aggregate.
+// reportNotAKey reports an error for a column that is neither a grouping key nor inside an
+// aggregate. If the column is a key under another name, it returns that key instead.
 func (b *exprBinder) reportNotAKey(e ast.Expr, en scopeEntry) expr.Expr {
 	for _, k := range b.group.keys {
 		if k.item.IsPassThrough() && k.item.ID == en.col.ID {
 			return k.item.Ref()
 		}
 	}
-	hint := "add it to BY, or choose a value with any_value(" + en.name + ")"
+	hint := "add it to BY, or use any_value(" + en.name + ")"
 	if en.col.Type.Kind == types.Null {
 		hint = "add it to BY"
 	}
-	b.a.errorf(e, hint, "%q is neither a key nor inside an aggregate", en.name)
+	b.a.errorf(e, hint, "column %q must be a grouping key or be used in an aggregate function", en.name)
 	return nil
 }

@@ -1,6 +1,6 @@
-// Package analyze gives meaning to an ast: it finds the tables, binds names and
-// types, and makes a logical plan, or says what is wrong and where. Every error
-// of a script comes in one go; what depends on a faulty thing is not reported again.
+// Package analyze performs semantic analysis. It resolves the tables, names and types in a syntax
+// tree and builds a logical plan, or reports errors with their positions. It reports all errors in
+// a script together and suppresses errors that merely follow from earlier ones.
 package analyze
 
 import (
@@ -20,162 +20,171 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// Catalog finds the sources of a pipeline and checks its targets. An error is
-// shown to the user as it is; one that satisfies errors.As *connect.Error
-// contributes its hint.
+// A Catalog resolves the sources of a pipeline and validates its targets. Its errors are shown to
+// the user unchanged. If an error wraps a *connect.Error, that error's hint is shown too.
 type Catalog interface {
-	// Table opens the source at path far enough to know its columns. The
-	// options it returns are complete: the format is decided.
+	// Table opens the source at path just far enough to determine its columns. The returned options
+	// are fully resolved, including the format.
 	Table(ctx context.Context, path string, o connect.Options) (*Table, error)
-	// Follow is Table for a source that is followed. Its size is that of the parts that the
+	// Follow is like Table, but for a stream. The table's size covers only the data that the
 	// current epoch reads.
 	Follow(ctx context.Context, path string, o connect.Options) (*Table, error)
-	// TablesOfName returns the paths that a name without quotes may mean: files, or folders of files, that have it but for their ending.
+	// TablesOfName returns the paths that an unquoted table name may refer to: the files, or
+	// directories of files, that have this name apart from their extension.
 	TablesOfName(ctx context.Context, name string) ([]string, error)
-	// TablesOfNameInAnyCase is TablesOfName that ignores case.
+	// TablesOfNameInAnyCase is like TablesOfName, but ignores case.
 	TablesOfNameInAnyCase(ctx context.Context, name string) ([]string, error)
-	// ReadsLocalFiles reports whether queries run on this machine, so that they can read its files.
+	// ReadsLocalFiles reports whether queries run on this machine and can therefore read its files.
 	ReadsLocalFiles() bool
-	// ReadView returns the text of a view in the file store.
+	// ReadView returns the definition of a view in the file store.
 	ReadView(ctx context.Context, path string) (string, error)
-	// CheckTarget checks that path can be written as asked, and completes the
-	// options. columns is nil where they are not known.
+	// CheckTarget checks that path can be written with the given options and returns the fully
+	// resolved options. columns is nil if the schema is unknown.
 	CheckTarget(path string, o connect.Options, columns types.Schema) (connect.Options, error)
-	// QueryValues runs a plan whose result is one column of texts, and returns them.
+	// QueryValues runs a plan that produces one STRING column and returns its values.
 	QueryValues(ctx context.Context, plan *logical.Sink) ([]string, error)
 	// QueryRows runs a plan whose columns are all STRING, and returns its rows. A nil cell is NULL.
 	QueryRows(ctx context.Context, plan *logical.Sink) ([][]*string, error)
-	// CheckProgram checks that an external program may be run here, and that it is there.
+	// CheckProgram checks that an external program exists and is allowed to run here.
 	CheckProgram(path string) error
-	// HasCluster tells whether there are nodes and tasks to be listed, and jobs to be made.
+	// HasCluster reports whether a cluster is available for listing nodes and tasks and for
+	// creating jobs.
 	HasCluster() bool
-	// SystemTable returns a table of the system, or the names of all of them if there is none of that name.
+	// SystemTable returns the named system table. If it does not exist, SystemTable returns the
+	// names of all system tables instead.
 	SystemTable(ctx context.Context, name string) (*listing.Table, []string, error)
-	// SystemTableFiles returns the files of a table of the system, if it consists of files; ok is false for all others.
+	// SystemTableFiles returns the path and options of a system table that is backed by files. ok
+	// is false for all other tables.
 	SystemTableFiles(name string) (path string, o connect.Options, ok bool)
-	// BeginJobReplacement has Follow give the columns that the job of a name, if there is one, goes on with. done ends that.
+	// BeginJobReplacement makes Follow return the columns that the named job will resume with, if
+	// that job exists. The effect lasts until done is called.
 	BeginJobReplacement(ctx context.Context, job string) (done func(), err error)
 }
 
 // Table is a Catalog's description of a source.
 type Table = connector.Table
 
-// Query is a pipeline ready to be optimised. Stream is set where it follows a
-// source: Plan is then that of one epoch.
+// A Query is a bound pipeline that is ready to be optimized. For a continuous query, Stream is set
+// and Plan is the plan for one epoch.
 type Query struct {
 	Plan   *logical.Sink
 	Stream *Stream
 }
 
-// Explain asks for the plan of a query instead of its rows.
+// Explain is a bound EXPLAIN statement, which returns the plan of a query instead of its rows.
 type Explain struct {
 	Plan    *logical.Sink
 	Analyze bool
 	Format  string // text, json or dot
 }
 
-// Describe asks for the columns of a source.
+// Describe is a bound DESCRIBE statement, which lists the columns of a source.
 type Describe struct{ Schema types.Schema }
 
-// Show asks for a listing; What is upper case.
+// Show is a bound SHOW statement. What is uppercase.
 type Show struct{ What string }
 
 // Setting is SET name = value.
 type Setting struct{ Name, Value string }
 
-// Let has defined a name; there is nothing to run.
+// Let is a bound LET statement. Binding has already defined the name, so there is nothing to run.
 type Let struct{ Name string }
 
-// Statement is the meaning of a statement: *Query, *Explain, *Describe, *Summarize,
-// *Show, *Setting, *Let, *CreateFunction, *CreateView, *DropTable, *Skipped, *CreateJob or *ControlJob.
+// A Statement is the result of binding a statement. It is one of *Query, *Explain, *Describe,
+// *Summarize, *Show, *Setting, *Let, *CreateFunction, *CreateView, *DropTable, *Skipped, *CreateJob
+// or *ControlJob.
 type Statement any
 
-// Env lasts for a session: it has the names that LET and CREATE FUNCTION define. Its zero value
-// is ready, and a copy is one of its own. It is not safe for concurrent use.
+// An Env holds the names that LET and CREATE FUNCTION define during a session. The zero value is
+// ready to use, and a copy is independent of the original. An Env is not safe for concurrent use.
 type Env struct {
 	lets     *definitions[letDefinition]
 	macros   *definitions[macro]
-	texts    []definitionText // of both, in order
-	paramIDs int              // the last given to a parameter of a macro
+	texts    []definitionText // source text of the LETs and macros, in order
+	paramIDs int              // last ID assigned to a macro parameter
 }
 
 type letDefinition struct {
 	name      string
-	columns   []*ast.Name // that take the place of those that pipe gives; none: they stay
+	columns   []*ast.Name // new names for the columns of pipe, if any
 	pipe      *ast.Pipeline
 	src       string
-	env       *definitions[letDefinition] // the names it can see: those defined before it
+	env       *definitions[letDefinition] // LETs defined before this one, which it may use
 	macros    *definitions[macro]
 	broken    bool
-	unchecked bool // it stands in WITH, and is bound only where it is used
-	outer     int  // how many tables around it can be seen where it stands
+	unchecked bool // defined in WITH, so bound only when used
+	outer     int  // number of outer tables visible at the definition
 	recursive bool
-	rows      *textRows // what a recursion has found so far; then there is no pipe
+	rows      *textRows // rows found so far by a recursive query; replaces pipe
 }
 
-// Analyzer binds the statements of one text.
+// An Analyzer binds the statements of one script.
 type Analyzer struct {
 	ctx        context.Context
 	catalog    Catalog
 	params     map[string]string
 	env        *Env
-	src        string // of the text at hand; inside a LET, of its text
+	src        string // text being bound; the LET's own text inside a LET
 	diags      *parser.Diagnostics
 	nextID     int
 	nodes      int
 	inLet      int
-	viewDepth  int                        // how many views enclose the pipeline being bound
-	outer      []*outerTable              // the tables around the subquery at hand
+	viewDepth  int                        // number of views that enclose the current pipeline
+	outer      []*outerTable              // outer tables of the current subquery
 	shared     []*logical.Shared          // tables that the statement reads more than once
-	letUses    map[*ast.Pipeline]*usedLet // the LETs that the statement has bound
-	views      map[string]letDefinition   // by path: the views that it has read
-	names      map[*ast.Statement]Env     // as each statement was checked with them
-	written    map[string]bool            // files that earlier statements of the script write
+	letUses    map[*ast.Pipeline]*usedLet // LETs already bound in this statement
+	views      map[string]letDefinition   // views read by this statement, by path
+	names      map[*ast.Statement]Env     // environment in which each statement was checked
+	written    map[string]bool            // files written by earlier statements in the script
 	hasDropped bool                       // an earlier statement drops a table or view
-	defers     bool                       // the statement reads one of them
-	reads      map[int]textParsing        // by column of text: the expression that reads its numbers or dates, of the text that names it
-	broken     bool                       // a statement before it has an error of the grammar
-	assumed    map[string]types.Schema    // by path: the columns of a source without rows that the statement names
-	mustRebind bool                       // it has named another one
+	defers     bool                       // the statement depends on an earlier write or drop
+	reads      map[int]textParsing        // suggested conversions for string columns, by column ID
+	broken     bool                       // an earlier statement has a syntax error
+	assumed    map[string]types.Schema    // columns inferred from usage for empty sources, by path
+	mustRebind bool                       // a column was added to assumed
 
-	unsampledKeys []func(key string) bool // of the statement's sources: each tells whether it has a key behind the rows that planning has seen
+	unsampledKeys []func(key string) bool // per source, reports whether a key occurs beyond the sample
 
-	// Reserve is called with an estimate of the memory that binding is about to use, and with a negative
-	// amount for memory that it no longer needs. An error stops binding. nil means no accounting.
+	// Reserve is called with an estimate of the memory that binding is about to use, and with a
+	// negative amount to release memory. If Reserve returns an error, binding stops. A nil Reserve
+	// disables accounting.
 	Reserve func(bytes int64) error
-	// Warn receives warnings for the user, possibly more than once. nil discards them.
+	// Warn receives warnings for the user and may receive the same warning more than once. If Warn
+	// is nil, warnings are discarded.
 	Warn func(message string)
-	// BestEffort lets binding continue after the context has ended, with what the catalog still
-	// returns. Completion uses it to offer names when a file is slow to open.
+	// BestEffort makes binding continue after the context is done, using whatever the catalog still
+	// returns. Completion uses this to offer names when a file is slow to open.
 	BestEffort bool
 
-	statement ast.Node // being bound
+	statement ast.Node // statement being bound
 	used      usage
-	widths    map[logical.Node]int // of the plan nodes that used includes
-	window    *windowBuilder       // of the latest window function
-	exprDepth int                  // of nested calls of exprBinder.bind within the current pipeline
+	widths    map[logical.Node]int // widths of the plan nodes counted in used
+	window    *windowBuilder       // builder for the most recent window function
+	exprDepth int                  // depth of exprBinder.bind calls in the current pipeline
 	stopped   error
 	afterLet  bool            // the previous statement was a LET whose bound tables the next LET can reuse
-	lastText  *definitionText // the last that this analyzer appended to Env.texts
+	lastText  *definitionText // last entry that this analyzer appended to Env.texts
 
-	// Zoned reports whether the session has a time zone other than UTC, by which days begin; nil: it has not.
+	// Zoned reports whether the session's time zone, which determines when days start, differs from
+	// UTC. A nil Zoned means UTC.
 	Zoned func() bool
-	// Postgres is set for clients of PostgreSQL, where names of types and a few functions mean what they do there.
+	// Postgres is set for PostgreSQL clients. Type names and a few functions then have their
+	// PostgreSQL meaning.
 	Postgres bool
 
-	unfolded        map[*ast.Call]expr.Expr // calls whose rows are those of the table at hand: the column of each
+	unfolded        map[*ast.Call]expr.Expr // result column of each set-returning call already expanded
 	outerAggregates outerAggregates
-	// Typed has the parameters whose types are known, or asked for; nil: there is none.
+	// Typed holds the parameters whose types are declared or need to be inferred. It may be nil.
 	Typed *TypedParameters
 
-	epoch    Epoch
-	stream   *Stream                        // of the statement at hand; nil: it follows no source
-	kept     int                            // how many things it keeps between epochs
-	lateRows map[string][]latenessCondition // by the notes of a clock
-	timed    map[string]bool                // by the notes of a clock: its rows go into windows of their event time
+	epoch      Epoch
+	stream     *Stream                        // nil unless the current statement reads a stream
+	stateCount int                            // number of states kept between epochs
+	lateRows   map[string][]latenessCondition // lateness conditions, keyed by EventClock.Notes
+	timed      map[string]bool                // clocks used by event-time windows, keyed by EventClock.Notes
 }
 
-// New returns an analyzer for the text src. params are the values of $name.
+// New returns an analyzer for the script src. params holds the values of $name parameters.
 func New(ctx context.Context, catalog Catalog, env *Env, params map[string]string, src string) *Analyzer {
 	return &Analyzer{
 		ctx: ctx, catalog: catalog, params: params, env: env, src: src,
@@ -184,9 +193,9 @@ func New(ctx context.Context, catalog Catalog, env *Env, params map[string]strin
 	}
 }
 
-// Check binds a statement while the script has not begun to run. deferred is
-// true where the statement reads what an earlier one is going to write, so that
-// it can only be bound when its turn has come, by Bind; its meaning is then nil.
+// Check binds a statement before the script starts to run. If the statement reads something that an
+// earlier statement will write, Check returns nil and deferred is true. The caller must then call
+// Bind once the earlier statements have run.
 func (a *Analyzer) Check(st *ast.Statement) (meaning Statement, deferred bool) {
 	before := len(a.diags.List)
 	a.names[st] = *a.env
@@ -209,13 +218,13 @@ func (a *Analyzer) Check(st *ast.Statement) (meaning Statement, deferred bool) {
 		return nil, len(a.diags.List) == before
 	}
 	if meaning == nil && len(a.diags.List) == 0 && !a.broken {
-		a.errorf(st, "", "this cannot be bound: what it reads has changed since its LET was checked")
+		a.errorf(st, "", "cannot plan this statement: a source has changed since the LET that reads it was defined")
 	}
 	return meaning, false
 }
 
-// beginCheck prepares for the next statement. Checking a LET binds the LETs that it reads, which is
-// quadratic for a chain unless consecutive LETs keep the tables that are already bound.
+// beginCheck prepares to check the next statement. Checking a LET also binds the LETs that it
+// reads, so consecutive LETs reuse the tables already bound to avoid quadratic time on long chains.
 func (a *Analyzer) beginCheck(st *ast.Statement) {
 	_, isLet := st.Body.(*ast.Let)
 	afterLet := a.afterLet
@@ -228,11 +237,12 @@ func (a *Analyzer) beginCheck(st *ast.Statement) {
 	a.reserve(statementBytes)
 }
 
-// statementBytes estimates the memory of a statement's meaning and of its entry in Analyzer.names.
+// statementBytes estimates the memory used by a bound statement and its entry in Analyzer.names.
 const statementBytes = 512
 
-// Bind binds a statement that was checked, now that those before it have run: one that was deferred, or once more one that was not. It sees the
-// names that it saw then, whatever later statements define.
+// Bind binds a previously checked statement after the statements before it have run. The statement
+// may have been deferred, or may be bound for a second time. It sees the same names as it did in
+// Check, regardless of what later statements define.
 func (a *Analyzer) Bind(st *ast.Statement) (Statement, error) {
 	names, all := a.names[st], a.env
 	a.env = &names
@@ -247,27 +257,28 @@ func (a *Analyzer) Bind(st *ast.Statement) (Statement, error) {
 	return meaning, a.Err()
 }
 
-// resetStatement forgets what belonged to the statement before.
+// resetStatement clears the per-statement state.
 func (a *Analyzer) resetStatement() {
 	a.defers, a.afterLet, a.nodes = false, false, 0
 	a.used, a.widths, a.window = usage{bytes: a.used.bytes}, nil, nil
 	a.outer, a.shared, a.letUses = nil, nil, map[*ast.Pipeline]*usedLet{}
-	a.stream, a.kept, a.lateRows, a.timed = nil, 0, nil, nil
+	a.stream, a.stateCount, a.lateRows, a.timed = nil, 0, nil, nil
 	a.unsampledKeys, a.views = nil, nil
 }
 
-// rebindWithKey tells whether a source has a key behind the rows that planning has seen, so that planning begins anew.
+// rebindWithKey reports whether a source contains key in rows beyond the sample used for planning.
+// If so, planning restarts.
 func (a *Analyzer) rebindWithKey(key string) bool {
 	return slices.ContainsFunc(a.unsampledKeys, func(has func(string) bool) bool { return has(key) })
 }
 
-// Err returns the errors found, or nil.
+// Err returns the errors found so far, or nil.
 func (a *Analyzer) Err() error { return a.diags.Err() }
 
-// diagnosticBytes estimates the memory of an error without its strings.
+// diagnosticBytes estimates the memory used by a diagnostic, excluding its strings.
 const diagnosticBytes = 512
 
-// errorf reports an error at a node. If one of args is an error, the report has its kind.
+// errorf reports an error at n. If one of args is an error, the diagnostic inherits its kind.
 func (a *Analyzer) errorf(n ast.Node, hint, format string, args ...any) {
 	kind := errkind.Unknown
 	for _, arg := range args {
@@ -278,8 +289,8 @@ func (a *Analyzer) errorf(n ast.Node, hint, format string, args ...any) {
 	a.report(kind, n, hint, format, args...)
 }
 
-// report is errorf with an explicit kind. Errors inside a LET are reported where it is defined, and
-// not again where it is used.
+// report is like errorf, but takes an explicit kind. Errors inside a LET are reported only at its
+// definition, not where it is used.
 func (a *Analyzer) report(kind errkind.Kind, n ast.Node, hint, format string, args ...any) {
 	if a.inLet == 0 {
 		d := parser.At(n, hint, format, args...)
@@ -289,7 +300,7 @@ func (a *Analyzer) report(kind errkind.Kind, n ast.Node, hint, format string, ar
 	}
 }
 
-// markNeedsQuotes notes that single quotes would fix the error that was just reported.
+// markNeedsQuotes records that single quotes would fix the most recently reported error.
 func (a *Analyzer) markNeedsQuotes() {
 	if a.inLet == 0 {
 		a.diags.List[len(a.diags.List)-1].NeedsQuotes = true
@@ -302,11 +313,11 @@ func (a *Analyzer) warn(message string) {
 	}
 }
 
-// hasManyErrors reports whether further errors will only be counted. Their hints, which compare a
-// name with all known names, are then not worth computing.
+// hasManyErrors reports whether further errors will be counted but not shown. Callers then skip
+// computing expensive hints, such as spelling suggestions.
 func (a *Analyzer) hasManyErrors() bool { return len(a.diags.List) >= parser.MaxShownErrors }
 
-// reportUnsupported refuses syntax that the engine does not run yet.
+// reportUnsupported reports an error for valid syntax that the engine cannot run yet.
 func (a *Analyzer) reportUnsupported(n ast.Node, what string) {
 	a.report(errkind.Unsupported, n, "", "%s is not supported yet", what)
 }
@@ -320,8 +331,8 @@ func (a *Analyzer) newID() int {
 	return a.nextID
 }
 
-// nodeText returns the user's text for a node, on one line: of an expression in its
-// canonical form, so that formatting a script changes no column's name.
+// nodeText returns the source text of n on one line. Expressions are returned in canonical form, so
+// that formatting a script does not change its column names.
 func (a *Analyzer) nodeText(n ast.Node) string {
 	if e, ok := n.(ast.Expr); ok {
 		return format.Expr(e)

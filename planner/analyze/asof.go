@@ -10,30 +10,27 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// asofCondition is the condition of an ASOF JOIN in parts: keys that are equal, and
-// the two values of which one follows the other.
+// An asofCondition is the decomposed condition of an ASOF JOIN: the equality keys and the one pair
+// of values that is compared by order.
 type asofCondition struct {
-	left, right []expr.Expr // the keys, then the value
-	op          string      // how the left value relates to the right one: >=, >, <=, < or NEAREST
+	left, right []expr.Expr // the equality keys, followed by the ordered value
+	op          string      // left-to-right comparison: >=, >, <=, < or NEAREST
 }
 
-// bindAsofJoin binds [LEFT] ASOF JOIN: each row of the left with the one row of the right
-// that is the next, by the plan
-//
-//	both tables in one, sorted by keys and value → the last row of the right up to each row of the left
-//
-// so that neither table meets all of the other.
+// bindAsofJoin binds [LEFT] ASOF JOIN, which matches each left row with the closest right row. To
+// avoid comparing every pair of rows, the plan unions both inputs, sorts them by keys and value,
+// and uses a window function to find the last right row before each left row.
 func (a *Analyzer) bindAsofJoin(t *boundTable, v *ast.Join) {
 	right := a.bindSource(v.Source)
 	t.sorted = false
 	poison := func() { t.scope = &scope{poison: true} }
 	if v.Kind != "" && v.Kind != "LEFT" && v.Kind != "INNER" {
-		a.errorf(v, "write ASOF JOIN or LEFT ASOF JOIN", "there is no %s ASOF JOIN", v.Kind)
+		a.errorf(v, "write ASOF JOIN or LEFT ASOF JOIN", "%s ASOF JOIN is not supported", v.Kind)
 		poison()
 		return
 	}
 	if v.On == nil {
-		a.errorf(v, "write ON a.k = b.k AND a.t >= b.t", "ASOF JOIN needs ON")
+		a.errorf(v, "write ON a.k = b.k AND a.t >= b.t", "ASOF JOIN requires an ON condition")
 		poison()
 		return
 	}
@@ -60,7 +57,8 @@ func (a *Analyzer) bindAsofJoin(t *boundTable, v *ast.Join) {
 	a.restoreLeftRows(t, m, match, v.Kind == "LEFT")
 }
 
-// parseAsofCondition reads a condition whose parts are equalities between the two tables and one comparison.
+// parseAsofCondition decomposes the condition of an ASOF JOIN, which must consist of equalities
+// between the two inputs and exactly one other comparison.
 func (a *Analyzer) parseAsofCondition(t, right *boundTable, e ast.Expr) (on asofCondition, ok bool) {
 	both := &scope{entries: append(slices.Clone(t.scope.entries), right.scope.entries...), source: t.scope.source}
 	b := &exprBinder{a: a, scope: both, where: "ON"}
@@ -70,7 +68,7 @@ func (a *Analyzer) parseAsofCondition(t, right *boundTable, e ast.Expr) (on asof
 	for _, part := range parts {
 		bin, is := part.(*ast.Binary)
 		if !is || flipped[bin.Op] == "" {
-			a.errorf(part, "FILTER the tables before, or the result", "ASOF JOIN takes equalities and one comparison, as in a.k = b.k AND a.t >= b.t")
+			a.errorf(part, "apply other conditions with FILTER, before or after the join", "an ASOF JOIN condition must consist of equalities and one inequality, as in a.k = b.k AND a.t >= b.t")
 			return on, false
 		}
 		x, y, op := b.bind(bin.X), b.bind(bin.Y), bin.Op
@@ -83,10 +81,10 @@ func (a *Analyzer) parseAsofCondition(t, right *boundTable, e ast.Expr) (on asof
 		common, comparable := types.ComparisonType(x.Type(), y.Type())
 		switch {
 		case !readsOnly(x, t.node) || !readsOnly(y, right.node):
-			a.errorf(part, "one side of it is of the left table, the other of the right", "ASOF JOIN compares the two tables")
+			a.errorf(part, "use columns of the left table on one side and columns of the right table on the other", "each ASOF JOIN condition must compare the two tables")
 			return on, false
 		case !comparable:
-			a.errorf(part, "CAST one of them", "%s and %s do not compare", x.Type(), y.Type())
+			a.errorf(part, "cast one side to the type of the other", "cannot compare %s with %s", x.Type(), y.Type())
 			return on, false
 		}
 		x, y = mustCast(x, common), mustCast(y, common)
@@ -95,20 +93,20 @@ func (a *Analyzer) parseAsofCondition(t, right *boundTable, e ast.Expr) (on asof
 			continue
 		}
 		if on.op != "" {
-			a.errorf(part, "FILTER the result by the other", "ASOF JOIN takes one comparison besides equalities")
+			a.errorf(part, "apply the other inequality with FILTER after the join", "ASOF JOIN allows only one inequality")
 			return on, false
 		}
 		on.op, last = op, [2]expr.Expr{x, y}
 	}
 	if on.op == "" {
-		a.errorf(e, "write AND a.t >= b.t for the latest before, or a.t NEAREST b.t", "ASOF JOIN needs a comparison besides equalities")
+		a.errorf(e, "add AND a.t >= b.t to match the latest earlier row, or AND a.t NEAREST b.t to match the closest row", "ASOF JOIN requires an inequality or NEAREST condition")
 		return on, false
 	}
 	on.left, on.right = append(on.left, last[0]), append(on.right, last[1])
 	return on, true
 }
 
-// conjunctsOf takes a AND b AND … apart.
+// conjunctsOf splits a AND b AND … into its operands.
 func conjunctsOf(e ast.Expr) []ast.Expr {
 	switch x := e.(type) {
 	case *ast.Paren:
@@ -121,7 +119,7 @@ func conjunctsOf(e ast.Expr) []ast.Expr {
 	return []ast.Expr{e}
 }
 
-// readsOnly reports whether an expression reads columns of a node, and no others.
+// readsOnly reports whether e reads at least one column and all its columns come from n.
 func readsOnly(e expr.Expr, n logical.Node) bool {
 	there := map[int]bool{}
 	for _, c := range n.Columns() {
@@ -131,7 +129,8 @@ func readsOnly(e expr.Expr, n logical.Node) bool {
 	return len(ids) > 0 && !slices.ContainsFunc(ids, func(id int) bool { return !there[id] })
 }
 
-// bindWithin binds WITHIN: how far apart the values may be. nil is without limit.
+// bindWithin binds WITHIN, the maximum distance between the compared values. It returns a nil
+// expression if there is no limit.
 func (a *Analyzer) bindWithin(v *ast.Join, on asofCondition) (expr.Expr, bool) {
 	if v.Within == nil {
 		return nil, true
@@ -146,16 +145,18 @@ func (a *Analyzer) bindWithin(v *ast.Join, on asofCondition) (expr.Expr, bool) {
 			return d, true
 		}
 	}
-	a.errorf(v.Within, "it is the largest distance: 5m between times, a number between numbers", "WITHIN is %s, and the values are %s", d.Type(), value.Type())
+	a.errorf(v.Within, "WITHIN is the maximum distance: use a duration such as 5m for timestamps, or a number for numbers", "WITHIN of type %s cannot be used with values of type %s", d.Type(), value.Type())
 	return nil, false
 }
 
-// mergedTables is the rows of both tables in one.
+// mergedTables is the union of both inputs of an ASOF JOIN. Its scope has the keys k0, k1, …, the
+// ordered value "at", "side" (0 for right rows and 1 for left rows) and "other", the right row as a
+// struct.
 type mergedTables struct {
-	*boundTable                        // k0, k1, … are the keys, at the value, side 0 for the right and 1 for the left, other the right row
-	keys        int                    // how many
-	left        map[int]logical.Column // the left's columns, by their identities there
-	fields      []scopeEntry           // the right's, in the struct other
+	*boundTable
+	keys   int                    // number of equality keys
+	left   map[int]logical.Column // left columns, keyed by their original IDs
+	fields []scopeEntry           // right columns, stored as fields of "other"
 }
 
 func (a *Analyzer) mergeTables(t, right *boundTable, on asofCondition) *mergedTables {
@@ -193,7 +194,7 @@ func (a *Analyzer) mergeTables(t, right *boundTable, on asofCondition) *mergedTa
 	}
 	other := expr.MustBuild(expr.NewStruct(names, values))
 	offer("other", expr.Null(other.Type()), other)
-	for _, x := range on.right { // NULL equals nothing, and follows nothing
+	for _, x := range on.right { // a NULL key or value never matches
 		right.node = &logical.Filter{Input: right.node, Cond: not(expr.MustBuild(expr.NewCall("is_null", x)))}
 	}
 	set.Parts = []logical.Node{newProject(t.node, items[0]), newProject(right.node, items[1])}
@@ -201,7 +202,8 @@ func (a *Analyzer) mergeTables(t, right *boundTable, on asofCondition) *mergedTa
 	return m
 }
 
-// matchedRightRow is the row of the right for each row of the left, as a struct, or NULL. It is nil after an error.
+// matchedRightRow returns an expression for the right row that matches each left row, as a struct,
+// or NULL if there is no match. It returns nil after an error.
 func (a *Analyzer) matchedRightRow(m *mergedTables, on asofCondition, within expr.Expr) expr.Expr {
 	var found []expr.Expr
 	if on.op != "<=" && on.op != "<" {
@@ -240,7 +242,8 @@ func (a *Analyzer) matchedRightRow(m *mergedTables, on asofCondition, within exp
 	return expr.MustBuild(expr.NewCase(wrong, match))
 }
 
-// nearestRightRow is the last row of the right up to each row, or the next one from it on. With strictly, rows of the same value do not count.
+// nearestRightRow returns an expression for the closest right row at or before each row, or at or
+// after it if next is set. If strictly is set, rows with an equal value are excluded.
 func (a *Analyzer) nearestRightRow(m *mergedTables, next, strictly bool) expr.Expr {
 	ref := func(name string) ast.Expr { return &ast.Ref{Name: ast.Name{Text: name}} }
 	dir := func(desc bool) string {
@@ -260,7 +263,8 @@ func (a *Analyzer) nearestRightRow(m *mergedTables, next, strictly bool) expr.Ex
 	return a.bind(m.boundTable, &ast.Call{Name: ast.Name{Text: "last"}, Args: []ast.Expr{ref("other")}, Filter: there, Over: over}, "ASOF JOIN")
 }
 
-// restoreLeftRows gives t the rows of the left again, with the columns of the right beside them.
+// restoreLeftRows sets t to the left rows of m, extended with the columns of the matching right
+// row. Unmatched rows are kept only if all is set.
 func (a *Analyzer) restoreLeftRows(t *boundTable, m *mergedTables, match expr.Expr, all bool) {
 	found := a.newColumn("match", match.Type())
 	node := extendNode(m.node, []logical.Item{{Column: found, Expr: match}})

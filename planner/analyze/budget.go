@@ -13,35 +13,37 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// maxExpansionNodes bounds the expression nodes of a statement beyond those that its text spells out.
-// Aliases, functions and CASE operands are substituted, so a short text can double at each step.
+// maxExpansionNodes limits the expression nodes that a statement may have beyond those written in
+// its text. Aliases, functions and CASE operands are expanded inline, so a short query can grow
+// exponentially.
 const maxExpansionNodes = 1_000_000
 
-// maxPlanColumns bounds the sum of the widths of a statement's plan nodes. Each join, subquery, window
-// and EXTEND passes on the columns before it, so the sum is quadratic in their number.
+// maxPlanColumns limits the total number of columns across a statement's plan nodes. Each join,
+// subquery, window and EXTEND passes along all earlier columns, so the total grows quadratically.
 const maxPlanColumns = 2_000_000
 
-// maxTypeFields bounds the fields, at all levels, of a type that a function builds. A struct of two
-// copies of a struct doubles it.
+// maxTypeFields limits the number of fields, at any depth, in the result type of a function.
+// Putting two copies of a struct into another struct doubles that number.
 const maxTypeFields = 100_000
 
-// usage is what the binder has used so far. It restores an earlier value when it discards a result.
+// usage tracks the resources that the binder has used so far. The binder restores an earlier value
+// when it discards a result.
 type usage struct {
-	bytes   int64 // passed to Analyzer.Reserve
-	nodes   int   // of expressions in the current statement, less the allowance for its text
-	columns int   // of plan nodes in the current statement
+	bytes   int64 // bytes passed to Analyzer.Reserve
+	nodes   int   // expression nodes in this statement, minus the text allowance
+	columns int   // total columns of this statement's plan nodes
 }
 
-// stopPanic unwinds the binder to Check, Bind or Names. Returning errors level by level would let
-// each level continue with its remaining, possibly exponential, work.
+// stopPanic unwinds the binder to Check, Bind or Names. If errors were returned instead, each level
+// would continue with its remaining work, which may be exponential.
 type stopPanic struct{ err error }
 
-// Stopped returns the error that interrupted binding: the cause of the context's end or the error of
-// Reserve. Once it is not nil, the analyzer binds nothing more.
+// Stopped returns the error that interrupted binding, which is either the context's cause or an
+// error from Reserve. Once it is non-nil, the analyzer binds no more statements.
 func (a *Analyzer) Stopped() error { return a.stopped }
 
-// guard runs one binding of a statement. If that is interrupted, it restores the state that the
-// binder had replaced on its way down.
+// guard calls bind and recovers from a stopPanic, restoring the analyzer state that nested binding
+// had temporarily replaced.
 func (a *Analyzer) guard(bind func()) {
 	if a.stopped != nil {
 		return
@@ -58,7 +60,7 @@ func (a *Analyzer) guard(bind func()) {
 		}
 		*a.env, a.src, a.params, a.diags, a.inLet, a.exprDepth = env, src, params, diags, 0, 0
 		a.viewDepth = 0
-		if limit, ok := stop.err.(*parser.Diagnostic); ok { //nolint:errorlint // only refuse creates it, unwrapped
+		if limit, ok := stop.err.(*parser.Diagnostic); ok { //nolint:errorlint // abortAtLimit never wraps it
 			a.diags.List = append(a.diags.List, limit)
 			return
 		}
@@ -67,13 +69,14 @@ func (a *Analyzer) guard(bind func()) {
 	bind()
 }
 
-// refuse ends the statement with an error about a limit. It points at the whole statement, because
-// the place where the limit was reached may be in the text of a view or an earlier LET.
-func (a *Analyzer) refuse(hint, format string, args ...any) {
+// abortAtLimit aborts the statement because it exceeded a limit. The error points at the whole
+// statement, since the limit may have been reached inside a view or an earlier LET.
+func (a *Analyzer) abortAtLimit(hint, format string, args ...any) {
 	panic(stopPanic{parser.At(a.statement, hint, format, args...)})
 }
 
-// reserve accounts for memory, and stops binding if none is left or the context has ended.
+// reserve accounts for memory. It stops binding if the memory is not available or the context is
+// done.
 func (a *Analyzer) reserve(bytes int64) {
 	if a.ctx.Err() != nil && !a.BestEffort {
 		panic(stopPanic{context.Cause(a.ctx)})
@@ -86,13 +89,14 @@ func (a *Analyzer) reserve(bytes int64) {
 	a.used.bytes += bytes
 }
 
-// releaseTo returns everything that was used after a.used had the given value.
+// releaseTo releases everything reserved since a.used was equal to mark.
 func (a *Analyzer) releaseTo(mark usage) {
 	a.reserve(mark.bytes - a.used.bytes)
 	a.used = mark
 }
 
-// allowText exempts the expression nodes that a piece of text can spell out from maxExpansionNodes.
+// allowText raises the maxExpansionNodes budget by the number of nodes that the text of n could
+// produce without expansion.
 func (a *Analyzer) allowText(n ast.Node) {
 	const nodesPerByte = 2
 	start, end := n.Extent()
@@ -101,13 +105,13 @@ func (a *Analyzer) allowText(n ast.Node) {
 
 func (a *Analyzer) reserveExprNodes(n int) {
 	if a.used.nodes += n; a.used.nodes > maxExpansionNodes {
-		a.refuse("compute repeated parts once, in a subquery or with EXTEND",
-			"substituting aliases, functions and CASE operands adds more than %d expression nodes", maxExpansionNodes)
+		a.abortAtLimit("compute repeated expressions once, in a subquery or with EXTEND",
+			"expanding aliases, functions and CASE operands adds more than %d expression nodes", maxExpansionNodes)
 	}
 	a.reserve(int64(n) * logical.ExprNodeBytes)
 }
 
-// parseArray is text.ParseArray. It accounts for the elements first.
+// parseArray calls text.ParseArray after reserving memory for the elements.
 func (a *Analyzer) parseArray(s string) ([]*string, bool) {
 	if strings.HasPrefix(strings.TrimSpace(s), "{") {
 		a.reserve(int64(strings.Count(s, ",")) * logical.ExprNodeBytes)
@@ -115,12 +119,12 @@ func (a *Analyzer) parseArray(s string) ([]*string, bool) {
 	return text.ParseArray(s)
 }
 
-// reserveCopies accounts for further uses of an expression.
+// reserveCopies accounts for additional uses of x.
 func (a *Analyzer) reserveCopies(x expr.Expr, copies int) {
 	a.reserveExprNodes(copies * logical.CountNodes(x, maxExpansionNodes-a.used.nodes))
 }
 
-// bind converts an expression of the syntax tree to a typed one, and accounts for its size.
+// bind converts a syntax tree expression to a typed expression and accounts for its size.
 func (b *exprBinder) bind(e ast.Expr) expr.Expr {
 	a := b.a
 	before := a.used.nodes
@@ -134,13 +138,15 @@ func (b *exprBinder) bind(e ast.Expr) expr.Expr {
 	if a.exprDepth--; a.exprDepth > 0 || x == nil {
 		return x
 	}
-	// The result can be larger than what was bound: it has casts, and may use a part several times.
+	// The result can have more nodes than were counted, because binding adds casts and may repeat
+	// subexpressions.
 	size := logical.CountNodes(x, maxExpansionNodes-before)
 	a.reserveExprNodes(max(0, size-max(0, a.used.nodes-before)))
 	return x
 }
 
-// checkTypeSize refuses a call whose type is too large, unless an argument was already that large.
+// checkTypeSize rejects a call whose result type is too large, unless one of its arguments was
+// already that large.
 func (a *Analyzer) checkTypeSize(x expr.Expr) {
 	call, ok := x.(*expr.Call)
 	if !ok || !call.T.IsNested() {
@@ -151,7 +157,7 @@ func (a *Analyzer) checkTypeSize(x expr.Expr) {
 		return
 	}
 	if !slices.ContainsFunc(call.Args, func(arg expr.Expr) bool { return countFields(arg.Type()) >= fields }) {
-		a.refuse("put fewer copies of a struct into another", "a value has more than %d nested fields", maxTypeFields)
+		a.abortAtLimit("avoid nesting multiple copies of a struct", "a value has more than %d nested fields", maxTypeFields)
 	}
 }
 
@@ -172,7 +178,7 @@ func (a *Analyzer) reservePlan(n logical.Node) {
 		return
 	}
 	inputs := n.Inputs()
-	if _, ok := n.(*logical.SetOp); ok { // a chain of unions grows at its end
+	if _, ok := n.(*logical.SetOp); ok { // a UNION chain only grows at the end
 		inputs = inputs[len(inputs)-2:]
 	}
 	for _, in := range inputs {
@@ -183,13 +189,13 @@ func (a *Analyzer) reservePlan(n logical.Node) {
 	}
 	a.widths[n] = logical.Width(n, func(in logical.Node) int { return a.widths[in] })
 	if a.used.columns += a.widths[n]; a.used.columns > maxPlanColumns {
-		a.refuse("select fewer columns earlier, or use fewer joins, subqueries, windows and EXTENDs",
-			"the steps of the query pass on more than %d columns in total", maxPlanColumns)
+		a.abortAtLimit("select fewer columns earlier, or use fewer joins, subqueries, windows and EXTENDs",
+			"query plan has more than %d columns in total across all steps", maxPlanColumns)
 	}
 	a.reserve(logical.NodeBytes(n))
 }
 
-// reserveInsteadOf accounts for a node that replaces one that reservePlan has accounted for.
+// reserveInsteadOf transfers the reservation of old, made by reservePlan, to its replacement.
 func (a *Analyzer) reserveInsteadOf(old, replacement logical.Node) {
 	a.used.columns -= a.widths[old]
 	delete(a.widths, old)

@@ -19,7 +19,7 @@ func (b *exprBinder) bindCall(n ast.Expr, fn string, args ...ast.Expr) expr.Expr
 	if !ok {
 		return nil
 	}
-	if strings.EqualFold(fn, "coalesce") && len(list) > 1 { // coalesce(l, '{}')
+	if strings.EqualFold(fn, "coalesce") && len(list) > 1 { // allow array literals, as in coalesce(l, '{}')
 		for i := range list[1:] {
 			if x, is := b.castWrittenValue(&ast.Cast{X: n}, list[i+1], list[0].Type()); is && x != nil {
 				list[i+1] = x
@@ -39,7 +39,8 @@ func (b *exprBinder) newCall(n ast.Expr, args []ast.Expr, fn string, list ...exp
 	return markJSONText(x)
 }
 
-// reportCallError reports an error of a call at the argument at fault, or at the call.
+// reportCallError reports an error at the offending argument, or at the call if no single argument
+// is to blame.
 func (b *exprBinder) reportCallError(n ast.Expr, args []ast.Expr, err error) {
 	var fe *expr.FuncError
 	if !errors.As(err, &fe) {
@@ -59,22 +60,22 @@ func (b *exprBinder) reportCallError(n ast.Expr, args []ast.Expr, err error) {
 	}
 	hint = cmp.Or(b.parseTextHint(fe, args), hint)
 	if fe.Fn == "+" && len(args) == 2 && !slices.ContainsFunc(fe.Args, func(t types.Type) bool { return t.Kind != types.String }) {
-		hint = fmt.Sprintf("to join text write %s || %s", b.a.nodeText(args[0]), b.a.nodeText(args[1]))
+		hint = fmt.Sprintf("to concatenate strings, write %s || %s", b.a.nodeText(args[0]), b.a.nodeText(args[1]))
 	}
 	b.a.report(errkind.Of(err), at, hint, "%s", msg)
 }
 
-// numberHint returns a hint about the text at args[i] where fn takes a number.
+// numberHint returns a hint for the case that args[i] is a string but fn expects a number.
 func (b *exprBinder) numberHint(fn string, args []ast.Expr, i int, otherwise string) string {
 	text := b.a.nodeText(args[i])
 	if fn == "=" || fn == "<>" {
-		// Codes and keys, not amounts: more often the number should be text.
+		// Equality usually compares codes or keys, so the number was probably meant to be a string.
 		if n, ok := args[1-i].(*ast.NumberLit); ok {
-			return fmt.Sprintf("write '%s' to compare text, or CAST it: %s::INT", n.Text, text)
+			return fmt.Sprintf("write '%s' to compare strings, or cast to a number: %s::INT", n.Text, text)
 		}
 		return otherwise
 	}
-	return fmt.Sprintf("CAST text to a number: %s::INT; if commas part thousands replace(%[1]s, ',', '')::FLOAT, if they are decimal signs replace(replace(%[1]s, '.', ''), ',', '.')::FLOAT", text)
+	return fmt.Sprintf("cast the string to a number: %s::INT; with thousands commas use replace(%[1]s, ',', '')::FLOAT, and with decimal commas use replace(replace(%[1]s, '.', ''), ',', '.')::FLOAT", text)
 }
 
 func (b *exprBinder) bindFunction(c *ast.Call) expr.Expr {
@@ -96,15 +97,15 @@ func (b *exprBinder) bindFunction(c *ast.Call) expr.Expr {
 	}
 	switch {
 	case name == "unnest" && len(c.Args) > 1:
-		b.a.errorf(c, "", "unnest takes one list")
+		b.a.errorf(c, "", "unnest takes exactly one list")
 		return nil
 	case name == "unnest":
-		b.a.errorf(c, "write UNNEST list AS x before it, and use x", "unnest stands in the items of SELECT")
+		b.a.errorf(c, "add UNNEST list AS x as an earlier step, and use x here", "unnest is only allowed in a SELECT list")
 		return nil
 	case c.Over != nil:
 		return b.bindOver(c)
 	case eventWindows[name] != "":
-		b.a.errorf(c, "", "%s() stands only in BY", name)
+		b.a.errorf(c, "", "%s() is only allowed in BY", name)
 		return nil
 	case windowFunctions[name].usage != "":
 		b.reportMissingOver(c, name)
@@ -115,7 +116,7 @@ func (b *exprBinder) bindFunction(c *ast.Call) expr.Expr {
 		if !expr.IsFunction(name) {
 			break
 		}
-		b.a.errorf(c, "", "%s is no aggregate: it takes neither *, DISTINCT, ORDER BY nor FILTER", name)
+		b.a.errorf(c, "", "%s is not an aggregate function, so it does not accept *, DISTINCT, ORDER BY or FILTER", name)
 		return nil
 	}
 	if args := b.reorderDateArguments(name, c.Args); args != nil {
@@ -129,7 +130,7 @@ func (b *exprBinder) bindFunction(c *ast.Call) expr.Expr {
 	if x, ok := b.bindPostgresOverload(c, name); ok {
 		return x
 	}
-	if !expr.IsFunction(name) { // said before anything of its arguments
+	if !expr.IsFunction(name) { // report an unknown function before any argument errors
 		if x, ok := b.bindPostgresFunction(c, name); ok {
 			return x
 		}
@@ -138,14 +139,14 @@ func (b *exprBinder) bindFunction(c *ast.Call) expr.Expr {
 	return b.bindCall(c, c.Name.Text, c.Args...)
 }
 
-// reorderDateArguments gives the arguments of a date function in their order where GoogleSQL's was typed, as in date_trunc(d, MONTH)
-// and date_diff(to, from, DAY). nil: they are in order.
+// reorderDateArguments converts GoogleSQL-style arguments, as in date_trunc(d, MONTH) and
+// date_diff(to, from, DAY), to the native order. It returns nil if no conversion is needed.
 func (b *exprBinder) reorderDateArguments(name string, args []ast.Expr) []ast.Expr {
 	n := len(args)
 	if trunc := name == "date_trunc" || name == "datetrunc"; !(trunc && n == 2 || (name == "date_diff" || name == "datediff") && n == 3) {
 		return nil
 	}
-	if first, ok := args[0].(*ast.Ref); ok && b.isDateUnit(first) { // its quotes are missing
+	if first, ok := args[0].(*ast.Ref); ok && b.isDateUnit(first) { // an unquoted date part
 		return append([]ast.Expr{&ast.StringLit{Span: first.Span, Value: first.Name.Text}}, args[1:]...)
 	}
 	unit := ""
@@ -170,20 +171,20 @@ func (b *exprBinder) reorderDateArguments(name string, args []ast.Expr) []ast.Ex
 	return out
 }
 
-// isDateUnit reports whether a name is no column, but a unit of dates.
+// isDateUnit reports whether e names a date part rather than a column.
 func (b *exprBinder) isDateUnit(e *ast.Ref) bool {
 	return !b.scope.hasColumn(e.Name.Text) && !e.Name.Quoted && expr.IsDatePart(e.Name.Text)
 }
 
-// bindAtTimeZone warns about t AT TIME ZONE 'UTC' AT TIME ZONE z of a TIMESTAMP. In PostgreSQL the idiom
-// converts a value without a zone from UTC to z. A TIMESTAMP has a zone, so it shifts the other way.
+// bindAtTimeZone binds AT TIME ZONE. It warns about t AT TIME ZONE 'UTC' AT TIME ZONE z if t is a
+// TIMESTAMP. In PostgreSQL, that idiom converts a value without a time zone from UTC to z, but a
+// TIMESTAMP already has a time zone, so the idiom shifts it the opposite way.
 func (b *exprBinder) bindAtTimeZone(e *ast.AtTimeZone) expr.Expr {
 	x := b.bindCall(e, "timezone", e.Zone, e.X)
 	inner, ok := ast.Unparen(e.X).(*ast.AtTimeZone)
 	if ok && x != nil && x.Type().Kind == types.Timestamp && isUTC(inner.Zone) && !isUTC(e.Zone) {
 		t, zone := b.a.nodeText(inner.X), b.a.nodeText(e.Zone)
-		b.a.warn(fmt.Sprintf("%s is a TIMESTAMP, so AT TIME ZONE 'UTC' AT TIME ZONE %s converts from that zone to UTC; "+
-			"for the local time write %[1]s AT TIME ZONE %[2]s", t, zone))
+		b.a.warn(fmt.Sprintf("%s is a TIMESTAMP, so AT TIME ZONE 'UTC' AT TIME ZONE %s converts from that zone to UTC; to get the local time, write %[1]s AT TIME ZONE %[2]s", t, zone))
 	}
 	return x
 }

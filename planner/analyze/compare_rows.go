@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// rowItems returns the values of a row in parentheses; nil: the expression is none.
+// rowItems returns the elements of a row constructor, or nil if e is not one.
 func rowItems(e ast.Expr) []ast.Expr {
 	if r, ok := e.(*ast.Row); ok {
 		return r.Items
@@ -16,11 +16,12 @@ func rowItems(e ast.Expr) []ast.Expr {
 	return nil
 }
 
-// expandRowComparison writes a comparison of rows as comparisons of their values; nil after an error.
+// expandRowComparison rewrites a comparison of two rows as comparisons of their elements. It
+// returns nil after an error.
 func (b *exprBinder) expandRowComparison(e *ast.Binary) ast.Expr {
 	x, y := rowItems(e.X), rowItems(e.Y)
 	if len(x) != len(y) {
-		b.a.report(errkind.TypeMismatch, e, "", "rows of %d and %d values cannot be compared", max(len(x), 1), max(len(y), 1))
+		b.a.report(errkind.TypeMismatch, e, "", "cannot compare rows with different numbers of values: %d and %d", max(len(x), 1), max(len(y), 1))
 		return nil
 	}
 	pair := func(op string, i int) ast.Expr {
@@ -37,10 +38,10 @@ func (b *exprBinder) expandRowComparison(e *ast.Binary) ast.Expr {
 			out = join("AND", pair(e.Op, i), out)
 		case "<>", "IS DISTINCT FROM":
 			out = join("OR", pair(e.Op, i), out)
-		case "<", "<=", ">", ">=": // the first that differs decides
+		case "<", "<=", ">", ">=": // lexicographic order
 			out = join("OR", pair(e.Op[:1], i), join("AND", pair("=", i), out))
 		default:
-			b.a.report(errkind.UndefinedFunction, e, "", "%s does not take rows", e.Op)
+			b.a.report(errkind.UndefinedFunction, e, "", "operator %s does not support rows", e.Op)
 			return nil
 		}
 	}
@@ -63,7 +64,8 @@ func (b *exprBinder) bindRowIn(e *ast.In) expr.Expr {
 	return b.negate(b.bind(any), e.Not)
 }
 
-// bindRowInSubquery looks for a row that is equal, and else for one that may be, as a value of it is NULL.
+// bindRowInSubquery binds (a, b) IN (query). The result is true if an equal row exists, NULL if a
+// row could be equal but for NULL values, and false otherwise.
 func (b *exprBinder) bindRowInSubquery(e *ast.In) expr.Expr {
 	row, ok := b.bindAll(rowItems(e.X))
 	if !ok {
@@ -76,7 +78,7 @@ func (b *exprBinder) bindRowInSubquery(e *ast.In) expr.Expr {
 		}
 		cols := in.table.scope.visible()
 		if len(cols) != len(row) {
-			b.a.errorf(e.Sub, "", "IN compares %d values, and this query gives %d columns", len(row), len(cols))
+			b.a.errorf(e.Sub, "", "IN has %d values on the left, but the subquery returns %d columns", len(row), len(cols))
 			return nil
 		}
 		j := &logical.Join{Kind: logical.MarkJoin, Mark: logical.NewMark(b.a.newID())}
@@ -84,7 +86,7 @@ func (b *exprBinder) bindRowInSubquery(e *ast.In) expr.Expr {
 		for i, x := range row {
 			common, ok := types.ComparisonType(x.Type(), cols[i].col.Type)
 			if !ok {
-				b.a.report(errkind.TypeMismatch, e, "CAST one of them", "%s cannot be compared with %s of the query", x.Type(), cols[i].col.Type)
+				b.a.report(errkind.TypeMismatch, e, "cast one side to the type of the other", "cannot compare %s with a subquery column of type %s", x.Type(), cols[i].col.Type)
 				return nil
 			}
 			left, right := mustCast(x, common), mustCast(cols[i].col.Ref(), common)
@@ -107,7 +109,7 @@ func (b *exprBinder) bindRowInSubquery(e *ast.In) expr.Expr {
 	if equal == nil {
 		return nil
 	}
-	if b.isConjunct(e) { // where only true counts
+	if b.isConjunct(e) { // NULL and false are equivalent here
 		return equal.Mark.Ref()
 	}
 	maybe := find(true)
@@ -120,7 +122,8 @@ func (b *exprBinder) bindRowInSubquery(e *ast.In) expr.Expr {
 	}, expr.Constant(false))), e.Not)
 }
 
-// isConjunct reports whether a condition is one of those that must all be true, so that NULL is as good as false.
+// isConjunct reports whether e is a top-level conjunct of a filter, where NULL has the same effect
+// as false.
 func (b *exprBinder) isConjunct(e *ast.In) bool {
 	if e.Not || b.where != "WHERE" && b.where != "FILTER" && b.where != "HAVING" {
 		return false
@@ -140,13 +143,14 @@ func (b *exprBinder) isConjunct(e *ast.In) bool {
 	return b.whole != nil && holds(b.whole)
 }
 
-// negatedComparison has for each comparison the one that is true where it is false.
+// negatedComparison maps each comparison operator to its negation.
 var negatedComparison = map[string]string{"=": "<>", "<>": "=", "<": ">=", ">=": "<", ">": "<=", "<=": ">"}
 
-// bindQuantified binds x op ANY (…) and x op ALL (…). The second is false where any value makes the comparison false.
+// bindQuantified binds x op ANY (…) and x op ALL (…). ALL is bound as NOT ANY with the negated
+// operator.
 func (b *exprBinder) bindQuantified(e *ast.Quantified) expr.Expr {
 	if negatedComparison[e.Op] == "" {
-		b.a.errorf(e, "", "ANY and ALL stand behind =, <>, <, <=, > and >=, not behind %s", e.Op)
+		b.a.errorf(e, "", "ANY and ALL require one of =, <>, <, <=, > or >=, not %s", e.Op)
 		return nil
 	}
 	if e.All {
@@ -209,7 +213,8 @@ func (b *exprBinder) bindQuantified(e *ast.Quantified) expr.Expr {
 	}, expr.Null(types.BOOL)))
 }
 
-// listOfText returns the list that '{a,b}' is behind ANY and ALL, also as the value of a parameter; nil: e is something else.
+// listOfText converts an array string such as '{a,b}' after ANY or ALL to a list literal. The
+// string may also be the value of a parameter. It returns nil if e is anything else.
 func (b *exprBinder) listOfText(e, element ast.Expr) *ast.ListLit {
 	value := ""
 	switch e := e.(type) {
@@ -240,10 +245,11 @@ func (b *exprBinder) listOfText(e, element ast.Expr) *ast.ListLit {
 	return list
 }
 
-// extremes are what decides a comparison with ANY value of a query.
+// extremes lists the aggregates of a subquery that determine the result of a comparison with ANY.
 var extremes = []struct{ name, function string }{{"least", "min"}, {"greatest", "max"}, {"rows", "count"}, {"known", "count"}}
 
-// extremesOf is the query of one row and one column with the extremes of the only column of another.
+// extremesOf returns a query that computes the extremes of sub's only column, as one row with one
+// struct column.
 func extremesOf(sub *ast.Pipeline) *ast.Pipeline {
 	value := ast.Name{Span: sub.Span, Text: "value", Quoted: true}
 	facts := &ast.StructLit{Span: sub.Span}
@@ -286,8 +292,8 @@ func (b *exprBinder) bindAnyOfList(e *ast.Quantified, x expr.Expr) expr.Expr {
 	return expr.MustBuild(expr.NewCase([]expr.When{{If: found, Then: expr.Constant(true)}, {If: unknown, Then: expr.Null(types.BOOL)}}, expr.Constant(false)))
 }
 
-// anyOfConstantList binds x = ANY ($1) and x = ANY ('{…}'::type[]) as IN, which looks values up instead
-// of comparing every row with every element. It returns nil for anything else.
+// anyOfConstantList binds x = ANY ($1) and x = ANY ('{…}'::type[]) as IN, which uses a lookup
+// instead of comparing every row with every element. It returns nil for any other form.
 func (b *exprBinder) anyOfConstantList(e *ast.Quantified, x expr.Expr) expr.Expr {
 	source := ast.Unparen(e.List)
 	if cast, ok := source.(*ast.Cast); ok {

@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// definitions is an immutable map with case-insensitive names; nil is empty. Every LET keeps the map
-// that it saw, so the versions must share their memory.
+// definitions is an immutable map with case-insensitive keys. A nil map is empty. Each LET retains
+// the version that was visible at its definition, so versions share memory.
 type definitions[V any] struct{ byName persistent.Map[*V] }
 
 func (d *definitions[V]) entries() persistent.Map[*V] {
@@ -20,7 +20,7 @@ func (d *definitions[V]) entries() persistent.Map[*V] {
 	return d.byName
 }
 
-// get returns nil for an unknown name.
+// get returns the definition of name, or nil if it is not defined.
 func (d *definitions[V]) get(name string) *V {
 	if d == nil {
 		return nil
@@ -39,7 +39,8 @@ func (d *definitions[V]) without(name string) *definitions[V] {
 
 func (d *definitions[V]) all() iter.Seq[*V] { return d.entries().Values() }
 
-// definitionBytes estimates the memory of a definition and of the map nodes that adding it copies.
+// definitionBytes estimates the memory used by a definition and by the map nodes copied when it is
+// added.
 const definitionBytes = 2 << 10
 
 func (a *Analyzer) defineLet(l *letDefinition) {
@@ -47,13 +48,14 @@ func (a *Analyzer) defineLet(l *letDefinition) {
 	a.env.lets = a.env.lets.with(l.name, l)
 }
 
-// recordDefinition keeps the text of a definition for CREATE JOB.
+// recordDefinition saves the source text of a definition for use by CREATE JOB.
 func (a *Analyzer) recordDefinition(n ast.Node, pipe *ast.Pipeline) {
 	start, end := n.Extent()
 	if end.Offset < start.Offset {
-		return // it has a syntax error
+		return // the definition has a syntax error
 	}
-	// Copies of an Env share the array, so only the analyzer that appended last may append in place.
+	// Copies of an Env share the backing array, so only the analyzer that appended last may append
+	// in place.
 	texts := a.env.texts
 	if len(texts) == 0 || &texts[len(texts)-1] != a.lastText {
 		texts = slices.Clip(texts)

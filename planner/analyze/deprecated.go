@@ -6,32 +6,32 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// SettingInfo has moved.
+// SettingInfo is an alias for [setting.Info].
 //
 // Deprecated: Use setting.Info.
 type SettingInfo = setting.Info
 
-// LowPriority has moved.
+// LowPriority is an alias for [setting.LowPriority].
 //
 // Deprecated: Use setting.LowPriority.
 const LowPriority = setting.LowPriority
 
-// Settings has moved.
+// Settings calls [setting.All].
 //
 // Deprecated: Use setting.All.
 func Settings() []SettingInfo { return setting.All() }
 
-// CheckSetting has moved.
+// CheckSetting calls [setting.Check].
 //
 // Deprecated: Use setting.Check.
 func CheckSetting(name, value string) error { return setting.Check(name, value) }
 
-// ParseSize has moved.
+// ParseSize calls [setting.ParseSize].
 //
 // Deprecated: Use setting.ParseSize.
 func ParseSize(s string) (int64, error) { return setting.ParseSize(s) }
 
-// ParseDuration has moved.
+// ParseDuration calls [setting.ParseDuration].
 //
 // Deprecated: Use setting.ParseDuration.
 func ParseDuration(s string) (time.Duration, error) { return setting.ParseDuration(s) }

@@ -8,21 +8,22 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// emptySource is a source whose columns are not known, as it has no rows: an empty file of JSON. It has whatever columns a
-// statement names, so that a query that runs every day also does on a day without events.
+// An emptySource is a source whose columns are unknown because it has no rows, such as an empty
+// JSON file. It is assumed to have every column that the statement uses, so that a daily query
+// still works on a day without events.
 type emptySource struct {
 	path string
-	file int // its column _file, by which it is found in a scope
+	file int // ID of the _file column, which identifies it in a scope
 }
 
-// assumeColumn adds a column that the scope lacks to a source without rows, if there is one that can have it. The statement
-// is then bound anew.
+// assumeColumn adds a missing column to an empty source in s and reports whether it found a
+// suitable source. The statement must then be bound again.
 func (a *Analyzer) assumeColumn(s *scope, table, name string) bool {
-	for _, r := range s.rowless {
+	for _, r := range s.emptySources {
 		if table != "" && !slices.ContainsFunc(s.entries, func(e scopeEntry) bool { return e.col.ID == r.file && strings.EqualFold(e.table, table) }) {
 			continue
 		}
-		if _, has, _ := a.assumed[r.path].Index(name); has { // it is out of reach here
+		if _, has, _ := a.assumed[r.path].Index(name); has { // already assumed, but not visible in this scope
 			continue
 		}
 		if a.assumed == nil {
@@ -35,7 +36,8 @@ func (a *Analyzer) assumeColumn(s *scope, table, name string) bool {
 	return false
 }
 
-// bindUntilColumnsKnown binds a statement once more for as long as it names further columns of sources without rows.
+// bindUntilColumnsKnown binds a statement repeatedly until it stops adding columns to empty
+// sources.
 func (a *Analyzer) bindUntilColumnsKnown(st *ast.Statement) Statement {
 	a.assumed, a.statement = nil, st
 	errs, mark := len(a.diags.List), a.used

@@ -13,19 +13,20 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// Defaults of EVENT TIME.
+// Defaults for the EVENT TIME clause.
 const (
-	DefaultIdle  = time.Minute // how long a file without news holds up the watermark
-	DefaultAhead = time.Hour   // how far after the machine's clock an event time may be and still move the watermark
+	DefaultIdle  = time.Minute // how long an idle file holds back the watermark
+	DefaultAhead = time.Hour   // how far ahead of the system clock an event time may be and still advance the watermark
 )
 
-// bindEventTime binds EVENT TIME where it stands. Over bounded input nothing is late, and it only makes a TIMESTAMP of the column.
+// bindEventTime binds an EVENT TIME clause at the current point in the pipeline. Bounded input has
+// no late rows, so there the clause only converts the column to TIMESTAMP.
 func (a *Analyzer) bindEventTime(ev *ast.EventTime, t *boundTable) {
 	if ev == nil {
 		return
 	}
-	if t.flow.kind == windowed || t.flow.kind == kept {
-		a.errorf(ev, "write it before AGGREGATE", "EVENT TIME is the time of the rows of a source, and these are results")
+	if t.flow.kind == windowed || t.flow.kind == updating {
+		a.errorf(ev, "move EVENT TIME before AGGREGATE", "EVENT TIME applies to source rows, not to aggregated results")
 		return
 	}
 	e, hint, err := t.scope.find("", ev.Column.Text)
@@ -34,14 +35,14 @@ func (a *Analyzer) bindEventTime(ev *ast.EventTime, t *boundTable) {
 	}
 	read, ok := e.col, err == nil && !e.poison
 	if ok {
-		if e, ok = a.convertToTimestamp(t, ev, e); !ok { // so that windows of it are not reported, too
+		if e, ok = a.convertToTimestamp(t, ev, e); !ok { // avoid follow-up errors for windows on this column
 			t.scope = t.scope.clone()
 			for i := range t.scope.entries {
 				t.scope.entries[i].poison = t.scope.entries[i].poison || t.scope.entries[i].col.ID == e.col.ID
 			}
 		}
 	}
-	if ok && t.flow.kind == endless {
+	if ok && t.flow.kind == unbounded {
 		a.addClock(t, ev, e, read)
 		return
 	}
@@ -52,14 +53,15 @@ func (a *Analyzer) bindEventTime(ev *ast.EventTime, t *boundTable) {
 	}
 }
 
-// deferredEventTime is an EVENT TIME that is bound behind the verb which makes its column.
+// A deferredEventTime is an EVENT TIME clause that is bound after the verb that creates its column.
 type deferredEventTime struct {
 	event   *ast.EventTime
-	maker   ast.Verb // nil: the source has the column
-	implied bool     // by a window; the text has no such clause
+	maker   ast.Verb // verb that creates the column; nil if the source has it
+	implied bool     // inferred from a window, not written in the query
 }
 
-// bindDeferredEventTime binds an EVENT TIME. One that is only implied is left to the window if the column is no time.
+// bindDeferredEventTime binds a deferred EVENT TIME clause. An implied clause is ignored if its
+// column is not a date or timestamp, which leaves the window to handle it.
 func (a *Analyzer) bindDeferredEventTime(l deferredEventTime, t *boundTable) {
 	if !l.implied {
 		a.bindEventTime(l.event, t)
@@ -69,13 +71,14 @@ func (a *Analyzer) bindDeferredEventTime(l deferredEventTime, t *boundTable) {
 		return
 	}
 	name := l.event.Column.Text
-	if e, err := t.scope.lookup("", name); err == nil && !e.poison && e.col.Type.IsTemporal() && t.flow.kind == endless && t.flow.event == 0 {
+	if e, err := t.scope.lookup("", name); err == nil && !e.poison && e.col.Type.IsTemporal() && t.flow.kind == unbounded && t.flow.event == 0 {
 		a.bindEventTime(l.event, t)
 		a.noticeImpliedTime(name, "EVENT TIME "+name+" WATERMARK 5s")
 	}
 }
 
-// impliedEventTime returns an EVENT TIME of the column by which the first AGGREGATE makes windows; nil: there is none, or the verbs have an EVENT TIME.
+// impliedEventTime returns an EVENT TIME clause for the column that the first AGGREGATE uses in its
+// window. It returns nil if there is no such column or an explicit EVENT TIME comes first.
 func impliedEventTime(verbs []ast.Verb) *ast.EventTime {
 	for _, v := range verbs {
 		switch v := v.(type) {
@@ -97,8 +100,9 @@ func impliedEventTime(verbs []ast.Verb) *ast.EventTime {
 	return nil
 }
 
-// verbMakingTime returns the last of the verbs working row by row that makes the column of an EVENT TIME. One that is written behind a source with a TIMESTAMP of that
-// name means this.
+// verbMakingTime returns the last of the leading row-by-row verbs that creates the EVENT TIME
+// column, or nil. An explicit clause on a source that already has a timestamp column of that name
+// refers to the source's column.
 func (a *Analyzer) verbMakingTime(l deferredEventTime, t *boundTable, verbs []ast.Verb) (maker ast.Verb) {
 	name := l.event.Column.Text
 	if e, err := t.scope.lookup("", name); !l.implied && err == nil && (e.poison || e.col.Type.HasClock()) {
@@ -115,7 +119,7 @@ func (a *Analyzer) verbMakingTime(l deferredEventTime, t *boundTable, verbs []as
 	return maker
 }
 
-// worksRowByRow reports whether a verb needs one row at a time.
+// worksRowByRow reports whether v processes each row independently.
 func worksRowByRow(v ast.Verb) bool {
 	switch v := v.(type) {
 	case *ast.Transform:
@@ -126,7 +130,7 @@ func worksRowByRow(v ast.Verb) bool {
 	return false
 }
 
-// makesColumn reports whether a verb that works row by row makes a column of a name.
+// makesColumn reports whether the row-by-row verb v creates a column with the given name.
 func (a *Analyzer) makesColumn(v ast.Verb, name string) bool {
 	is := func(n *ast.Name) bool { return n != nil && strings.EqualFold(n.Text, name) }
 	items := func(list []*ast.Item) bool {
@@ -152,11 +156,12 @@ func (a *Analyzer) makesColumn(v ast.Verb, name string) bool {
 	return false
 }
 
-// checkCanBeTime finds out whether the first values of a column of a source can be times, and reports an error if none can.
+// checkCanBeTime samples the first values of a source column and reports an error if none of them
+// can be read as a timestamp.
 func (a *Analyzer) checkCanBeTime(t *boundTable, ev *ast.EventTime, e scopeEntry) bool {
 	scan, ok := t.node.(*logical.Scan)
 	isText := e.col.Type.Kind == types.String
-	running := a.epoch.Place != nil || a.epoch.Counts // a job was checked when it was created
+	running := a.epoch.Place != nil || a.epoch.Counts // a job was already checked when it was created
 	if !ok || running || !isText && !e.col.Type.IsNumeric() || scan.Path == "/dev/stdin" || a.inLet > 0 {
 		return true
 	}
@@ -167,18 +172,19 @@ func (a *Analyzer) checkCanBeTime(t *boundTable, ev *ast.EventTime, e scopeEntry
 		return true
 	}
 	name := a.nodeText(&ast.Ref{Span: ev.Column.Span, Name: *ev.Column})
-	when, made := "if it is one, ", "strptime("+name+", '%d/%m/%Y')"
+	when, made := "if this is a date, ", "strptime("+name+", '%d/%m/%Y')"
 	if form := dateFormatOfDigits(found[0]); form != "" {
 		when, made = "", "strptime("+name+"::STRING, '"+form+"')"
 	} else if !isText {
-		when, made = "if it counts seconds, ", "make_timestamp("+name+" * 1000000)"
+		when, made = "if this is in seconds, ", "make_timestamp("+name+" * 1000000)"
 	}
-	hint := when + "make a TIMESTAMP of it: SET " + name + " = " + made + " EVENT TIME " + name
-	a.errorf(ev.Column, hint, "EVENT TIME needs a time, and %q has %.40q", e.name, found[0])
+	hint := when + "convert it to TIMESTAMP: SET " + name + " = " + made + " EVENT TIME " + name
+	a.errorf(ev.Column, hint, "EVENT TIME requires a timestamp, but column %q contains %.40q", e.name, found[0])
 	return false
 }
 
-// dateFormatOfDigits returns how strptime reads a date that is written as digits alone; "": it is none.
+// dateFormatOfDigits returns the strptime format for a date written only with digits, or "" if s is
+// not such a date.
 func dateFormatOfDigits(s string) string {
 	for _, f := range []struct{ layout, form string }{{"20060102150405", "%Y%m%d%H%M%S"}, {"200601021504", "%Y%m%d%H%M"}, {"20060102", "%Y%m%d"}} {
 		if _, err := time.Parse(f.layout, s); err == nil && len(s) == len(f.layout) {
@@ -188,8 +194,10 @@ func dateFormatOfDigits(s string) string {
 	return ""
 }
 
-// epochUnits are the units of numbers since 1970: which numbers are such times, and the factor or divisor that makes microseconds of them. They are the times
-// from 1973 to 2100. In milliseconds these begin in December 1976, as 202601311000 is a date that is written as digits.
+// epochUnits lists the units of Unix time: for each unit, the range of values that is interpreted
+// in it and the factor or divisor that converts to microseconds. The ranges cover the years 1973 to
+// 2100. The millisecond range starts in December 1976 to exclude dates written as digits, such as
+// 202601311000.
 var epochUnits = []struct{ least, below, up, down int64 }{
 	{1e8, 4_102_444_800, 1e6, 1},
 	{220e9, 4_102_444_800e3, 1e3, 1},
@@ -197,7 +205,8 @@ var epochUnits = []struct{ least, below, up, down int64 }{
 	{1e17, 4_102_444_800e9, 1, 1e3},
 }
 
-// canBeTime reports whether a text is a time, or a number of one of epochUnits.
+// canBeTime reports whether s is a timestamp, a date, or a number within one of the epochUnits
+// ranges.
 func canBeTime(s string) bool {
 	if _, ok := text.ParseTimestampOrDate([]byte(s)); ok {
 		return true
@@ -211,7 +220,8 @@ func canBeTime(s string) bool {
 	return false
 }
 
-// convertToTimestamp makes the column of EVENT TIME a TIMESTAMP. A number counts from 1970 on, in the unit that its size tells.
+// convertToTimestamp converts the EVENT TIME column to TIMESTAMP. A number is interpreted as Unix
+// time, with the unit inferred from its magnitude.
 func (a *Analyzer) convertToTimestamp(t *boundTable, ev *ast.EventTime, e scopeEntry) (_ scopeEntry, ok bool) {
 	if !e.col.Type.HasClock() && !a.checkCanBeTime(t, ev, e) {
 		return e, false
@@ -229,7 +239,7 @@ func (a *Analyzer) convertToTimestamp(t *boundTable, ev *ast.EventTime, e scopeE
 	case is.Kind == types.String:
 		x = expr.MustCall("coalesce", tryCast(from, types.TIMESTAMP), timestampFromEpoch(tryCast(from, types.FLOAT)))
 	default:
-		a.errorf(ev.Column, "name a column that is a TIMESTAMP, a text or a number", "EVENT TIME needs a time, and %q is %s", e.name, e.col.Type)
+		a.errorf(ev.Column, "use a TIMESTAMP, string or numeric column", "EVENT TIME requires a timestamp, but column %q has type %s", e.name, e.col.Type)
 		return e, false
 	}
 	made := e
@@ -244,8 +254,9 @@ func (a *Analyzer) convertToTimestamp(t *boundTable, ev *ast.EventTime, e scopeE
 	return made, true
 }
 
-// addClock has the rows of a stream noted by event time. A row is waited for until a later one by more than WATERMARK has come. LATE INTO gets the column of which
-// the time was made: a text that is no time is needed to find the fault.
+// addClock adds a Clock node that tracks the event time of a stream. The query waits for a row
+// until it sees another row that is later by more than WATERMARK. LATE INTO receives read, the
+// column before conversion, so that the user can see a string that failed to parse.
 func (a *Analyzer) addClock(t *boundTable, ev *ast.EventTime, e scopeEntry, read logical.Column) {
 	name, notes, _ := a.statePlace("clock")
 	n := &logical.Clock{Input: t.node, Time: &e.col, Notes: notes}
@@ -253,7 +264,7 @@ func (a *Analyzer) addClock(t *boundTable, ev *ast.EventTime, e scopeEntry, read
 	if file := t.flow.file; t.hasColumn(file) {
 		n.File = &file
 	} else {
-		c.Path = "" // its files cannot be told apart any more: all have one clock
+		c.Path = "" // _file is no longer available, so all files share a clock
 	}
 	for _, d := range []struct {
 		of ast.Expr
@@ -276,7 +287,7 @@ func (a *Analyzer) addClock(t *boundTable, ev *ast.EventTime, e scopeEntry, read
 		}
 	}
 	s := a.useStream()
-	if !t.flow.read || t.flow.counted { // rows may have become several since they were read: those count
+	if !t.flow.read || t.flow.counted { // rows may have multiplied since the scan, so count them here
 		c.Read = 1
 	}
 	for i := range s.Clocks {
@@ -291,18 +302,19 @@ func (a *Analyzer) addClock(t *boundTable, ev *ast.EventTime, e scopeEntry, read
 	t.flow.read, t.flow.counted = true, false
 }
 
-// latestPossibleNow is the machine's clock or, where that shows more, its local time: logs often have that without a zone, and it is then read as UTC.
+// latestPossibleNow returns now or, east of UTC, the local wall-clock time interpreted as UTC. Logs
+// often contain local times without a zone, which are read as UTC.
 func latestPossibleNow(now time.Time) time.Time {
 	_, east := now.Zone()
 	return now.Add(time.Duration(max(0, east)) * time.Second)
 }
 
-// hasColumn reports whether a column is still among those of the plan, whatever the names are.
+// hasColumn reports whether the plan still outputs col, even if it is no longer in scope by name.
 func (t *boundTable) hasColumn(col logical.Column) bool {
 	return col.ID != 0 && slices.ContainsFunc(t.node.Columns(), func(c logical.Column) bool { return c.ID == col.ID })
 }
 
-// useWindowTime takes the time of a window for the event time of a stream that has none.
+// useWindowTime makes a window's time argument the event time of a stream that has none.
 func (a *Analyzer) useWindowTime(t *boundTable, at ast.Expr, x expr.Expr) expr.Expr {
 	text := a.nodeText(at)
 	e := scopeEntry{name: text}
@@ -329,16 +341,17 @@ func (a *Analyzer) useWindowTime(t *boundTable, at ast.Expr, x expr.Expr) expr.E
 }
 
 func (a *Analyzer) noticeImpliedTime(time, clause string) {
-	s, text := a.useStream(), "windows close by the latest "+time+"; to wait for rows that come out of order, write "+clause+" before AGGREGATE"
+	s, text := a.useStream(), "windows close based on the latest value of "+time+"; to wait for out-of-order rows, write "+clause+" before AGGREGATE"
 	if !slices.Contains(s.Notices, text) {
 		s.Notices = append(s.Notices, text)
 	}
 }
 
-// tryCast is a cast that gives NULL where the value does not fit.
+// tryCast returns a cast that yields NULL if the value cannot be converted.
 func tryCast(x expr.Expr, to types.Type) expr.Expr { return expr.MustBuild(expr.NewCast(x, to, true)) }
 
-// timestampFromEpoch makes a TIMESTAMP of a number that counts since 1970 in one of epochUnits, as its size tells. Others are NULL.
+// timestampFromEpoch converts a Unix time to TIMESTAMP, inferring the unit from its magnitude.
+// Values outside the epochUnits ranges become NULL.
 func timestampFromEpoch(x expr.Expr) expr.Expr {
 	whole := x.Type().IsInt()
 	number := func(n int64) expr.Expr {

@@ -12,28 +12,28 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// Windows of event time are keys of an AGGREGATE: when each begins and ends.
-// Over bounded input they are arithmetic: in microseconds since 1970, rounded
-// down. Rows without a time belong to no window.
+// An event-time window adds two grouping keys to an AGGREGATE, the window's start and end. They are
+// computed by rounding down microseconds since the Unix epoch. Rows with a NULL time belong to no
+// window.
 
-// eventWindows are the window functions of BY, and how they are called.
+// eventWindows maps each window function allowed in BY to its usage string.
 var eventWindows = map[string]string{
 	"tumble": "tumble(time, size)", "hop": "hop(time, size, slide)", "session": "session(time, gap)",
 	"cumulate": "cumulate(time, size, step)",
 }
 
 const (
-	// maxWindowMicros bounds sizes, so that no arithmetic leaves 64 bits.
+	// maxWindowMicros limits window sizes so that 64-bit arithmetic cannot overflow.
 	maxWindowMicros = int64(1) << 53
-	// maxWindows bounds in how many windows a row may be.
+	// maxWindows is the maximum number of windows that one row can belong to.
 	maxWindows = 10_000
-	// windowBlock is how many windows of a row are made at once.
+	// windowBlock is the number of windows generated for a row at a time.
 	windowBlock = 100
 
 	microsPerDay = 24 * 60 * 60 * 1_000_000
 )
 
-// sessionKey is a session() whose windows wait for the other keys.
+// A sessionKey is a session() call whose windows are computed after the other keys have been bound.
 type sessionKey struct {
 	at         *ast.Call
 	time       expr.Expr
@@ -41,7 +41,7 @@ type sessionKey struct {
 	start, end logical.Column
 }
 
-// bindEventWindow binds a window of event time in BY: its two keys.
+// bindEventWindow binds an event-time window in BY as two keys, window_start and window_end.
 func (a *Analyzer) bindEventWindow(t *boundTable, k *ast.Item, c *ast.Call, g *aggregateContext, out *scope) {
 	name := strings.ToLower(c.Name.Text)
 	start, end := a.newColumn("window_start", types.TIMESTAMP), a.newColumn("window_end", types.TIMESTAMP)
@@ -64,13 +64,13 @@ func (a *Analyzer) bindWindowColumns(t *boundTable, k *ast.Item, c *ast.Call, na
 	want := strings.Count(eventWindows[name], ",") + 1
 	switch {
 	case k.Alias != nil:
-		a.errorf(k.Alias, "leave AS out, and RENAME them after", "%s() makes two columns, window_start and window_end", name)
+		a.errorf(k.Alias, "remove AS, and RENAME the columns afterward", "%s() cannot have an alias because it produces two columns, window_start and window_end", name)
 		return false
 	case c.Star || c.Distinct || len(c.OrderBy) > 0 || c.Filter != nil || c.Over != nil || len(c.Args) != want:
-		a.errorf(c, "", "%s() is called as %s", name, eventWindows[name])
+		a.errorf(c, "", "invalid call of %s(); expected %s", name, eventWindows[name])
 		return false
 	case g.windowed:
-		a.errorf(c, "AGGREGATE twice", "BY takes one window of event time")
+		a.errorf(c, "use a separate AGGREGATE for each window", "BY allows only one event-time window")
 		return false
 	}
 	g.windowed = true
@@ -86,7 +86,7 @@ func (a *Analyzer) bindWindowColumns(t *boundTable, k *ast.Item, c *ast.Call, na
 		return false
 	}
 	if !ts.Type().IsTemporal() && ts.Type().Kind != types.Null {
-		a.errorf(c.Args[0], "CAST it, or read it with strptime", "%s() needs a TIMESTAMP or DATE, and this is %s", name, ts.Type())
+		a.errorf(c.Args[0], "cast it, or parse it with strptime", "%s() requires a TIMESTAMP or DATE, not %s", name, ts.Type())
 		return false
 	}
 	m := a.newWindowMath(name, ts.Type(), d, t.flow.kind)
@@ -101,7 +101,8 @@ func (a *Analyzer) bindWindowColumns(t *boundTable, k *ast.Item, c *ast.Call, na
 	return a.unnestWindows(t, c, name, m.windowedTime(ts), d, *start, *end, m) && a.setWindowClose(t, g, c, name, d, *start, *end, m)
 }
 
-// unnestWindows makes a row for each window that a row is in, with its start and end.
+// unnestWindows produces one row for each window that an input row belongs to, with the window's
+// start and end.
 func (a *Analyzer) unnestWindows(t *boundTable, c *ast.Call, name string, ts expr.Expr, d [2]int64, start, end logical.Column, e *windowMath) bool {
 	switch name {
 	case "tumble":
@@ -124,7 +125,7 @@ func (a *Analyzer) unnestWindows(t *boundTable, c *ast.Call, name string, ts exp
 		})
 	case "cumulate":
 		if d[0]%d[1] != 0 {
-			a.errorf(c.Args[2], "", "the step of cumulate() must divide its size")
+			a.errorf(c.Args[2], "", "the size of cumulate() must be a multiple of its step")
 			return false
 		}
 		if d[0]/d[1] > maxWindows {
@@ -132,7 +133,7 @@ func (a *Analyzer) unnestWindows(t *boundTable, c *ast.Call, name string, ts exp
 		}
 		us := expr.MustCall("epoch_us", ts)
 		base := floorToMultiple(us, d[0])
-		first := expr.MustCall("+", floorToMultiple(us, d[1]), expr.Constant(d[1])) // the step divides the size: both are aligned
+		first := expr.MustCall("+", floorToMultiple(us, d[1]), expr.Constant(d[1])) // aligned with base, since size is a multiple of step
 		last := expr.MustCall("+", base, expr.Constant(d[0]))
 		at := a.unnestNumbers(t, first, last, d[1], d[0]/d[1])
 		t.node = extendNode(t.node, []logical.Item{
@@ -144,13 +145,13 @@ func (a *Analyzer) unnestWindows(t *boundTable, c *ast.Call, name string, ts exp
 }
 
 func (a *Analyzer) reportTooManyWindows(c *ast.Call, name string, n int64) bool {
-	a.errorf(c, "", "%s() would put each row into %d windows, and %d is the most", name, n, maxWindows)
+	a.errorf(c, "", "%s() would assign each row to %d windows; the limit is %d", name, n, maxWindows)
 	return false
 }
 
-// unnestNumbers makes a row for each of the numbers first, first+step, … up to and with
-// last, of which there are most at most, and returns the number. They are made a
-// block at a time, so that batches stay small.
+// unnestNumbers produces one row for each of first, first+step, …, last, and returns a reference to
+// that value. most is an upper bound on the number of values. They are generated in blocks to keep
+// batches small.
 func (a *Analyzer) unnestNumbers(t *boundTable, first, last expr.Expr, step, most int64) expr.Expr {
 	if most > windowBlock {
 		block := a.newColumn("block", types.INT)
@@ -165,9 +166,9 @@ func (a *Analyzer) unnestNumbers(t *boundTable, first, last expr.Expr, step, mos
 	return at.Ref()
 }
 
-// bindMicroseconds reads a duration of whole microseconds.
+// bindMicroseconds binds a constant duration and returns it in microseconds.
 func (b *exprBinder) bindMicroseconds(at ast.Expr, name string) (int64, bool) {
-	lit, ok := b.bindConstant(at, "a duration of "+name+"()")
+	lit, ok := b.bindConstant(at, "the duration in "+name+"()")
 	if !ok {
 		return 0, false
 	}
@@ -182,32 +183,33 @@ func (b *exprBinder) bindMicroseconds(at ast.Expr, name string) (int64, bool) {
 	us := int64(iv.Days)*day + iv.Nanoseconds/1000
 	switch {
 	case !ok:
-		b.a.errorf(at, "write it like 10s, 5m, 1h or 7d", "%s() needs a duration here, and this is %s", name, lit.T)
+		b.a.errorf(at, "write a duration such as 10s, 5m, 1h or 7d", "%s() requires a duration here, not %s", name, lit.T)
 	case iv.Months != 0:
-		b.a.errorf(at, "give it in days, or group BY date_trunc('month', …)", "%s() cannot count months, which differ in length", name)
+		b.a.errorf(at, "specify the duration in days, or group BY date_trunc('month', …)", "%s() does not support months, which vary in length", name)
 	case iv.Nanoseconds%1000 != 0:
-		b.a.errorf(at, "", "%s() needs whole microseconds", name)
+		b.a.errorf(at, "", "the duration in %s() must be a multiple of one microsecond", name)
 	case us <= 0:
-		b.a.errorf(at, "", "a duration of %s() must be more than 0", name)
+		b.a.errorf(at, "", "the duration in %s() must be greater than 0", name)
 	case iv.Days > 1<<20 || us > maxWindowMicros:
-		b.a.errorf(at, "", "a duration of %s() can be 285 years at most", name)
+		b.a.errorf(at, "", "the duration in %s() must be at most 285 years", name)
 	default:
 		return us, true
 	}
 	return 0, false
 }
 
-// windowMath makes the times of windows.
+// windowMath builds the expressions for window boundaries.
 type windowMath struct {
-	clock      types.Type // TIMESTAMP or DATETIME, of the start and end of windows
-	onCalendar bool       // windows of TIMESTAMPs begin at midnight in the time zone of the session
-	days       bool       // they do so each
+	clock      types.Type // type of the boundaries: TIMESTAMP or DATETIME
+	onCalendar bool       // windows align to midnight in the session's time zone
+	days       bool       // every boundary is a midnight
 }
 
-// newWindowMath is that of a window with such durations over times of type ts. Over a stream all times are moments.
+// newWindowMath returns the windowMath for a window with durations d over values of type ts.
+// Windows over a stream always use TIMESTAMP.
 func (a *Analyzer) newWindowMath(name string, ts types.Type, d [2]int64, over flowKind) *windowMath {
 	m := &windowMath{clock: types.TIMESTAMP, days: d[1]%microsPerDay == 0}
-	if ts.Kind == types.Datetime && over != endless {
+	if ts.Kind == types.Datetime && over != unbounded {
 		m.clock = types.DATETIME
 		return m
 	}
@@ -215,7 +217,8 @@ func (a *Analyzer) newWindowMath(name string, ts types.Type, d [2]int64, over fl
 	return m
 }
 
-// windowedTime is the time by which windows are made: on the calendar what the clocks of the session show.
+// windowedTime returns the value used to assign windows. For calendar windows, that is the local
+// time in the session's time zone.
 func (m *windowMath) windowedTime(ts expr.Expr) expr.Expr {
 	if m.onCalendar {
 		return mustCast(mustCast(ts, types.TIMESTAMP), types.DATETIME)
@@ -223,7 +226,7 @@ func (m *windowMath) windowedTime(ts expr.Expr) expr.Expr {
 	return ts
 }
 
-// timeFromMicros is the time so many microseconds after the beginning of 1970.
+// timeFromMicros converts microseconds since the Unix epoch to a window boundary.
 func (m *windowMath) timeFromMicros(us expr.Expr) expr.Expr {
 	t := expr.MustCall("make_timestamp", us)
 	if m.clock.Kind == types.TIMESTAMP.Kind && !m.onCalendar {
@@ -234,21 +237,21 @@ func (m *windowMath) timeFromMicros(us expr.Expr) expr.Expr {
 		return t
 	}
 	t = mustCast(t, types.TIMESTAMP)
-	if m.days { // of two midnights the first
+	if m.days { // if midnight occurs twice, use the first
 		t = expr.MustCall("date_trunc", expr.Constant("day"), t)
 	}
 	return t
 }
 
-// floorToMultiple is the greatest multiple of d that is not more than x.
+// floorToMultiple rounds x down to a multiple of d.
 func floorToMultiple(x expr.Expr, d int64) expr.Expr {
 	width := expr.Constant(d)
 	rest := expr.MustCall("%", expr.MustCall("+", expr.MustCall("%", x, width), width), width)
 	return expr.MustCall("-", x, rest)
 }
 
-// numberSessions numbers the sessions of the other keys' groups: a row that is later
-// than the one before by more than the gap begins one.
+// numberSessions assigns rows to session windows within each group of the other keys. A row starts
+// a new session if it follows the previous row by more than the gap.
 func (a *Analyzer) numberSessions(t *boundTable, g *aggregateContext) {
 	s := g.session
 	e := &windowMath{clock: s.start.Type}
@@ -286,7 +289,7 @@ func (a *Analyzer) numberSessions(t *boundTable, g *aggregateContext) {
 	})
 }
 
-// newWindowAggregate is an aggregate of a column over a frame.
+// newWindowAggregate returns a window item that applies the aggregate fn to col over frame f.
 func (a *Analyzer) newWindowAggregate(fn string, col logical.Column, f logical.Frame) logical.WindowItem {
 	call := expr.MustAggregate(fn, nil, col.Ref())
 	return logical.WindowItem{Column: a.newColumn(expr.AggString(call), call.T), Agg: call, Frame: f}

@@ -13,10 +13,10 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// bindExec binds TRANSFORM USING EXEC 'program' ARGS (…) (options). Without the
-// option columns the program gives rows of the columns that it gets.
+// bindExec binds TRANSFORM USING EXEC 'program' ARGS (…) (options). Without the columns option, the
+// program's output has the same columns as its input.
 func (a *Analyzer) bindExec(t *boundTable, v *ast.Exec) {
-	if a.refuseInView(v.Program, "run programs") {
+	if a.rejectInView(v.Program, "run programs") {
 		t.scope = &scope{poison: true}
 		return
 	}
@@ -29,7 +29,7 @@ func (a *Analyzer) bindExec(t *boundTable, v *ast.Exec) {
 	}
 	for _, arg := range v.Args {
 		if name, ok := arg.(*ast.Ref); ok {
-			a.errorf(arg, "text is written in single quotes: '"+name.Name.Text+"'", "an argument of a program is a literal, not a column")
+			a.errorf(arg, "strings must be enclosed in single quotes: '"+name.Name.Text+"'", "program arguments must be literals, not columns")
 			a.markNeedsQuotes()
 		} else if text, ok := a.constantText(arg); ok {
 			p.Args = append(p.Args, text)
@@ -42,7 +42,7 @@ func (a *Analyzer) bindExec(t *boundTable, v *ast.Exec) {
 		p.Options.Format = "jsonl"
 	case "jsonl", "csv", "tsv":
 	default:
-		a.errorf(v.Options, "use 'jsonl', 'csv' or 'tsv'", "a program does not read %s", p.Options.Format)
+		a.errorf(v.Options, "use 'jsonl', 'csv' or 'tsv'", "format %s is not supported for programs", p.Options.Format)
 	}
 	if t.scope.poison || len(a.diags.List) > before {
 		t.scope = &scope{poison: true}
@@ -56,17 +56,17 @@ func (a *Analyzer) bindExec(t *boundTable, v *ast.Exec) {
 	p.Options.Columns = nil
 	for _, f := range append(slices.Clone(p.In), p.Out...) {
 		if f.Type.IsNested() && p.Options.Format != "jsonl" {
-			a.errorf(v, "use format = 'jsonl'", "column %q is %s, which %s cannot hold", f.Name, f.Type, p.Options.Format)
+			a.errorf(v, "use format = 'jsonl'", "column %q has type %s, which %s cannot represent", f.Name, f.Type, p.Options.Format)
 			t.scope = &scope{poison: true}
 			return
 		}
 	}
-	name := repeatedName(p.Out) // its output is matched by name
+	name := repeatedName(p.Out) // output columns are matched by name
 	if name == "" && p.Options.Format == "jsonl" {
 		name = repeatedName(p.In)
 	}
 	if name != "" {
-		a.errorf(v, "give them different names with RENAME or AS", "a program needs distinct names, and two columns are called %q", name)
+		a.errorf(v, "use RENAME or AS to make the names unique", "a program requires unique column names, but %q appears more than once", name)
 		t.scope = &scope{poison: true}
 		return
 	}
@@ -81,7 +81,7 @@ func (a *Analyzer) bindExec(t *boundTable, v *ast.Exec) {
 	t.node, t.scope = n, out
 }
 
-// checkProgram asks whether a program can be run.
+// checkProgram reports an error if the program cannot be run.
 func (a *Analyzer) checkProgram(at ast.Node, path string) {
 	err := a.catalog.CheckProgram(path)
 	var pe *connect.ProgramError
@@ -106,7 +106,7 @@ func repeatedName(s types.Schema) string {
 	return ""
 }
 
-// timeoutOption reads the option of that name.
+// timeoutOption returns the value of the timeout option, or 0 if it is missing or invalid.
 func (a *Analyzer) timeoutOption(o *ast.Options) time.Duration {
 	if o == nil {
 		return 0
@@ -121,7 +121,7 @@ func (a *Analyzer) timeoutOption(o *ast.Options) time.Duration {
 		}
 		d, err := setting.ParseDuration(text)
 		if err != nil || d <= 0 {
-			a.errorf(opt, "write it as 30s or 5m", "timeout = %s is no duration", text)
+			a.errorf(opt, "write a duration such as 30s or 5m", "timeout = %s is not a valid duration", text)
 			return 0
 		}
 		return d
@@ -129,7 +129,7 @@ func (a *Analyzer) timeoutOption(o *ast.Options) time.Duration {
 	return 0
 }
 
-// withoutOption leaves an option out.
+// withoutOption returns a copy of o without the named option.
 func withoutOption(o *ast.Options, name string) *ast.Options {
 	if o == nil {
 		return nil

@@ -11,20 +11,20 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// exprBinder turns expressions of the ast into typed ones. A nil result means that
-// an error was reported.
+// An exprBinder converts syntax tree expressions to typed expressions. Its methods return nil after
+// reporting an error.
 type exprBinder struct {
 	a           *Analyzer
-	table       *boundTable       // what subqueries are joined to
-	scope       *scope            // the names that can be used
-	where       string            // the verb, for messages
-	whole       ast.Expr          // the bound item, if it is a whole one; else nil
-	sides       *joinSides        // set for the ON of a join
-	group       *aggregateContext // set for the items of AGGREGATE
+	table       *boundTable       // relation to which subqueries are joined
+	scope       *scope            // visible names
+	where       string            // current verb or clause, for error messages
+	whole       ast.Expr          // top-level expression being bound, or nil
+	sides       *joinSides        // set when binding a join's ON condition
+	group       *aggregateContext // set when binding the items of AGGREGATE
 	inAggregate bool
-	inOver      bool               // inside OVER, or in an argument of the function before it
-	lambdas     []lambdaParameters // of the lambdas around, the innermost last
-	arguments   []expr.Expr        // what $1 and so on stand for in the expression of a function; nil: parameters of the session
+	inOver      bool               // inside OVER or a window function's arguments
+	lambdas     []lambdaParameters // parameters of enclosing lambdas, innermost last
+	arguments   []expr.Expr        // values of $1, $2, … in a function body; nil elsewhere
 }
 
 func (a *Analyzer) bind(t *boundTable, e ast.Expr, where string) expr.Expr {
@@ -44,13 +44,13 @@ func (b *exprBinder) bindAll(list []ast.Expr) (out []expr.Expr, ok bool) {
 func (b *exprBinder) bindCondition(e ast.Expr, where string) expr.Expr {
 	x := b.bind(e)
 	if x != nil && x.Type().Kind != types.Bool && x.Type().Kind != types.Null {
-		b.a.report(errkind.TypeMismatch, e, "compare it with something", "%s needs a condition, and this is %s", where, x.Type())
+		b.a.report(errkind.TypeMismatch, e, "use a comparison to get a BOOL value", "the condition in %s must be BOOL, not %s", where, x.Type())
 		return nil
 	}
 	return x
 }
 
-// bindNode is the one place where expressions of the ast become typed ones. Only bind calls it.
+// bindNode converts one syntax tree node to a typed expression. It must be called only by bind.
 func (b *exprBinder) bindNode(e ast.Expr) expr.Expr {
 	if r, ok := e.(*ast.Ref); ok {
 		if x := b.findLambdaParameter(r.Name.Text); x != nil {
@@ -67,7 +67,7 @@ func (b *exprBinder) bindNode(e ast.Expr) expr.Expr {
 			return x
 		}
 	}
-	if b.refuseInLambda(e) {
+	if b.rejectInLambda(e) {
 		return nil
 	}
 	switch e := e.(type) {
@@ -125,9 +125,9 @@ func (b *exprBinder) bindNode(e ast.Expr) expr.Expr {
 	case *ast.Quantified:
 		return b.bindQuantified(e)
 	case *ast.GroupingKey:
-		b.a.errorf(e, "", "%s stands only in GROUP BY, and in the BY of AGGREGATE", e.Kind)
+		b.a.errorf(e, "", "%s is only allowed in GROUP BY and AGGREGATE … BY", e.Kind)
 	case *ast.Row:
-		b.a.errorf(e, "a struct is written {a: 1, b: 2}, a list [1, 2]", "a row stands only in comparisons and before IN")
+		b.a.errorf(e, "write {a: 1, b: 2} for a struct, or [1, 2] for a list", "a row constructor is only allowed in a comparison or before IN")
 	default:
 		b.a.errorf(e, "", "unknown expression %T", e)
 	}
@@ -150,7 +150,7 @@ func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Ex
 		if col, ok := b.a.useOuterColumn(table, name.Text); ok {
 			return col.Ref()
 		}
-		if b.a.hasOuterColumn(table, name.Text) { // its definition was an error
+		if b.a.hasOuterColumn(table, name.Text) { // the column's definition already caused an error
 			return nil
 		}
 		if table == "" && !name.Quoted && postgresValues[strings.ToLower(name.Text)] {
@@ -171,10 +171,10 @@ func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Ex
 		if near := b.a.quotingHint(n, b.scope); near != "" && !name.Quoted {
 			hint = near
 		} else if table == "" && !name.Quoted && expr.IsFunction(strings.ToLower(name.Text)) && !b.scope.hasCorrection(table, name.Text) {
-			hint = "a function is called with parentheses: " + name.Text + "()"
+			hint = "to call the function, add parentheses: " + name.Text + "()"
 		} else if b.where == "INTO" || len(b.scope.entries) == 0 && !b.scope.poison && table == "" ||
 			name.Quoted && !b.scope.hasCorrection(table, name.Text) {
-			b.a.errorf(n, "text is written in single quotes: '"+name.Text+"'", "%s", err)
+			b.a.errorf(n, "strings must be enclosed in single quotes: '"+name.Text+"'", "%s", err)
 			b.a.markNeedsQuotes()
 			return nil
 		}
@@ -189,10 +189,10 @@ func (b *exprBinder) bindColumn(n ast.Node, table string, name ast.Name) expr.Ex
 	return e.col.Ref()
 }
 
-// bindField binds t.a: a column of a table, or a field of a STRUCT.
+// bindField binds t.a, which is either a column of a table or a field of a STRUCT.
 func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 	t, ok := e.X.(*ast.Ref)
-	if inner, nested := e.X.(*ast.Field); nested { // public.orders.id
+	if inner, nested := e.X.(*ast.Field); nested { // a schema-qualified column, as in public.orders.id
 		if schema, isName := inner.X.(*ast.Ref); isName && catalogSchemas[strings.ToLower(schema.Name.Text)] && !b.hasTable(schema.Name.Text) && b.hasTable(inner.Name.Text) {
 			return b.bindColumn(e, inner.Name.Text, e.Name)
 		}
@@ -210,7 +210,7 @@ func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 			if hint == "" {
 				hint = b.tableHint(t.Name.Text)
 			}
-			b.a.report(errkind.UndefinedColumn, t, hint, "no table or column %q", t.Name.Text)
+			b.a.report(errkind.UndefinedColumn, t, hint, "table or column %q does not exist", t.Name.Text)
 			return nil
 		}
 	}
@@ -222,7 +222,7 @@ func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 		return expr.Null(types.NULL)
 	}
 	if !expr.HasFields(x.Type()) && !x.Type().HoldsJSON {
-		b.a.errorf(e, "", "%s is %s, which has no fields", b.a.nodeText(e.X), x.Type())
+		b.a.errorf(e, "", "%s has type %s, which has no fields", b.a.nodeText(e.X), x.Type())
 		return nil
 	}
 	if x.Type().Kind == types.Struct && !expr.HasField(x.Type(), e.Name.Text) && b.a.rebindWithKey(e.Name.Text) {
@@ -231,7 +231,8 @@ func (b *exprBinder) bindField(e *ast.Field) expr.Expr {
 	return b.newCall(e, []ast.Expr{e.X, e}, "struct_extract", x, expr.Constant(e.Name.Text))
 }
 
-// isStructField tells whether t.a is a field: there is a table t without a column a, and a column t with fields.
+// isStructField reports whether name.field refers to a field. That is the case if the table with
+// that name has no such column, but a column with that name has such a field.
 func (b *exprBinder) isStructField(name, field string) bool {
 	if _, missing := b.scope.lookup(name, field); missing == nil {
 		return false
@@ -251,9 +252,9 @@ func (b *exprBinder) tableHint(name string) string {
 		return fmt.Sprintf("did you mean %s?", near)
 	}
 	if len(tables) == 0 {
-		return "qualified names end at TRANSFORM, AGGREGATE and set operations"
+		return "table names go out of scope after TRANSFORM, AGGREGATE and set operations"
 	}
-	return "the table here is " + tables[0]
+	return "the table in scope is " + tables[0]
 }
 
 func (b *exprBinder) bindUnary(e *ast.Unary) expr.Expr {
@@ -268,13 +269,13 @@ func (b *exprBinder) bindUnary(e *ast.Unary) expr.Expr {
 	}
 	x := b.bind(e.X)
 	if x != nil && !x.Type().IsNumeric() && x.Type().Kind != types.Null {
-		b.a.report(errkind.UndefinedFunction, e, "", "+ does not take %s", x.Type())
+		b.a.report(errkind.UndefinedFunction, e, "", "unary + does not support %s", x.Type())
 		return nil
 	}
 	return x
 }
 
-// negatedOperators are the operators that are another one turned round.
+// negatedOperators maps each negated operator to the function that it negates.
 var negatedOperators = map[string]string{
 	"NOT LIKE": "like", "NOT ILIKE": "ilike", "!~": "~", "IS NOT DISTINCT FROM": "is_distinct",
 }
@@ -293,7 +294,7 @@ func (b *exprBinder) bindBinary(e *ast.Binary) expr.Expr {
 		return b.negate(b.bindOperator(e, fn), true)
 	}
 	if e.Op == "NEAREST" {
-		b.a.errorf(e.OpAt, "ORDER BY abs(a - b) brings the nearest first", "NEAREST stands only in the ON of an ASOF JOIN")
+		b.a.errorf(e.OpAt, "use ORDER BY abs(a - b) to sort by distance", "NEAREST is only allowed in the ON condition of an ASOF JOIN")
 		return nil
 	}
 	if e.Op == "IS DISTINCT FROM" {
@@ -310,7 +311,7 @@ func (b *exprBinder) bindOperator(e *ast.Binary, fn string) expr.Expr {
 	if !ok {
 		return nil
 	}
-	for i, x := range args { // l = '{1,2}'
+	for i, x := range args { // allow array literals, as in l = '{1,2}'
 		if list, is := b.castWrittenValue(&ast.Cast{Span: e.Span, X: e}, x, args[1-i].Type()); is && list != nil {
 			args[i] = list
 		}
@@ -321,13 +322,14 @@ func (b *exprBinder) bindOperator(e *ast.Binary, fn string) expr.Expr {
 	return b.newCall(e, []ast.Expr{e.X, e.Y}, fn, args...)
 }
 
-// isPlainPattern reports a pattern of LIKE in which nothing is escaped. A backslash escapes in PostgreSQL.
+// isPlainPattern reports whether x is a constant LIKE pattern without a backslash, which is
+// PostgreSQL's default escape character.
 func isPlainPattern(x expr.Expr) bool {
 	pattern, ok := x.(*expr.Literal)
 	return ok && !strings.Contains(fmt.Sprint(pattern.Value), `\`)
 }
 
-// bindLogic flattens a chain of AND or of OR.
+// bindLogic binds a chain of ANDs or ORs as one flat expression.
 func (b *exprBinder) bindLogic(e *ast.Binary) expr.Expr {
 	var parts []ast.Expr
 	var x ast.Expr = e
@@ -400,7 +402,7 @@ func (b *exprBinder) bindStruct(e *ast.StructLit) expr.Expr {
 	names, nodes := make([]string, len(e.Names)), make([]ast.Expr, 0, 2*len(e.Names))
 	for i, n := range e.Names {
 		names[i] = n.Text
-		nodes = append(nodes, e, e.Values[i]) // as struct_pack counts its arguments
+		nodes = append(nodes, e, e.Values[i]) // struct_pack takes a name and a value per field
 	}
 	values, ok := b.bindAll(e.Values)
 	if !ok {

@@ -9,23 +9,23 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// separateExtends is how many consecutive EXTENDs get a projection each, which lets the optimizer put a
-// filter between them. Later ones share a projection where they can, because each projection lists all
-// columns before it.
+// separateExtends is the number of consecutive EXTENDs that each get their own projection, which
+// lets the optimizer place filters between them. Further EXTENDs share a projection where possible,
+// because every projection repeats all earlier columns.
 const separateExtends = 32
 
 // extendChain is the state of a run of consecutive EXTENDs.
 type extendChain struct {
 	length   int
 	last     *logical.Project
-	computed map[int]bool // by last
+	computed map[int]bool // IDs of the columns that last computes
 	items    prefix.Buffer[logical.Item]
 }
 
 func (a *Analyzer) bindExtend(t *boundTable, v *ast.Extend) {
 	for _, it := range v.Items {
 		if it.Star != nil {
-			a.errorf(it, "", "EXTEND keeps every column as it is")
+			a.errorf(it, "", "* is not allowed in EXTEND, which already keeps all columns")
 			return
 		}
 	}

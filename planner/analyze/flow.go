@@ -11,38 +11,38 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// flowKind is which rows of a table an epoch brings.
+// flowKind describes which rows of a relation each epoch produces.
 type flowKind uint8
 
 const (
-	bounded  flowKind = iota // all, each time
-	endless                  // those that are new
-	windowed                 // all of the windows that have closed
-	kept                     // all, as they are now
+	bounded   flowKind = iota // all rows, in every epoch
+	unbounded                 // only the new rows
+	windowed                  // the rows of windows that have just closed
+	updating                  // the complete, updated result
 )
 
-// streamFlow describes how the rows of a table come, if the statement follows a source.
+// A streamFlow describes how the rows of a relation arrive in a continuous query.
 type streamFlow struct {
 	kind   flowKind
-	time   string         // the name of that column at EVENT TIME
-	event  int            // ID of the column with the event time; 0: there is none
-	clocks []string       // that note it
-	path   string         // of the source, until rows of others are among them
-	file   logical.Column // _file, which goes on behind TRANSFORM: each file has a clock of its own
-	window []int          // IDs of columns of which each alone tells a window from the others
-	last   bool           // LIMIT has counted the rows: their number must stay
+	time   string         // name of the column given in EVENT TIME
+	event  int            // ID of the event time column, or 0
+	clocks []string       // state paths of the clocks that track event time
+	path   string         // source path; empty once sources are combined
+	file   logical.Column // _file, kept across TRANSFORM for per-file clocks
+	window []int          // IDs of columns that each identify the window
+	last   bool           // after LIMIT, so the row count must not change
 
-	read     bool     // its rows are counted where it begins
-	counted  bool     // it is known how many rows have passed the filters
-	counters []string // that count those
+	read     bool     // input rows are already counted at the source
+	counted  bool     // rows that pass the filters are already counted
+	counters []string // clocks that count the filtered rows
 }
 
-// hasWindowColumn tells whether one of some columns tells windows apart.
+// hasWindowColumn reports whether any of cols identifies the window.
 func (f streamFlow) hasWindowColumn(cols []logical.Column) bool {
 	return slices.ContainsFunc(cols, func(c logical.Column) bool { return slices.Contains(f.window, c.ID) })
 }
 
-// withColumns is the flow of a table whose columns have got other identities.
+// withColumns returns a copy of f with its column IDs mapped through to.
 func (f streamFlow) withColumns(to func(id int) int) streamFlow {
 	if f.event != 0 {
 		f.event = to(f.event)
@@ -60,19 +60,19 @@ func (f streamFlow) withColumns(to func(id int) int) streamFlow {
 	return f
 }
 
-// refuseStream refuses a stream where a table is needed.
-func (a *Analyzer) refuseStream(t *boundTable, at ast.Node, what, hint string) bool {
+// requireBounded reports an error and returns false if t is a stream.
+func (a *Analyzer) requireBounded(t *boundTable, at ast.Node, what, hint string) bool {
 	if t.flow.kind == bounded || t.scope.poison {
 		return true
 	}
-	a.errorf(at, hint, "%s needs all rows of a table, and this one follows a source", what)
+	a.errorf(at, hint, "%s cannot run on an unbounded stream", what)
 	t.scope = &scope{poison: true}
 	return false
 }
 
-// checkStreamVerb refuses verbs that would need rows which are still to come.
+// checkStreamVerb rejects verbs that would need rows that have not arrived yet.
 func (a *Analyzer) checkStreamVerb(t *boundTable, v ast.Verb) bool {
-	if t.flow.kind == bounded || t.flow.kind == kept || t.scope.poison {
+	if t.flow.kind == bounded || t.flow.kind == updating || t.scope.poison {
 		return true
 	}
 	msg, hint := "", ""
@@ -82,23 +82,23 @@ func (a *Analyzer) checkStreamVerb(t *boundTable, v ast.Verb) bool {
 	case *ast.Filter, *ast.SetOp:
 	case *ast.Select, *ast.Values, *ast.Aggregate, *ast.Distinct, *ast.Sort, *ast.Limit, *ast.Join, *ast.Unnest,
 		*ast.Pivot, *ast.Unpivot, *ast.Sample, *ast.Exec:
-		a.countRows(t, true) // further on a row may become several, or none
-	default: // it would silently restart in each epoch
+		a.countRows(t, true) // these verbs can change the number of rows
+	default: // other verbs would silently restart in each epoch
 		a.report(errkind.Unsupported, v, "", "this verb cannot run on a stream")
 		return false
 	}
 	switch v := v.(type) {
 	case *ast.Limit:
 		if t.flow.kind == windowed && len(v.Keys) == 0 {
-			msg, hint = "LIMIT would count over all windows, which are never all there", "number the rows of each: EXTEND row_number() OVER (PARTITION BY window_end ORDER BY …) AS n FILTER n <= 10"
+			msg, hint = "LIMIT cannot run across the windows of an unbounded stream", "limit each window instead: EXTEND row_number() OVER (PARTITION BY window_end ORDER BY …) AS n FILTER n <= 10"
 		}
 	case *ast.Sort:
-		if t.flow.kind == endless {
-			msg, hint = "SORT needs all rows, and a source that is followed has no last one", "sort after AGGREGATE, whose table is kept up to date"
+		if t.flow.kind == unbounded {
+			msg, hint = "SORT cannot run on an unbounded stream", "use AGGREGATE first, and sort its updating result"
 		}
 	}
 	if msg == "" && t.flow.last {
-		msg, hint = "LIMIT stands last in a query that follows a source", "only TRANSFORM, EXTEND, SET, DROP, RENAME and INTO may follow it"
+		msg, hint = "LIMIT must come last in a continuous query", "only TRANSFORM, EXTEND, SET, DROP, RENAME and INTO may follow it"
 	}
 	if msg != "" {
 		a.errorf(v, hint, "%s", msg)
@@ -106,34 +106,37 @@ func (a *Analyzer) checkStreamVerb(t *boundTable, v ast.Verb) bool {
 	return msg == ""
 }
 
-// checkSortOfStream lets windows be sorted one by one: they come in their order.
+// checkSortOfStream checks that a SORT of windowed results orders by window first, because windows
+// arrive in ascending order and are sorted one at a time.
 func (a *Analyzer) checkSortOfStream(t *boundTable, v *ast.Sort, keys []logical.SortKey) {
 	if t.flow.kind == windowed && len(keys) > 0 && (keys[0].Desc || !t.flow.hasWindowColumn([]logical.Column{keys[0].Column})) {
-		a.errorf(v, "SORT window_end, and then by what else", "SORT would mix rows of different windows, which are never all there")
+		a.errorf(v, "make window_end the first sort key", "SORT cannot run across the windows of an unbounded stream")
 	}
 }
 
-// checkJoinOfStream checks which side of a join follows a source: its rows meet those of the other as they come.
+// checkJoinOfStream checks that only the left side of a join is a stream. Its rows are joined with
+// the bounded right side as they arrive.
 func (a *Analyzer) checkJoinOfStream(t, right *boundTable, v *ast.Join, kind string) bool {
 	switch {
 	case right.scope.poison || t.scope.poison:
 	case right.flow.kind != bounded && t.flow.kind != bounded:
-		a.report(errkind.Unsupported, v, "join each with a table, or write one into a file first", "a join of two sources that are followed is not supported yet")
+		a.report(errkind.Unsupported, v, "join each stream with a table, or write one of them to a file first", "joining two streams is not supported yet")
 		return false
 	case right.flow.kind != bounded:
-		a.errorf(v, "begin with the source that is followed, and JOIN the table", "a table cannot be joined with a source that is followed")
+		a.errorf(v, "put the stream in FROM and the table in JOIN", "a stream cannot be the right side of a join")
 		return false
-	case t.flow.kind != bounded && t.flow.kind != kept && (kind == "RIGHT" || kind == "FULL"):
-		a.errorf(v, "use JOIN or LEFT JOIN", "%s JOIN would have to know that no row is still to come for a row of the table", kind)
+	case t.flow.kind != bounded && t.flow.kind != updating && (kind == "RIGHT" || kind == "FULL"):
+		a.errorf(v, "use JOIN or LEFT JOIN", "%s JOIN cannot run on an unbounded stream, because a matching row could still arrive", kind)
 		return false
 	}
 	return true
 }
 
-// flowOfSetOp checks a set operation, whose columns are out, and gives the flow of both sides together.
+// flowOfSetOp checks a set operation with output columns out and returns the combined flow of its
+// inputs.
 func (a *Analyzer) flowOfSetOp(t, other *boundTable, kind logical.SetKind, out []logical.Column, at ast.Node) streamFlow {
 	l, r := t.flow.kind, other.flow.kind
-	if (l == bounded || l == kept) && r == bounded {
+	if (l == bounded || l == updating) && r == bounded {
 		return t.flow.withColumns(func(int) int { return 0 })
 	}
 	if t.flow.counted != other.flow.counted {
@@ -142,17 +145,17 @@ func (a *Analyzer) flowOfSetOp(t, other *boundTable, kind logical.SetKind, out [
 	}
 	switch {
 	case kind != logical.UnionAll:
-		a.errorf(at, "UNION ALL puts sources that are followed together", "this set operation needs all rows, and a source that is followed has no last one")
+		a.errorf(at, "use UNION ALL to combine streams", "this set operation cannot run on an unbounded stream")
 		return streamFlow{}
-	case l == windowed || l == kept || r == windowed || r == kept:
-		a.errorf(at, "put the sources together first, and AGGREGATE behind UNION ALL", "a UNION cannot take the groups of a source that is followed")
+	case l == windowed || l == updating || r == windowed || r == updating:
+		a.errorf(at, "combine the streams with UNION ALL first, then AGGREGATE", "UNION cannot combine the aggregated results of a stream")
 		return streamFlow{}
 	case l != r:
-		a.errorf(at, "write FOLLOW behind both", "this UNION has one source that is followed, and one that is not")
+		a.errorf(at, "add FOLLOW to both sources", "UNION cannot combine a stream with a bounded source")
 		return streamFlow{}
 	}
 	both := streamFlow{
-		kind: endless, read: true, counted: t.flow.counted || other.flow.counted,
+		kind: unbounded, read: true, counted: t.flow.counted || other.flow.counted,
 		clocks: append(slices.Clone(t.flow.clocks), other.flow.clocks...), counters: append(slices.Clone(t.flow.counters), other.flow.counters...),
 	}
 	if both.time = t.flow.time; other.flow.time != both.time {
@@ -167,13 +170,15 @@ func (a *Analyzer) flowOfSetOp(t, other *boundTable, kind logical.SetKind, out [
 	return both
 }
 
-// checkDistinctOfStream is DISTINCT over a stream: a table that is kept up to date, or the rows of each window by themselves.
+// checkDistinctOfStream plans DISTINCT over a stream as an aggregate with an updating result, and
+// reports whether it did. It returns false if an ordinary DISTINCT suffices, such as within each
+// window.
 func (a *Analyzer) checkDistinctOfStream(t *boundTable, v *ast.Distinct, on []logical.Column) bool {
 	switch {
-	case t.flow.kind == bounded || t.flow.kind == kept || t.scope.poison || t.flow.kind == windowed && t.flow.hasWindowColumn(on):
+	case t.flow.kind == bounded || t.flow.kind == updating || t.scope.poison || t.flow.kind == windowed && t.flow.hasWindowColumn(on):
 		return false
 	case len(v.On) > 0:
-		a.errorf(v, "AGGREGATE first(x) AS x BY "+a.nodeText(v.On[0])+" keeps such a table up to date", "DISTINCT ON needs all rows, and a source that is followed has no last one")
+		a.errorf(v, "use AGGREGATE first(x) AS x BY "+a.nodeText(v.On[0])+" to get an updating result", "DISTINCT ON cannot run on an unbounded stream")
 		return false
 	}
 	agg := &logical.Aggregate{Input: t.node}
@@ -181,11 +186,12 @@ func (a *Analyzer) checkDistinctOfStream(t *boundTable, v *ast.Distinct, on []lo
 		agg.Keys = append(agg.Keys, logical.Item{Column: c, Expr: c.Ref()})
 	}
 	a.makeResumable(agg, closingWindow{})
-	t.node, t.flow = agg, streamFlow{kind: kept}
+	t.node, t.flow = agg, streamFlow{kind: updating}
 	return true
 }
 
-// checkWindowOfStream checks the partition of a function OVER the rows of a stream.
+// checkWindowOfStream checks that a window function over a stream is partitioned by event-time
+// window.
 func (b *exprBinder) checkWindowOfStream(at ast.Node, partition []expr.Expr) bool {
 	f := b.table.flow
 	byWindow := slices.ContainsFunc(partition, func(e expr.Expr) bool {
@@ -193,24 +199,25 @@ func (b *exprBinder) checkWindowOfStream(at ast.Node, partition []expr.Expr) boo
 		return ok && slices.Contains(f.window, c.ID)
 	})
 	switch {
-	case f.kind == bounded || f.kind == kept || f.kind == windowed && byWindow:
+	case f.kind == bounded || f.kind == updating || f.kind == windowed && byWindow:
 		return true
 	case f.kind == windowed:
-		b.a.errorf(at, "PARTITION BY window_end, and by what else", "OVER would look at rows of different windows, which are never all there")
+		b.a.errorf(at, "add window_end to PARTITION BY", "OVER cannot run across the windows of an unbounded stream")
 	default:
-		b.a.errorf(at, "AGGREGATE first, by a window or as a table that is kept up to date", "OVER needs the rows around each row, and a source that is followed has no last one")
+		b.a.errorf(at, "use AGGREGATE first, either by window or as an updating result", "OVER cannot run on an unbounded stream")
 	}
 	return false
 }
 
-// withStreamMode adapts the options of a stream's sink: rows are added, and a table that is kept up to date replaces the one before.
+// withStreamMode sets the write mode for a stream's sink. New rows are appended, whereas an
+// updating result replaces the previous one.
 func (a *Analyzer) withStreamMode(t *boundTable, o connect.Options) connect.Options {
-	if a.stream != nil && t.flow.kind != kept && strings.EqualFold(o.Mode, "replace") {
+	if a.stream != nil && t.flow.kind != updating && strings.EqualFold(o.Mode, "replace") {
 		a.stream.Anew = true
 	}
 	switch {
 	case t.flow.kind == bounded || a.epoch.First && o.Mode != "":
-	case t.flow.kind == kept:
+	case t.flow.kind == updating:
 		if strings.EqualFold(o.Mode, "error") {
 			o.Mode = ""
 		}
@@ -220,7 +227,7 @@ func (a *Analyzer) withStreamMode(t *boundTable, o connect.Options) connect.Opti
 	return o
 }
 
-// setFlowAfterAggregate sets the flow of a table after an aggregate of its stream.
+// setFlowAfterAggregate updates the flow of t to reflect the aggregate agg.
 func (a *Analyzer) setFlowAfterAggregate(t *boundTable, v *ast.Aggregate, g *aggregateContext, agg *logical.Aggregate) {
 	var keys []logical.Column
 	for _, k := range agg.Keys {
@@ -230,13 +237,13 @@ func (a *Analyzer) setFlowAfterAggregate(t *boundTable, v *ast.Aggregate, g *agg
 	}
 	if v.Emit != nil && t.flow.kind != bounded {
 		if !strings.EqualFold(v.Emit.On, "CLOSE") {
-			a.reportUnsupported(v.Emit, "EMIT but ON CLOSE")
+			a.report(errkind.Unsupported, v.Emit, "", "only EMIT ON CLOSE is supported")
 		} else if g.closes == nil {
-			a.errorf(v.Emit, "group by tumble(), hop() or cumulate(), or leave it out: the table is kept up to date", "EMIT ON CLOSE needs a window")
+			a.errorf(v.Emit, "group by tumble(), hop() or cumulate(), or remove EMIT to get an updating result", "EMIT ON CLOSE requires a window")
 		}
 	}
 	switch {
-	case t.flow.kind == bounded || t.flow.kind == kept:
+	case t.flow.kind == bounded || t.flow.kind == updating:
 	case g.closes != nil:
 		a.makeResumable(agg, *g.closes)
 		t.flow = streamFlow{kind: windowed, window: g.closes.window}
@@ -246,6 +253,6 @@ func (a *Analyzer) setFlowAfterAggregate(t *boundTable, v *ast.Aggregate, g *agg
 		})}
 	default:
 		a.makeResumable(agg, closingWindow{})
-		t.flow = streamFlow{kind: kept}
+		t.flow = streamFlow{kind: updating}
 	}
 }

@@ -7,18 +7,20 @@ import (
 	"github.com/rainsql/rainsql/connect/registry"
 )
 
-// isWithinTarget reports that a path is that of a target, or that of a file, or of files, in a folder that is one.
+// isWithinTarget reports whether path is the target itself or is inside a target that is a
+// directory.
 func isWithinTarget(path, target string) bool {
 	return path == target || strings.HasSuffix(target, "/") && registry.Lookup(target).WorkersWrite && strings.HasPrefix(path, target)
 }
 
-// canBePartitionOf reports that a path may be that of a file which partition_by makes for a target.
+// canBePartitionOf reports whether path could be one of the files that partition_by creates for
+// target.
 func canBePartitionOf(path, target string) bool {
-	folder := partition.Folder(target)
-	return folder != "" && strings.Contains(target, "{") && strings.HasPrefix(path, folder)
+	dir := partition.Folder(target)
+	return dir != "" && strings.Contains(target, "{") && strings.HasPrefix(path, dir)
 }
 
-// isWritten reports that an earlier statement writes a file of a path.
+// isWritten reports whether an earlier statement in the script writes to p.
 func (a *Analyzer) isWritten(p string) bool {
 	p = registry.Identity(p)
 	if a.written[p] {

@@ -10,11 +10,12 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// bindFormat binds format(pattern, …). The pattern shows whether it is PostgreSQL's or DuckDB's.
+// bindFormat binds format(pattern, …). It infers from the pattern whether to use PostgreSQL or
+// DuckDB syntax.
 func (b *exprBinder) bindFormat(c *ast.Call) expr.Expr {
 	pattern, ok := c.Args[0].(*ast.StringLit)
 	if !ok {
-		b.a.errorf(c.Args[0], "join texts with ||", "format takes a pattern in quotes")
+		b.a.errorf(c.Args[0], "use || to concatenate strings", "the pattern of format must be a string literal")
 		return nil
 	}
 	braces, percents := patternSyntaxes(pattern.Value, len(c.Args)-1)
@@ -22,13 +23,13 @@ func (b *exprBinder) bindFormat(c *ast.Call) expr.Expr {
 		return b.bindBraceFormat(c, pattern)
 	}
 	if braces {
-		b.a.warn("a pattern of format has both {} and %s; the arguments replace the % specifiers, as in PostgreSQL")
+		b.a.warn("the format pattern contains both {} and %s; the arguments replace the % specifiers, as in PostgreSQL")
 	}
 	return b.bindPercentFormat(c, pattern)
 }
 
-// patternSyntaxes reports whether the arguments fit a pattern's braces, which are DuckDB's syntax, and
-// its %s, %I and %L, which are PostgreSQL's.
+// patternSyntaxes reports whether the number of arguments matches the pattern's braces (DuckDB
+// syntax) and whether it matches its %s, %I and %L specifiers (PostgreSQL syntax).
 func patternSyntaxes(pattern string, args int) (braces, percents bool) {
 	if args == 0 || !strings.Contains(pattern, "{") {
 		return false, true
@@ -52,7 +53,8 @@ func patternSyntaxes(pattern string, args int) (braces, percents bool) {
 	return ok && used == args, valid && specifiers == args
 }
 
-// braceField is a part of a pattern in DuckDB's syntax: literal text, then {arg:spec} unless arg is -1.
+// A braceField is a segment of a DuckDB-style pattern: literal text followed by {arg:spec}. arg is
+// -1 if there is only text.
 type braceField struct {
 	text string
 	arg  int
@@ -83,14 +85,14 @@ func parseBracePattern(pattern string) (fields []braceField, ok bool) {
 	}
 }
 
-// bindPercentFormat binds format('%s is %I', x, y). A NULL for %I makes the result NULL: PostgreSQL
-// fails, but released versions of rainsql accept it.
+// bindPercentFormat binds format('%s is %I', x, y). A NULL argument for %I makes the result NULL.
+// PostgreSQL raises an error instead, but released versions of rainsql accept it.
 func (b *exprBinder) bindPercentFormat(c *ast.Call, pattern *ast.StringLit) expr.Expr {
 	call := func(name string, args ...ast.Expr) ast.Expr {
 		return &ast.Call{Span: c.Span, Name: ast.Name{Span: c.Span, Text: name}, Args: args}
 	}
 	text := func(s string) ast.Expr { return &ast.StringLit{Span: pattern.Span, Value: s} }
-	var parts []ast.Expr // for concat, which skips NULLs
+	var parts []ast.Expr // arguments for concat, which skips NULLs
 	var result ast.Expr
 	add := func(x ast.Expr) {
 		if result != nil {
@@ -119,14 +121,15 @@ func (b *exprBinder) bindPercentFormat(c *ast.Call, pattern *ast.StringLit) expr
 		case len(args) > 0 && kind == "L":
 			parts = append(parts, call("coalesce", call("quote_literal", args[0]), text("NULL")))
 		default:
-			b.a.errorf(pattern, "it has %s, %I and %L, each for one argument", "the pattern has %q, for which there is no argument", "%"+kind)
+			b.a.errorf(pattern, "use %s, %I or %L, with one argument for each", "format specifier %q is invalid or has no matching argument", "%"+kind)
 			return nil
 		}
 		args = args[1:]
 	}
 }
 
-// bindBraceFormat binds format('{} is {1:.2f}', x, y). The result is NULL if a value is.
+// bindBraceFormat binds format('{} is {1:.2f}', x, y). The result is NULL if any formatted value is
+// NULL.
 func (b *exprBinder) bindBraceFormat(c *ast.Call, pattern *ast.StringLit) expr.Expr {
 	args, ok := b.bindAll(c.Args[1:])
 	if !ok {
@@ -134,7 +137,7 @@ func (b *exprBinder) bindBraceFormat(c *ast.Call, pattern *ast.StringLit) expr.E
 	}
 	fields, ok := parseBracePattern(pattern.Value)
 	if !ok || slices.ContainsFunc(fields, func(f braceField) bool { return f.arg >= len(args) }) {
-		b.a.errorf(pattern, "", "the pattern of format has a brace that matches no argument; write {{ and }} for literal braces")
+		b.a.errorf(pattern, "", "the format pattern has a brace with no matching argument; write {{ and }} for literal braces")
 		return nil
 	}
 	var out expr.Expr = expr.Constant("")
@@ -146,7 +149,7 @@ func (b *exprBinder) bindBraceFormat(c *ast.Call, pattern *ast.StringLit) expr.E
 		b.a.reserveCopies(x, 1)
 		value := formatField(x, f.spec)
 		if value == nil {
-			b.a.errorf(pattern, "", "format does not support {:%s} for %s; it has {}, {:d}, {:,} and {:.2f}", f.spec, x.Type())
+			b.a.errorf(pattern, "", "format does not support {:%s} for %s; use {}, {:d}, {:,} or {:.2f}", f.spec, x.Type())
 			return nil
 		}
 		out = expr.MustCall("||", out, value)
@@ -154,7 +157,8 @@ func (b *exprBinder) bindBraceFormat(c *ast.Call, pattern *ast.StringLit) expr.E
 	return out
 }
 
-// formatField returns a value as text according to the specification after the colon, or nil.
+// formatField returns an expression that formats x according to spec, the text after the colon. It
+// returns nil if spec is not supported.
 func formatField(x expr.Expr, spec string) expr.Expr {
 	t := x.Type()
 	switch digits, isFixed := strings.CutSuffix(strings.TrimPrefix(spec, "."), "f"); {

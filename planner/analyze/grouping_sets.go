@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// repeatForSets repeats each row for each set of keys, with NULL in the keys that the set leaves out, so that one pass groups by all sets.
+// repeatForSets repeats each row once per grouping set, with NULL for the keys that are not in the
+// set, so that a single aggregation computes all sets.
 func (a *Analyzer) repeatForSets(t *boundTable, g *selectGroups, keys []logical.Item) []logical.Item {
 	numbers := make([]expr.Expr, len(g.sets))
 	for i := range numbers {
@@ -34,7 +35,8 @@ func (a *Analyzer) repeatForSets(t *boundTable, g *selectGroups, keys []logical.
 	return append(out, logical.Item{Column: set, Expr: set.Ref()})
 }
 
-// addGrandTotals adds the groups of the empty sets of keys, which exist even if there are no rows. The others do not then.
+// addGrandTotals makes sure that each empty grouping set produces a row even if the input is empty.
+// Other grouping sets produce no rows in that case.
 func (a *Analyzer) addGrandTotals(agg *logical.Aggregate, g *selectGroups) logical.Node {
 	var all, empty []expr.Expr
 	for i, set := range g.sets {
@@ -71,12 +73,12 @@ func (a *Analyzer) addGrandTotals(agg *logical.Aggregate, g *selectGroups) logic
 	return newProject(&logical.Filter{Input: join, Cond: exists}, items)
 }
 
-// isInSet is the condition that a row is grouped by a key.
+// isInSet returns a condition that is true if the row's grouping set contains the key.
 func (g *selectGroups) isInSet(key int) expr.Expr {
 	return expr.MustBuild(expr.NewIn(g.set.Ref(), g.setsWith(key), false))
 }
 
-// setsWith returns the numbers of the sets that contain a key.
+// setsWith returns the indexes of the grouping sets that contain the key.
 func (g *selectGroups) setsWith(key int) []expr.Expr {
 	if g.setsOfKey == nil {
 		g.setsOfKey = make([][]expr.Expr, len(g.keys))
@@ -92,14 +94,15 @@ func (g *selectGroups) setsWith(key int) []expr.Expr {
 	return g.setsOfKey[key]
 }
 
-// bindGrouping binds grouping(a, b): a number with a bit for each of the keys, 1 where the row is not grouped by it.
+// bindGrouping binds grouping(a, b), a bit mask with one bit per argument. A bit is 1 if the key is
+// not in the row's grouping set.
 func (b *exprBinder) bindGrouping(c *ast.Call) expr.Expr {
 	g := b.scope.names.groups
 	var sum expr.Expr = expr.Constant(int64(0))
 	for _, arg := range c.Args {
 		at := g.keyPosition(b.bindSilently(arg, g.input))
 		if at < 0 {
-			b.a.errorf(arg, "", "%s takes keys of GROUP BY, and %s is none", strings.ToLower(c.Name.Text), b.a.nodeText(arg))
+			b.a.errorf(arg, "", "the arguments of %s must be GROUP BY keys, but %s is not", strings.ToLower(c.Name.Text), b.a.nodeText(arg))
 			return nil
 		}
 		var bit expr.Expr = expr.Constant(int64(0))

@@ -7,17 +7,18 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// rewriteIgnoreNulls returns the meaning of f(x IGNORE NULLS): an aggregate of the rows whose x is not NULL. It returns nil after an error.
+// rewriteIgnoreNulls rewrites f(x IGNORE NULLS) as an aggregate over the rows in which x is not
+// NULL. It returns nil after an error.
 func (b *exprBinder) rewriteIgnoreNulls(c *ast.Call) ast.Expr {
 	name := strings.ToLower(c.Name.Text)
 	out := *c
 	out.NoNulls = false
 	if len(c.Args) == 0 || !expr.IsAggregate(name) && !windowFunctions[name].framed && name != "lag" && name != "lead" || name == "nth_value" {
-		b.a.errorf(c, "first_value, last_value, lag, lead and aggregates do", "%s takes no IGNORE NULLS", name)
+		b.a.errorf(c, "IGNORE NULLS works with first_value, last_value, lag, lead and aggregate functions", "%s does not support IGNORE NULLS", name)
 		return nil
 	}
 	if !expr.IsAggregate(name) && c.Over == nil {
-		return &out // it needs OVER, and its error says so
+		return &out // binding it will report the missing OVER
 	}
 	filled := &ast.Is{Span: c.Span, X: c.Args[0], What: "NULL", Not: true}
 	if out.Filter = filled; c.Filter != nil {
@@ -34,11 +35,12 @@ func (b *exprBinder) rewriteIgnoreNulls(c *ast.Call) ast.Expr {
 	return &out
 }
 
-// rewriteLagIgnoreNulls is lag or lead: the last value before the row, or the first behind it.
+// rewriteLagIgnoreNulls rewrites lag as the last non-NULL value before the row, and lead as the
+// first non-NULL value after it.
 func (b *exprBinder) rewriteLagIgnoreNulls(c, out *ast.Call, name string) ast.Expr {
 	if len(c.Args) > 1 {
 		if n, ok := c.Args[1].(*ast.NumberLit); !ok || n.Text != "1" {
-			b.a.errorf(c.Args[1], "leave the number out", "%s with IGNORE NULLS takes the next value, and none further away", name)
+			b.a.errorf(c.Args[1], "remove the offset", "%s with IGNORE NULLS only supports an offset of 1", name)
 			return nil
 		}
 	}

@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// bindItems binds a list of items: stars are spread, the rest computed. The result
-// is the new entries and the items that compute them.
+// bindItems binds a select list, expanding stars. It returns the new scope entries and the
+// projection items that compute them.
 func (a *Analyzer) bindItems(t *boundTable, list []*ast.Item, where string) (entries []scopeEntry, items []logical.Item) {
 	for _, it := range list {
 		if it.Star != nil {
@@ -42,8 +42,8 @@ func (a *Analyzer) bindItem(t *boundTable, it *ast.Item, where string) (scopeEnt
 	return a.columnFor(name, x)
 }
 
-// columnFor gives an expression its column: its own where it only passes one of
-// the table's on. One of a table further out is new here.
+// columnFor returns the output column for x. A plain reference to an input column keeps that
+// column's ID. Any other expression, including a reference to an outer column, gets a new column.
 func (a *Analyzer) columnFor(name string, x expr.Expr) (scopeEntry, logical.Item, bool) {
 	if c, ok := x.(*expr.Column); ok && !a.isOuterColumn(c.ID) {
 		col := logical.Column{ID: c.ID, Name: name, Type: c.T}
@@ -53,7 +53,8 @@ func (a *Analyzer) columnFor(name string, x expr.Expr) (scopeEntry, logical.Item
 	return scopeEntry{name: name, col: col}, logical.Item{Column: col, Expr: x}, true
 }
 
-// itemName is the alias, the last name of a path, or the text as written.
+// itemName returns the column name of an item: its alias, the last part of a qualified name, or
+// else the text of the expression.
 func (a *Analyzer) itemName(it *ast.Item) string {
 	switch {
 	case it.Alias == nil:
@@ -74,7 +75,8 @@ func (a *Analyzer) itemName(it *ast.Item) string {
 	return a.nodeText(it.Expr)
 }
 
-// fieldsAsScope gives the fields of a column, as if that were a table, and what each is; nil if there is no such column.
+// fieldsAsScope returns a scope that presents the fields of a struct column as the columns of a
+// table, and the expression for each of them. It returns nil if there is no such struct column.
 func (a *Analyzer) fieldsAsScope(in *scope, name string) (*scope, map[int]expr.Expr) {
 	e, err := in.lookup("", name)
 	if err != nil || e.poison || e.col.Type.Kind != types.Struct {
@@ -100,13 +102,13 @@ func (a *Analyzer) bindStar(t *boundTable, st *ast.Star) (entries []scopeEntry, 
 			e, missing := t.scope.lookup("", st.Table.Text)
 			switch {
 			case missing == nil && e.poison:
-				t.scope.poison = true // any name may be one of its fields
+				t.scope.poison = true // its fields are unknown, so accept any name
 				return nil, nil
 			case missing == nil:
-				a.errorf(st.Table, "", "%q is %s, which has no fields to list", st.Table.Text, e.col.Type)
+				a.errorf(st.Table, "", "cannot expand %q with *: type %s has no fields", st.Table.Text, e.col.Type)
 				return nil, nil
 			}
-			a.report(errkind.NotFound, st.Table, t.scope.nearestNameHint("", st.Table.Text), "no table or STRUCT %q here", st.Table.Text)
+			a.report(errkind.NotFound, st.Table, t.scope.nearestNameHint("", st.Table.Text), "table or STRUCT column %q does not exist", st.Table.Text)
 			return nil, nil
 		}
 	}
@@ -167,7 +169,7 @@ func hasStar(items []*ast.Item) bool {
 	return false
 }
 
-// newProject makes a Project whose columns are distinct.
+// newProject returns a Project of items with duplicate columns removed.
 func newProject(in logical.Node, items []logical.Item) logical.Node {
 	seen := make(map[int]bool, len(items))
 	out := slices.Grow([]logical.Item(nil), len(items))
@@ -180,7 +182,7 @@ func newProject(in logical.Node, items []logical.Item) logical.Node {
 	return &logical.Project{Input: in, Items: out}
 }
 
-// extendNode passes on all of a node's columns, then the others.
+// extendNode returns a node that outputs all columns of in, followed by more.
 func extendNode(in logical.Node, more []logical.Item) logical.Node {
 	if !slices.ContainsFunc(more, func(m logical.Item) bool { return !m.IsPassThrough() }) {
 		return in
@@ -193,7 +195,7 @@ func extendNode(in logical.Node, more []logical.Item) logical.Node {
 	return newProject(in, append(items, more...))
 }
 
-// findColumnPosition finds the entry that DROP or RENAME names.
+// findColumnPosition returns the index of the scope entry that a DROP or RENAME refers to.
 func (a *Analyzer) findColumnPosition(s *scope, c *ast.Column) (int, bool) {
 	if c.Table == nil {
 		return a.findNamePosition(s, c.Name, "")
@@ -207,14 +209,14 @@ func (a *Analyzer) findColumnPosition(s *scope, c *ast.Column) (int, bool) {
 		return 0, false
 	}
 	i := slices.IndexFunc(s.entries, func(have scopeEntry) bool { return have.name == e.name && have.table == e.table && !have.hidden })
-	if i < 0 && !s.poison { // a key that USING has joined with another, or a pseudo-column
+	if i < 0 && !s.poison { // a key merged by USING, or a pseudo-column
 		name := c.Table.Text + "." + c.Name.Text
-		a.errorf(c, "EXTEND "+name+" AS … adds it", "%q is not among the columns here", name)
+		a.errorf(c, "EXTEND "+name+" AS … adds it as a regular column", "%q is not one of the output columns", name)
 	}
 	return i, i >= 0
 }
 
-// findNamePosition finds the entry that a name without a table means.
+// findNamePosition returns the index of the scope entry that an unqualified name refers to.
 func (a *Analyzer) findNamePosition(s *scope, n *ast.Name, hint string) (int, bool) {
 	e, near, err := s.find("", n.Text)
 	if err != nil {
@@ -233,12 +235,13 @@ func (a *Analyzer) findNamePosition(s *scope, n *ast.Name, hint string) (int, bo
 		}
 	}
 	if !s.poison {
-		a.errorf(n, "EXTEND "+n.Text+" AS … makes a column of it", "%q is a pseudo-column", n.Text)
+		a.errorf(n, "EXTEND "+n.Text+" AS … adds it as a regular column", "%q is a pseudo-column", n.Text)
 	}
 	return 0, false
 }
 
-// bindKeyColumns binds expressions that a node needs as columns, computing those that are none yet.
+// bindKeyColumns binds expressions that a plan node needs as columns. It adds a projection for any
+// that are not plain columns.
 func (a *Analyzer) bindKeyColumns(t *boundTable, list []ast.Expr, where string) []logical.Column {
 	var cols []logical.Column
 	var items []logical.Item

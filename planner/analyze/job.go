@@ -8,23 +8,24 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// CreateJob makes a pipeline one that a cluster keeps running. Text is a script that has the same meaning on its own: the names that the pipeline uses are
-// defined before it.
+// CreateJob is a bound CREATE JOB statement, which asks the cluster to run a pipeline continuously.
+// Text is a self-contained script that includes the definitions of the names that the pipeline
+// uses.
 type CreateJob struct {
 	Name, Text string
-	Replace    bool     // a job of this name goes on with the text
-	Keeps      []Groups // the groups that the pipeline keeps from epoch to epoch
-	Appends    []string // as Stream has them
+	Replace    bool     // an existing job of this name resumes with the new text
+	Keeps      []Groups // aggregation state kept between epochs
+	Appends    []string // see Stream.Appends
 	Notices    []string
 }
 
-// ControlJob does something with a job: Action is PAUSE, RESUME, DROP or DRAIN.
+// ControlJob is a bound statement that controls a job. Action is PAUSE, RESUME, DROP or DRAIN.
 type ControlJob struct{ Action, Name string }
 
-// definitionText is the text of a LET or CREATE FUNCTION.
+// definitionText is the source text of a LET or CREATE FUNCTION.
 type definitionText struct {
 	text string
-	pipe *ast.Pipeline // of a LET
+	pipe *ast.Pipeline // the LET's pipeline; nil for a function
 }
 
 func (a *Analyzer) bindCreateJob(b *ast.CreateJob) *CreateJob {
@@ -50,16 +51,16 @@ func (a *Analyzer) bindCreateJob(b *ast.CreateJob) *CreateJob {
 	}
 	switch {
 	case a.stream == nil:
-		a.errorf(b.Value, "write FOLLOW behind the source: FROM 'events/*.jsonl' FOLLOW …", "a job follows a source, and this pipeline has an end")
+		a.errorf(b.Value, "add FOLLOW after the source: FROM 'events/*.jsonl' FOLLOW …", "a job must read a stream, but this query is bounded")
 		return nil
 	case a.stream.Limit >= 0:
-		a.errorf(b.Value, "leave it out; DROP JOB ends a job", "a job has no end, and LIMIT would be one")
+		a.errorf(b.Value, "remove LIMIT, and use DROP JOB to stop the job", "LIMIT is not allowed in a job, which runs continuously")
 		return nil
 	case plan.Target == nil:
-		a.errorf(b.Value, "end it with INTO 'name.csv'", "a job writes its rows into a file, and this one names none")
+		a.errorf(b.Value, "end the pipeline with INTO 'name.csv'", "a job must write its rows to a file")
 		return nil
 	case !registry.Lookup(plan.Target.Path).Shared:
-		a.errorf(b.Value, "name a file of SDFS, and fetch it with fs get", "a job outlives this session, and '%s' is on this machine's disk", plan.Target.Path)
+		a.errorf(b.Value, "write to a file in SDFS, and download it with fs get", "a job cannot write to the local file '%s', because it outlives this session", plan.Target.Path)
 		return nil
 	}
 	var text strings.Builder
@@ -71,7 +72,7 @@ func (a *Analyzer) bindCreateJob(b *ast.CreateJob) *CreateJob {
 	start, end := b.Value.Extent()
 	text.WriteString(a.src[start.Offset:end.Offset])
 	if secrets.Mask(text.String()) != text.String() {
-		a.errorf(b.Value, "leave it out, and have the servers find it in the file that their --secrets names", "the cluster keeps a job's text, and this one has a secret in an address")
+		a.errorf(b.Value, "remove the secret, and put it in the servers' --secrets file", "a job cannot contain a secret in a URL, because the cluster stores its query text")
 		return nil
 	}
 	return &CreateJob{Name: b.Name.Text, Text: text.String(), Replace: b.Replace, Keeps: a.stream.Groups, Appends: a.stream.Appends, Notices: a.stream.Notices}
@@ -84,7 +85,7 @@ func (a *Analyzer) bindControlJob(b *ast.Control) *ControlJob {
 	m := &ControlJob{Action: strings.ToUpper(b.Action), Name: b.Name.Text}
 	if b.Drain {
 		if m.Action != "DROP" {
-			a.errorf(b, "write DROP JOB "+b.Name.Text+" DRAIN", "DRAIN writes what is open, and then the job ends")
+			a.errorf(b, "write DROP JOB "+b.Name.Text+" DRAIN", "DRAIN is only allowed with DROP JOB")
 			return nil
 		}
 		m.Action = "DRAIN"
@@ -94,7 +95,7 @@ func (a *Analyzer) bindControlJob(b *ast.Control) *ControlJob {
 
 func (a *Analyzer) checkCluster(n ast.Node) bool {
 	if !a.catalog.HasCluster() {
-		a.errorf(n, "start one with 'rainsql server --data DIR', and name it with --connect; FROM … FOLLOW runs here until Ctrl-C", "a job needs a server, which keeps it running")
+		a.errorf(n, "start one with 'rainsql server --data DIR' and use --connect, or run FROM … FOLLOW here until you press Ctrl-C", "jobs require a server")
 		return false
 	}
 	return true

@@ -27,17 +27,17 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 		return
 	}
 	if v.Within != nil {
-		a.errorf(v.Within, "leave it out: rows of bounded tables join whenever they are", "WITHIN bounds a join of two streams")
+		a.errorf(v.Within, "remove WITHIN; bounded tables are joined regardless of time", "WITHIN only applies to a join of two streams")
 	}
 	switch conditional := v.On != nil || len(v.Using) > 0; {
 	case kind == "CROSS" && conditional:
-		a.errorf(v, "write JOIN … ON", "CROSS JOIN takes no condition")
+		a.errorf(v, "write JOIN … ON", "CROSS JOIN cannot have a condition")
 	case v.Natural && (conditional || kind == "CROSS"):
-		a.errorf(v, "", "NATURAL JOIN takes neither a condition nor CROSS")
+		a.errorf(v, "", "NATURAL JOIN cannot be combined with ON, USING or CROSS")
 	case v.Natural:
 		v = a.joinNaturally(t, right, v)
 	case kind != "CROSS" && !conditional && len(used) == 0:
-		a.errorf(v, "CROSS JOIN pairs each row with each", "%s needs ON or USING", strings.TrimSpace(kind+" JOIN"))
+		a.errorf(v, "use CROSS JOIN to get every combination of rows", "%s requires ON or USING", strings.TrimSpace(kind+" JOIN"))
 	}
 	if t.scope.poison || right.scope.poison {
 		t.scope = &scope{poison: true}
@@ -52,9 +52,9 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 	var sides *joinSides
 	// Appending in place keeps a chain of joins linear. Nothing else extends the left scope.
 	both := &scope{
-		entries: append(t.scope.entries, right.scope.entries...),
-		source:  t.scope.source,
-		rowless: slices.Concat(t.scope.rowless, right.scope.rowless),
+		entries:      append(t.scope.entries, right.scope.entries...),
+		source:       t.scope.source,
+		emptySources: slices.Concat(t.scope.emptySources, right.scope.emptySources),
 	}
 	if j.Kind.Pairs() {
 		both.index, t.scope.index = t.scope.index, nil
@@ -64,7 +64,7 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 		both, merged = a.bindUsing(t, right, j, v.Using)
 	case v.On != nil:
 		if c, ok := v.On.(*ast.Ref); ok && t.scope.hasColumn(c.Name.Text) && right.scope.hasColumn(c.Name.Text) {
-			a.report(errkind.TypeMismatch, c, "write JOIN … USING ("+a.nodeText(c)+")", "ON needs a condition, and this is a column of both tables")
+			a.report(errkind.TypeMismatch, c, "write JOIN … USING ("+a.nodeText(c)+")", "ON requires a condition, not just a column name")
 			t.scope = &scope{poison: true}
 			return
 		}
@@ -82,12 +82,13 @@ func (a *Analyzer) bindJoin(t *boundTable, v *ast.Join) {
 	}
 	if j.Kind.Pairs() || both.poison {
 		both.all = append(slices.Clone(t.scope.all), right.scope.all...)
-		both.rowless = append(slices.Clone(t.scope.rowless), right.scope.rowless...)
+		both.emptySources = append(slices.Clone(t.scope.emptySources), right.scope.emptySources...)
 		t.scope = both
 	}
 }
 
-// bindLateral binds the source of a join. A query in it can use columns of the table before it, which are returned.
+// bindLateral binds the source of a join. A subquery in the source can refer to columns of the left
+// input, and those columns are returned in used.
 func (a *Analyzer) bindLateral(t *boundTable, v *ast.Join) (right *boundTable, used []logical.Column) {
 	kind := strings.ToUpper(v.Kind)
 	if v.Source == nil || v.Source.Sub == nil || t.scope.poison || kind == "RIGHT" || kind == "FULL" {
@@ -100,12 +101,13 @@ func (a *Analyzer) bindLateral(t *boundTable, v *ast.Join) (right *boundTable, u
 	return right, around.used
 }
 
-// correlate has a join bring the rows that its right side, which uses columns of the left one, gives for each row.
+// correlate turns j into a lateral join. It decorrelates the right side, which uses the left
+// columns in used, and adds those columns as join keys.
 func (a *Analyzer) correlate(at ast.Node, t *boundTable, j *logical.Join, used []logical.Column) bool {
-	right, cols, refused := decorrelate.Subquery(planBuilder{a}, &t.node, used, j.Right)
+	right, cols, unsupported := decorrelate.Subquery(planBuilder{a}, &t.node, used, j.Right)
 	j.Left = t.node
-	if refused != "" {
-		a.report(errkind.Unsupported, at, "compute it with a JOIN instead", "%s in a subquery that uses columns of the table around it is not supported", refused)
+	if unsupported != "" {
+		a.report(errkind.Unsupported, at, "rewrite the subquery as a JOIN", "%s is not supported in a correlated subquery", unsupported)
 		return false
 	}
 	j.Right = right
@@ -115,7 +117,7 @@ func (a *Analyzer) correlate(at ast.Node, t *boundTable, j *logical.Join, used [
 	return true
 }
 
-// joinNaturally makes the columns of one name the keys of a join.
+// joinNaturally returns a copy of v with a USING list of the column names that both inputs share.
 func (a *Analyzer) joinNaturally(t, right *boundTable, v *ast.Join) *ast.Join {
 	out := *v
 	for _, e := range t.scope.visible() {
@@ -124,15 +126,15 @@ func (a *Analyzer) joinNaturally(t, right *boundTable, v *ast.Join) *ast.Join {
 		}
 	}
 	if len(out.Using) == 0 {
-		a.errorf(v, "write JOIN … ON", "NATURAL JOIN: the tables have no column of one name")
+		a.errorf(v, "write JOIN … ON", "NATURAL JOIN requires at least one column name that both tables share")
 	}
 	return &out
 }
 
-// bindJoinCondition takes a condition apart: equalities between the sides become keys, the
-// rest is checked of each pair. An equality that can fail stays behind a
-// condition before it, as that condition may keep it from failing.
-// sides is nil if the condition cannot have subqueries.
+// bindJoinCondition splits a join condition into keys, which are equalities between the two sides,
+// and a residual that is checked for each pair. An equality that can fail becomes a key only if it
+// comes first, because an earlier condition may guard it. sides is nil if the condition cannot
+// contain subqueries.
 func (a *Analyzer) bindJoinCondition(j *logical.Join, both *scope, sides *joinSides, e ast.Expr) bool {
 	b := &exprBinder{a: a, scope: both, where: "ON", sides: sides}
 	cond := b.bindCondition(e, "ON")
@@ -161,7 +163,7 @@ func (a *Analyzer) bindJoinCondition(j *logical.Join, both *scope, sides *joinSi
 	return true
 }
 
-// withComputed adds the computed ones among items to the columns of a node.
+// withComputed extends n with the items that are not plain column references.
 func withComputed(n logical.Node, items []logical.Item) logical.Node {
 	if items = slices.DeleteFunc(items, logical.Item.IsPassThrough); len(items) == 0 {
 		return n
@@ -169,9 +171,9 @@ func withComputed(n logical.Node, items []logical.Item) logical.Node {
 	return &logical.Extend{Input: n, Items: items}
 }
 
-// bindUsing binds USING (k, …). Each key appears once, before the other columns; the two columns that
-// it replaces can still be reached through their tables. merged are the keys of a FULL JOIN, which are
-// computed from both sides.
+// bindUsing binds USING (k, …). Each key appears once, before the other columns. The two columns
+// that it replaces remain accessible by their qualified names. merged holds the keys of a FULL
+// JOIN, which are computed from both sides.
 func (a *Analyzer) bindUsing(t, right *boundTable, j *logical.Join, names []*ast.Name) (out *scope, merged []logical.Item) {
 	var keys, leftKeys, rightKeys []scopeEntry
 	var leftItems, rightItems []logical.Item
@@ -185,7 +187,7 @@ func (a *Analyzer) bindUsing(t, right *boundTable, j *logical.Join, names []*ast
 		}
 		common, comparable := types.ComparisonType(l.col.Type, r.col.Type)
 		if !comparable {
-			a.errorf(n, "CAST one of them", "%q is %s on the left and %s on the right", n.Text, l.col.Type, r.col.Type)
+			a.errorf(n, "cast one side to the type of the other", "USING column %q is %s on the left but %s on the right", n.Text, l.col.Type, r.col.Type)
 			ok = false
 			continue
 		}
@@ -210,7 +212,7 @@ func (a *Analyzer) bindUsing(t, right *boundTable, j *logical.Join, names []*ast
 	j.Left, j.Right = withComputed(j.Left, leftItems), withComputed(j.Right, rightItems)
 	entries := t.scope.entries
 	if j.Kind.Pairs() && t.scope.fromUsing && startsWithUnqualified(entries, leftKeys) {
-		// The keys replace those of the previous join in place, which keeps a chain of joins linear.
+		// Overwriting the previous join's keys in place keeps a chain of joins linear.
 		copy(entries, keys)
 	} else {
 		entries = append(keys, entries...)
@@ -221,14 +223,15 @@ func (a *Analyzer) bindUsing(t, right *boundTable, j *logical.Join, names []*ast
 	return &scope{entries: entries, fromUsing: true}, merged
 }
 
-// startsWithUnqualified reports whether keys are the first entries, and no table name leads to them.
+// startsWithUnqualified reports whether entries starts with keys and none of them has a table
+// qualifier.
 func startsWithUnqualified(entries, keys []scopeEntry) bool {
 	return len(keys) <= len(entries) && slices.EqualFunc(entries[:len(keys)], keys, func(e, key scopeEntry) bool {
 		return e.table == "" && key.table == "" && !e.hidden && e.name == key.name && e.col.ID == key.col.ID
 	})
 }
 
-// hideEntries omits keys from *, but not other names of the same columns.
+// hideEntries hides keys from * expansion. Other names for the same columns stay visible.
 func hideEntries(entries, keys []scopeEntry) {
 	type identity struct {
 		table, name string
@@ -250,7 +253,7 @@ func hideEntries(entries, keys []scopeEntry) {
 func (a *Analyzer) findUsingKey(s *scope, n *ast.Name, side string) (scopeEntry, bool) {
 	e, hint, err := s.find("", n.Text)
 	if err != nil && !a.assumeColumn(s, "", n.Text) {
-		a.errorf(n, hint, "%s, the table on the %s", err, side)
+		a.errorf(n, hint, "%s on the %s side of the join", err, side)
 		return scopeEntry{}, false
 	}
 	return e, err == nil && !e.poison

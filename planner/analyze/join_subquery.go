@@ -8,22 +8,22 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// joinSides places the subqueries of a join condition. One that reads a single side is computed on that
-// side before the join, so that its value can be a key. One that reads both is computed for the joined
-// rows, which is right only for an inner join.
+// joinSides places the subqueries of a join condition in the plan. A subquery that reads only one
+// side is computed on that side before the join, so its value can be a join key. A subquery that
+// reads both sides is computed on the joined rows, which is correct only for an inner join.
 type joinSides struct {
 	join       *logical.Join
-	after      []func(*boundTable) bool // attach the subqueries that read both sides
-	results    map[int]bool             // their columns
-	conditions []expr.Expr              // that read them
+	after      []func(*boundTable) bool // functions that attach subqueries reading both sides
+	results    map[int]bool             // IDs of those subqueries' result columns
+	conditions []expr.Expr              // conditions that read those results
 }
 
-// allPairs returns the table whose columns a subquery can read.
+// allPairs returns a relation with the columns of both sides, which a subquery can read.
 func (s *joinSides) allPairs() *boundTable {
 	return &boundTable{node: &logical.Join{Kind: logical.InnerJoin, Left: s.join.Left, Right: s.join.Right}}
 }
 
-// attach adds a subquery, which j joins to the rows that it is computed for.
+// attach adds a subquery to the appropriate side, using j to join it to the outer rows.
 func (s *joinSides) attach(a *Analyzer, at ast.Node, in boundSubquery, j *logical.Join) bool {
 	var reads []int
 	for _, c := range in.used {
@@ -43,7 +43,7 @@ func (s *joinSides) attach(a *Analyzer, at ast.Node, in boundSubquery, j *logica
 		}
 	}
 	if s.join.Kind != logical.InnerJoin {
-		a.errorf(at, "", "a subquery in the ON of a %s join can use the columns of only one side", s.join.Kind)
+		a.errorf(at, "", "a subquery in the ON condition of a %s join cannot use columns from both sides", s.join.Kind)
 		return false
 	}
 	if s.results == nil {
@@ -59,7 +59,8 @@ func (s *joinSides) attach(a *Analyzer, at ast.Node, in boundSubquery, j *logica
 	return true
 }
 
-// deferCondition takes a condition that can only be checked after the join. s may be nil.
+// deferCondition saves cond for later and returns true if cond can only be checked after the join.
+// s may be nil.
 func (s *joinSides) deferCondition(cond expr.Expr) bool {
 	if s == nil || len(s.after) == 0 || !slices.ContainsFunc(expr.Columns(cond), func(id int) bool { return s.results[id] }) {
 		return false

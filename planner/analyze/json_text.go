@@ -8,8 +8,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// The JSON functions return STRING, which clients and files depend on. types.Type.HoldsJSON follows such
-// a string through columns, lists and structs, and the functions that care convert it to JSON.
+// The JSON functions return STRING, and clients and files depend on that. types.Type.HoldsJSON
+// tracks such strings through columns, lists and structs, so that JSON-aware functions can convert
+// them to JSON.
 
 var (
 	jsonProducers = []string{"json_object", "json_array", "to_json", "json", "json_extract"}
@@ -17,7 +18,7 @@ var (
 	jsonIndexers  = []string{"list_extract", "list_element", "array_extract", "struct_extract"}
 )
 
-// markJSONText sets HoldsJSON in the type of a call that produces JSON text, or a list of it.
+// markJSONText sets HoldsJSON in the type of a call that returns JSON text or a list of JSON texts.
 func markJSONText(x expr.Expr) expr.Expr {
 	call, ok := x.(*expr.Call)
 	if !ok || !slices.Contains(jsonProducers, call.Fn) {
@@ -31,8 +32,9 @@ func markJSONText(x expr.Expr) expr.Expr {
 	return &marked
 }
 
-// adaptToJSONText rewrites a call that has JSON text among its arguments. A function that builds JSON
-// embeds the text, and a subscript or field selects from it like json_extract, which counts from 0.
+// adaptToJSONText rewrites a call that has JSON text among its arguments. A function that builds
+// JSON embeds the text as JSON. A subscript or field access becomes json_extract, whose indexes
+// start at 0.
 func adaptToJSONText(fn string, args []expr.Expr) (string, []expr.Expr) {
 	if !slices.ContainsFunc(args, func(x expr.Expr) bool { return x.Type().ContainsJSONText() }) {
 		return fn, args
@@ -51,7 +53,7 @@ func adaptToJSONText(fn string, args []expr.Expr) (string, []expr.Expr) {
 	return fn, args
 }
 
-// asJSON converts all JSON text in a value to the type JSON.
+// asJSON converts all JSON text within x to the JSON type.
 func asJSON(x expr.Expr) expr.Expr {
 	switch t := x.Type(); {
 	case !t.ContainsJSONText():
@@ -70,6 +72,6 @@ func asJSON(x expr.Expr) expr.Expr {
 	if call, ok := x.(*expr.Call); ok && slices.Contains(jsonProducers, call.Fn) {
 		return parsed
 	}
-	// UNION, CASE and coalesce may have mixed it with plain text, which stays a JSON string.
+	// UNION, CASE and coalesce may have mixed in plain text, which becomes a JSON string.
 	return expr.MustBuild(expr.NewCase([]expr.When{{If: expr.MustCall("json_valid", x), Then: parsed}}, mustCast(x, types.JSON)))
 }

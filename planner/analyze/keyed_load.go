@@ -13,15 +13,16 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// bindKeyedLoad binds INTO with the option key: the rows of t take the place of those in the file that have their keys. The file gets its
-// other rows, and then these. It is refused at the commit if it was changed meanwhile, and the query is run again.
+// bindKeyedLoad binds an upsert, which is INTO with the key option. The rows of t replace the rows
+// in the file that have the same keys. The file is rewritten with its remaining rows followed by
+// the new rows. If the file changes in the meantime, the commit fails and the query is retried.
 func (a *Analyzer) bindKeyedLoad(t *boundTable, s *ast.Sink, p string, o *connect.Options) {
 	if t.flow.kind != bounded {
-		a.errorf(s.Options, "leave key out", "key is for bounded queries")
+		a.errorf(s.Options, "remove the key option", "the key option is only supported in bounded queries")
 		return
 	}
 	if o.Mode != "" {
-		a.errorf(s.Options, "leave mode out", "key says what becomes of the rows that are there")
+		a.errorf(s.Options, "remove the mode option", "the key and mode options cannot be used together")
 		return
 	}
 	keys := make([]ast.Expr, len(o.Key))
@@ -55,7 +56,7 @@ func (a *Analyzer) bindKeyedLoad(t *boundTable, s *ast.Sink, p string, o *connec
 	}
 	if first {
 		a.warnIfHidingLocalFile(pattern, old)
-		o.ReplacedVersion = new(uint64) // the plan keeps no rows, so the file must still be absent at the commit
+		o.ReplacedVersion = new(uint64) // no old rows are read, so the file must still be absent at commit
 		*t = *rows
 		return
 	}
@@ -69,12 +70,13 @@ func (a *Analyzer) bindKeyedLoad(t *boundTable, s *ast.Sink, p string, o *connec
 	*t = *kept
 }
 
-// assertUniqueKeys makes sure that a key belongs to one row: of equal rows one stays, and different ones are an error when the query runs.
+// assertUniqueKeys ensures that each key has one row. It removes identical rows and adds a runtime
+// check that fails if different rows share a key.
 func (a *Analyzer) assertUniqueKeys(t *boundTable, at *ast.Options, keys []ast.Expr) bool {
 	before := len(a.diags.List)
 	a.bindDistinct(t, &ast.Distinct{Span: at.Span})
 	over := &ast.Over{Span: at.Span, Partition: keys}
-	for _, e := range t.scope.visible() { // so that the error always shows the same row
+	for _, e := range t.scope.visible() { // sort so that the error always shows the same row
 		if !e.col.Type.IsNested() {
 			over.OrderBy = append(over.OrderBy, &ast.SortKey{Span: at.Span, Expr: columnReference(at.Span, e)})
 		}
@@ -85,7 +87,7 @@ func (a *Analyzer) assertUniqueKeys(t *boundTable, at *ast.Options, keys []ast.E
 	}
 	check := &logical.Assert{
 		Input: t.node, Cond: expr.MustBuild(expr.NewCall("=", number, expr.Constant(int64(1)))),
-		Message: "different rows have one key; LIMIT 1 BY " + strings.Join(exprTexts(a, keys), ", ") + " before INTO keeps the first of each",
+		Message: "different rows have the same key; add LIMIT 1 BY " + strings.Join(exprTexts(a, keys), ", ") + " before INTO to keep the first row for each key",
 	}
 	check.Cols, check.Names = t.scope.columns()
 	t.node = check
@@ -100,14 +102,15 @@ func exprTexts(a *Analyzer, list []ast.Expr) []string {
 	return out
 }
 
-// dropDeleted leaves out the rows for which the option delete is true. A column that it names alone is not written, unless the file has it.
+// dropDeleted filters out the rows for which the delete option is true. If the option is just a
+// column name, that column is also dropped, unless the file already has it.
 func (a *Analyzer) dropDeleted(t, kept *boundTable, o *ast.Options) bool {
 	for _, opt := range o.List {
 		if !strings.EqualFold(opt.Name.Text, "delete") {
 			continue
 		}
 		if opt.Value == nil {
-			a.errorf(opt, "write delete = gone", "delete takes a condition")
+			a.errorf(opt, "write delete = gone", "the delete option requires a condition")
 			return false
 		}
 		cond := a.bindCondition(t, opt.Value, "delete")
@@ -123,8 +126,9 @@ func (a *Analyzer) dropDeleted(t, kept *boundTable, o *ast.Options) bool {
 	return true
 }
 
-// textColumns are the columns of a text file that are read as text, so that the rows that stay are written as they are: a guessed type
-// could make 1.1 of 1.10. Times are left out, as they are printed in another way than cast to text.
+// textColumns returns the columns of a CSV or JSON file to read as strings so that existing rows
+// are rewritten unchanged. With an inferred type, 1.10 could become 1.1. CSV timestamps are
+// excluded because writing one formats it differently than casting it to a string.
 func textColumns(file *Table, rows *scope) (list types.Schema) {
 	isCSV := strings.HasPrefix(file.Options.Format, "csv") || strings.HasPrefix(file.Options.Format, "tsv")
 	if !isCSV && !strings.HasPrefix(file.Options.Format, "json") {
@@ -143,16 +147,16 @@ func textColumns(file *Table, rows *scope) (list types.Schema) {
 	return list
 }
 
-// excludeKeys leaves out the rows of t whose keys others has, too. A NULL is a key like others. guessed are the types of t's columns,
-// some of which are read as text.
+// excludeKeys removes from t the rows whose keys also occur in others. NULL keys compare equal.
+// guessed holds the inferred types of t's columns, some of which are read as strings.
 func (a *Analyzer) excludeKeys(t, others *boundTable, at ast.Node, keys []ast.Expr, guessed types.Schema) {
 	join := &logical.Join{Kind: logical.AntiJoin, Left: t.node, Right: others.node}
 	for _, k := range keys {
 		name := k.(*ast.Ref).Name.Text
 		if !t.scope.hasColumn(name) {
 			if !a.assumeColumn(t.scope, "", name) {
-				a.errorf(at, "there are: "+strings.Join(t.scope.schema().Names(), ", "),
-					"the file has no column %q, by which its rows are to be replaced", name)
+				a.errorf(at, "available columns: "+strings.Join(t.scope.schema().Names(), ", "),
+					"key column %q does not exist in the file", name)
 			}
 			t.scope = &scope{poison: true}
 			return
@@ -167,7 +171,7 @@ func (a *Analyzer) excludeKeys(t, others *boundTable, at ast.Node, keys []ast.Ex
 			from = guessed[i].Type
 		}
 		if from.IsInt() && right.Type().IsFloat() {
-			a.errorf(at, "SET "+name+" = "+name+"::INT before INTO", "the key %q is %s in the file and %s in the new rows, which rounds", name, from, right.Type())
+			a.errorf(at, "SET "+name+" = "+name+"::INT before INTO", "key column %q is %s in the file but %s in the new rows, which could lose precision", name, from, right.Type())
 			t.scope = &scope{poison: true}
 			return
 		}
@@ -181,7 +185,7 @@ func (a *Analyzer) excludeKeys(t, others *boundTable, at ast.Node, keys []ast.Ex
 	t.node = join
 }
 
-// widestType is a type that holds the values of both: text where there is no other.
+// widestType returns the common type of a and b, or STRING if they have none.
 func widestType(a, b types.Type) types.Type {
 	if common, ok := types.CommonType(a, b); ok {
 		return common
@@ -189,7 +193,8 @@ func widestType(a, b types.Type) types.Type {
 	return types.STRING
 }
 
-// alignColumns gives both tables the columns of either, by name: those of the first, and then the others. NULL stands where a table has none.
+// alignColumns projects both relations to the union of their columns, matched by name, with the
+// first relation's columns first. Missing columns are filled with NULL.
 func (a *Analyzer) alignColumns(one, other *boundTable) {
 	left, right := one.scope.visible(), other.scope.visible()
 	var names []string
@@ -199,7 +204,7 @@ func (a *Analyzer) alignColumns(one, other *boundTable) {
 		for i, e := range list {
 			fields[i].Name = e.name
 		}
-		i, _, _ := fields.Index(name) // in another case, too
+		i, _, _ := fields.Index(name) // falls back to a case-insensitive match
 		return i
 	}
 	for _, e := range left {

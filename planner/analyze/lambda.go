@@ -9,13 +9,14 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// lambdaParameters are those of a lambda whose body is bound.
+// lambdaParameters holds the parameters of a lambda while its body is being bound.
 type lambdaParameters struct {
 	names []ast.Name
 	elem  types.Type
 }
 
-// findLambdaParameter returns what a name means as a parameter of the lambdas around, the innermost first; nil: it is none.
+// findLambdaParameter resolves name against the parameters of the enclosing lambdas, innermost
+// first. It returns nil if none matches.
 func (b *exprBinder) findLambdaParameter(name string) expr.Expr {
 	for depth := range b.lambdas {
 		p := b.lambdas[len(b.lambdas)-1-depth]
@@ -33,14 +34,14 @@ func (b *exprBinder) findLambdaParameter(name string) expr.Expr {
 	return nil
 }
 
-// bindLambdaCall binds the call of a function whose second argument is a lambda.
+// bindLambdaCall binds a call whose second argument is a lambda.
 func (b *exprBinder) bindLambdaCall(c *ast.Call, l *ast.Lambda) expr.Expr {
 	if len(l.Params) > 2 {
-		b.a.errorf(l.Params[2], "the first is the element, the second its place in the list, from 1", "a lambda has one parameter or two")
+		b.a.errorf(l.Params[2], "the first parameter is the element and the second is its 1-based index", "a lambda must have one or two parameters")
 		return nil
 	}
 	if len(l.Params) == 2 && strings.EqualFold(l.Params[0].Text, l.Params[1].Text) {
-		b.a.errorf(l.Params[1], "give the place of the element another name", "two parameters are called %q", l.Params[1].Text)
+		b.a.errorf(l.Params[1], "rename the index parameter", "parameter name %q is used more than once", l.Params[1].Text)
 		return nil
 	}
 	list := b.bind(c.Args[0])
@@ -73,18 +74,19 @@ func (b *exprBinder) bindLambdaCall(c *ast.Call, l *ast.Lambda) expr.Expr {
 	return out
 }
 
-// reportMisplacedLambda reports a lambda that no function takes.
+// reportMisplacedLambda reports an error for a lambda where none is accepted.
 func (b *exprBinder) reportMisplacedLambda(l *ast.Lambda) expr.Expr {
-	b.a.errorf(l, "they take it behind the list: list_filter(l, x -> x > 1)", "a lambda stands only in list_transform and list_filter")
+	b.a.errorf(l, "pass the lambda after the list: list_filter(l, x -> x > 1)", "a lambda is only allowed in list_transform and list_filter")
 	return nil
 }
 
-// refuseInLambda refuses what is computed over rows in the body of a lambda, which is computed for elements.
-func (b *exprBinder) refuseInLambda(e ast.Expr) bool {
+// rejectInLambda reports an error and returns true if e is a subquery, window function or aggregate
+// inside a lambda. Those are computed over rows, whereas a lambda is evaluated per element.
+func (b *exprBinder) rejectInLambda(e ast.Expr) bool {
 	if len(b.lambdas) == 0 {
 		return false
 	}
-	what, hint := "", "compute it with EXTEND before, and use its column"
+	what, hint := "", "compute it in an earlier EXTEND and use that column"
 	switch e := e.(type) {
 	case *ast.Exists, *ast.Subquery:
 		what = "a subquery"
@@ -98,14 +100,14 @@ func (b *exprBinder) refuseInLambda(e ast.Expr) bool {
 		case e.Over != nil || windowFunctions[name].usage != "":
 			what = "a window function"
 		case expr.IsAggregate(name) && b.a.env.macros.get(name) == nil:
-			what, hint = "an aggregate", "list_"+name+"(l) is that of the elements of a list"
+			what, hint = "an aggregate", "list_"+name+"(l) aggregates the elements of a list"
 			if !expr.IsFunction("list_" + name) {
-				hint = "list_aggregate(l, '" + name + "') is that of the elements of a list"
+				hint = "list_aggregate(l, '" + name + "') aggregates the elements of a list"
 			}
 		}
 	}
 	if what != "" {
-		b.a.errorf(e, hint, "%s cannot stand in a lambda", what)
+		b.a.errorf(e, hint, "%s is not allowed in a lambda", what)
 	}
 	return what != ""
 }

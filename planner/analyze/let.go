@@ -6,14 +6,15 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// usedLet is a LET that a statement reads: bound once, however often it is read.
+// A usedLet is a LET that the current statement reads. It is bound only once, no matter how often
+// it is read.
 type usedLet struct {
 	table  *boundTable
-	shared *logical.Shared // nil where it has no rows to read
+	shared *logical.Shared // nil if the LET failed to bind
 }
 
-// letTable is the table of a LET, computed once for all its uses in a
-// statement, under column identities of this use's own.
+// letTable returns the relation for one use of a LET. The LET is computed once per statement, and
+// each use gets fresh column IDs.
 func (a *Analyzer) letTable(l letDefinition) *boundTable {
 	if l.rows != nil {
 		return a.bindTextRows(l.rows, l.name)
@@ -26,7 +27,7 @@ func (a *Analyzer) letTable(l letDefinition) *boundTable {
 	return a.scanShared(u, l.name)
 }
 
-// scanShared reads a shared table once more.
+// scanShared returns a new scan of a shared table.
 func (a *Analyzer) scanShared(u *usedLet, name string) *boundTable {
 	if u.shared == nil {
 		return u.table
@@ -34,7 +35,8 @@ func (a *Analyzer) scanShared(u *usedLet, name string) *boundTable {
 	out := &boundTable{scope: u.table.scope.clone(), sorted: u.table.sorted}
 	scan := &logical.SharedScan{ID: u.shared.ID, Name: u.shared.Name}
 	fresh := map[int]logical.Column{}
-	// Columns without a name would accumulate along a chain of tables, and double with each self-join.
+	// Skip columns that are out of scope. They would accumulate along a chain of LETs and double
+	// with each self-join.
 	live := u.table.liveColumns()
 	for _, c := range u.shared.Input.Columns() {
 		if !live[c.ID] {
@@ -53,7 +55,7 @@ func (a *Analyzer) scanShared(u *usedLet, name string) *boundTable {
 	return out
 }
 
-// defineCommonTables gives the tables of WITH their names, until the returned function is called.
+// defineCommonTables brings the tables of a WITH clause into scope until undefine is called.
 func (a *Analyzer) defineCommonTables(list []*ast.CommonTable) (undefine func()) {
 	before := a.env.lets
 	for _, c := range list {
@@ -65,7 +67,8 @@ func (a *Analyzer) defineCommonTables(list []*ast.CommonTable) (undefine func())
 	return func() { a.env.lets = before }
 }
 
-// bindLet binds a LET among the names that it could see where it stands. The errors of a table of WITH are reported here, those of a LET were before.
+// bindLet binds a LET in the environment of its definition. Errors in a WITH table are reported
+// here, whereas errors in a LET were already reported when it was defined.
 func (a *Analyzer) bindLet(l letDefinition) *usedLet {
 	a.allowText(l.pipe)
 	src, env, outer, inLet := a.src, *a.env, a.outer, a.inLet
@@ -93,7 +96,7 @@ func (a *Analyzer) sharedTable(id int) *logical.Shared {
 	return a.shared[id-1]
 }
 
-// sharedInReadOrder returns the shared tables of the statement, each before those that read it.
+// sharedInReadOrder returns the statement's shared tables in dependency order.
 func (a *Analyzer) sharedInReadOrder() []*logical.Shared {
 	var out []*logical.Shared
 	seen := map[int]bool{}
@@ -116,21 +119,21 @@ func (a *Analyzer) sharedInReadOrder() []*logical.Shared {
 	return out
 }
 
-// newShared makes a table one that the statement's plan can read in several places.
+// newShared registers n as a shared table that the statement's plan can read in several places.
 func (a *Analyzer) newShared(name string, n logical.Node) *logical.Shared {
 	sh := &logical.Shared{ID: len(a.shared) + 1, Name: name, Input: n}
 	a.shared = append(a.shared, sh)
 	return sh
 }
 
-// renameColumns gives the first columns of a table other names, as in AS t(a, b).
+// renameColumns renames the leading columns of t, as in AS t(a, b).
 func (a *Analyzer) renameColumns(t *boundTable, names []*ast.Name) {
 	if len(names) == 0 || t.scope.poison {
 		return
 	}
 	entries := t.scope.visible()
 	if len(names) > len(entries) {
-		a.errorf(names[len(entries)], "", "there are %d names for %d columns", len(names), len(entries))
+		a.errorf(names[len(entries)], "", "%d column names were specified, but the table has only %d", len(names), len(entries))
 		t.scope = &scope{poison: true}
 		return
 	}

@@ -45,31 +45,31 @@ func (b *exprBinder) bindLiteral(e ast.Expr) expr.Expr {
 			if d, ok := text.ParseDay([]byte(e.Value)); ok {
 				return &expr.Literal{Value: d, T: types.DATE}
 			}
-			b.a.errorf(e, "write DATE '2026-01-31'", "'%s' is not a date", e.Value)
+			b.a.errorf(e, "write DATE '2026-01-31'", "'%s' is not a valid date", e.Value)
 			return nil
 		}
 		if e.Type == "DATETIME" || e.Type == "TIMESTAMP" && b.a.Postgres {
 			if at, ok := text.ParseDatetime([]byte(e.Value)); ok {
 				return &expr.Literal{Value: at, T: types.DATETIME}
 			}
-			b.a.errorf(e, "write DATETIME '2026-01-31 10:00:00'", "'%s' is not a date and time", e.Value)
+			b.a.errorf(e, "write DATETIME '2026-01-31 10:00:00'", "'%s' is not a valid date and time", e.Value)
 			return nil
 		}
 		if at, ok := text.ParseWritten([]byte(e.Value)); ok {
 			return &expr.Literal{Value: at.Moment(), T: types.TIMESTAMP, Wall: !at.Zoned}
 		}
-		b.a.errorf(e, "write TIMESTAMP '2026-01-31 10:00:00Z'", "'%s' is not a timestamp", e.Value)
+		b.a.errorf(e, "write TIMESTAMP '2026-01-31 10:00:00Z'", "'%s' is not a valid timestamp", e.Value)
 	case *ast.IntervalLit:
 		if iv, ok := text.ParseInterval([]byte(strings.TrimSpace(e.Value + " " + e.Unit))); ok {
 			return &expr.Literal{Value: iv, T: types.INTERVAL}
 		}
-		b.a.errorf(e, "write INTERVAL '10' SECOND or 10s", "'%s' is not an interval", e.Value)
+		b.a.errorf(e, "write INTERVAL '10' SECOND or 10s", "'%s' is not a valid interval", e.Value)
 	}
 	return nil
 }
 
-// bindNumber gives a number its type: INT where it fits 64 bits, DECIMAL with a
-// point or beyond, FLOAT with an exponent.
+// bindNumber binds a numeric literal. The type is FLOAT if it has an exponent, INT if it is an
+// integer that fits in 64 bits, and DECIMAL otherwise.
 func (b *exprBinder) bindNumber(e *ast.NumberLit, negative bool) expr.Expr {
 	s := strings.ReplaceAll(e.Text, "_", "")
 	if negative {
@@ -80,14 +80,14 @@ func (b *exprBinder) bindNumber(e *ast.NumberLit, negative bool) expr.Expr {
 	case strings.HasPrefix(strings.ToLower(digits), "0x"):
 		n, err := strconv.ParseInt(strings.Replace(strings.ToLower(s), "0x", "", 1), 16, 64)
 		if err != nil {
-			b.a.errorf(e, "", "%s does not fit INT", e.Text)
+			b.a.errorf(e, "", "%s is out of range for INT", e.Text)
 			return nil
 		}
 		return expr.Constant(n)
 	case strings.ContainsAny(s, "eE"):
 		f, err := strconv.ParseFloat(s, 64)
 		if err != nil || math.IsInf(f, 0) {
-			b.a.errorf(e, "", "%s does not fit FLOAT", e.Text)
+			b.a.errorf(e, "", "%s is out of range for FLOAT", e.Text)
 			return nil
 		}
 		return expr.Constant(f)
@@ -104,13 +104,14 @@ func (b *exprBinder) bindDecimal(e *ast.NumberLit, s string) expr.Expr {
 	n, ok := new(big.Int).SetString(whole+frac, 10)
 	digits := len(strings.TrimLeft(strings.TrimPrefix(whole, "-"), "0")) + len(frac)
 	if !ok || digits > types.MaxPrecision {
-		b.a.errorf(e, "write it with an exponent for a FLOAT", "%s has more than %d digits", e.Text, types.MaxPrecision)
+		b.a.errorf(e, "add an exponent to make it a FLOAT", "%s has more than %d digits", e.Text, types.MaxPrecision)
 		return nil
 	}
 	return &expr.Literal{Value: decimal128.FromBigInt(n), T: types.DecimalOf(max(digits, 1), len(frac))}
 }
 
-// bindUnitLiteral reads 10s, 5m, 64MB: an INTERVAL or, for a size, an INT of bytes.
+// bindUnitLiteral binds a duration such as 10s as an INTERVAL, or a size such as 64MB as an INT
+// number of bytes.
 func (b *exprBinder) bindUnitLiteral(e *ast.UnitLit) expr.Expr {
 	if d, err := setting.ParseDuration(e.Text); err == nil {
 		days := int32(0)
@@ -123,12 +124,12 @@ func (b *exprBinder) bindUnitLiteral(e *ast.UnitLit) expr.Expr {
 	if n, err := setting.ParseSize(e.Text); err == nil {
 		return expr.Constant(n)
 	}
-	b.a.errorf(e, "durations are written 250ms, 10s, 5m, 1h, 7d; sizes 64MB", "%q is neither a duration nor a size", e.Text)
+	b.a.errorf(e, "write a duration such as 250ms, 10s, 5m, 1h or 7d, or a size such as 64MB", "%q is not a valid duration or size", e.Text)
 	return nil
 }
 
-// parseWholeNumber reads a literal or a parameter where a plan needs a number.
-func (a *Analyzer) parseWholeNumber(e ast.Expr, what string) (int64, bool) {
+// parseInteger evaluates a literal or parameter that must be an integer at planning time.
+func (a *Analyzer) parseInteger(e ast.Expr, what string) (int64, bool) {
 	s, ok := a.constantText(e)
 	if !ok {
 		return 0, false
@@ -139,13 +140,13 @@ func (a *Analyzer) parseWholeNumber(e ast.Expr, what string) (int64, bool) {
 	}
 	n, err := strconv.ParseInt(s, base, 64)
 	if err != nil {
-		a.errorf(e, "", "%s takes a whole number, not %s", what, fmt.Sprintf("%q", s))
+		a.errorf(e, "", "%s must be an integer, not %s", what, fmt.Sprintf("%q", s))
 		return 0, false
 	}
 	return n, true
 }
 
-// parseNumber reads a number that need not be whole.
+// parseNumber is like parseInteger, but also accepts fractions.
 func (a *Analyzer) parseNumber(e ast.Expr, what string) (float64, bool) {
 	s, ok := a.constantText(e)
 	if !ok {
@@ -153,7 +154,7 @@ func (a *Analyzer) parseNumber(e ast.Expr, what string) (float64, bool) {
 	}
 	n, err := strconv.ParseFloat(s, 64)
 	if err != nil || math.IsNaN(n) || math.IsInf(n, 0) {
-		a.errorf(e, "", "%s takes a number, not %q", what, s)
+		a.errorf(e, "", "%s requires a number, not %q", what, s)
 		return 0, false
 	}
 	return n, true

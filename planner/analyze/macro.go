@@ -10,23 +10,24 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// macro is a function that CREATE FUNCTION has defined: its body stands in
-// place of each call, with the arguments for its parameters.
+// A macro is a function defined by CREATE FUNCTION. Each call is replaced by the body, with the
+// arguments substituted for the parameters.
 type macro struct {
 	name   string
-	params []logical.Column // their IDs are those that the body reads
-	body   expr.Expr        // nil: it was faulty, which has been reported
+	params []logical.Column // the body refers to parameters by these column IDs
+	body   expr.Expr        // nil if the body had an error, already reported
 }
 
-// CreateFunction has defined a function; there is nothing to run.
+// CreateFunction is a bound CREATE FUNCTION or DROP FUNCTION statement. Binding has already applied
+// it, so there is nothing to run.
 type CreateFunction struct{ Name string }
 
-// bindCreateFunction binds CREATE FUNCTION f(x TYPE, …) = e. The body sees its
-// parameters and the functions defined before it, nothing else.
+// bindCreateFunction binds CREATE FUNCTION f(x TYPE, …) = e. The body can refer only to its
+// parameters and to previously defined functions.
 func (a *Analyzer) bindCreateFunction(f *ast.CreateFunction) Statement {
 	key := strings.ToLower(f.Name.Text)
 	if expr.IsFunction(key) || expr.IsAggregate(key) || windowFunctions[key].usage != "" || eventWindows[key] != "" {
-		a.errorf(f.Name, "choose another name", "%s is a function of the language", key)
+		a.errorf(f.Name, "choose another name", "%s is a built-in function", key)
 		return nil
 	}
 	m := &macro{name: f.Name.Text}
@@ -36,10 +37,10 @@ func (a *Analyzer) bindCreateFunction(f *ast.CreateFunction) Statement {
 	for _, p := range f.Params {
 		t, _ := a.bindType(p.Type)
 		if seen[strings.ToLower(p.Name.Text)] {
-			a.errorf(p.Name, "", "two parameters are called %q", p.Name.Text)
+			a.errorf(p.Name, "", "parameter name %q is used more than once", p.Name.Text)
 		}
 		seen[strings.ToLower(p.Name.Text)] = true
-		// Negative, so that they are never those of a table's columns.
+		// Parameter IDs are negative so that they never collide with column IDs.
 		a.env.paramIDs--
 		col := logical.Column{ID: a.env.paramIDs, Name: p.Name.Text, Type: t}
 		m.params = append(m.params, col)
@@ -60,26 +61,26 @@ func (a *Analyzer) bindDropFunction(n *ast.Name) Statement {
 	if a.env.macros.get(key) == nil {
 		hint := ""
 		if expr.IsFunction(key) || expr.IsAggregate(key) {
-			hint = "it is a function of the language"
+			hint = "built-in functions cannot be dropped"
 		}
-		a.report(errkind.UndefinedFunction, n, hint, "no function %q was created", n.Text)
+		a.report(errkind.UndefinedFunction, n, hint, "user-defined function %q does not exist", n.Text)
 		return nil
 	}
 	a.env.macros = a.env.macros.without(key)
 	return &CreateFunction{Name: n.Text}
 }
 
-// expandMacro puts a function's body in place of a call.
+// expandMacro replaces a call with the function's body.
 func (b *exprBinder) expandMacro(c *ast.Call, m *macro) expr.Expr {
 	switch {
 	case c.Over != nil:
-		b.a.errorf(c, "put OVER behind a function of the language inside it", "%s is a function of your own, and takes no OVER", m.name)
+		b.a.errorf(c, "put OVER after a built-in function in its definition", "OVER cannot be used with the user-defined function %s", m.name)
 		return nil
 	case c.Star, c.Distinct, len(c.OrderBy) > 0, c.Filter != nil:
-		b.a.errorf(c, "", "%s is no aggregate: it takes neither *, DISTINCT, ORDER BY nor FILTER", m.name)
+		b.a.errorf(c, "", "%s is not an aggregate function, so it does not accept *, DISTINCT, ORDER BY or FILTER", m.name)
 		return nil
 	case len(c.Args) != len(m.params):
-		b.a.errorf(c, "it is "+m.signature(), "%s takes %d arguments, not %d", m.name, len(m.params), len(c.Args))
+		b.a.errorf(c, "the signature is "+m.signature(), "%s takes %d arguments, not %d", m.name, len(m.params), len(c.Args))
 		return nil
 	}
 	args, ok := b.bindAll(c.Args)
@@ -90,23 +91,24 @@ func (b *exprBinder) expandMacro(c *ast.Call, m *macro) expr.Expr {
 	for i, p := range m.params {
 		x, err := expr.ConvertArgument(args[i], p.Type)
 		if err != nil {
-			b.a.errorf(c.Args[i], "CAST it", "%s(%s): %s", m.name, p.Name, err)
+			b.a.errorf(c.Args[i], "cast the argument", "%s(%s): %s", m.name, p.Name, err)
 			return nil
 		}
 		by[p.ID] = x
 	}
 	if m.expandedSize(by) > maxExpansion {
-		b.a.errorf(c, "give names to its parts with EXTEND", "%s becomes an expression of more than %d parts", m.name, maxExpansion)
+		b.a.errorf(c, "compute intermediate results with EXTEND", "%s expands to more than %d expression nodes", m.name, maxExpansion)
 		return nil
 	}
 	b.a.reserveCopies(m.body, 1)
 	return expr.Substitute(m.body, by)
 }
 
-// maxExpansion bounds what functions that call each other can grow to.
+// maxExpansion limits the number of nodes in an expanded macro, which can grow quickly when macros
+// call each other.
 const maxExpansion = 50_000
 
-// expandedSize is how many nodes the body has with the arguments in place.
+// expandedSize returns the number of nodes in the body after the arguments are substituted.
 func (m *macro) expandedSize(by map[int]expr.Expr) int {
 	sizes := map[int]int{}
 	for id, arg := range by {

@@ -20,16 +20,18 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write down what the tests give now")
+var rewrite = flag.Bool("rewrite", false, "rewrite the golden files")
 
-// TestMeanings compares plans before the optimiser, and errors. A setting has the words by which setUp prepares the analysis.
+// TestMeanings compares unoptimized plans and errors with the golden files. Each case's setting
+// lists the keywords that setUp uses to configure the analyzer.
 func TestMeanings(t *testing.T) { paragraphs.Compare(t, *rewrite, meaningOf) }
 
-// typedCatalog has tables with a column of each type, and such as planning has to ask about.
+// typedCatalog adds tables with a column of every type, and tables whose values are queried during
+// planning.
 type typedCatalog struct {
 	clusterCatalog
-	grown *bool // set once a key was named that stands behind the sample of a file: planning begins anew then
-	steps *int  // of a recursion
+	grown *bool // set when a key beyond the sample forces replanning
+	steps *int  // number of recursion steps run so far
 	alone bool  // the session has no cluster
 }
 
@@ -39,7 +41,7 @@ func (c typedCatalog) SystemTableFiles(name string) (string, connect.Options, bo
 	return "logs/*.jsonl", connect.Options{Format: "csv"}, name == "logs" && !c.alone
 }
 
-// recursion is what the steps of WITH RECURSIVE find.
+// recursion holds the rows that each step of WITH RECURSIVE returns.
 var recursion = [][]string{{"1"}, {"2", "1"}}
 
 func (c typedCatalog) Table(ctx context.Context, path string, o connect.Options) (*Table, error) {
@@ -81,7 +83,7 @@ func (c typedCatalog) Table(ctx context.Context, path string, o connect.Options)
 			*c.grown = *c.grown || key == "later"
 			return key == "later"
 		}
-	case "wide.csv": // more columns than are looked through one after the other
+	case "wide.csv": // wide enough for the scope to use an index
 		t.Schema = nil
 		for i := range 2 * fewNames {
 			t.Schema = append(t.Schema, types.Field{Name: fmt.Sprint("c", i), Type: types.INT})
@@ -117,7 +119,7 @@ func (typedCatalog) CheckTarget(path string, o connect.Options, _ types.Schema) 
 	return o, nil
 }
 
-// QueryRows returns the rows of the next step of recursion.
+// QueryRows returns the rows of the next recursion step.
 func (c typedCatalog) QueryRows(context.Context, *logical.Sink) (rows [][]*string, _ error) {
 	if *c.steps++; *c.steps <= len(recursion) {
 		for _, value := range recursion[*c.steps-1] {
@@ -127,7 +129,7 @@ func (c typedCatalog) QueryRows(context.Context, *logical.Sink) (rows [][]*strin
 	return rows, nil
 }
 
-// QueryValues gives the first values of the columns of a table that may be times.
+// QueryValues returns sample values for the scanned table.
 func (c typedCatalog) QueryValues(_ context.Context, plan *logical.Sink) ([]string, error) {
 	var found []string
 	logical.Walk(plan, func(n logical.Node) {
@@ -141,7 +143,7 @@ func (c typedCatalog) QueryValues(_ context.Context, plan *logical.Sink) ([]stri
 	return found, nil
 }
 
-// SystemTable has a little of what clients of PostgreSQL ask for.
+// SystemTable returns a minimal subset of the PostgreSQL catalogs.
 func (c typedCatalog) SystemTable(ctx context.Context, name string) (*listing.Table, []string, error) {
 	cells, ok := map[string][][]any{
 		"pg_catalog.pg_class":           {{"oid", "relname", "relpages"}, {"20001", "orders", "3"}, {"20002", "people", nil}},
@@ -175,17 +177,18 @@ func (typedCatalog) BeginJobReplacement(_ context.Context, job string) (func(), 
 	return func() {}, nil
 }
 
-// setUp prepares an analysis: words are what differs from a first epoch on a server in UTC.
+// setUp configures the analyzer. The default is the first epoch on a server in UTC, and each of
+// words changes one aspect of that.
 func setUp(t *testing.T, a *Analyzer, words string) {
 	t.Helper()
 	hour := func(h int) time.Time { return time.Date(2026, 1, 1, h, 0, 0, 0, time.UTC) }
 	a.epoch.Time = hour(12)
 	for word := range strings.FieldsSeq(words) {
 		switch word {
-		case "later": // states have been kept, and windows until 11 o'clock have closed
+		case "later": // state exists, and windows up to 11:00 are closed
 			a.epoch.First, a.epoch.Watermark, a.epoch.Given = false, hour(11).UnixMicro(), 3
 			a.epoch.Place = func(name string) (string, bool) { return "kept/" + name, true }
-		case "rows": // an earlier version has kept them
+		case "rows": // state written by an older version
 			a.epoch.Rows = true
 		case "last":
 			a.epoch.Last = true
@@ -195,14 +198,14 @@ func setUp(t *testing.T, a *Analyzer, words string) {
 			a.Zoned = func() bool { return word == "zoned" }
 		case "postgres":
 			a.Postgres = true
-		case "alone": // which the catalog tells
+		case "alone": // handled by the catalog
 		default:
 			t.Fatalf("unknown word %q", word)
 		}
 	}
 }
 
-// meaningOf describes the statements of a script but for LETs, or its errors.
+// meaningOf describes the bound statements of a script, excluding LETs, or else its errors.
 func meaningOf(t *testing.T, setting, src string) string {
 	t.Helper()
 	script, err := parser.Parse("test", src)
@@ -241,12 +244,13 @@ func meaningOf(t *testing.T, setting, src string) string {
 		list = errorsOf(a)
 	}
 	if grown {
-		return "planned anew"
+		return "replanned"
 	}
 	return strings.Join(list, "\n")
 }
 
-// abbreviations make plans shorter: all columns of a table, which the optimiser leaves out later, and what TestTimesOfNumbers is about.
+// abbreviations shorten plans. They elide the full column lists of scans, which the optimizer
+// prunes later, and the conversion of numbers to timestamps.
 var abbreviations = []struct {
 	long  *regexp.Regexp
 	short string
@@ -256,10 +260,11 @@ var abbreviations = []struct {
 	{regexp.MustCompile(`make_timestamp\(CASE WHEN (.*?) >= .*? ELSE NULL END\)`), "time of number($1)"},
 }
 
-// roundedDown is how a plan rounds a time down to the begin of its window.
+// roundedDown matches the expression that rounds a timestamp down to the start of its window.
 var roundedDown = regexp.MustCompile(`epoch_us\(([^ ]+)\) - \(epoch_us\(([^ ]+)\) % (\d+) \+ (\d+)\) % (\d+)`)
 
-// planText is a plan with the types of its result, and with what its text leaves out of streams.
+// planText formats a plan with its result types and the streaming details that logical.String
+// omits.
 func planText(plan *logical.Sink) string {
 	columns := make([]string, len(plan.Cols))
 	for i, c := range plan.Cols {
@@ -278,7 +283,7 @@ func planText(plan *logical.Sink) string {
 	head := "result"
 	if plan.Target != nil {
 		o := plan.Target.Options
-		o.ReplacedVersion = nil // it would print as an address
+		o.ReplacedVersion = nil // a pointer would print as an address
 		head = fmt.Sprintf("into '%s' (%s)", plan.Target.Path, fields(reflect.ValueOf(o)))
 	}
 	out := fmt.Sprintf("%s [%s]\n%s", head, strings.Join(columns, ", "), rest)
@@ -325,7 +330,7 @@ func clockOf(us int64) string {
 	return time.UnixMicro(us).UTC().Format("15:04")
 }
 
-// fields lists the fields of a struct that are not zero, but for plans.
+// fields formats the nonzero fields of a struct, skipping plans.
 func fields(v reflect.Value) string {
 	var list []string
 	for i := range v.NumField() {

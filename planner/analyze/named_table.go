@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// tableOfName finds the file or folder that a name without quotes means. ok is false after an error.
+// tableOfName resolves a table name to a file or directory. ok is false after an error.
 func (a *Analyzer) tableOfName(n *ast.Name) (file string, found, ok bool) {
 	for p := range a.written {
 		if registry.Lookup(p).Managed && strings.EqualFold(strings.TrimSuffix(p, path.Ext(p)), n.Text) {
@@ -33,14 +33,16 @@ func (a *Analyzer) tableOfName(n *ast.Name) (file string, found, ok bool) {
 	case len(paths) == 0:
 		return "", false, true
 	case len(paths) > 1:
-		a.errorf(n, "write the one that you mean in single quotes", "%q may be '%s' or '%s'", n.Text, paths[0], paths[1])
+		a.errorf(n, "write the full file name in single quotes", "table name %q is ambiguous: it matches both '%s' and '%s'", n.Text, paths[0], paths[1])
 		a.markNeedsQuotes()
 		return "", false, false
 	}
 	return paths[0], true, true
 }
 
-// bindInsert appends the rows to a table. Columns meet in the order of INSERT INTO t (…), or in that of the table, and get its types.
+// bindInsert binds INSERT, which appends the rows of t to a table. Columns are matched by position
+// with the INSERT column list, or with the table's columns if there is no list, and are cast to the
+// table's types.
 func (a *Analyzer) bindInsert(t *boundTable, v *ast.Insert) {
 	file := ""
 	if v.Path != nil {
@@ -55,13 +57,13 @@ func (a *Analyzer) bindInsert(t *boundTable, v *ast.Insert) {
 		case !ok:
 			return
 		case !found:
-			a.report(errkind.NotFound, v.Table, "CREATE TABLE "+v.Table.Text+" AS SELECT … makes it", "no table %q", v.Table.Text)
+			a.report(errkind.NotFound, v.Table, "CREATE TABLE "+v.Table.Text+" AS SELECT … creates it", "table %q does not exist", v.Table.Text)
 			return
 		}
 		file = p
 	}
 	if strings.HasSuffix(file, ViewEnding) {
-		a.errorf(v, "INSERT INTO one of the tables that it reads", "a view takes no rows")
+		a.errorf(v, "insert into one of its underlying tables", "cannot insert into a view")
 		return
 	}
 	if a.isWritten(file) {
@@ -69,8 +71,8 @@ func (a *Analyzer) bindInsert(t *boundTable, v *ast.Insert) {
 		return
 	}
 	if connect.HasPattern(file) {
-		folder, _, _ := strings.Cut(file, "/*")
-		a.errorf(v, "end the query with INTO '"+folder+"/NAME"+path.Ext(file)+"'", "the table is a folder of files")
+		dir, _, _ := strings.Cut(file, "/*")
+		a.errorf(v, "end the query with INTO '"+dir+"/NAME"+path.Ext(file)+"'", "cannot insert into a table that is a directory of files")
 		return
 	}
 	there, err := a.catalog.Table(a.ctx, file, connect.Options{})
@@ -87,7 +89,7 @@ func (a *Analyzer) bindInsert(t *boundTable, v *ast.Insert) {
 	}
 	text := func(s string) *ast.StringLit { return &ast.StringLit{Span: v.Span, Value: s} }
 	how := "append"
-	if format := formatOf(file); matchesColumnsByName(format) && format != "jsonl" { // such a file is written anew, with its rows before the others
+	if format := formatOf(file); matchesColumnsByName(format) && format != "jsonl" { // rewrite the file with its existing rows first
 		how = "replace"
 		if !isNew {
 			rows := *t
@@ -102,14 +104,15 @@ func (a *Analyzer) bindInsert(t *boundTable, v *ast.Insert) {
 	}
 }
 
-// formatOf is the format of a file by its name, without its compression.
+// formatOf returns the format indicated by a file's name, without any compression suffix.
 func formatOf(file string) string {
 	format, _ := formats.DetectByName(file)
 	format, _, _ = strings.Cut(format, ".")
 	return format
 }
 
-// fitTable gives the rows the columns and types of the table that they are appended to. Columns that INSERT does not name are NULL.
+// fitTable projects the rows of t to the columns and types of the target table. Columns that the
+// INSERT does not list are NULL.
 func (a *Analyzer) fitTable(t *boundTable, v *ast.Insert, there *Table) bool {
 	given := t.scope.visible()
 	wanted := len(there.Schema)
@@ -117,7 +120,7 @@ func (a *Analyzer) fitTable(t *boundTable, v *ast.Insert, there *Table) bool {
 		wanted = len(v.Columns)
 	}
 	if len(given) != wanted {
-		a.errorf(v, "", "INSERT has %d columns, and the query gives %d", wanted, len(given))
+		a.errorf(v, "", "INSERT expects %d columns, but the query returns %d", wanted, len(given))
 		return false
 	}
 	source := map[string]scopeEntry{}
@@ -150,7 +153,7 @@ func (a *Analyzer) fitTable(t *boundTable, v *ast.Insert, there *Table) bool {
 	}
 	for _, n := range v.Columns {
 		if _, unknown := source[strings.ToLower(n.Text)]; unknown {
-			a.report(errkind.UndefinedColumn, n, "", "the table has no column %q", n.Text)
+			a.report(errkind.UndefinedColumn, n, "", "column %q does not exist in the target table", n.Text)
 			return false
 		}
 	}

@@ -9,19 +9,18 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// Name is a column that an expression can use, for completion.
+// A Name describes a column that is in scope, for completion.
 type Name struct {
-	Table  string // the qualifier that leads to it, or empty
+	Table  string // table qualifier; may be empty
 	Name   string
-	Type   types.Type // NULL where it is not known
-	Hidden bool       // a pseudo-column, or one that * leaves out
-	Twice  bool       // the bare name would be ambiguous
+	Type   types.Type // NULL if unknown
+	Hidden bool       // a pseudo-column or other column that * omits
+	Twice  bool       // the unqualified name is ambiguous
 }
 
-// Names returns the columns that an expression at the end of the last pipeline
-// can use, in their order. The pipelines before it are those around it, the
-// outermost first, whose columns come after its own. Verbs with errors count as
-// if they were not there, as far as a pipeline can be bound at all.
+// Names returns, in order, the columns that are in scope at the end of the last pipeline in pipes.
+// The earlier pipelines enclose it, outermost first, and their columns come after its own. Verbs
+// with errors are skipped where possible.
 func (a *Analyzer) Names(pipes []*ast.Pipeline) (names []Name) {
 	a.guard(func() { names = a.bindNames(pipes) })
 	return names
@@ -58,8 +57,8 @@ func (a *Analyzer) bindNames(pipes []*ast.Pipeline) []Name {
 	return names
 }
 
-// bindPrefix binds as much of a pipeline as can be bound: a verb behind which nothing
-// would be known is passed over.
+// bindPrefix binds as much of p as possible. It skips any verb whose errors would leave the columns
+// unknown.
 func (a *Analyzer) bindPrefix(p *ast.Pipeline) *scope {
 	t := &boundTable{node: &logical.Values{Rows: 1}, scope: &scope{}}
 	if p.From != nil {
@@ -82,7 +81,7 @@ func (a *Analyzer) bindPrefix(p *ast.Pipeline) *scope {
 	return t.scope
 }
 
-// Lets lists the names that LET has defined, in order.
+// Lets returns the sorted names of all LET definitions.
 func (e *Env) Lets() []string {
 	names := make([]string, 0, e.lets.entries().Len())
 	for l := range e.lets.all() {
@@ -92,8 +91,8 @@ func (e *Env) Lets() []string {
 	return names
 }
 
-// Functions lists the functions that CREATE FUNCTION has defined, in order of
-// their names, each as f(x TYPE, …).
+// Functions returns the signatures, in the form f(x TYPE, …), of all functions defined by CREATE
+// FUNCTION, sorted by name.
 func (e *Env) Functions() []string {
 	list := make([]string, 0, e.macros.entries().Len())
 	for m := range e.macros.all() {
@@ -103,10 +102,11 @@ func (e *Env) Functions() []string {
 	return list
 }
 
-// Usage is a function that is no entry of the function table.
+// A Usage describes a function that the analyzer implements itself and that is therefore not in the
+// function registry.
 type Usage struct{ Name, Usage string }
 
-// WindowFunctions lists the functions that need OVER, in order of their names.
+// WindowFunctions returns the functions that require OVER, sorted by name.
 func WindowFunctions() []Usage {
 	var list []Usage
 	for name, f := range windowFunctions {
@@ -115,7 +115,7 @@ func WindowFunctions() []Usage {
 	return sortUsages(list)
 }
 
-// EventWindows lists tumble and its like, which stand in BY.
+// EventWindows returns the event-time window functions allowed in BY, such as tumble.
 func EventWindows() []Usage {
 	var list []Usage
 	for name, usage := range eventWindows {
@@ -129,11 +129,11 @@ func sortUsages(list []Usage) []Usage {
 	return list
 }
 
-// SourceOptions lists the options that a source takes.
+// SourceOptions returns the names of the options that a source accepts.
 func SourceOptions() []string { return slices.Clone(optionNames[forSource]) }
 
-// SinkOptions lists the options that INTO takes.
+// SinkOptions returns the names of the options that INTO accepts.
 func SinkOptions() []string { return slices.Clone(optionNames[forSink]) }
 
-// ProgramOptions lists the options of an external program.
+// ProgramOptions returns the names of the options that an external program accepts.
 func ProgramOptions() []string { return slices.Clone(optionNames[forProgram]) }

@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// TestNames lists what an expression can use, as completion does.
+// TestNames checks the columns that are offered for completion.
 func TestNames(t *testing.T) {
 	for src, want := range map[string]string{
 		"FROM 't.csv' TRANSFORM n AS a, k":                                 "a INT, k STRING",
@@ -53,7 +53,7 @@ func TestNames(t *testing.T) {
 	}
 }
 
-// TestDefinedNames lists what a session has defined, and the functions that no table has.
+// TestDefinedNames checks the lists of LETs, user-defined functions and window functions.
 func TestDefinedNames(t *testing.T) {
 	src := "LET B = (FROM 't.csv'); LET a = (FROM B); CREATE FUNCTION g(x INT, y STRING) = x; CREATE FUNCTION F() = 1"
 	script, err := parser.Parse("test", src)
@@ -75,7 +75,8 @@ func TestDefinedNames(t *testing.T) {
 	}
 }
 
-// TestQuotingHints: an error of the grammar at a name that needs quotes is about the whole name, wherever it was found.
+// TestQuotingHints checks that a syntax error anywhere inside a name that needs quotes is reported
+// for the whole name.
 func TestQuotingHints(t *testing.T) {
 	for src, want := range map[string]string{
 		"FROM 'odd.csv'\nTRANSFORM 'é', order date":               "2:16-2:26 order date",
@@ -98,7 +99,7 @@ func TestQuotingHints(t *testing.T) {
 		a := New(t.Context(), typedCatalog{grown: new(bool)}, &Env{}, nil, src)
 		a.AddQuotingHints(script.Statements[0], grammar.List)
 		got := ""
-		if d := grammar.List[0]; d.Msg == "this name needs double quotes" {
+		if d := grammar.List[0]; d.Msg == "this column name must be enclosed in double quotes" {
 			got = fmt.Sprintf("%d:%d-%d:%d %s", d.Start.Line, d.Start.Column, d.End.Line, d.End.Column, src[d.Start.Offset:d.End.Offset])
 		}
 		if got != want {

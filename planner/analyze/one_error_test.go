@@ -6,7 +6,9 @@ import (
 	"testing"
 )
 
-// statementsOverColumns are right, and use the columns k, n, at and l of 't.csv' in every place where an expression or a name can stand. They name nothing else so.
+// statementsOverColumns are valid statements that use the columns k, n, at and l of 't.csv' in
+// every position where an expression or name can appear. They use those four names for nothing
+// else.
 var statementsOverColumns = []string{
 	"FROM 't.csv' FILTER n > 1 AND (k = 'a' OR NOT n IN (1, n, 2)) AND k LIKE 'a%' AND n BETWEEN n AND n + 1 AND n IS NOT NULL AND (n > 1) IS TRUE",
 	"FROM 't.csv' TRANSFORM n + 1 AS a, -n AS b, +n AS c, CASE WHEN n > 1 THEN n ELSE n + 2 END AS d, CASE n WHEN n THEN k ELSE k END AS e, CAST(n AS STRING) AS f, n::FLOAT AS g, TRY_CAST(k AS INT) AS h",
@@ -49,7 +51,8 @@ var statementsOverColumns = []string{
 	"SELECT format('%s', k), to_char(at, 'YYYY') FROM 't.csv'",
 }
 
-// verbsOverItems use the columns a, b, c and d, which statementsOfItems make of k, n, at and l.
+// verbsOverItems are verbs that use the columns a, b, c and d, which the test derives from k, n, at
+// and l.
 var verbsOverItems = []string{
 	"SORT 1, b DISTINCT ON (a, b)", "SORT b LIMIT 3 BY a", "UNNEST d AS x FILTER x > 1 AND b > 1", "SET b = b + 1, a = a || 'x' FILTER b > 1", "RENAME b AS x, a AS y FILTER x > 1 AND y = 'a'", "DROP a, b FILTER c > c",
 	"TRANSFORM * REPLACE (b + 1 AS b) FILTER b > 1", "TRANSFORM * EXCEPT (a, b)", "TRANSFORM {x: a, y: b} AS s TRANSFORM s.*, s.x, s.y", "TRANSFORM a, b UNION ALL (FROM 'u.csv' TRANSFORM k, n) FILTER b > 1",
@@ -61,25 +64,26 @@ var verbsOverItems = []string{
 	"TRANSFORM list_transform(d, x -> x + b) AS x FILTER x[1] > 1", "DISTINCT EXCEPT (FROM 'u.csv' TRANSFORM k, n, at, l)", "TRANSFORM USING EXEC './p' (columns = (x INT)) FILTER x > 1", "EVENT TIME c AGGREGATE count(*) AS x BY tumble(c, 1h)",
 }
 
-// TestNoErrorForWhatFollows misspells a column of which an item is made. What uses the item is not reported.
+// TestNoErrorForWhatFollows misspells the column that an item is computed from and checks that uses
+// of the item cause no further errors.
 func TestNoErrorForWhatFollows(t *testing.T) {
 	for _, source := range []string{"FROM 't.csv'", "FROM 't.csv' FOLLOW"} {
 		for _, verbs := range verbsOverItems {
 			right := source + " TRANSFORM k AS a, n AS b, at AS c, l AS d " + verbs
-			if refusals(t, right) != "" {
-				if !strings.Contains(source, "FOLLOW") { // which not all verbs can
-					t.Errorf("%s\n%s", right, refusals(t, right))
+			if scriptErrors(t, right) != "" {
+				if !strings.Contains(source, "FOLLOW") { // some verbs are invalid on a stream
+					t.Errorf("%s\n%s", right, scriptErrors(t, right))
 				}
 				continue
 			}
 			for _, item := range []string{"k AS a", "n AS b", "at AS c", "l AS d"} {
 				wrong := strings.Replace(right, item, "zzz"+item[strings.Index(item, " "):], 1)
-				if got := refusals(t, wrong); !strings.HasPrefix(got, "zzz: no column") || strings.Contains(got, "\n") {
+				if got := scriptErrors(t, wrong); !strings.HasPrefix(got, `zzz: column "zzz" does not exist`) || strings.Contains(got, "\n") {
 					t.Errorf("%s\n%s", wrong, got)
 				}
 			}
-			if wrong := strings.Replace(right, "'t.csv'", "'missing.csv'", 1); refusals(t, wrong) != "'missing.csv': file does not exist" {
-				t.Errorf("%s\n%s", wrong, refusals(t, wrong))
+			if wrong := strings.Replace(right, "'t.csv'", "'missing.csv'", 1); scriptErrors(t, wrong) != "'missing.csv': file does not exist" {
+				t.Errorf("%s\n%s", wrong, scriptErrors(t, wrong))
 			}
 		}
 	}
@@ -87,18 +91,19 @@ func TestNoErrorForWhatFollows(t *testing.T) {
 
 var columnOfTable = regexp.MustCompile(`\b(k|n|at|l)\b`)
 
-// TestOneErrorForOneMistake misspells each use of a column in turn. Every error is about that name: what depends on it is not reported again.
+// TestOneErrorForOneMistake misspells each column reference in turn and checks that only that name
+// is reported, without follow-up errors.
 func TestOneErrorForOneMistake(t *testing.T) {
 	for _, src := range statementsOverColumns {
-		if got := refusals(t, src); got != "" {
+		if got := scriptErrors(t, src); got != "" {
 			t.Errorf("%s\n%s", src, got)
 			continue
 		}
 		for _, at := range columnOfTable.FindAllStringIndex(src, -1) {
 			wrong := src[:at[0]] + "zzz" + src[at[1]:]
-			got := refusals(t, wrong)
+			got := scriptErrors(t, wrong)
 			for line := range strings.SplitSeq(got, "\n") {
-				if !strings.Contains(line, "zzz: ") && !strings.Contains(line, `no column "zzz"`) {
+				if !strings.Contains(line, "zzz: ") && !strings.Contains(line, `column "zzz" does not exist`) {
 					t.Errorf("%s\n%s", wrong, got)
 				}
 			}

@@ -24,7 +24,7 @@ const (
 	forProgram
 )
 
-// otherOptions are names that other programs give to options.
+// otherOptions maps the option names of other tools to their rainsql equivalents, for hints.
 var otherOptions = map[string]string{
 	"delim": "delimiter", "fieldsep": "delimiter", "sep": "delimiter", "separator": "delimiter",
 	"na": "null", "na_values": "null", "null_value": "null", "nullstr": "null", "nullvalue": "null",
@@ -39,7 +39,7 @@ var optionNames = map[optionTarget][]string{
 	forProgram: {"columns", "format", "header", "delimiter", "quote", "null", "on_error", "timeout"},
 }
 
-// acceptedOptions returns the names of the options that a path takes.
+// acceptedOptions returns the names of the options that are valid for path.
 func acceptedOptions(path string, use optionTarget) []string {
 	if d := registry.Lookup(path); !d.Files {
 		return d.Options
@@ -47,7 +47,7 @@ func acceptedOptions(path string, use optionTarget) []string {
 	return optionNames[use]
 }
 
-// bindOptions reads the options of a source or a sink.
+// bindOptions binds the options of a source or sink.
 func (a *Analyzer) bindOptions(o *ast.Options, known []string) connect.Options {
 	var out connect.Options
 	if o == nil {
@@ -57,7 +57,7 @@ func (a *Analyzer) bindOptions(o *ast.Options, known []string) connect.Options {
 	for _, opt := range o.List {
 		name := strings.ToLower(opt.Name.Text)
 		if seen[name] {
-			a.errorf(opt, "", "option %q is given twice", name)
+			a.errorf(opt, "", "option %q is specified more than once", name)
 			continue
 		}
 		seen[name] = true
@@ -68,7 +68,7 @@ func (a *Analyzer) bindOptions(o *ast.Options, known []string) connect.Options {
 
 func (a *Analyzer) bindOption(out *connect.Options, opt *ast.Option, name string, known []string) {
 	if !slices.Contains(known, name) {
-		hint := "there are " + strings.Join(known, ", ")
+		hint := "valid choices are " + strings.Join(known, ", ")
 		if near := cmp.Or(otherOptions[name], suggest.Nearest(name, known)); slices.Contains(known, near) {
 			hint = fmt.Sprintf("did you mean %q?", near)
 		} else if len(known) == 0 {
@@ -88,7 +88,7 @@ func (a *Analyzer) bindOption(out *connect.Options, opt *ast.Option, name string
 	case "key":
 		out.Key = a.columnNamesOption(opt, "id")
 		return
-	case "delete": // an expression over the rows, which bindKeyedLoad binds
+	case "delete": // a row expression, bound by bindKeyedLoad
 		return
 	}
 	text, ok := a.optionText(opt)
@@ -101,7 +101,7 @@ func (a *Analyzer) bindOption(out *connect.Options, opt *ast.Option, name string
 	case "header", "escape_formulas":
 		b := strings.EqualFold(text, "true")
 		if !b && !strings.EqualFold(text, "false") {
-			a.errorf(opt, "write true or false", "%s = %s", name, text)
+			a.errorf(opt, "write true or false", "invalid value: %s = %s", name, text)
 		}
 		if name == "header" {
 			out.Header = &b
@@ -121,13 +121,13 @@ func (a *Analyzer) bindOption(out *connect.Options, opt *ast.Option, name string
 	case "skip":
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 0 {
-			a.errorf(opt, "write how many lines are above the header, such as skip = 3", "skip = %s", text)
+			a.errorf(opt, "specify the number of lines before the header, such as skip = 3", "invalid value: skip = %s", text)
 		}
 		out.Skip = &n
 	case "encoding":
 		out.Encoding = strings.ToLower(text)
 		if !slices.Contains(connect.Encodings(), out.Encoding) {
-			a.errorf(opt, "there are "+strings.Join(connect.Encodings(), ", ")+"; iconv -f NAME -t UTF-8 converts the others", "unknown encoding '%s'", text)
+			a.errorf(opt, "valid choices are "+strings.Join(connect.Encodings(), ", ")+"; convert other encodings with iconv -f NAME -t UTF-8", "unknown encoding '%s'", text)
 		}
 	case "on_error":
 		out.OnError = strings.ToLower(text)
@@ -156,7 +156,7 @@ func (a *Analyzer) bindOption(out *connect.Options, opt *ast.Option, name string
 	}
 }
 
-// columnNamesOption is the value of an option that names columns.
+// columnNamesOption returns the value of an option that is a list of column names.
 func (a *Analyzer) columnNamesOption(opt *ast.Option, example string) (names []string) {
 	for _, n := range opt.Names {
 		names = append(names, n.Text)
@@ -165,14 +165,14 @@ func (a *Analyzer) columnNamesOption(opt *ast.Option, example string) (names []s
 		names = []string{n.Name.Text}
 	}
 	if len(names) == 0 {
-		a.errorf(opt, "write "+strings.ToLower(opt.Name.Text)+" = ("+example+")", "%s takes names of columns", strings.ToLower(opt.Name.Text))
+		a.errorf(opt, "write "+strings.ToLower(opt.Name.Text)+" = ("+example+")", "%s requires a list of column names", strings.ToLower(opt.Name.Text))
 	}
 	return names
 }
 
 func (a *Analyzer) bindColumnsOption(out *connect.Options, opt *ast.Option) {
 	if opt.Columns == nil {
-		a.errorf(opt, "write columns = (name TYPE, …)", "columns takes a list of names and types")
+		a.errorf(opt, "write columns = (name TYPE, …)", "the columns option requires a list of names and types")
 		return
 	}
 	for _, c := range opt.Columns {
@@ -181,7 +181,7 @@ func (a *Analyzer) bindColumnsOption(out *connect.Options, opt *ast.Option) {
 			continue
 		}
 		if _, dup, _ := out.Columns.Index(c.Name.Text); dup {
-			a.errorf(c.Name, "", "column %q is given twice", c.Name.Text)
+			a.errorf(c.Name, "", "column %q is specified more than once", c.Name.Text)
 			continue
 		}
 		out.Columns = append(out.Columns, types.Field{Name: c.Name.Text, Type: t})
@@ -199,7 +199,7 @@ func (a *Analyzer) bindType(t *ast.TypeName) (types.Type, bool) {
 		if near := suggest.Nearest(t.Text, types.Names()); near != "" {
 			hint = fmt.Sprintf("did you mean %s?", near)
 		}
-		msg := fmt.Sprintf("no type %s", t.Text)
+		msg := fmt.Sprintf("unknown type %s", t.Text)
 		if strings.ContainsAny(t.Text, "(<[") {
 			msg = err.Error()
 		}
@@ -209,16 +209,18 @@ func (a *Analyzer) bindType(t *ast.TypeName) (types.Type, bool) {
 	return got, true
 }
 
-// optionText is the value of an option as text: a string, a number, a word.
+// optionText returns the value of an option as a string. The value may be written as a string, a
+// number or a word.
 func (a *Analyzer) optionText(o *ast.Option) (string, bool) {
 	if o.Value == nil {
-		a.errorf(o, "", "option %q takes one value", o.Name.Text)
+		a.errorf(o, "", "option %q takes a single value", o.Name.Text)
 		return "", false
 	}
 	return a.constantText(o.Value)
 }
 
-// constantText reads a value that stands for itself: in options, settings, durations.
+// constantText returns a literal or parameter as a string. It is used for options, settings and
+// durations.
 func (a *Analyzer) constantText(e ast.Expr) (string, bool) {
 	switch e := e.(type) {
 	case *ast.StringLit:
@@ -239,12 +241,12 @@ func (a *Analyzer) constantText(e ast.Expr) (string, bool) {
 		if n, ok := e.X.(*ast.NumberLit); ok && e.Op == "-" {
 			return "-" + n.Text, true
 		}
-	case *ast.Cast: // LIMIT $1::INT
+	case *ast.Cast: // as in LIMIT $1::INT
 		return a.constantText(e.X)
 	case *ast.Paren:
 		return a.constantText(e.X)
 	}
-	a.errorf(e, "write a literal", "a value is needed here, not an expression")
+	a.errorf(e, "write a literal", "expected a constant, found an expression")
 	return "", false
 }
 
@@ -256,24 +258,24 @@ func (a *Analyzer) paramValue(p *ast.Param) (string, bool) {
 	if !ok {
 		hint := fmt.Sprintf("pass --param %s=VALUE, or \\set $%s VALUE at the prompt", p.Name, p.Name)
 		if near := suggest.Nearest(p.Name, slices.Sorted(maps.Keys(a.params))); near != "" {
-			hint = fmt.Sprintf("$%s has one: did you mean that? Else %s", near, hint)
+			hint = fmt.Sprintf("did you mean $%s? Otherwise, %s", near, hint)
 		}
 		a.report(errkind.UndefinedParameter, p, hint, "no value for parameter $%s", p.Name)
 	}
 	return v, ok
 }
 
-// bindPath is the text of a path.
+// bindPath evaluates a path and reports an error if it is empty.
 func (a *Analyzer) bindPath(t *ast.Text) (string, bool) {
 	v, ok := a.constantText(t.Value)
 	if ok && strings.TrimSpace(v) == "" {
-		a.errorf(t, "", "an empty path")
+		a.errorf(t, "", "path is empty")
 		return "", false
 	}
 	return v, ok
 }
 
-// pathText is path without reports.
+// pathText is like bindPath, but reports no errors.
 func (a *Analyzer) pathText(t *ast.Text) string {
 	switch e := t.Value.(type) {
 	case *ast.StringLit:

@@ -6,16 +6,17 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// outerTable is a table that a subquery under way can look back at, and the columns
-// of it that the subquery uses: where there are any, it is correlated.
+// An outerTable is a relation whose columns are visible to the subquery being bound. The subquery
+// is correlated if used is not empty.
 type outerTable struct {
 	table  *boundTable
 	scope  *scope
-	clause string // in which the subquery appears
+	clause string // clause that contains the subquery
 	used   []logical.Column
 }
 
-// useOuterColumn finds a name in the tables around a subquery, the nearest first.
+// useOuterColumn resolves a name in the enclosing queries, innermost first, and records the column
+// as used.
 func (a *Analyzer) useOuterColumn(table, name string) (logical.Column, bool) {
 	for _, f := range slices.Backward(a.outer) {
 		e, err := f.scope.lookup(table, name)
@@ -30,7 +31,8 @@ func (a *Analyzer) useOuterColumn(table, name string) (logical.Column, bool) {
 	return logical.Column{}, false
 }
 
-// hasOuterColumn is useOuterColumn without using the column.
+// hasOuterColumn reports whether a name resolves in an enclosing query, without recording it as
+// used.
 func (a *Analyzer) hasOuterColumn(table, name string) bool {
 	return slices.ContainsFunc(a.outer, func(f *outerTable) bool {
 		_, err := f.scope.lookup(table, name)
@@ -38,14 +40,14 @@ func (a *Analyzer) hasOuterColumn(table, name string) bool {
 	})
 }
 
-// isOuterColumn tells the columns of tables around a subquery from its own.
+// isOuterColumn reports whether id is a column of an enclosing query.
 func (a *Analyzer) isOuterColumn(id int) bool {
 	return slices.ContainsFunc(a.outer, func(f *outerTable) bool {
 		return slices.ContainsFunc(f.used, func(c logical.Column) bool { return c.ID == id })
 	})
 }
 
-// hasTable reports whether a qualifier leads to a table here or around.
+// hasTable reports whether name is a table in the current or an enclosing query.
 func (b *exprBinder) hasTable(name string) bool {
 	return b.scope.hasTable(name) || slices.ContainsFunc(b.a.outer, func(f *outerTable) bool { return f.scope.hasTable(name) })
 }

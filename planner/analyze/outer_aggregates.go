@@ -9,10 +9,11 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// In SQL, an aggregate belongs to the innermost SELECT whose columns it reads. So SELECT (SELECT max(t.x))
-// FROM t has one row. That shows only when the subquery is bound, and the outer SELECT is then bound again.
+// In SQL, an aggregate belongs to the innermost SELECT whose columns it reads, so SELECT (SELECT
+// max(t.x)) FROM t returns one row. The analyzer discovers this only while binding the subquery,
+// and then binds the outer SELECT again.
 
-// outerAggregates are the aggregates that appear in a subquery and belong to a SELECT around it.
+// outerAggregates tracks aggregates that appear in a subquery but belong to an enclosing SELECT.
 type outerAggregates struct {
 	owner map[*ast.Call]*ast.Select
 	of    map[*ast.Select][]*ast.Call
@@ -21,7 +22,8 @@ type outerAggregates struct {
 // clausesOverGroups are the clauses in which a SELECT can use its aggregates.
 var clausesOverGroups = []string{"SELECT", "HAVING", "QUALIFY", "ORDER BY", "DISTINCT ON"}
 
-// findOuterAggregates records the aggregates of v, which reads rows, that belong to an outer SELECT.
+// findOuterAggregates records the aggregates in v that belong to an enclosing SELECT. rows is the
+// scope of v's input.
 func (a *Analyzer) findOuterAggregates(rows *scope, v *ast.Select) {
 	if len(a.outer) == 0 {
 		return
@@ -40,8 +42,8 @@ func (a *Analyzer) findOuterAggregates(rows *scope, v *ast.Select) {
 			}
 			if names != nil && slices.Contains(clausesOverGroups, f.clause) {
 				a.outerAggregates.add(c, names.block)
-			} else if names != nil && f.clause == "WHERE" { // most likely the subquery's table lacks a column
-				a.errorf(c, "", "%s reads only columns of the outer query, whose WHERE cannot have an aggregate", a.nodeText(c))
+			} else if names != nil && f.clause == "WHERE" { // probably a column missing from the subquery's table
+				a.errorf(c, "", "%s uses only columns of the outer query, and aggregates are not allowed in that query's WHERE", a.nodeText(c))
 			}
 			break
 		}
@@ -55,8 +57,8 @@ func (o *outerAggregates) add(c *ast.Call, owner *ast.Select) {
 	o.owner[c], o.of[owner] = owner, append(o.of[owner], c)
 }
 
-// mayRead reports whether an expression can depend on the rows, directly, through the alias of an item,
-// or in a subquery.
+// mayRead reports whether e may depend on a column of rows, either directly, through an item's
+// alias or in a subquery.
 func mayRead(e ast.Expr, rows *scope, items []*ast.Item) bool {
 	found := readsColumnOf(e, rows)
 	ast.Walk(e, func(e ast.Expr) bool {
@@ -75,9 +77,9 @@ func mayRead(e ast.Expr, rows *scope, items []*ast.Item) bool {
 	return found
 }
 
-// readsColumnOf reports whether an expression names a column of a scope outside of its subqueries.
+// readsColumnOf reports whether e refers to a column of s, ignoring subqueries.
 func readsColumnOf(e ast.Expr, s *scope) (found bool) {
-	parameters := map[string]bool{} // of lambdas
+	parameters := map[string]bool{} // names of lambda parameters
 	ast.Walk(e, func(e ast.Expr) bool {
 		switch e := e.(type) {
 		case *ast.Lambda:
@@ -98,8 +100,8 @@ func readsColumnOf(e ast.Expr, s *scope) (found bool) {
 	return found
 }
 
-// retryWithOuterAggregates calls bind, and calls it again from the same state if a subquery has turned
-// out to contain aggregates of v.
+// retryWithOuterAggregates calls bind. If bind discovers that a subquery contains aggregates
+// belonging to v, it restores the state and calls bind again.
 func (a *Analyzer) retryWithOuterAggregates(t *boundTable, v *ast.Select, bind func()) {
 	table, entries, errors, shared := *t, len(t.scope.entries), len(a.diags.List), len(a.shared)
 	for {
@@ -128,7 +130,7 @@ func (b *exprBinder) bindOuterAggregate(c *ast.Call) expr.Expr {
 			return col.Ref()
 		}
 	}
-	// This error is dropped when the owner is bound again.
+	// This error is discarded when the owning SELECT is bound again.
 	b.a.errorf(c, "", "%s belongs to the outer query, which cannot use an aggregate here", b.a.nodeText(c))
 	return nil
 }

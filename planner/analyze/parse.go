@@ -11,16 +11,19 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// typedGroup is a named group with a type, which regular expressions do not have.
+// typedGroup matches a named capture group with a type, which is an RQL extension to regular
+// expressions.
 var typedGroup = regexp.MustCompile(`\(\?P?<(\w+):([^>]*)>`)
 
-// namedGroup is a named group with or without a type.
+// namedGroup matches a named capture group with or without a type.
 var namedGroup = regexp.MustCompile(`\(\?P?<(\w+)[:>]`)
 
-// wrapped is where a terminal or an editor has broken a pattern that was copied from it.
+// wrapped matches a line break and indentation, which a terminal or editor may have inserted into a
+// copied pattern.
 var wrapped = regexp.MustCompile(`[ \t]*\r?\n[ \t]+`)
 
-// isTextLine reports a column of lines of text: no value has a line break in it, so no pattern means one.
+// isTextLine reports whether x is a column read from a file in text format. Its values never
+// contain a newline, so a newline in the pattern must be accidental.
 func isTextLine(n logical.Node, x expr.Expr) (is bool) {
 	col, ok := x.(*expr.Column)
 	if !ok {
@@ -34,13 +37,13 @@ func isTextLine(n logical.Node, x expr.Expr) (is bool) {
 	return is
 }
 
-// bindParse binds PARSE e WITH 're': a column for each named group.
+// bindParse binds PARSE e WITH 're', which adds a column for each named group.
 func (a *Analyzer) bindParse(t *boundTable, v *ast.Parse) {
 	before := len(a.diags.List)
 	text := a.bind(t, v.Expr, "PARSE")
 	pattern, ok := a.constantText(v.Pattern.Value)
 	if text == nil || !ok {
-		t.scope.poison = true // any name may be one of its columns
+		t.scope.poison = true // the new columns are unknown, so accept any name
 		return
 	}
 	want := map[string]types.Type{}
@@ -68,7 +71,7 @@ func (a *Analyzer) bindParse(t *boundTable, v *ast.Parse) {
 	for _, f := range groups.Type().Fields {
 		x := expr.MustBuild(expr.NewCall("struct_extract", found.Ref(), expr.Constant(f.Name)))
 		if to, typed := want[f.Name]; typed && to.Kind != types.String {
-			x = expr.MustBuild(expr.NewCall("nullif", x, expr.Constant(""))) // as an empty field is in a file
+			x = expr.MustBuild(expr.NewCall("nullif", x, expr.Constant(""))) // an empty match is NULL, like an empty field in a file
 			cast, err := expr.NewCast(x, to, false)
 			if err != nil {
 				a.errorf(v.Pattern, "", "group %q: %s", f.Name, err)

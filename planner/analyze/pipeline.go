@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// bindPipeline binds a pipeline verb by verb. It never returns nil: where a source
-// is faulty the rest is checked as far as that makes sense.
+// bindPipeline binds a pipeline verb by verb. It never returns nil. If the source has an error, the
+// verbs are still checked as far as possible.
 func (a *Analyzer) bindPipeline(p *ast.Pipeline) *boundTable {
 	depth := a.exprDepth
 	a.exprDepth = 0
@@ -40,13 +40,13 @@ func (a *Analyzer) bindPipeline(p *ast.Pipeline) *boundTable {
 		}
 		next := *t
 		switch v := v.(type) {
-		case *ast.Filter, *ast.Sort, *ast.Limit, *ast.Tee, *ast.Assert: // they leave the names as they are
-		case *ast.Extend: // it only appends, so the scope of an EXTEND before it needs no copy
+		case *ast.Filter, *ast.Sort, *ast.Limit, *ast.Tee, *ast.Assert: // these verbs do not modify the scope
+		case *ast.Extend: // only appends, so consecutive EXTENDs can share a scope
 			if t.extends == nil {
 				next.scope = t.scope.clone()
 			}
 		case *ast.Join:
-			if v.Asof { // bindJoin makes a new scope
+			if v.Asof { // other joins create a new scope in bindJoin
 				next.scope = t.scope.clone()
 			}
 		default:
@@ -82,8 +82,9 @@ func (t *boundTable) liveColumns() map[int]bool {
 	return live
 }
 
-// maxDeadColumns is how many columns without a name a projection may pass on. SELECT and SET keep the
-// columns that they replace, so a chain of them would grow wider at each step.
+// maxDeadColumns is the number of out-of-scope columns that a projection may carry. SELECT and SET
+// keep the columns that they replace, so without a limit a chain of them would grow wider at each
+// step.
 const maxDeadColumns = 32
 
 func (t *boundTable) dropDeadColumns() {
@@ -96,7 +97,7 @@ func (t *boundTable) dropDeadColumns() {
 	t.node = &logical.Project{Input: p.Input, Items: items}
 }
 
-// bindVerb is the one place where the verbs of the ast become nodes of the plan.
+// bindVerb converts a verb to plan nodes. Every verb is dispatched here.
 func (a *Analyzer) bindVerb(t *boundTable, v ast.Verb) {
 	switch v := v.(type) {
 	case *ast.Filter:
@@ -167,7 +168,7 @@ func (a *Analyzer) bindFilter(t *boundTable, v *ast.Filter) {
 	}
 }
 
-// bindAssert keeps all columns of the table, for the error shows the rows.
+// bindAssert binds ASSERT. It reads all columns of t, because the error shows the failing rows.
 func (a *Analyzer) bindAssert(t *boundTable, v *ast.Assert) {
 	cond := a.bindCondition(t, v.Cond, "ASSERT")
 	if cond == nil {
@@ -193,15 +194,15 @@ func (a *Analyzer) bindCondition(t *boundTable, e ast.Expr, where string) expr.E
 	case types.Null:
 		return expr.Null(types.BOOL)
 	}
-	a.report(errkind.TypeMismatch, e, "compare it with something", "%s needs a condition, and this is %s", where, cond.Type())
+	a.report(errkind.TypeMismatch, e, "use a comparison to get a BOOL value", "the condition in %s must be BOOL, not %s", where, cond.Type())
 	return nil
 }
 
 func (a *Analyzer) bindTransform(t *boundTable, v *ast.Transform) {
 	before := len(a.diags.List)
 	entries, items := a.bindItems(t, a.unfoldItems(t, &ast.Select{Items: v.Items}), "TRANSFORM")
-	if len(entries) == 0 && !t.scope.poison && len(t.scope.rowless) == 0 && len(a.diags.List) == before {
-		a.errorf(v, "", "TRANSFORM leaves no column")
+	if len(entries) == 0 && !t.scope.poison && len(t.scope.emptySources) == 0 && len(a.diags.List) == before {
+		a.errorf(v, "", "TRANSFORM must produce at least one column")
 	}
 	if file := t.flow.file; t.hasColumn(file) {
 		items = append(items, logical.Item{Column: file, Expr: file.Ref()})
@@ -209,7 +210,7 @@ func (a *Analyzer) bindTransform(t *boundTable, v *ast.Transform) {
 	t.node = newProject(t.node, items)
 	out := &scope{entries: entries}
 	if hasStar(v.Items) {
-		out.poison, out.all, out.rowless = t.scope.poison, t.scope.all, t.scope.rowless
+		out.poison, out.all, out.emptySources = t.scope.poison, t.scope.all, t.scope.emptySources
 	}
 	t.scope = out
 	if v.Distinct {
@@ -222,7 +223,7 @@ func (a *Analyzer) bindSet(t *boundTable, v *ast.Set) {
 	before := t.scope.clone()
 	for _, as := range v.List {
 		x := (&exprBinder{a: a, table: t, scope: before, where: "SET"}).bind(as.Expr)
-		i, ok := a.findNamePosition(before, as.Name, "EXTEND adds a new column")
+		i, ok := a.findNamePosition(before, as.Name, "use EXTEND to add a new column")
 		if !ok {
 			continue
 		}
@@ -252,8 +253,8 @@ func (a *Analyzer) bindDrop(t *boundTable, v *ast.Drop) {
 			t.scope.entries = append(t.scope.entries, e)
 		}
 	}
-	if len(t.scope.visible()) == 0 && !t.scope.poison && len(t.scope.rowless) == 0 {
-		a.errorf(v, "", "DROP leaves no column")
+	if len(t.scope.visible()) == 0 && !t.scope.poison && len(t.scope.emptySources) == 0 {
+		a.errorf(v, "", "DROP cannot remove all columns")
 	}
 }
 
@@ -310,12 +311,12 @@ func (a *Analyzer) bindSort(t *boundTable, v *ast.Sort) {
 func (a *Analyzer) bindLimit(t *boundTable, v *ast.Limit) {
 	n, ok := int64(math.MaxInt64), true
 	if v.Count != nil {
-		n, ok = a.parseWholeNumber(v.Count, "LIMIT")
+		n, ok = a.parseInteger(v.Count, "LIMIT")
 	}
 	var off int64
 	if v.Offset != nil {
 		var ok2 bool
-		off, ok2 = a.parseWholeNumber(v.Offset, "OFFSET")
+		off, ok2 = a.parseInteger(v.Offset, "OFFSET")
 		ok = ok && ok2
 	}
 	if !ok {
@@ -333,9 +334,9 @@ func (a *Analyzer) bindLimit(t *boundTable, v *ast.Limit) {
 		a.bindLimitBy(t, v, n, off)
 		return
 	}
-	if t.flow.kind == endless {
+	if t.flow.kind == unbounded {
 		if off > 0 {
-			a.errorf(v.Offset, "leave it out", "OFFSET counts rows from the first on, and this source is followed")
+			a.errorf(v.Offset, "remove OFFSET", "OFFSET cannot run on an unbounded stream")
 		}
 		a.useStream().Limit, t.flow.last = n, true
 		n = max(0, n-a.epoch.Given)
@@ -343,13 +344,13 @@ func (a *Analyzer) bindLimit(t *boundTable, v *ast.Limit) {
 	t.node = &logical.Limit{Input: t.node, Count: n, Offset: off}
 }
 
-// bindLimitBy keeps n rows of each key, after the first off, in the order that there is.
+// bindLimitBy keeps n rows per key after skipping the first off, in input order.
 func (a *Analyzer) bindLimitBy(t *boundTable, v *ast.Limit, n, off int64) {
 	keys := distinctColumns(a.bindKeyColumns(t, v.Keys, "LIMIT … BY"))
 	switch {
 	case len(keys) == 0:
-	case t.flow.kind == endless || t.flow.kind == windowed && !t.flow.hasWindowColumn(keys):
-		a.errorf(v, "AGGREGATE first, by a window or as a table that is kept up to date", "LIMIT … BY needs all rows of a key, and this table follows a source")
+	case t.flow.kind == unbounded || t.flow.kind == windowed && !t.flow.hasWindowColumn(keys):
+		a.errorf(v, "use AGGREGATE first, either by window or as an updating result", "LIMIT … BY cannot run on an unbounded stream")
 	case n == 0:
 		t.node = &logical.Filter{Input: t.node, Cond: expr.Constant(false)}
 	default:

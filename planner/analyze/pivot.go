@@ -9,18 +9,19 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// maxPivot bounds the columns that PIVOT makes of values in the data.
+// maxPivot limits the number of distinct values that PIVOT turns into columns when there is no IN
+// list.
 const maxPivot = 1000
 
-// pivotValue is a value of the key, with the name of its column.
+// A pivotValue is a value of the pivot key and the name of its output column.
 type pivotValue struct {
 	expr ast.Expr
 	name string
 }
 
-// bindPivot binds PIVOT aggregates FOR c [IN (…)] as the AGGREGATE that it stands for:
-// each aggregate once for each value, of the rows that have it, BY the columns that
-// neither is the key nor stands in an aggregate.
+// bindPivot binds PIVOT aggregates FOR c [IN (…)] as an equivalent AGGREGATE. Each aggregate is
+// computed once per value of c, filtered to the rows with that value. The grouping keys are all
+// columns other than c that no aggregate uses.
 func (a *Analyzer) bindPivot(t *boundTable, v *ast.Pivot) {
 	used, ok := a.checkPivot(t, v)
 	if !ok {
@@ -63,14 +64,14 @@ func (a *Analyzer) bindPivot(t *boundTable, v *ast.Pivot) {
 		}
 	}
 	if len(agg.Items)+len(agg.Keys) == 0 {
-		a.errorf(v, "", "PIVOT leaves no column: there are no rows")
+		a.errorf(v, "", "PIVOT produces no columns because its input has no rows")
 		t.scope = &scope{poison: true}
 		return
 	}
 	a.bindAggregateVerb(t, agg)
 }
 
-// columnReference is an expression that names a column of the scope.
+// columnReference returns a syntax tree expression that refers to e.
 func columnReference(at ast.Span, e scopeEntry) ast.Expr {
 	name := ast.Name{Span: at, Text: e.name, Quoted: true}
 	if e.table == "" {
@@ -92,7 +93,7 @@ func (a *Analyzer) checkPivot(t *boundTable, v *ast.Pivot) (used map[int]bool, o
 	for _, it := range v.Items {
 		call, is := it.Expr.(*ast.Call)
 		if !is || !expr.IsAggregate(strings.ToLower(call.Name.Text)) || call.Over != nil {
-			a.errorf(it, "compute with the results by EXTEND behind it", "PIVOT takes aggregates, as in PIVOT sum(x) FOR c")
+			a.errorf(it, "do further calculations in an EXTEND after the PIVOT", "PIVOT requires aggregate function calls, as in PIVOT sum(x) FOR c")
 			continue
 		}
 		g, probe := &aggregateContext{}, *t
@@ -108,11 +109,12 @@ func (a *Analyzer) checkPivot(t *boundTable, v *ast.Pivot) (used map[int]bool, o
 	return used, len(a.diags.List) == before
 }
 
-// pivotValues are those that IN lists, or all that the key has. text says that they are the key's as text.
+// pivotValues returns the values in the IN list or, without one, all distinct values of the key.
+// text is set if the values are strings that must be compared with the key cast to STRING.
 func (a *Analyzer) pivotValues(t *boundTable, v *ast.Pivot, key scopeEntry) (list []pivotValue, text, ok bool) {
 	for _, it := range v.Values {
 		if it.Star != nil {
-			a.errorf(it, "leave IN out to have a column for each value", "IN lists the values of %q", key.name)
+			a.errorf(it, "remove IN to get a column for every value", "IN must list values of %q, not *", key.name)
 			return nil, false, false
 		}
 		name := a.itemName(it)
@@ -125,19 +127,19 @@ func (a *Analyzer) pivotValues(t *boundTable, v *ast.Pivot, key scopeEntry) (lis
 		return list, false, true
 	}
 	if a.stream != nil || t.flow.kind != bounded {
-		a.errorf(v, "list them: PIVOT … FOR "+key.name+" IN ('a', 'b')", "the values of a source that is followed are not known")
+		a.errorf(v, "list the values: PIVOT … FOR "+key.name+" IN ('a', 'b')", "PIVOT on a stream requires an IN list")
 		return nil, false, false
 	}
-	if a.defers { // a statement before this one writes the file: its values are found when that has run
+	if a.defers { // an earlier statement has yet to write the file
 		return nil, false, false
 	}
 	found, err := a.catalog.QueryValues(a.ctx, a.columnValuesQuery(t, key))
 	switch {
 	case err != nil:
-		a.errorf(v.Key, "", "the values of %q: %s", key.name, err)
+		a.errorf(v.Key, "", "cannot read the values of %q: %s", key.name, err)
 		return nil, false, false
 	case len(found) > maxPivot:
-		a.errorf(v.Key, "list some: PIVOT … FOR "+key.name+" IN ('a', 'b')", "%q has more than %d values, and each would be a column", key.name, maxPivot)
+		a.errorf(v.Key, "list the values you need: PIVOT … FOR "+key.name+" IN ('a', 'b')", "cannot pivot on %q: it has more than %d distinct values", key.name, maxPivot)
 		return nil, false, false
 	}
 	for _, value := range found {
@@ -146,7 +148,7 @@ func (a *Analyzer) pivotValues(t *boundTable, v *ast.Pivot, key scopeEntry) (lis
 	return list, true, true
 }
 
-// columnValuesQuery is the query for the values of a column, as text and in order.
+// columnValuesQuery returns a query for the sorted distinct values of a column, as strings.
 func (a *Analyzer) columnValuesQuery(t *boundTable, key scopeEntry) *logical.Sink {
 	there := not(expr.MustBuild(expr.NewCall("is_null", key.col.Ref())))
 	rows := newProject(&logical.Filter{Input: t.node, Cond: there}, []logical.Item{{Column: key.col, Expr: key.col.Ref()}})

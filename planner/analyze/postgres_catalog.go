@@ -14,9 +14,10 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// bindCatalogTable binds a table of PostgreSQL's catalogs: pg_catalog.pg_class, information_schema.tables.
+// bindCatalogTable binds a PostgreSQL catalog table, such as pg_catalog.pg_class or
+// information_schema.tables.
 func (a *Analyzer) bindCatalogTable(s *ast.Source, full string) (*boundTable, bool) {
-	if len(a.written) > 0 { // it may list what an earlier statement writes
+	if len(a.written) > 0 { // it may list files that earlier statements write
 		a.defers = true
 		return unknownTable(), true
 	}
@@ -32,10 +33,11 @@ func (a *Analyzer) bindCatalogTable(s *ast.Source, full string) (*boundTable, bo
 	return a.newListing(full, short, found), true
 }
 
-// catalogSchemas are those of functions, which all have one name space.
+// catalogSchemas lists the schemas that can qualify a name. They all share one namespace.
 var catalogSchemas = map[string]bool{"pg_catalog": true, "information_schema": true, "public": true}
 
-// publicTable returns the name of a table behind the schema public, in which all tables are; nil: it is in another.
+// publicTable returns the unqualified table name if s is qualified with public, the schema of all
+// user tables. Otherwise it returns nil.
 func publicTable(s *ast.Source) *ast.Name {
 	if s.Schema == nil || !strings.EqualFold(s.Schema.Text, "public") {
 		return nil
@@ -45,7 +47,8 @@ func publicTable(s *ast.Source) *ast.Name {
 	return &name
 }
 
-// catalogLookups are the columns by which rows of the catalogs are found by their oid, and what is then told of them.
+// catalogLookups describes the lookups by OID. Each entry holds a catalog table, its OID column and
+// the column to return.
 var catalogLookups = map[string][3]string{
 	"pg_class":            {"pg_catalog.pg_class", "oid", "relname"},
 	"pg_class.relpages":   {"pg_catalog.pg_class", "oid", "relpages"},
@@ -57,12 +60,12 @@ var catalogLookups = map[string][3]string{
 	"pg_views.definition": {"pg_catalog.rainsql_view_texts", "oid", "definition"},
 }
 
-// catalogColumns returns two columns of a catalog, for one to be found by the other.
+// catalogColumns returns the key and value columns of the given catalogLookups entry.
 func (a *Analyzer) catalogColumns(n ast.Node, which string) (keys, values []string, ok bool) {
 	at := catalogLookups[which]
 	t, _, err := a.catalog.SystemTable(a.ctx, at[0])
 	if err != nil || t == nil {
-		a.errorf(n, "", "%s cannot be read: %v", at[0], err)
+		a.errorf(n, "", "cannot read %s: %v", at[0], err)
 		return nil, nil, false
 	}
 	key, _, _ := t.Schema.Index(at[1])
@@ -75,7 +78,7 @@ func (a *Analyzer) catalogColumns(n ast.Node, which string) (keys, values []stri
 	return keys, values, true
 }
 
-// bindCatalogLookup binds lookup('pg_class', oid): what a catalog has for an oid.
+// bindCatalogLookup binds lookup('pg_class', oid), which returns the catalog's value for an OID.
 func (b *exprBinder) bindCatalogLookup(c *ast.Call) expr.Expr {
 	return b.lookUp(c, c.Args[0].(*ast.StringLit).Value, b.bind(c.Args[1]))
 }
@@ -88,7 +91,7 @@ func (b *exprBinder) lookUp(n ast.Expr, which string, oid expr.Expr) expr.Expr {
 	if !ok {
 		return nil
 	}
-	if !strings.Contains(which, ".") { // 0 is nothing there
+	if !strings.Contains(which, ".") { // PostgreSQL prints the invalid OID 0 as "-"
 		keys, values = append(keys, "0"), append(values, "-")
 	}
 	if len(keys) == 0 {
@@ -106,10 +109,11 @@ func (b *exprBinder) lookUp(n ast.Expr, which string, oid expr.Expr) expr.Expr {
 	return b.newCall(n, nil, "list_extract", b.newCall(n, nil, "list_value", texts...), place)
 }
 
-// oidTypes are the types of PostgreSQL whose values are oids and are written as names: the catalog that has these.
+// oidTypes maps each of PostgreSQL's OID alias types, whose values are displayed as names, to the
+// catalog that holds the names.
 var oidTypes = map[string]string{"regclass": "pg_class", "regtype": "pg_type", "regproc": "pg_proc", "regnamespace": "pg_namespace", "regrole": "pg_roles"}
 
-// inCatalogType gives an expression the name that a catalog has for its type, or takes that away.
+// inCatalogType casts x to t if their Catalog or HoldsJSON annotations differ.
 func inCatalogType(x expr.Expr, t types.Type) expr.Expr {
 	if x.Type().Catalog == t.Catalog && x.Type().HoldsJSON == t.HoldsJSON {
 		return x
@@ -117,13 +121,13 @@ func inCatalogType(x expr.Expr, t types.Type) expr.Expr {
 	return &expr.Cast{Arg: x, T: t}
 }
 
-// castOID converts to and from the types whose values are oids. ok is false where another conversion is right.
+// castOID binds a cast to or from an OID alias type. ok is false if an ordinary cast applies.
 func (b *exprBinder) castOID(e *ast.Cast, x expr.Expr, to types.Type) (out expr.Expr, ok bool) {
 	from := x.Type()
 	if from.Catalog == postgresArray && to.Kind == types.String {
 		return postgresArrayText(x), true
 	}
-	if which := oidTypes[from.Catalog]; which != "" && to.Kind == types.String { // text of a name
+	if which := oidTypes[from.Catalog]; which != "" && to.Kind == types.String { // convert the OID to its name
 		return b.lookUp(e, which, &expr.Cast{Arg: x, T: types.INT}), true
 	}
 	which := oidTypes[to.Catalog]
@@ -144,7 +148,7 @@ func (b *exprBinder) castOID(e *ast.Cast, x expr.Expr, to types.Type) (out expr.
 	name = name[strings.LastIndex(name, ".")+1:]
 	name = strings.ReplaceAll(name, `"`, "")
 	keys, values, ok := b.a.catalogColumns(e, which)
-	if ok && which == "pg_type" { // also by the name that the catalog has
+	if ok && which == "pg_type" { // also accept the internal names in pg_type.typname
 		oids, names, _ := b.a.catalogColumns(e, "pg_type.typname")
 		keys, values = append(keys, oids...), append(values, names...)
 		if elem, isList := strings.CutSuffix(name, "[]"); isList && !slices.Contains(values, name) {
@@ -164,7 +168,8 @@ func (b *exprBinder) castOID(e *ast.Cast, x expr.Expr, to types.Type) (out expr.
 	return nil, true
 }
 
-// castWrittenValue converts '{a,b}' to a list, and the digits of bytes. ok is false where x is no such text.
+// castWrittenValue converts a string literal in PostgreSQL syntax, either an array such as '{a,b}'
+// or hexadecimal bytes. It returns false if x is not such a literal.
 func (b *exprBinder) castWrittenValue(e *ast.Cast, x expr.Expr, to types.Type) (expr.Expr, bool) {
 	literal, isText := x.(*expr.Literal)
 	if isText {
@@ -216,8 +221,8 @@ func (a *Analyzer) hexBytes(text string, to types.Type) (expr.Expr, bool) {
 	return &expr.Literal{Value: bytes, T: to}, err == nil
 }
 
-// constantValues returns the values of expressions that are all final constants. A timestamp without a
-// zone is not final: it gets the session's zone later.
+// constantValues returns the values of list if all its elements are fully resolved constants. A
+// timestamp without a zone is not resolved, because the session's time zone is applied later.
 func constantValues(list []expr.Expr) ([]any, bool) {
 	values := make([]any, len(list))
 	for i, x := range list {
@@ -230,7 +235,8 @@ func constantValues(list []expr.Expr) ([]any, bool) {
 	return values, true
 }
 
-// bindArrayQuery binds ARRAY(query): the values of its rows, in their order, and an empty list of no rows.
+// bindArrayQuery binds ARRAY(query), the list of the query's values in row order. The list is empty
+// if there are no rows.
 func (b *exprBinder) bindArrayQuery(e *ast.Subquery) expr.Expr {
 	name := func(text string) ast.Name { return ast.Name{Span: e.Span, Text: text, Quoted: true} }
 	value, place, table := name("value"), name("place of the row"), name("values")
@@ -255,7 +261,8 @@ func (b *exprBinder) bindArrayQuery(e *ast.Subquery) expr.Expr {
 	return b.newCall(e, nil, "coalesce", found, mustCast(empty, found.Type()))
 }
 
-// singleElementArray returns the list that ARRAY[x] is where no column is called array; nil: it is an element of one.
+// singleElementArray returns the list literal for ARRAY[x]. It returns nil if e is a real
+// subscript, such as of a column named array.
 func (b *exprBinder) singleElementArray(e *ast.Index) ast.Expr {
 	r, ok := e.X.(*ast.Ref)
 	if !ok || r.Name.Quoted || !strings.EqualFold(r.Name.Text, "array") || b.scope.hasColumn(r.Name.Text) || b.a.hasOuterColumn("", r.Name.Text) {
@@ -264,7 +271,7 @@ func (b *exprBinder) singleElementArray(e *ast.Index) ast.Expr {
 	return &ast.ListLit{Span: e.Span, Items: []ast.Expr{e.I}}
 }
 
-// bindCurrentSetting binds current_setting('name'), whose answer is that of pg_settings.
+// bindCurrentSetting binds current_setting('name') by looking up the name in pg_settings.
 func (b *exprBinder) bindCurrentSetting(c *ast.Call) expr.Expr {
 	var name string
 	if len(c.Args) > 0 {
@@ -286,10 +293,11 @@ func (b *exprBinder) bindCurrentSetting(c *ast.Call) expr.Expr {
 	return expr.Null(types.STRING)
 }
 
-// showOIDsAsNames has a query give names for the oids in its columns whose type is written as a name.
+// showOIDsAsNames converts the result columns that have an OID alias type, such as regclass, to
+// names.
 func (a *Analyzer) showOIDsAsNames(t *boundTable) {
 	entries := t.scope.visible()
-	out, changed := &scope{source: t.scope.source, all: t.scope.all, rowless: t.scope.rowless}, false
+	out, changed := &scope{source: t.scope.source, all: t.scope.all, emptySources: t.scope.emptySources}, false
 	items := make([]logical.Item, len(entries))
 	for i, e := range entries {
 		var x expr.Expr = e.col.Ref()

@@ -11,28 +11,32 @@ import (
 
 type datePart struct{ postgres, ours string }
 
-// dateParts are the parts of a pattern of to_char, and those of strftime; the longer one stands first where one begins another.
+// dateParts maps to_char template patterns to strftime specifiers. Each pattern comes before its
+// prefixes.
 var dateParts = []datePart{
 	{"YYYY", "%Y"}, {"YY", "%y"}, {"MM", "%m"}, {"MONTH", "%B"}, {"MON", "%b"}, {"MI", "%M"}, {"MS", "%g"}, {"DDD", "%j"}, {"DD", "%d"}, {"DAY", "%A"}, {"DY", "%a"},
 	{"HH24", "%H"}, {"HH12", "%I"}, {"HH", "%I"}, {"SS", "%S"}, {"US", "%f"}, {"AM", "%p"}, {"PM", "%p"}, {"IYYY", "%G"}, {"IW", "%V"}, {"ID", "%u"},
 }
 
-// unsupportedDateParts would otherwise be read as a sequence of shorter parts.
+// unsupportedDateParts lists the patterns that must be rejected explicitly, because they would
+// otherwise be read as a sequence of shorter patterns.
 var unsupportedDateParts = []string{"SSSS", "IDDD"}
 
-// paddedNames are the parts that to_char pads to nameWidth, unless FM precedes them.
+// paddedNames lists the specifiers that to_char pads to nameWidth unless they have the FM prefix.
 var paddedNames = map[string]bool{"%B": true, "%A": true}
 
 const nameWidth = 9
 
-// dateSegment is a part of a pattern: a pattern of strftime, and how to_char changes its result.
+// A dateSegment is part of a to_char template: a strftime pattern and the adjustments that to_char
+// makes to its result.
 type dateSegment struct {
 	pattern  string
 	function string // upper, lower or ""
 	padded   bool
 }
 
-// splitDatePattern converts a pattern of PostgreSQL. wrong is a part that strftime does not have.
+// splitDatePattern converts a PostgreSQL date template to segments. On failure, wrong is the first
+// part that has no strftime equivalent.
 func splitDatePattern(pattern string) (segments []dateSegment, wrong string) {
 	add := func(s dateSegment) {
 		if last := len(segments) - 1; last >= 0 && s.isPlain() && segments[last].isPlain() {
@@ -78,7 +82,8 @@ func splitDatePattern(pattern string) (segments []dateSegment, wrong string) {
 
 func (s dateSegment) isPlain() bool { return s.function == "" && !s.padded }
 
-// newDateSegment returns the segment of one part. A name gets the case in which its part was written.
+// newDateSegment returns the segment for one template pattern. Month and day names follow the
+// letter case of the pattern.
 func newDateSegment(written, ours string, bare bool) dateSegment {
 	s := dateSegment{pattern: ours, padded: paddedNames[ours] && !bare}
 	switch isName := strings.Contains("%B%b%A%a%p", ours); {
@@ -92,7 +97,8 @@ func newDateSegment(written, ours string, bare bool) dateSegment {
 	return s
 }
 
-// bindDateFormat binds to_char(x, pattern), to_date(x, pattern) and to_timestamp(x, pattern) of PostgreSQL.
+// bindDateFormat binds PostgreSQL's to_char(x, pattern), to_date(x, pattern) and to_timestamp(x,
+// pattern).
 func (b *exprBinder) bindDateFormat(c *ast.Call, name string) expr.Expr {
 	x := b.bind(c.Args[0])
 	pattern, ok := b.bind(c.Args[1]).(*expr.Literal)
@@ -100,13 +106,13 @@ func (b *exprBinder) bindDateFormat(c *ast.Call, name string) expr.Expr {
 		return nil
 	}
 	if !ok {
-		b.a.errorf(c.Args[1], "write strftime(x, '%Y-%m')", "%s takes a pattern in quotes", name)
+		b.a.errorf(c.Args[1], "write strftime(x, '%Y-%m')", "the pattern of %s must be a string literal", name)
 		return nil
 	}
 	text, _ := pattern.Value.(string)
 	segments, wrong := splitDatePattern(text)
 	if wrong != "" {
-		b.a.errorf(c.Args[1], "write strftime(x, '%Y-%m') or strptime(x, '%Y-%m')", "%s does not know %q of %q", name, wrong, text)
+		b.a.errorf(c.Args[1], "write strftime(x, '%Y-%m') or strptime(x, '%Y-%m')", "%s does not support %q in the pattern %q", name, wrong, text)
 		return nil
 	}
 	if name == "to_char" {

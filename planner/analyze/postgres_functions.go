@@ -10,9 +10,10 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// postgresFunctions are functions that only PostgreSQL has and that programs call to learn of tables and of the session: the expression that stands for
-// a call, with $1 for its first argument. An argument that was left out is NULL. Files have no constraints, indexes, triggers or comments, so what would
-// tell of these is NULL.
+// postgresFunctions defines the PostgreSQL functions that clients call to inspect tables and the
+// session. Each is an expression in which $1 is the first argument and omitted arguments are NULL.
+// Files have no constraints, indexes, triggers or comments, so the functions that describe those
+// return NULL.
 var postgresFunctions = map[string]string{
 	"version":          "'PostgreSQL ' || current_setting('server_version') || ' (rainsql)'",
 	"current_schema":   "'public'",
@@ -21,7 +22,7 @@ var postgresFunctions = map[string]string{
 	"current_database": "current_setting('rainsql.database')", "current_catalog": "current_setting('rainsql.database')",
 	"current_user": "current_setting('rainsql.user')", "session_user": "current_setting('rainsql.user')", "current_role": "current_setting('rainsql.user')", "user": "current_setting('rainsql.user')", "pg_get_userbyid": "CASE WHEN $1 = 10 THEN current_setting('rainsql.user') ELSE 'unknown (OID=' || $1 || ')' END",
 
-	"pg_table_is_visible": "$1 < 13000 OR $1 >= 16384", // those of information_schema have the oids between
+	"pg_table_is_visible": "$1 < 13000 OR $1 >= 16384", // excludes the OIDs of information_schema
 	"pg_type_is_visible":  "$1 IS NOT NULL", "pg_function_is_visible": "$1 IS NOT NULL", "pg_collation_is_visible": "$1 IS NOT NULL",
 	"pg_relation_is_publishable": "false", "pg_is_in_recovery": "false", "pg_my_temp_schema": "0", "pg_backend_pid": "1",
 
@@ -55,7 +56,7 @@ var postgresFunctions = map[string]string{
 
 	"has_table_privilege": "true", "has_schema_privilege": "true", "has_any_column_privilege": "true", "has_column_privilege": "true", "has_database_privilege": "true",
 	"has_function_privilege": "true", "has_sequence_privilege": "true", "pg_has_role": "true",
-	"pg_advisory_unlock_all": "''", // nothing takes such locks
+	"pg_advisory_unlock_all": "''", // advisory locks are never taken
 }
 
 // quoteIdent is the body of quote_ident. The keywords are those that PostgreSQL 15 quotes:
@@ -74,16 +75,17 @@ const quoteIdent = `CASE WHEN $1 ~ '^[a-z_][a-z0-9_]*$' AND NOT contains(' ` +
 	"xmlexists xmlforest xmlnamespaces xmlparse xmlpi xmlroot xmlserialize xmltable " +
 	`', ' ' || $1 || ' ') THEN $1 ELSE '"' || replace($1, '"', '""') || '"' END`
 
-// postgresValues are functions that are called without parentheses.
+// postgresValues lists the functions that are called without parentheses.
 var postgresValues = map[string]bool{
 	"current_user": true, "session_user": true, "current_role": true, "current_catalog": true, "current_schema": true, "user": true,
 	"current_date": true, "current_timestamp": true, "localtimestamp": true,
 }
 
-// postgresBodies has the expressions of functions that were called.
+// postgresBodies caches the parsed expressions of postgresFunctions by name.
 var postgresBodies sync.Map
 
-// bindPostgresFunction binds a call of a function that only PostgreSQL has. ok is false where it is none.
+// bindPostgresFunction binds a call of a PostgreSQL-only function. ok is false if name is not such
+// a function.
 func (b *exprBinder) bindPostgresFunction(c *ast.Call, name string) (x expr.Expr, ok bool) {
 	switch {
 	case name == "current_setting":
@@ -103,7 +105,7 @@ func (b *exprBinder) bindPostgresFunction(c *ast.Call, name string) (x expr.Expr
 	if !ok {
 		script, err := parser.Parse("", "SELECT "+text+" AS x")
 		if err != nil {
-			panic("the expression of " + name + " is damaged: " + err.Error())
+			panic("the definition of " + name + " is invalid: " + err.Error())
 		}
 		body = script.Statements[0].Body.(*ast.Pipeline).Verbs[0].(*ast.Transform).Items[0].Expr
 		postgresBodies.Store(name, body)
@@ -120,7 +122,8 @@ func (b *exprBinder) bindPostgresFunction(c *ast.Call, name string) (x expr.Expr
 	return inner.bind(body.(ast.Expr)), true
 }
 
-// bindPostgresOverload binds calls of functions that take other arguments in PostgreSQL. ok is false for all others.
+// bindPostgresOverload binds a call of a function that has a different signature in PostgreSQL. ok
+// is false for all other calls.
 func (b *exprBinder) bindPostgresOverload(c *ast.Call, name string) (x expr.Expr, ok bool) {
 	if len(c.Args) != 2 {
 		return nil, false
@@ -134,7 +137,7 @@ func (b *exprBinder) bindPostgresOverload(c *ast.Call, name string) (x expr.Expr
 	return nil, false
 }
 
-// argument returns what $1 stands for in the expression of a function.
+// argument returns the value of a parameter such as $1 in a function body.
 func (b *exprBinder) argument(name string) expr.Expr {
 	n, err := strconv.Atoi(name)
 	if err != nil || n < 1 || n > len(b.arguments) {

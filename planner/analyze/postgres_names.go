@@ -7,18 +7,21 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// postgresTypes are the names of types that mean another type in PostgreSQL.
+// postgresTypes maps the type names that have a different meaning in PostgreSQL to the equivalent
+// rainsql types.
 var postgresTypes = map[string]string{"INT8": "INT", "INT": "INT32", "INTEGER": "INT32", "TIMESTAMP": "DATETIME", "NUMERIC": anyNumeric, "DECIMAL": anyNumeric}
 
-// anyNumeric stands for NUMERIC without digits, which has those of its values in PostgreSQL.
+// anyNumeric is the type used for NUMERIC without a precision, which in PostgreSQL has arbitrary
+// precision and scale.
 const anyNumeric = "DECIMAL(38,9)"
 
-// isAnyNumeric reports a cast to NUMERIC without digits of a value that is a number already, and keeps its own.
+// isAnyNumeric reports whether a cast converts a number to NUMERIC without a precision. Such a cast
+// keeps the number's type.
 func (a *Analyzer) isAnyNumeric(t *ast.TypeName, from types.Type) bool {
 	return a.Postgres && postgresTypes[t.Text] == anyNumeric && from.IsNumeric()
 }
 
-// postgresTypeText returns the name that we have for a type of PostgreSQL.
+// postgresTypeText translates a PostgreSQL type name to a rainsql type name.
 func postgresTypeText(text string) string {
 	name, suffix, _ := strings.Cut(text, "[")
 	if suffix != "" {
@@ -30,13 +33,15 @@ func postgresTypeText(text string) string {
 	return text
 }
 
-// postgresItemName is the name that PostgreSQL gives to an item of SELECT without one: of its column or function, else of its type. "" where it has none.
+// postgresItemName returns the name that PostgreSQL uses for a select list item without an alias:
+// the name of its column or function, or else of its type. It returns "" if none applies.
 func postgresItemName(e ast.Expr) string {
 	name, _ := postgresNameOf(e)
 	return name
 }
 
-// postgresNameOf returns the name of an expression. sure is false for the name of a type, which a cast around the expression replaces by its own.
+// postgresNameOf returns PostgreSQL's column name for e. sure is false for a fallback such as a
+// type name, which an enclosing cast overrides.
 func postgresNameOf(e ast.Expr) (name string, sure bool) {
 	switch e := e.(type) {
 	case *ast.Ref:
@@ -104,7 +109,7 @@ func postgresNameOfQuery(e *ast.Subquery) (name string, sure bool) {
 	return "", false
 }
 
-// postgresTypeName is the name of a type in pg_type.
+// postgresTypeName returns the name of a type as it appears in pg_type.
 func postgresTypeName(text string) string {
 	name, _, _ := strings.Cut(text, "(")
 	name, _, isList := strings.Cut(name, "[")
@@ -118,7 +123,8 @@ func postgresTypeName(text string) string {
 	return name
 }
 
-// nameInTable returns the name of a column as its table has it: without quotes, a client may have typed it in another case.
+// nameInTable returns the column's name as spelled in its table. An unquoted reference may use a
+// different letter case.
 func nameInTable(in *scope, e ast.Expr, typed string) string {
 	table, column := "", ast.Name{Quoted: true}
 	switch e := e.(type) {

@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// postgresPlan plans a query as for a client of PostgreSQL. Those of its parameters that are named have no value yet.
+// postgresPlan plans a query for a PostgreSQL client. The parameters listed in unknown have no
+// value yet.
 func postgresPlan(t *testing.T, src string, unknown ...string) (*logical.Sink, *Analyzer) {
 	t.Helper()
 	script, err := parser.Parse("test", src)
@@ -27,7 +28,7 @@ func postgresPlan(t *testing.T, src string, unknown ...string) (*logical.Sink, *
 	return meaning.(*Query).Plan, a
 }
 
-// TestPostgresExpressions computes constants as PostgreSQL does.
+// TestPostgresExpressions checks that constant expressions evaluate as they do in PostgreSQL.
 func TestPostgresExpressions(t *testing.T) {
 	for src, want := range map[string]string{
 		"format('%s-%I-%L 5%%', 'a', 'b c', 'd''e')": `a-"b c"-'d''e' 5%`, "format('%I', 'abc')": "abc", "format('a')": "a",
@@ -68,7 +69,8 @@ func TestPostgresExpressions(t *testing.T) {
 	}
 }
 
-// TestTypesOfParameters: a parameter without a value has the type that its place asks for.
+// TestTypesOfParameters checks that the type of a parameter without a value is inferred from its
+// context.
 func TestTypesOfParameters(t *testing.T) {
 	for src, want := range map[string][]string{
 		"SELECT n FROM 't.csv' WHERE n = $1 AND k < $2":                                                {"INT", "STRING"},

@@ -13,9 +13,9 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// AddQuotingHints looks again at errors of the grammar in a broken statement: where the
-// text at one of them is the name of a column that needs quotes, such as order
-// date, it says so instead. It changes the diagnostics.
+// AddQuotingHints revises the syntax errors of a broken statement in place. If an error is located
+// at a column name that needs quotes, such as order date, the error is replaced by one that says
+// so.
 func (a *Analyzer) AddQuotingHints(st *ast.Statement, diags []*parser.Diagnostic) {
 	a.statement = st
 	a.guard(func() { a.addQuotingHints(st, diags) })
@@ -43,20 +43,21 @@ func (a *Analyzer) addQuotingHints(st *ast.Statement, diags []*parser.Diagnostic
 			d.End = d.Start
 			d.End.Offset += len(e.name)
 			d.End.Column += utf8.RuneCountInString(e.name)
-			d.Msg, d.Hint = "this name needs double quotes", quotedNameHint(e.name)+a.otherUnquotedNames(st, pipe, e.name)
+			d.Msg, d.Hint = "this column name must be enclosed in double quotes", quotedNameHint(e.name)+a.otherUnquotedNames(st, pipe, e.name)
 			break
 		}
 	}
 }
 
-// otherUnquotedNames names the other columns that a statement writes without the quotes that they need.
+// otherUnquotedNames returns a hint suffix that lists the other columns that st uses without the
+// required quotes.
 func (a *Analyzer) otherUnquotedNames(st *ast.Statement, pipe *ast.Pipeline, but string) string {
 	text := strings.ToLower(a.src[st.Pos.Offset:st.EndPos.Offset])
 	var names []string
 	for _, e := range a.scopeAt(pipe, st.EndPos.Offset).visible() {
 		at := strings.Index(text, strings.ToLower(e.name))
 		if e.name == but || at < 0 || lex.Word(strings.ToUpper(e.name)) != lex.Ident {
-			continue // a reserved word may stand there as such
+			continue // a reserved word may be meant as a keyword
 		}
 		if _, ok := isNameAt(a.src, st.Pos.Offset+at, e.name); ok {
 			names = append(names, strconv.Quote(e.name))
@@ -68,8 +69,8 @@ func (a *Analyzer) otherUnquotedNames(st *ast.Statement, pipe *ast.Pipeline, but
 	return " Quotes are missing around " + strings.Join(names, ", ") + ", too"
 }
 
-// quotingHint is the hint about a name that is the beginning of one that needs quotes,
-// such as order-id, or "".
+// quotingHint returns a hint if n is part of a column name that needs quotes, such as order-id.
+// Otherwise it returns "".
 func (a *Analyzer) quotingHint(n ast.Node, s *scope) string {
 	start, _ := n.Extent()
 	for _, e := range s.visible() {
@@ -80,8 +81,8 @@ func (a *Analyzer) quotingHint(n ast.Node, s *scope) string {
 	return ""
 }
 
-// scopeAt returns the scope after the verbs of a pipeline that end before an offset, or an
-// empty scope where they have errors.
+// scopeAt returns the scope after the verbs of pipe that end before offset. It returns an empty
+// scope if those verbs have errors.
 func (a *Analyzer) scopeAt(pipe *ast.Pipeline, offset int) *scope {
 	before := &ast.Pipeline{Span: pipe.Span, From: pipe.From}
 	for _, v := range pipe.Verbs {
@@ -90,7 +91,7 @@ func (a *Analyzer) scopeAt(pipe *ast.Pipeline, offset int) *scope {
 		}
 		before.Verbs = append(before.Verbs, v)
 	}
-	a.inLet++ // whatever is wrong has been or will be reported elsewhere
+	a.inLet++ // suppress errors, which are reported elsewhere
 	defer func() { a.inLet-- }()
 	for range 2 {
 		if before.From == nil && len(before.Verbs) == 0 {
@@ -100,14 +101,14 @@ func (a *Analyzer) scopeAt(pipe *ast.Pipeline, offset int) *scope {
 		if t != nil && !t.scope.poison && !slices.ContainsFunc(t.scope.entries, func(e scopeEntry) bool { return e.poison }) {
 			return t.scope
 		}
-		// The verb before may be the one that the name cut short.
+		// The unquoted name may have truncated the last verb, so retry without that verb.
 		before.Verbs = before.Verbs[:max(len(before.Verbs)-1, 0)]
 	}
 	return &scope{}
 }
 
-// isNameAt reports whether the byte at an offset of src is part of the name, written
-// without quotes, and where it begins. The name is one that needs quotes.
+// isNameAt reports whether offset at in src is inside an unquoted occurrence of name, and returns
+// the start of that occurrence. It reports false if name does not need quotes.
 func isNameAt(src string, at int, name string) (from int, ok bool) {
 	plain := !strings.ContainsFunc(name, func(r rune) bool { return r != '_' && !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 	if name == "" || plain && lex.Word(strings.ToUpper(name)) == lex.Ident {
@@ -121,11 +122,11 @@ func isNameAt(src string, at int, name string) (from int, ok bool) {
 	return 0, false
 }
 
-// isInsideWord reports that the text around an offset is one word, or in quotes.
+// isInsideWord reports whether offset at is in the middle of a word or next to a quote.
 func isInsideWord(src string, at int) bool {
 	before, _ := utf8.DecodeLastRuneInString(src[:at])
-	behind, _ := utf8.DecodeRuneInString(src[at:])
-	return inWord(before) && inWord(behind) || strings.ContainsRune("\"`'", before) || strings.ContainsRune("\"`'", behind)
+	after, _ := utf8.DecodeRuneInString(src[at:])
+	return inWord(before) && inWord(after) || strings.ContainsRune("\"`'", before) || strings.ContainsRune("\"`'", after)
 }
 
 func inWord(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) }

@@ -14,30 +14,33 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// A table of WITH RECURSIVE is computed while the query is planned: its first part once, then its second part over the rows that the step before has
-// given, until there are none. The query reads what was found.
+// A WITH RECURSIVE table is computed during planning. The non-recursive term runs once, and the
+// recursive term then runs on the rows from the previous step until a step produces no rows. The
+// query reads the accumulated rows.
 
-// The rows of such a table are in memory, and each step is a query of its own.
+// These limits apply because the rows are held in memory and each step is a separate query.
 const (
 	maxRecursiveRows  = 1_000_000
 	maxRecursiveSteps = 10_000
 )
 
-// seenRowBytes estimates the memory of an entry in the set of rows that UNION has seen.
+// seenRowBytes estimates the memory per entry in the set that UNION uses to remove duplicates.
 const seenRowBytes = 64
 
-// textRows are rows that planning has found, their values as texts, nil for NULL.
+// textRows holds rows computed during planning. Values are stored as strings, with nil for NULL.
 type textRows struct {
 	names []string
 	types []types.Type
 	cells [][]*string
-	read  bool // the query has read them
+	read  bool // the query has read these rows
 
-	// outer are columns of the table around the query whose values the rows belong to. Each row has these behind its own.
+	// outer lists the outer query's columns that the rows are correlated with. Their values follow
+	// the regular values in each row.
 	outer []logical.Column
 }
 
-// splitRecursion parts a query into what comes before its last UNION, and what that adds; ok is false where it has none that names the table itself.
+// splitRecursion splits a query at its last UNION into the non-recursive and recursive terms. ok is
+// false if the query does not end in a UNION whose operand mentions the table's name.
 func (a *Analyzer) splitRecursion(l letDefinition) (first, step *ast.Pipeline, all, ok bool) {
 	at := len(l.pipe.Verbs) - 1
 	if at < 0 {
@@ -56,15 +59,16 @@ func (a *Analyzer) splitRecursion(l letDefinition) (first, step *ast.Pipeline, a
 	return &before, union.Inputs[0], union.Mode == "ALL", true
 }
 
-// bindRecursive computes the table. The names that its query can see are set.
+// bindRecursive computes a recursive table. The caller must have set up the environment of its
+// definition.
 func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all bool) *boundTable {
 	errors := len(a.diags.List)
 	t := a.bindPipeline(first)
 	a.renameColumns(t, l.columns)
-	if len(a.diags.List) > errors { // a part with an error must not run: it lacks the faulty clause
+	if len(a.diags.List) > errors { // do not run a plan from which an invalid clause is missing
 		return unknownTable()
 	}
-	if t.scope.poison || !a.refuseStream(t, first, "WITH RECURSIVE", "leave FOLLOW out") {
+	if t.scope.poison || !a.requireBounded(t, first, "WITH RECURSIVE", "remove FOLLOW") {
 		return t
 	}
 	found := &textRows{}
@@ -99,14 +103,14 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 	}
 	if len(a.outer) > 0 {
 		readRows(&textRows{names: found.names, types: found.types})
-		// Tables of WITH within the step must not stay bound to these empty rows.
+		// WITH tables inside the step must not remain bound to these empty rows.
 		restore := a.saveSharedTables()
 		a.bindPipeline(step)
 		if restore(); len(a.diags.List) > errors || !a.findOuterOfRecursion(step, found) {
 			return unknownTable()
 		}
 	}
-	if a.Typed.areUnknown() { // only the columns are asked for, and the types of parameters
+	if a.Typed.areUnknown() { // only the columns and parameter types are needed
 		readRows(&textRows{names: found.names, types: found.types})
 		for _, part := range []logical.Node{t.node, a.bindPipeline(step).node} {
 			a.Typed.noteTypes(&logical.Sink{Input: part, Shared: a.sharedInReadOrder()})
@@ -120,7 +124,7 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 	steps := 0
 	for rows = add(rows); len(rows) > 0; rows = add(rows) {
 		if steps++; len(found.cells) > maxRecursiveRows || steps > maxRecursiveSteps {
-			a.errorf(step, "add a condition that ends it, or write UNION without ALL", "WITH RECURSIVE takes more than %d steps, or gives more than %d rows", maxRecursiveSteps, maxRecursiveRows)
+			a.errorf(step, "add a termination condition, or use UNION instead of UNION ALL", "WITH RECURSIVE exceeded the limit of %d iterations or %d rows", maxRecursiveSteps, maxRecursiveRows)
 			return unknownTable()
 		}
 		last := &textRows{names: found.names, types: found.types, cells: rows, outer: found.outer}
@@ -133,17 +137,17 @@ func (a *Analyzer) bindRecursive(l letDefinition, first, step *ast.Pipeline, all
 			return unknownTable()
 		}
 		if n := len(next.scope.visible()); n != len(found.names) {
-			a.errorf(step, "", "UNION needs as many columns on both sides: there are %d and %d", len(found.names), n)
+			a.errorf(step, "", "both sides of UNION must have the same number of columns, but they have %d and %d", len(found.names), n)
 			return unknownTable()
 		}
 		rows, ok = a.queryRows(next, step, found)
 		restore()
 		a.nodes, a.widths = sources, widths
-		a.releaseTo(mark) // the plan of the step has run
+		a.releaseTo(mark) // the step's plan is no longer needed
 		if !ok {
 			return unknownTable()
 		}
-		if !last.read { // the second part does not read the table: it adds its rows once
+		if !last.read { // the step is not really recursive, so it runs once
 			add(rows)
 			break
 		}
@@ -170,12 +174,13 @@ func (a *Analyzer) saveSharedTables() (restore func()) {
 	}
 }
 
-// findOuterOfRecursion notes the columns that the recursion uses of the table around its query, once both parts are bound.
+// findOuterOfRecursion records the columns of the enclosing query that the recursion uses. Both
+// terms must already be bound.
 func (a *Analyzer) findOuterOfRecursion(at ast.Node, found *textRows) bool {
 	last := len(a.outer) - 1
 	for _, f := range a.outer[:last] {
 		if len(f.used) > 0 {
-			a.errorf(at, "compute it with a JOIN instead", "WITH RECURSIVE uses column %q, which is not of the table right around it", f.used[0].Name)
+			a.errorf(at, "rewrite the subquery as a JOIN", "WITH RECURSIVE cannot use column %q, which is not from the immediately enclosing query", f.used[0].Name)
 			return false
 		}
 	}
@@ -183,7 +188,8 @@ func (a *Analyzer) findOuterOfRecursion(at ast.Node, found *textRows) bool {
 	return true
 }
 
-// queryRows runs a query for its rows, in the types of those that were found.
+// queryRows runs the plan of t and returns its rows as strings, after casting them to the column
+// types of found.
 func (a *Analyzer) queryRows(t *boundTable, at ast.Node, found *textRows) (rows [][]*string, ok bool) {
 	want, node := found.types, t.node
 	texts := make([]expr.Expr, len(want), len(want)+len(found.outer))
@@ -194,9 +200,9 @@ func (a *Analyzer) queryRows(t *boundTable, at ast.Node, found *textRows) (rows 
 			defer func(input logical.Node) { sh.Input = input }(sh.Input)
 		}
 		around := a.outer[len(a.outer)-1].table
-		below, by, refused := decorrelate.Subquery(planBuilder{a}, &around.node, found.outer, node)
-		if refused != "" {
-			a.report(errkind.Unsupported, at, "compute it with a JOIN instead", "%s in a recursion that uses columns of the table around it is not supported", refused)
+		below, by, unsupported := decorrelate.Subquery(planBuilder{a}, &around.node, found.outer, node)
+		if unsupported != "" {
+			a.report(errkind.Unsupported, at, "rewrite the subquery as a JOIN", "%s is not supported in a correlated recursive query", unsupported)
 			return nil, false
 		}
 		node = below
@@ -212,7 +218,7 @@ func (a *Analyzer) queryRows(t *boundTable, at ast.Node, found *textRows) (rows 
 			}
 			cast, err := expr.NewCast(x, to, false)
 			if err != nil {
-				a.errorf(at, "CAST it", "column %q of the recursion: %s", e.name, err)
+				a.errorf(at, "cast it explicitly", "column %q of the recursive query: %s", e.name, err)
 				return nil, false
 			}
 			x = cast
@@ -246,7 +252,7 @@ func appendRowKey(key []byte, row []*string) []byte {
 	return key
 }
 
-// bindTextRows reads rows that planning has found.
+// bindTextRows returns a relation that scans rows computed during planning.
 func (a *Analyzer) bindTextRows(rows *textRows, table string) *boundTable {
 	rows.read = true
 	list := &logical.Listing{Name: table, Cells: rows.cells}

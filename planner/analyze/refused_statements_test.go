@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// clusterCatalog is that of a cluster with a few tables and views, all of whose tables have the same columns.
+// clusterCatalog is a fake catalog for a cluster with a few views and tables. All tables have the
+// same columns.
 type clusterCatalog struct{}
 
 func (clusterCatalog) Table(_ context.Context, path string, o connect.Options) (*Table, error) {
@@ -84,8 +85,8 @@ func (clusterCatalog) BeginJobReplacement(context.Context, string) (func(), erro
 	return func() {}, nil
 }
 
-// refusals are the errors of a script, one a line: the words at fault, the message, and the hint.
-func refusals(t *testing.T, src string) string {
+// scriptErrors returns the errors in a script, one per line, formatted by errorsOf.
+func scriptErrors(t *testing.T, src string) string {
 	t.Helper()
 	script, err := parser.Parse("test", src)
 	if err != nil {
@@ -98,9 +99,9 @@ func refusals(t *testing.T, src string) string {
 	return strings.Join(errorsOf(a), "\n")
 }
 
-// errorsOf lists the errors of an analysis: the words at fault, the message, and the hint.
+// errorsOf formats each of the analyzer's errors with the offending text, the message and the hint.
 func errorsOf(a *Analyzer) (list []string) {
-	_ = a.Err() // removes what was found twice
+	_ = a.Err() // removes duplicates
 	for _, d := range a.diags.List {
 		text := fmt.Sprintf("%s: %s", a.src[d.Start.Offset:d.End.Offset], d.Msg)
 		if d.Hint != "" {
@@ -111,7 +112,7 @@ func errorsOf(a *Analyzer) (list []string) {
 	return list
 }
 
-// TestRefusedStatements has a script for each message that needs a cluster, a view or a table of the store.
+// TestRefusedStatements checks the errors that involve a cluster, a view or a stored table.
 func TestRefusedStatements(t *testing.T) {
 	for src, want := range map[string]string{
 		"CREATE JOB j AS FROM 't.csv' FOLLOW INTO 'u.csv'":                                "",
@@ -189,13 +190,13 @@ func TestRefusedStatements(t *testing.T) {
 		"SELECT * FROM pg_catalog.generate_series(1, 3)":            "",
 		"FROM system.nodez": `system.nodez: no table "system.nodez" / did you mean system.nodes?`,
 	} {
-		if got := refusals(t, src); got != want {
+		if got := scriptErrors(t, src); got != want {
 			t.Errorf("%s\n%s", src, got)
 		}
 	}
 }
 
-// TestMostGroupingSets: CUBE makes a set of each choice of its keys, and there is a bound.
+// TestMostGroupingSets checks the limit on the number of grouping sets that CUBE generates.
 func TestMostGroupingSets(t *testing.T) {
 	cube := func(keys int) string {
 		list := make([]string, keys)
@@ -205,7 +206,7 @@ func TestMostGroupingSets(t *testing.T) {
 		return "SELECT count(*) FROM 't.csv' GROUP BY CUBE (" + strings.Join(list, ", ") + ")"
 	}
 	most := 0
-	for most < 20 && refusals(t, cube(most+1)) == "" {
+	for most < 20 && scriptErrors(t, cube(most+1)) == "" {
 		most++
 	}
 	if 1<<most != maxGroupingSets {
@@ -213,7 +214,8 @@ func TestMostGroupingSets(t *testing.T) {
 	}
 }
 
-// TestDatesOfDigits: only as many digits as a date has are one.
+// TestDatesOfDigits checks that a digit string is recognized as a date only if it has exactly the
+// right length.
 func TestDatesOfDigits(t *testing.T) {
 	for s, want := range map[string]string{
 		"20260102": "%Y%m%d", "202601021030": "%Y%m%d%H%M", "20260102103059": "%Y%m%d%H%M%S", "2026010": "", "202601021": "", "20261302": "", "20260102103059.5": "", "": "",

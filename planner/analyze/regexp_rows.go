@@ -10,9 +10,10 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// regexpMatchRows returns the rows of regexp_matches(s, 'pattern', 'g') as PostgreSQL defines them: for
-// each match, the list of its groups, or of the whole match. Without the flag g the function is DuckDB's,
-// which returns a BOOL, and the result is nil.
+// regexpMatchRows returns an expression for the rows of PostgreSQL's regexp_matches(s, 'pattern',
+// 'g'). Each row lists the groups of one match, or the whole match if there are no groups. Without
+// the g flag, the call means DuckDB's function, which returns a BOOL, and regexpMatchRows returns
+// nil.
 func regexpMatchRows(at ast.Span, args []ast.Expr) ast.Expr {
 	if len(args) != 3 {
 		return nil
@@ -28,7 +29,7 @@ func regexpMatchRows(at ast.Span, args []ast.Expr) ast.Expr {
 	}
 	re, err := regexp.Compile(text)
 	if err != nil {
-		return nil // the scalar function reports it
+		return nil // binding the scalar function reports the error
 	}
 	call := func(name string, args ...ast.Expr) ast.Expr {
 		return &ast.Call{Span: at, Name: ast.Name{Span: at, Text: name}, Args: args, Brackets: at}

@@ -14,10 +14,12 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// defaultRoll is for how long a continuous query gathers rows for one object of another system, if the option roll does not say.
+// defaultRoll is how long a continuous query collects rows for each object in remote storage if the
+// roll option is not set.
 const defaultRoll = "1m"
 
-// ParseRoll reads the option roll: how long rows are gathered for one file, or how many bytes.
+// ParseRoll parses the roll option, which is either the duration or the size in bytes after which a
+// new file is started.
 func ParseRoll(text string) (every time.Duration, size int64, err error) {
 	if every, err = setting.ParseDuration(text); err == nil {
 		return every, 0, nil
@@ -25,19 +27,20 @@ func ParseRoll(text string) (every time.Duration, size int64, err error) {
 	if size, err = setting.ParseSize(text); err == nil && size > 0 {
 		return 0, size, nil
 	}
-	return 0, 0, fmt.Errorf("roll = '%s' is neither a time nor a size: write 10s, 1h or 128MB", text)
+	return 0, 0, fmt.Errorf("roll = '%s' is not a valid duration or size: use a value such as 10s, 1h or 128MB", text)
 }
 
-// bindRoll decides whether a continuous query writes a target as files that follow each other, which is what roll says, and what other systems need: their files cannot be extended.
-// The path of such files ends with a slash. It returns false after an error.
+// bindRoll determines whether a continuous query writes its target as a sequence of files, whose
+// path must end with a slash. That is the case if the roll option is set or if the storage does not
+// support appends. It returns false after an error.
 func (a *Analyzer) bindRoll(t *boundTable, s *ast.Sink, where string, path *string, o *connect.Options) bool {
 	target := registry.Lookup(*path)
 	if t.flow.kind == bounded {
 		switch {
 		case o.Roll != "":
-			a.errorf(s.Options, "leave it out", "roll is for queries that FOLLOW a source")
+			a.errorf(s.Options, "remove the roll option", "the roll option is only supported in queries that FOLLOW a source")
 		case target.Files && !target.Appendable && strings.HasSuffix(*path, "/") && len(o.PartitionBy) == 0:
-			a.errorf(s.Path, "such as result.parquet", "'%s' is a folder: name a file in it", secrets.Mask(*path))
+			a.errorf(s.Path, "add a file name such as result.parquet", "'%s' is a directory, not a file", secrets.Mask(*path))
 		default:
 			return true
 		}
@@ -47,30 +50,30 @@ func (a *Analyzer) bindRoll(t *boundTable, s *ast.Sink, where string, path *stri
 		return true
 	}
 	if where != "INTO" {
-		a.errorf(s.Path, "name a file of the store", "only INTO writes to other systems, or files that roll, and this is %s", where)
+		a.errorf(s.Path, "write to a file in the store", "only INTO can write to remote storage or rolling files, not %s", where)
 		return false
 	}
 	if o.Roll == "" {
 		o.Roll = defaultRoll
 	}
-	folder := strings.HasSuffix(*path, "/")
+	isDir := strings.HasSuffix(*path, "/")
 	switch {
 	case !target.Files:
 		return true
-	case t.flow.kind == kept && folder:
-		a.errorf(s.Path, "such as totals.parquet", "the query keeps a table up to date: name a file for it")
+	case t.flow.kind == updating && isDir:
+		a.errorf(s.Path, "add a file name such as totals.parquet", "an updating result must be written to a single file, not a directory")
 		return false
-	case t.flow.kind == kept:
+	case t.flow.kind == updating:
 		return true
-	case !folder:
-		a.errorf(s.Path, "end its name with /", "the query writes a file after the other, and '%s' is one file", secrets.Mask(*path))
+	case !isDir:
+		a.errorf(s.Path, "end the path with /", "the query writes a sequence of files, so '%s' must be a directory", secrets.Mask(*path))
 		return false
 	}
 	for _, name := range o.PartitionBy {
 		*path += "{" + name + "}/"
 	}
 	if a.isFollowed(partition.Pattern(*path) + "1." + cmp.Or(o.Format, "parquet")) {
-		a.errorf(s.Path, "write it elsewhere, or make the pattern narrower", "the query would follow what it writes itself, without end")
+		a.errorf(s.Path, "write to a different location, or narrow the source's glob", "the query would read its own output in an endless loop")
 		return false
 	}
 	return true

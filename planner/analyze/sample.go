@@ -8,13 +8,13 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// bindSample binds SAMPLE n [PERCENT] [SEED s]. With a seed a row is in or out by its
-// place in the table, so that the same table gives the same sample.
+// bindSample binds SAMPLE n [PERCENT] [SEED s]. With a seed, rows are chosen by a hash of their
+// position, so the same input always yields the same sample.
 func (a *Analyzer) bindSample(t *boundTable, v *ast.Sample) {
 	draw := ast.Expr(&ast.Call{Span: v.Span, Name: ast.Name{Span: v.Span, Text: "random"}})
 	if v.Seed != nil {
-		seed, ok := a.parseWholeNumber(v.Seed, "SEED")
-		if !ok || !a.refuseStream(t, v, "SAMPLE … SEED", "leave SEED out") {
+		seed, ok := a.parseInteger(v.Seed, "SEED")
+		if !ok || !a.requireBounded(t, v, "SAMPLE … SEED", "remove SEED") {
 			return
 		}
 		place := &ast.Call{Span: v.Span, Name: ast.Name{Span: v.Span, Text: "row_number"}, Over: &ast.Over{Span: v.Span}}
@@ -32,8 +32,9 @@ func (a *Analyzer) bindSample(t *boundTable, v *ast.Sample) {
 	}
 }
 
-// filterByRandomNumber keeps rows by a number that was drawn for each: those below the limit for
-// a share of them, or those with the least.
+// filterByRandomNumber samples rows using a random number per row. For a percentage, it keeps the
+// rows whose number is below the corresponding limit. For a row count, it keeps the rows with the
+// smallest numbers.
 func (a *Analyzer) filterByRandomNumber(t *boundTable, v *ast.Sample, number expr.Expr, limit func(share float64) expr.Expr) {
 	if v.Percent {
 		percent, ok := a.parseNumber(v.Count, "SAMPLE")
@@ -41,7 +42,7 @@ func (a *Analyzer) filterByRandomNumber(t *boundTable, v *ast.Sample, number exp
 			return
 		}
 		if percent < 0 || percent > 100 {
-			a.errorf(v.Count, "", "SAMPLE takes 0 to 100 PERCENT")
+			a.errorf(v.Count, "", "SAMPLE percentage must be between 0 and 100")
 			return
 		}
 		if percent < 100 {
@@ -49,12 +50,12 @@ func (a *Analyzer) filterByRandomNumber(t *boundTable, v *ast.Sample, number exp
 		}
 		return
 	}
-	n, ok := a.parseWholeNumber(v.Count, "SAMPLE")
-	if !ok || !a.refuseStream(t, v, "SAMPLE of a number of rows", "SAMPLE n PERCENT takes a share of what comes") {
+	n, ok := a.parseInteger(v.Count, "SAMPLE")
+	if !ok || !a.requireBounded(t, v, "SAMPLE with a row count", "use SAMPLE n PERCENT to sample a stream") {
 		return
 	}
 	if n < 0 {
-		a.errorf(v.Count, "", "SAMPLE cannot be negative")
+		a.errorf(v.Count, "", "SAMPLE size cannot be negative")
 		return
 	}
 	_, item, _ := a.columnFor("drawn", number)

@@ -15,44 +15,44 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// scopeEntry is a name that an expression can use.
+// A scopeEntry is a column name that is visible to expressions.
 type scopeEntry struct {
-	table    string // the qualifier that leads to it; empty when it has none any more
+	table    string // table qualifier; empty if there is none
 	name     string
 	col      logical.Column
-	hidden   bool   // a pseudo-column: found by name, left out of *
-	poison   bool   // its definition was an error, already reported
-	usingKey bool   // hidden because USING has merged it; table.* still has it
-	synonym  string // another name, which is tried after all other meanings of a name
+	hidden   bool   // accessible by name but omitted from *
+	poison   bool   // its definition had an error, already reported
+	usingKey bool   // merged by USING; still included in table.*
+	synonym  string // alternative name, tried only as a last resort
 }
 
-// scope is the names visible at a point of a pipeline, in column order.
+// A scope holds the names that are visible at one point in a pipeline, in column order.
 type scope struct {
-	entries   []scopeEntry
-	source    string          // the source of the columns, for messages
-	other     string          // what seems to separate the fields of a file that has been read as one column, or ""
-	all       []*logical.Scan // whose columns are all here, whatever they are
-	rowless   []*emptySource  // those of sources that can have more columns
-	poison    bool            // the source itself was an error: any name may be meant
-	names     *selectNames    // of the SELECT whose clauses are bound; nil: it is none
-	index     *nameIndex      // of entries; nil: there is none yet, or a name has changed
-	fromUsing bool            // made by a join with USING; the next such join may overwrite its keys
-	hints     int             // how many find has computed
+	entries      []scopeEntry
+	source       string          // description of the source, for error messages
+	other        string          // likely delimiter if the file was read as one column, or ""
+	all          []*logical.Scan // scans from which every column is selected
+	emptySources []*emptySource  // empty sources that can gain more columns
+	poison       bool            // the source had an error, so any name is accepted
+	names        *selectNames    // state of the SELECT being bound, or nil
+	index        *nameIndex      // index of entries; nil if not built or invalidated
+	fromUsing    bool            // created by USING; the next USING may overwrite its keys
+	hints        int             // number of hints that find has computed
 }
 
-// nameIndex finds entries by their folded names where there are many.
+// A nameIndex speeds up lookups by folded name in a large scope.
 type nameIndex struct {
-	of      []scopeEntry // the entries at the latest lookup; appending to them keeps the index valid
-	added   int          // how many of them are in the maps
+	of      []scopeEntry // entries at the last lookup; appends keep the index valid
+	added   int          // number of entries added to the maps
 	tables  map[string]bool
-	at      map[qualifiedName][]int // nil until there have been enough lookups to pay for it
+	at      map[qualifiedName][]int // nil until enough lookups justify building it
 	lookups int
 }
 
-// qualifiedName is a folded name. Each entry is indexed with and without its table.
+// A qualifiedName is a key in a nameIndex. Each entry is indexed both with and without its table.
 type qualifiedName struct{ table, name string }
 
-// fewNames are found soonest one after the other.
+// fewNames is the scope size up to which a linear search is faster than an index.
 const fewNames = 32
 
 // indexed returns the index for one lookup, or nil if a linear search is cheaper.
@@ -83,7 +83,7 @@ func (s *scope) indexed() *nameIndex {
 	return x
 }
 
-// candidates returns entries that include all those of a name.
+// candidates returns a superset of the entries that match the name.
 func (s *scope) candidates(table, name string) []scopeEntry {
 	x := s.indexed()
 	if x == nil {
@@ -101,15 +101,15 @@ func foldCase(name string) string { return strings.ToLower(strings.ToUpper(name)
 // foldName returns the same string for all names that lookup can treat as equal.
 func foldName(name string) string { return foldCase(strings.TrimSpace(name)) }
 
-// hasColumn reports whether a name means a column.
+// hasColumn reports whether name resolves to a column.
 func (s *scope) hasColumn(name string) bool {
 	_, missing := s.lookup("", name)
 	return missing == nil
 }
 
-// find resolves a name, qualified if table is not empty: first exactly, then in
-// any case. A pseudo-column gives way to a column of the same name. The error
-// is a message and a hint.
+// find resolves a name, which is qualified if table is not empty. An exact match is preferred to a
+// case-insensitive one, and a regular column to a pseudo-column. On failure, find returns an error
+// and a hint.
 func (s *scope) find(table, name string) (e scopeEntry, hint string, err error) {
 	if e, err = s.lookup(table, name); err == nil {
 		return e, "", nil
@@ -117,14 +117,15 @@ func (s *scope) find(table, name string) (e scopeEntry, hint string, err error) 
 	if found := s.matches(table, name); len(found) > 0 {
 		return e, ambiguityHint(found), err
 	}
-	// A hint compares the name with every column. Only the first errors are shown.
+	// Computing a hint compares the name with every column, so skip it for errors that will not be
+	// shown.
 	if s.hints++; s.hints > parser.MaxShownErrors {
 		return e, "", err
 	}
 	return e, s.nearestNameHint(table, name), err
 }
 
-// lookup is find without the hint.
+// lookup is like find, but does not compute a hint.
 func (s *scope) lookup(table, name string) (e scopeEntry, err error) {
 	if s.poison {
 		return scopeEntry{poison: true}, nil
@@ -139,7 +140,7 @@ func (s *scope) lookup(table, name string) (e scopeEntry, err error) {
 	}
 }
 
-// matches returns the entries that match a name best.
+// matches returns the entries that best match the name.
 func (s *scope) matches(table, name string) []scopeEntry {
 	entries := s.candidates(table, name)
 	for _, same := range []func(a, b string) bool{func(a, b string) bool { return a == b }, strings.EqualFold, equalTrimmed} {
@@ -152,7 +153,8 @@ func (s *scope) matches(table, name string) []scopeEntry {
 	return nil
 }
 
-// equalTrimmed also takes " qty" for a column whose name in the file has a blank before it, which is no part of it.
+// equalTrimmed compares names ignoring case and surrounding whitespace. It lets " qty" match a
+// column whose header had a leading space that was trimmed.
 func equalTrimmed(a, b string) bool {
 	return strings.EqualFold(strings.TrimSpace(a), strings.TrimSpace(b))
 }
@@ -178,7 +180,7 @@ func isSameColumn(es []scopeEntry) bool {
 
 func describeEntries(es []scopeEntry) string {
 	if isSameTable(es) {
-		return fmt.Sprintf("%s has it %d times", es[0].table, len(es))
+		return fmt.Sprintf("%s has %d columns with this name", es[0].table, len(es))
 	}
 	list := make([]string, len(es))
 	for i, e := range es {
@@ -187,42 +189,42 @@ func describeEntries(es []scopeEntry) string {
 			list[i] = e.table + "." + e.name
 		}
 	}
-	return "there is " + strings.Join(list, " and ")
+	return "it matches " + strings.Join(list, " and ")
 }
 
-// isSameTable reports columns of one name that no name of a table tells apart, as
-// where a file is joined with itself.
+// isSameTable reports whether all entries have the same table and column name, as happens when a
+// file is joined with itself.
 func isSameTable(es []scopeEntry) bool {
 	return es[0].table != "" && !slices.ContainsFunc(es, func(e scopeEntry) bool { return e.table != es[0].table || e.name != es[0].name })
 }
 
 func ambiguityHint(es []scopeEntry) string {
 	if isSameTable(es) {
-		return "name one of the sources with AS, as in JOIN … AS other, or RENAME a column"
+		return "give one of the sources an alias, as in JOIN … AS other, or RENAME a column"
 	}
 	if es[0].table != "" && es[0].table != es[1].table {
-		return "say which: " + es[0].table + "." + es[0].name
+		return "qualify it, as in " + es[0].table + "." + es[0].name
 	}
 	if es[0].name != es[1].name {
-		return "write it in exactly its case"
+		return "use the exact letter case of the column"
 	}
-	return "give them different names with RENAME or AS"
+	return "use RENAME or AS to make the names unique"
 }
 
 func (s *scope) missingColumnMessage(table, name string) string {
 	if table != "" {
-		return fmt.Sprintf("no column %q in %s", name, table)
+		return fmt.Sprintf("column %q does not exist in %s", name, table)
 	}
 	if s.source != "" {
-		return fmt.Sprintf("no column %q in %s", name, s.source)
+		return fmt.Sprintf("column %q does not exist in %s", name, s.source)
 	}
-	return fmt.Sprintf("no column %q", name)
+	return fmt.Sprintf("column %q does not exist", name)
 }
 
 // correction returns the likely fix for an unknown column, or "".
 func (s *scope) correction(table, name string) string {
 	if s.other != "" && len(s.entries) > 0 && connect.OtherDelimiter(s.entries[0].name) == s.other {
-		return fmt.Sprintf("did you mean to write (delimiter = '%s') behind the file's name? its one column is %q", s.other, s.entries[0].name)
+		return fmt.Sprintf("did you mean to add (delimiter = '%s') after the file name? The only column is %q", s.other, s.entries[0].name)
 	}
 	var names []string
 	for _, e := range s.entries {
@@ -260,17 +262,17 @@ func (s *scope) nearestNameHint(table, name string) string {
 		list = append(list, e.name)
 	}
 	if len(list) == 0 {
-		return "there are no columns here"
+		return "no columns are available here"
 	}
-	return "there are: " + strings.Join(list, ", ")
+	return "available columns: " + strings.Join(list, ", ")
 }
 
-// hasTable reports whether some column is reached through the qualifier.
+// hasTable reports whether any column has the given table qualifier.
 func (s *scope) hasTable(table string) bool {
 	if x := s.indexed(); x != nil {
 		return x.tables[foldCase(table)] || s.poison
 	}
-	for i := range slices.Backward(s.entries) { // a join's condition mostly names the latest tables
+	for i := range slices.Backward(s.entries) { // a join condition usually names the most recent tables
 		if strings.EqualFold(s.entries[i].table, table) {
 			return true
 		}
@@ -278,7 +280,7 @@ func (s *scope) hasTable(table string) bool {
 	return s.poison
 }
 
-// visible returns the columns of *.
+// visible returns the columns that * expands to.
 func (s *scope) visible() []scopeEntry {
 	out := make([]scopeEntry, 0, len(s.entries))
 	for _, e := range s.entries {
@@ -289,7 +291,7 @@ func (s *scope) visible() []scopeEntry {
 	return out
 }
 
-// starEntries returns the columns of *, or of table.*.
+// starEntries returns the columns that * or table.* expands to.
 func (s *scope) starEntries(table *ast.Name) (out []scopeEntry) {
 	if table == nil {
 		return s.visible()
@@ -302,7 +304,7 @@ func (s *scope) starEntries(table *ast.Name) (out []scopeEntry) {
 	return out
 }
 
-// findSynonym returns the only entry that has a name as its synonym.
+// findSynonym returns the entry whose synonym is name, if there is exactly one.
 func (s *scope) findSynonym(table, name string) (found scopeEntry, ok bool) {
 	for _, e := range s.entries {
 		if e.synonym != "" && strings.EqualFold(e.synonym, name) && (table == "" || strings.EqualFold(e.table, table)) {
@@ -315,7 +317,7 @@ func (s *scope) findSynonym(table, name string) (found scopeEntry, ok bool) {
 	return found, ok
 }
 
-// columns are the visible columns and their names.
+// columns returns the visible columns and their names.
 func (s *scope) columns() (cols []logical.Column, names []string) {
 	for _, e := range s.visible() {
 		cols = append(cols, e.col)
@@ -333,7 +335,7 @@ func (s *scope) schema() types.Schema {
 	return out
 }
 
-// clone returns a copy that can be changed.
+// clone returns a copy of s whose entries can be modified.
 func (s *scope) clone() *scope {
 	c := *s
 	c.hints, c.index = 0, nil

@@ -11,18 +11,20 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// selectNames are the names that the clauses of one SELECT share beside its columns.
+// selectNames holds the names other than columns that the clauses of one SELECT share, such as
+// aliases and windows.
 type selectNames struct {
 	block   *ast.Select
 	items   []*ast.Item
 	windows []*ast.NamedWindow
-	aliases map[string][]*ast.Item // the items by folded alias; built on first use
-	within  map[*ast.Item]bool     // aliases that are being bound
-	groups  *selectGroups          // nil: the rows are no groups
+	aliases map[string][]*ast.Item // items by folded alias; built on first use
+	within  map[*ast.Item]bool     // aliases currently being bound, to prevent recursion
+	groups  *selectGroups          // nil unless the rows have been grouped
 }
 
-// selectBlock returns the block of SQL that some verbs are, and their number: a SELECT with aggregates, which the verb does not compute, and the GROUP BY
-// behind it. nil: they are none.
+// selectBlock converts a leading SELECT verb that contains aggregates, and any GROUP BY after it,
+// to an SQL SELECT block, since the verb cannot compute aggregates. It returns the block and the
+// number of verbs consumed, or nil if the verbs do not have this form.
 func (a *Analyzer) selectBlock(t *boundTable, verbs []ast.Verb) (*ast.Select, int) {
 	v, ok := verbs[0].(*ast.Transform)
 	if !ok {
@@ -48,7 +50,7 @@ func (a *Analyzer) selectBlock(t *boundTable, verbs []ast.Verb) (*ast.Select, in
 	return block, 2
 }
 
-// bindSelect binds a block of SQL over its FROM.
+// bindSelect binds a SELECT block. t holds the result of its FROM clause.
 func (a *Analyzer) bindSelect(t *boundTable, v *ast.Select) {
 	a.findOuterAggregates(t.scope, v)
 	a.retryWithOuterAggregates(t, v, func() { a.bindSelectClauses(t, v) })
@@ -79,7 +81,7 @@ func (a *Analyzer) bindSelectClauses(t *boundTable, v *ast.Select) {
 	entries, items := a.bindItems(t, a.unfoldItems(t, v), "SELECT")
 	out := &scope{entries: entries}
 	if hasStar(v.Items) && names.groups == nil {
-		out.poison, out.all, out.rowless = t.scope.poison, t.scope.all, t.scope.rowless
+		out.poison, out.all, out.emptySources = t.scope.poison, t.scope.all, t.scope.emptySources
 	}
 	if len(a.diags.List) > before {
 		t.scope = out
@@ -87,7 +89,7 @@ func (a *Analyzer) bindSelectClauses(t *boundTable, v *ast.Select) {
 	}
 	keys, keyItems, ok := a.bindSelectOrder(t, v, entries, items)
 	distinct := a.bindDistinctOn(t, v.On, out)
-	if v.Qualify != nil { // after all window functions, which see the rows that it leaves out
+	if v.Qualify != nil { // applied last, so window functions see the unfiltered rows
 		if cond := a.bindCondition(t, v.Qualify, "QUALIFY"); cond != nil {
 			t.node = &logical.Filter{Input: t.node, Cond: cond}
 		}
@@ -127,7 +129,8 @@ func (a *Analyzer) bindSelectClauses(t *boundTable, v *ast.Select) {
 	}
 }
 
-// bindDistinctOn binds the keys of DISTINCT ON. As in ORDER BY, a position or name means a selected column.
+// bindDistinctOn binds the keys of DISTINCT ON. As in ORDER BY, a position or name refers to an
+// output column.
 func (a *Analyzer) bindDistinctOn(t *boundTable, keys []ast.Expr, selected *scope) (out []expr.Expr) {
 	for _, k := range keys {
 		switch e, found, valid := a.findOrdered(k, selected); {
@@ -143,7 +146,8 @@ func (a *Analyzer) bindDistinctOn(t *boundTable, keys []ast.Expr, selected *scop
 	return out
 }
 
-// bindSelectOrder binds ORDER BY: by the number or the name of an item, or by an expression over the rows. items are those that compute its keys.
+// bindSelectOrder binds ORDER BY. Each key is the position or name of an output column, or an
+// expression over the input. computed holds the additional items needed for the keys.
 func (a *Analyzer) bindSelectOrder(t *boundTable, v *ast.Select, entries []scopeEntry, items []logical.Item) (keys []logical.SortKey, computed []logical.Item, ok bool) {
 	add := func(k *ast.SortKey, x expr.Expr) {
 		x = expr.SortedBy(x)
@@ -185,7 +189,7 @@ func (a *Analyzer) bindSelectOrder(t *boundTable, v *ast.Select, entries []scope
 		if v.Distinct && len(v.On) == 0 {
 			col, ok := distinct.find(x)
 			if !ok {
-				a.errorf(k, "add it to the list of SELECT", "with DISTINCT, ORDER BY takes what is selected")
+				a.errorf(k, "add it to the select list", "with SELECT DISTINCT, ORDER BY expressions must appear in the select list")
 				return nil, nil, false
 			}
 			x = col.Ref()
@@ -195,23 +199,24 @@ func (a *Analyzer) bindSelectOrder(t *boundTable, v *ast.Select, entries []scope
 	return keys, computed, true
 }
 
-// isWordAll reports the word ALL, which stands for all items in ORDER BY and GROUP BY.
+// isWordAll reports whether e is the word ALL, which means all items in ORDER BY and GROUP BY.
 func isWordAll(e ast.Expr) bool {
 	r, ok := e.(*ast.Ref)
 	return ok && !r.Name.Quoted && strings.EqualFold(r.Name.Text, "all")
 }
 
-// findOrdered finds the item that a key of ORDER BY names by its number or its name. valid is false after an error.
+// findOrdered returns the output column that an ORDER BY key refers to by position or name. valid
+// is false after an error.
 func (a *Analyzer) findOrdered(e ast.Expr, s *scope) (found scopeEntry, ok, valid bool) {
 	entries := s.entries
 	switch e := ast.Unparen(e).(type) {
 	case *ast.NumberLit:
-		if len(entries) == 0 { // after an error
+		if len(entries) == 0 { // an error was already reported
 			return found, false, false
 		}
 		n, err := strconv.Atoi(e.Text)
 		if err != nil || n < 1 || n > len(entries) {
-			a.report(errkind.UndefinedColumn, e, "", "there is no column %s: SELECT has %d", e.Text, len(entries))
+			a.report(errkind.UndefinedColumn, e, "", "column position %s is out of range: the select list has %d columns", e.Text, len(entries))
 			return found, false, false
 		}
 		return entries[n-1], true, true
@@ -223,7 +228,8 @@ func (a *Analyzer) findOrdered(e ast.Expr, s *scope) (found scopeEntry, ok, vali
 	return found, false, true
 }
 
-// bindAlias binds the item of the SELECT that a name without a table means, where no column has it.
+// bindAlias binds the select list item whose alias is name. It is used when no input column has
+// that name.
 func (b *exprBinder) bindAlias(name string) (expr.Expr, bool) {
 	names := b.scope.names
 	if names == nil {
@@ -245,8 +251,8 @@ func (b *exprBinder) bindAlias(name string) (expr.Expr, bool) {
 		names.within[it] = true
 		defer delete(names.within, it)
 		x := b.bind(it.Expr)
-		if x != nil && expr.Volatile(x) { // its value would be another one here than in the result
-			b.a.errorf(it, "select it in a subquery: FROM (SELECT …)", "%s has another value each time, and cannot be used by its name", it.Alias.Text)
+		if x != nil && expr.Volatile(x) { // evaluating it again would yield a different value
+			b.a.errorf(it, "compute it in a subquery: FROM (SELECT …)", "cannot refer to the alias %s, because its expression is volatile", it.Alias.Text)
 			return nil, true
 		}
 		return x, true

@@ -10,23 +10,24 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// selectGroups are the groups of a SELECT. What stands behind GROUP BY is bound over them: a key or an aggregate is a column there.
+// selectGroups describes the grouping of a SELECT. The clauses evaluated after GROUP BY are bound
+// against it, with each key and aggregate as a column.
 type selectGroups struct {
-	input     *scope // the rows before they are grouped
+	input     *scope // scope before grouping
 	keys      []selectKey
-	index     expr.Index // of the values of keys[:indexed]
+	index     expr.Index // index of the values of keys[:indexed]
 	indexed   int
 	computed  bool                         // one of keys[:indexed] is not a plain column
-	calls     map[*ast.Call]logical.Column // the aggregates
-	constants map[ast.Expr]int             // the positions in keys of constant items that GROUP BY names by number
-	sets      [][]int                      // of keys, as positions in keys; one of all keys without GROUPING SETS and the like
+	calls     map[*ast.Call]logical.Column // result column of each aggregate call
+	constants map[ast.Expr]int             // index in keys of each constant item grouped by position
+	sets      [][]int                      // grouping sets as indexes into keys; one for a plain GROUP BY
 	setsOfKey [][]expr.Expr                // built by setsWith
-	window    *groupWindow                 // of event time; nil: there is none
-	set       *logical.Column              // the position in sets of the one by which a row is grouped; nil: there is only one
+	window    *groupWindow                 // event-time window, or nil
+	set       *logical.Column              // column with each row's index in sets; nil for a single set
 }
 
 type selectKey struct {
-	value expr.Expr // over the rows
+	value expr.Expr // expression over the ungrouped rows
 	col   logical.Column
 }
 
@@ -54,15 +55,16 @@ func (g *selectGroups) keyPosition(value expr.Expr) int {
 	return -1
 }
 
-// isGrouped reports whether a SELECT makes groups: it has GROUP BY, HAVING or an aggregate.
+// isGrouped reports whether v has GROUP BY, HAVING or an aggregate.
 func (a *Analyzer) isGrouped(v *ast.Select) bool {
 	return v.GroupBy != nil || v.Having != nil || len(a.aggregatesOf(v)) > 0
 }
 
-// aggregatesOf lists the calls of aggregates in the clauses that are computed of groups.
+// aggregatesOf returns the aggregate calls that belong to v, from the clauses that are evaluated
+// after grouping.
 func (a *Analyzer) aggregatesOf(v *ast.Select) (calls []*ast.Call) {
 	visit := func(e ast.Expr) bool {
-		if _, ok := e.(*ast.Lambda); ok { // which sees elements, no groups
+		if _, ok := e.(*ast.Lambda); ok { // a lambda cannot contain aggregates
 			return false
 		}
 		c, ok := e.(*ast.Call)
@@ -88,15 +90,16 @@ func (a *Analyzer) aggregatesOf(v *ast.Select) (calls []*ast.Call) {
 	return append(calls, a.outerAggregates.of[v]...)
 }
 
-// bindGroups groups the rows, and gives the table the names that can be used of groups.
+// bindGroups adds the aggregation for v to t and replaces t's scope with the names that are visible
+// after grouping.
 func (a *Analyzer) bindGroups(t *boundTable, v *ast.Select) bool {
 	g := &selectGroups{input: t.scope, calls: map[*ast.Call]logical.Column{}, constants: map[ast.Expr]int{}}
 	var ok bool
 	if g.sets, ok = a.bindSelectKeys(t, v, g); !ok {
 		return false
 	}
-	if t.flow.kind == endless || t.flow.kind == windowed { // streamVerbs has no verbs for it
-		a.errorf(v, "GROUP BY one set of keys, without DISTINCT ON", "these groups need all rows, and a source that is followed has no last one")
+	if t.flow.kind == unbounded || t.flow.kind == windowed { // streamVerbs could not translate this SELECT
+		a.errorf(v, "use a single set of GROUP BY keys and no DISTINCT ON", "this kind of grouping cannot run on an unbounded stream")
 		return false
 	}
 	if !a.addSessions(t, g) {
@@ -123,13 +126,14 @@ func (a *Analyzer) bindGroups(t *boundTable, v *ast.Select) bool {
 	}
 	out := &scope{source: t.scope.source, names: newSelectNames(v, g)}
 	out.entries = g.entries(t.scope, agg.Aggs)
-	stars := g.window != nil || a.checkGroupedStars(v, t.scope, out) // with a window, * means the keys
+	stars := g.window != nil || a.checkGroupedStars(v, t.scope, out) // with a window, * expands to the keys
 	t.scope, t.sorted = out, false
 	return stars
 }
 
-// entries are the names of groups: keys that are columns. Groups by a window of event time also have the names that AGGREGATE gives to other keys and to
-// aggregates.
+// entries returns the names that are visible after grouping, which are the keys that are plain
+// columns. With an event-time window, the other keys and the aggregates are visible too, under the
+// names that AGGREGATE would use.
 func (g *selectGroups) entries(rows *scope, aggs []logical.AggItem) (out []scopeEntry) {
 	byColumn := map[int][]scopeEntry{}
 	for _, e := range rows.entries {
@@ -155,7 +159,7 @@ func (g *selectGroups) entries(rows *scope, aggs []logical.AggItem) (out []scope
 	return out
 }
 
-// checkGroupedStars refuses a * over groups that would leave out columns of the rows.
+// checkGroupedStars rejects a * that includes ungrouped columns.
 func (a *Analyzer) checkGroupedStars(v *ast.Select, rows, groups *scope) bool {
 	for _, it := range v.Items {
 		if it.Star == nil {
@@ -164,7 +168,7 @@ func (a *Analyzer) checkGroupedStars(v *ast.Select, rows, groups *scope) bool {
 		for _, e := range rows.starEntries(it.Star.Table) {
 			excepted := slices.ContainsFunc(it.Star.Except, func(n *ast.Name) bool { return strings.EqualFold(n.Text, e.name) })
 			if _, missing := groups.lookup(e.table, e.name); !excepted && missing != nil {
-				a.errorf(it, "name the columns", "column %s of * must be in GROUP BY, or in an aggregate such as any_value(%[1]s)", e.name)
+				a.errorf(it, "list the columns explicitly", "column %s, selected by *, must appear in GROUP BY or be used in an aggregate such as any_value(%[1]s)", e.name)
 				return false
 			}
 		}
@@ -172,12 +176,13 @@ func (a *Analyzer) checkGroupedStars(v *ast.Select, rows, groups *scope) bool {
 	return true
 }
 
-// isOfGroupedRows reports whether a name is one of the rows that the groups here are made of.
+// isOfGroupedRows reports whether name is a column of the input before grouping.
 func (s *scope) isOfGroupedRows(name string) bool {
 	return s.names != nil && s.names.groups != nil && s.names.groups.input.hasColumn(name)
 }
 
-// bindSelectKeys binds the keys of GROUP BY, and returns the sets of them by which rows are grouped, each as positions in g.keys.
+// bindSelectKeys binds the GROUP BY keys and returns the grouping sets, each as a list of indexes
+// into g.keys.
 func (a *Analyzer) bindSelectKeys(t *boundTable, v *ast.Select, g *selectGroups) (sets [][]int, ok bool) {
 	if v.GroupBy == nil {
 		return [][]int{nil}, true
@@ -186,7 +191,7 @@ func (a *Analyzer) bindSelectKeys(t *boundTable, v *ast.Select, g *selectGroups)
 		var all []int
 		for _, it := range v.Items {
 			if it.Star != nil {
-				a.errorf(it, "name the columns", "GROUP BY ALL with *")
+				a.errorf(it, "list the columns explicitly", "GROUP BY ALL cannot be used with *")
 				return nil, false
 			}
 			if len(a.aggregatesOf(&ast.Select{Items: []*ast.Item{it}})) > 0 || isConstantItem(it.Expr) && len(a.aggregatesOf(v)) > 0 {
@@ -207,14 +212,14 @@ func (a *Analyzer) bindSelectKeys(t *boundTable, v *ast.Select, g *selectGroups)
 			return nil, false
 		}
 		if len(sets)*len(of) > maxGroupingSets {
-			a.errorf(k, "group by fewer keys at once", "GROUP BY makes more than %d sets of keys", maxGroupingSets)
+			a.errorf(k, "group by fewer keys", "GROUP BY produces more than %d grouping sets", maxGroupingSets)
 			return nil, false
 		}
 		var product [][]int
 		for _, have := range sets {
 			for _, more := range of {
 				if len(of) > 1 {
-					have = slices.Clip(have) // so that append copies it
+					have = slices.Clip(have) // force append to copy
 					a.reserve(int64(len(have)) * positionBytes)
 				}
 				a.reserve(int64(len(more)) * positionBytes)
@@ -226,7 +231,8 @@ func (a *Analyzer) bindSelectKeys(t *boundTable, v *ast.Select, g *selectGroups)
 	return sets, true
 }
 
-// isConstantItem reports a literal. As a key of GROUP BY ALL, it would remove the total of no rows.
+// isConstantItem reports whether e is a constant. GROUP BY ALL skips constants, because grouping by
+// one would drop the row that aggregates return for empty input.
 func isConstantItem(e ast.Expr) bool {
 	switch e := ast.Unparen(e).(type) {
 	case *ast.NumberLit, *ast.StringLit, *ast.BoolLit, *ast.NullLit, *ast.TypedLit, *ast.IntervalLit, *ast.Param:
@@ -241,10 +247,11 @@ func isConstantItem(e ast.Expr) bool {
 
 const maxGroupingSets = 4096
 
-// positionBytes is the memory of a key's position in a set.
+// positionBytes estimates the memory used by one key index in a grouping set.
 const positionBytes = 16
 
-// itemAtPosition returns the item of a SELECT that a number names, from 1; nil if there is none, or a *.
+// itemAtPosition returns the select list item at the 1-based position n. It returns nil if n is out
+// of range or the item is a star.
 func itemAtPosition(items []*ast.Item, n *ast.NumberLit) *ast.Item {
 	i, err := strconv.Atoi(n.Text)
 	if err != nil || i < 1 || i > len(items) || items[i-1].Star != nil {
@@ -253,14 +260,14 @@ func itemAtPosition(items []*ast.Item, n *ast.NumberLit) *ast.Item {
 	return items[i-1]
 }
 
-// keySets returns the sets that one part of GROUP BY stands for.
+// keySets expands one element of GROUP BY to grouping sets.
 func (a *Analyzer) keySets(t *boundTable, v *ast.Select, k *ast.GroupingKey, g *selectGroups) (sets [][]int, ok bool) {
 	if k.Kind == "" {
 		e := k.Expr
 		if n, isNumber := e.(*ast.NumberLit); isNumber {
 			it := itemAtPosition(v.Items, n)
 			if it == nil {
-				a.errorf(k, "", "GROUP BY %s: SELECT has %d columns", n.Text, len(v.Items))
+				a.errorf(k, "", "invalid GROUP BY position %s: the select list has %d columns", n.Text, len(v.Items))
 				return nil, false
 			}
 			e = it.Expr
@@ -278,15 +285,15 @@ func (a *Analyzer) keySets(t *boundTable, v *ast.Select, k *ast.GroupingKey, g *
 	parts, count := make([][][]int, len(k.Parts)), 0
 	for i, p := range k.Parts {
 		if k.Kind != "GROUPING SETS" && p.Kind != "" && p.Kind != "SET" {
-			a.errorf(p, "GROUPING SETS takes both", "%s cannot stand in %s", p.Kind, k.Kind)
+			a.errorf(p, "list both in GROUPING SETS", "%s is not allowed inside %s", p.Kind, k.Kind)
 			return nil, false
 		}
 		if parts[i], ok = a.keySets(t, v, p, g); !ok {
 			return nil, false
 		}
-		// Stop before the sets of the remaining parts are built.
+		// Check the limit before expanding the remaining parts.
 		if count += len(parts[i]); k.Kind != "SET" && count > maxGroupingSets {
-			a.errorf(k, "group by fewer keys at once", "GROUP BY makes more than %d sets of keys", maxGroupingSets)
+			a.errorf(k, "group by fewer keys", "GROUP BY produces more than %d grouping sets", maxGroupingSets)
 			return nil, false
 		}
 	}
@@ -311,7 +318,7 @@ func (a *Analyzer) keySets(t *boundTable, v *ast.Select, k *ast.GroupingKey, g *
 		}
 	case "CUBE":
 		if len(parts) > 12 {
-			a.errorf(k, "group by fewer keys at once", "GROUP BY makes more than %d sets of keys", maxGroupingSets)
+			a.errorf(k, "group by fewer keys", "GROUP BY produces more than %d grouping sets", maxGroupingSets)
 			return nil, false
 		}
 		for left := range 1 << len(parts) {
@@ -327,10 +334,10 @@ func (a *Analyzer) keySets(t *boundTable, v *ast.Select, k *ast.GroupingKey, g *
 	return sets, true
 }
 
-// addSelectKey binds a key, and returns its position among the keys.
+// addSelectKey binds a grouping key and returns its index in g.keys.
 func (a *Analyzer) addSelectKey(t *boundTable, e ast.Expr, g *selectGroups) (int, bool) {
 	if calls := a.aggregatesOf(&ast.Select{Items: []*ast.Item{{Expr: e}}}); len(calls) > 0 {
-		a.errorf(calls[0], "", "GROUP BY cannot group by the aggregate %s", a.nodeText(calls[0]))
+		a.errorf(calls[0], "", "aggregate function %s is not allowed in GROUP BY", a.nodeText(calls[0]))
 		return 0, false
 	}
 	x := a.bind(t, e, "GROUP BY")
@@ -345,7 +352,8 @@ func (a *Analyzer) addSelectKey(t *boundTable, e ast.Expr, g *selectGroups) (int
 	return len(g.keys) - 1, true
 }
 
-// bindGroupAggregate binds an aggregate over the rows, and gives it a column of the groups.
+// bindGroupAggregate binds an aggregate call against the ungrouped rows and assigns it an output
+// column.
 func (b *exprBinder) bindGroupAggregate(c *ast.Call, g *selectGroups, aggs *aggregateList) bool {
 	over := c
 	if c.NoNulls {
@@ -363,7 +371,8 @@ func (b *exprBinder) bindGroupAggregate(c *ast.Call, g *selectGroups, aggs *aggr
 	return true
 }
 
-// findGrouped returns the column of the groups that has the value of an expression; ok is false where it is computed of others.
+// findGrouped returns the key or aggregate column that has the value of e. ok is false if there is
+// none, in which case e must be computed from its operands.
 func (b *exprBinder) findGrouped(e ast.Expr) (x expr.Expr, ok bool) {
 	g := b.scope.names.groups
 	if g.isWindow(e) {
@@ -377,7 +386,7 @@ func (b *exprBinder) findGrouped(e ast.Expr) (x expr.Expr, ok bool) {
 			return b.bindGrouping(c), true
 		}
 	}
-	if i, isKey := g.constants[e]; isKey && g.set != nil { // it is NULL in the sets that omit it
+	if i, isKey := g.constants[e]; isKey && g.set != nil { // NULL in the grouping sets that omit it
 		return g.keys[i].col.Ref(), true
 	}
 	if g.indexKeys(); !g.computed {
@@ -393,17 +402,18 @@ func (b *exprBinder) findGrouped(e ast.Expr) (x expr.Expr, ok bool) {
 	return nil, false
 }
 
-// bindSilently binds an expression over other names, and returns nil instead of an error.
+// bindSilently binds e in scope s. On failure, it returns nil without reporting an error.
 func (b *exprBinder) bindSilently(e ast.Expr, s *scope) expr.Expr {
 	b.a.inLet++
 	mark := b.a.used
 	x := (&exprBinder{a: b.a, scope: s, where: "GROUP BY", lambdas: b.lambdas}).bind(e)
 	b.a.inLet--
-	b.a.releaseTo(mark) // x is only compared
+	b.a.releaseTo(mark) // x is only used for comparison
 	return x
 }
 
-// reportUngrouped reports a column of the rows that the groups have not.
+// reportUngrouped reports an error and returns true if name is an input column that is not
+// available after grouping.
 func (b *exprBinder) reportUngrouped(n ast.Node, table string, name ast.Name) bool {
 	e, err := b.scope.names.groups.input.lookup(table, name.Text)
 	if err != nil || e.poison {
@@ -411,8 +421,8 @@ func (b *exprBinder) reportUngrouped(n ast.Node, table string, name ast.Name) bo
 	}
 	hint := ""
 	if len(b.scope.names.groups.keys) == 0 {
-		hint = "an aggregate with OVER () stands beside each row"
+		hint = "add OVER () to the aggregate to compute it alongside each row"
 	}
-	b.a.errorf(n, hint, "column %s must be in GROUP BY, or in an aggregate such as any_value(%[1]s)", e.name)
+	b.a.errorf(n, hint, "column %s must appear in GROUP BY or be used in an aggregate such as any_value(%[1]s)", e.name)
 	return true
 }

@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/parser/format"
 )
 
-// streamVerbs returns the verbs that a block of SQL is over a stream, whose rules belong to the verbs. nil: it is to be bound as it is.
+// streamVerbs translates a SELECT block over a stream into pipeline verbs, which implement the
+// streaming rules. It returns nil if v should be bound unchanged.
 func (a *Analyzer) streamVerbs(t *boundTable, v ast.Verb) []ast.Verb {
 	s, ok := v.(*ast.Select)
 	if !ok || len(s.On) > 0 && t.flow.kind != bounded {
@@ -48,12 +49,12 @@ func (a *Analyzer) streamVerbs(t *boundTable, v ast.Verb) []ast.Verb {
 		if s.GroupBy != nil {
 			for _, k := range s.GroupBy.Keys {
 				if _, isPosition := k.Expr.(*ast.NumberLit); isPosition || k.Kind != "" {
-					return nil // there is no such item
+					return nil // an invalid position, or grouping sets
 				}
 				group.Keys = append(group.Keys, keyOfItems(t.scope, k, s.Items))
 			}
 		}
-		if s.Having != nil { // an aggregate without a name is found by its text
+		if s.Having != nil { // HAVING finds an unaliased aggregate by its text
 			for _, c := range a.aggregatesOf(&ast.Select{Having: s.Having}) {
 				same := func(it *ast.Item) bool { return it.Alias == nil && format.Expr(it.Expr) == format.Expr(c) }
 				if !slices.ContainsFunc(group.Items, same) {
@@ -75,13 +76,13 @@ func (a *Analyzer) streamVerbs(t *boundTable, v ast.Verb) []ast.Verb {
 	return verbs
 }
 
-// withAllKeys writes out what GROUP BY ALL stands for: all items that compute no aggregate.
+// withAllKeys expands GROUP BY ALL to all items that contain no aggregate.
 func (a *Analyzer) withAllKeys(rows *scope, s *ast.Select) *ast.Select {
 	out, by := *s, &ast.GroupBy{Span: s.GroupBy.Span}
 	windows := slices.ContainsFunc(s.Items, func(it *ast.Item) bool { return isEventWindow(it.Expr) })
 	for _, it := range s.Items {
 		if r, ok := it.Expr.(*ast.Ref); ok && windows && isWindowBound(r.Name.Text) && !rows.hasColumn(r.Name.Text) {
-			continue // a key comes with its window
+			continue // the window already provides this key
 		}
 		if len(a.aggregatesOf(&ast.Select{Items: []*ast.Item{it}})) == 0 {
 			by.Keys = append(by.Keys, &ast.GroupingKey{Span: it.Span, Expr: it.Expr})
@@ -91,7 +92,8 @@ func (a *Analyzer) withAllKeys(rows *scope, s *ast.Select) *ast.Select {
 	return &out
 }
 
-// withKeysWrittenOut puts the expressions of items in the place of keys of GROUP BY that are their positions, and of such that name a window of event time.
+// withKeysWrittenOut replaces each GROUP BY key that is a position, or the alias of an event-time
+// window, with the expression of that item.
 func withKeysWrittenOut(rows *scope, s *ast.Select) *ast.Select {
 	if s.GroupBy == nil {
 		return s
@@ -116,7 +118,8 @@ func withKeysWrittenOut(rows *scope, s *ast.Select) *ast.Select {
 	return &out
 }
 
-// itemOfKeys is an item of a SELECT that computes no aggregate: one that is a key is the column of that.
+// itemOfKeys rewrites a select list item without aggregates. If the item is a grouping key, the
+// result refers to that key's column.
 func (a *Analyzer) itemOfKeys(rows *scope, it *ast.Item, by *ast.GroupBy) *ast.Item {
 	if it.Star != nil || by == nil {
 		return it
@@ -137,7 +140,8 @@ func (a *Analyzer) itemOfKeys(rows *scope, it *ast.Item, by *ast.GroupBy) *ast.I
 	return it
 }
 
-// keyOfItems is a key of GROUP BY as an item of BY: the name of an item means what that computes, unless the rows have such a column.
+// keyOfItems converts a GROUP BY key to an item for BY. A name that is not an input column may
+// refer to the alias of a select list item.
 func keyOfItems(rows *scope, k *ast.GroupingKey, items []*ast.Item) *ast.Item {
 	if r, ok := k.Expr.(*ast.Ref); ok && !rows.hasColumn(r.Name.Text) {
 		for _, it := range items {

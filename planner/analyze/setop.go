@@ -21,7 +21,7 @@ func (a *Analyzer) bindSetOp(t *boundTable, v *ast.SetOp) {
 	for _, in := range v.Inputs {
 		other := a.bindPipeline(in)
 		if other.target != nil {
-			a.errorf(in, "leave it out, or write TEE INTO", "a pipeline that ends with INTO has no rows to combine")
+			a.errorf(in, "remove INTO, or use TEE INTO", "a pipeline that ends with INTO returns no rows to combine")
 		}
 		if v.ByName {
 			a.matchColumnsByName(t, other)
@@ -40,12 +40,13 @@ func (a *Analyzer) bindSetOp(t *boundTable, v *ast.SetOp) {
 	t.sorted = false
 }
 
-// flattenUnion turns a new (a UNION ALL b) UNION ALL c into one union of three inputs. Nested unions
-// pass each row through every later level, and checking their graph is quadratic. If duplicates are
-// removed from the result, there is no need to remove them from the left input first.
+// flattenUnion turns a newly built (a UNION ALL b) UNION ALL c into a single union of three inputs.
+// Nested unions pass each row through every enclosing level, and checking their graph takes
+// quadratic time. If distinct is set, the result will be deduplicated, so a Distinct on the left
+// input is dropped.
 func (a *Analyzer) flattenUnion(set *logical.SetOp, distinct bool) {
 	if _, old := a.widths[set]; old || set.Kind != logical.UnionAll {
-		return // no new union was made: one side is a source without rows
+		return // no new union was built because one side is an empty source
 	}
 	for {
 		left := set.Parts[0]
@@ -56,7 +57,7 @@ func (a *Analyzer) flattenUnion(set *logical.SetOp, distinct bool) {
 		if !ok || inner.Kind != logical.UnionAll || !sameColumns(inner.Out, set.Cols[0]) {
 			return
 		}
-		// Appending in place is safe: a plan is a tree, so only this node extends inner.
+		// Appending in place is safe because a plan is a tree, so only this node extends inner.
 		set.Parts, set.Cols = append(inner.Parts, set.Parts[1:]...), append(inner.Cols, set.Cols[1:]...)
 	}
 }
@@ -65,7 +66,8 @@ func sameColumns(a, b []logical.Column) bool {
 	return slices.EqualFunc(a, b, func(x, y logical.Column) bool { return x.ID == y.ID })
 }
 
-// matchColumnsByName brings the columns of two tables into one order, by their names. One that a side lacks is NULL there.
+// matchColumnsByName aligns the columns of two relations by name. A column that one side lacks is
+// filled with NULL.
 func (a *Analyzer) matchColumnsByName(t, other *boundTable) {
 	if t.scope.poison || other.scope.poison {
 		return
@@ -73,7 +75,7 @@ func (a *Analyzer) matchColumnsByName(t, other *boundTable) {
 	names := append(t.scope.visible(), other.scope.visible()...)
 	for _, side := range []*boundTable{t, other} {
 		have := &scope{entries: side.scope.visible()}
-		out := &scope{source: side.scope.source, rowless: side.scope.rowless}
+		out := &scope{source: side.scope.source, emptySources: side.scope.emptySources}
 		var missing []logical.Item
 		for _, e := range names {
 			if _, err := out.lookup("", e.name); err == nil {
@@ -97,21 +99,21 @@ func (a *Analyzer) newSetOp(t, other *boundTable, kind logical.SetKind, op strin
 		return
 	}
 	left, right := t.scope.visible(), other.scope.visible()
-	switch { // a source without rows has the columns of the other side
+	switch { // an empty source adopts the columns of the other side
 	case len(left) == len(right):
 	case op != "UNION":
-		if len(left) == 0 && len(t.scope.rowless) > 0 || len(right) == 0 && len(other.scope.rowless) > 0 {
+		if len(left) == 0 && len(t.scope.emptySources) > 0 || len(right) == 0 && len(other.scope.emptySources) > 0 {
 			a.matchColumnsByName(t, other)
 			left, right = t.scope.visible(), other.scope.visible()
 		}
-	case len(right) == 0 && len(other.scope.rowless) > 0:
+	case len(right) == 0 && len(other.scope.emptySources) > 0:
 		return
-	case len(left) == 0 && len(t.scope.rowless) > 0:
+	case len(left) == 0 && len(t.scope.emptySources) > 0:
 		t.node, t.scope = other.node, other.scope
 		return
 	}
 	if len(left) != len(right) {
-		a.errorf(at, "SELECT chooses columns", "%s needs as many columns on both sides: there are %d and %d", op, len(left), len(right))
+		a.errorf(at, "use SELECT to choose the columns", "both sides of %s must have the same number of columns, but they have %d and %d", op, len(left), len(right))
 		t.scope = &scope{poison: true}
 		return
 	}
@@ -125,7 +127,7 @@ func (a *Analyzer) newSetOp(t, other *boundTable, kind logical.SetKind, op strin
 		}
 		c, ok := types.CommonType(left[i].col.Type, right[i].col.Type)
 		if !ok {
-			a.errorf(at, "CAST one of them", "%s: column %d is %q %s on one side and %q %s on the other", op, i+1,
+			a.errorf(at, "cast one side to the type of the other", "%s types do not match in column %d: %q is %s, but %q is %s", op, i+1,
 				left[i].name, left[i].col.Type, right[i].name, right[i].col.Type)
 			t.scope = &scope{poison: true}
 			return
@@ -143,7 +145,7 @@ func (a *Analyzer) newSetOp(t, other *boundTable, kind logical.SetKind, op strin
 	t.node, t.scope, t.flow = set, out, flow
 }
 
-// castColumns returns a table's visible columns in the given types.
+// castColumns casts the visible columns of t to the given types.
 func (a *Analyzer) castColumns(t *boundTable, want []types.Type) (logical.Node, []logical.Column) {
 	var items []logical.Item
 	var cols []logical.Column
@@ -152,7 +154,7 @@ func (a *Analyzer) castColumns(t *boundTable, want []types.Type) (logical.Node, 
 		if !e.col.Type.Equal(want[i]) {
 			cast, err := expr.NewCast(x, want[i], false)
 			if err != nil {
-				panic(fmt.Sprintf("%s converts to no %s, though it is their common type: %v", e.col.Type, want[i], err))
+				panic(fmt.Sprintf("cannot cast %s to its common type %s: %v", e.col.Type, want[i], err))
 			}
 			x = cast
 		}

@@ -32,11 +32,11 @@ func (a *Analyzer) bindInto(t *boundTable, v *ast.Into) {
 
 func (a *Analyzer) bindSink(t *boundTable, s *ast.Sink, where string) (logical.Target, bool) {
 	p, ok := a.bindPath(s.Path)
-	if !ok || a.refuseInView(s, "write files with "+where) {
+	if !ok || a.rejectInView(s, "write files with "+where) {
 		return logical.Target{}, false
 	}
 	if t.flow.kind != bounded && a.isFollowed(p) {
-		a.errorf(s.Path, "write it elsewhere, or make the pattern narrower", "the query would follow what it writes itself, without end")
+		a.errorf(s.Path, "write to a different location, or narrow the source's glob", "the query would read its own output in an endless loop")
 		return logical.Target{}, false
 	}
 	before := len(a.diags.List)
@@ -56,27 +56,27 @@ func (a *Analyzer) bindSink(t *boundTable, s *ast.Sink, where string) (logical.T
 	}
 	if names := partition.Names(p); len(o.PartitionBy) == 0 &&
 		(t.scope.poison || len(o.Key) > 0 || !slices.ContainsFunc(names, func(n string) bool { return !t.scope.hasColumn(n) })) {
-		o.PartitionBy = names // if the columns are not known yet, this is bound once more when they are
+		o.PartitionBy = names // if the columns are unknown, the sink is bound again later
 	}
 	switch deletes := hasOption(s.Options, "delete"); {
 	case len(o.Key) > 0 && where != "INTO":
-		a.errorf(s.Options, "end the query with INTO", "key is for INTO, and not for TEE")
+		a.errorf(s.Options, "end the query with INTO", "the key option is not supported with TEE INTO")
 		return logical.Target{}, false
-	case len(o.Key) > 0 && !deletes && registry.Lookup(p).Keyed: // the sink finds the old rows
+	case len(o.Key) > 0 && !deletes && registry.Lookup(p).Keyed: // the connector performs the upsert itself
 	case len(o.Key) > 0:
 		before := len(a.diags.List)
 		if a.bindKeyedLoad(t, s, p, &o); len(a.diags.List) > before {
 			return logical.Target{}, false
 		}
 	case deletes:
-		a.errorf(s.Options, "write (key = id, delete = gone)", "delete needs a key, by which the rows to remove are found")
+		a.errorf(s.Options, "write (key = id, delete = gone)", "the delete option requires the key option to identify the rows")
 		return logical.Target{}, false
 	}
 	if len(o.PartitionBy) > 0 && t.flow.kind != bounded && o.Roll == "" {
-		a.errorf(at, "write into one file, or a folder with (roll = '1h') for a file each hour", "a file for each value of a column cannot be extended")
+		a.errorf(at, "write to a single file, or to a directory with (roll = '1h') for one file per hour", "a continuous query cannot append to partitioned files")
 		return logical.Target{}, false
 	}
-	if t.flow.kind != bounded && t.flow.kind != kept && o.Mode == "" && o.Roll == "" {
+	if t.flow.kind != bounded && t.flow.kind != updating && o.Mode == "" && o.Roll == "" {
 		a.useStream().Appends = append(a.useStream().Appends, p)
 	}
 	var columns types.Schema
@@ -92,8 +92,8 @@ func (a *Analyzer) bindSink(t *boundTable, s *ast.Sink, where string) (logical.T
 		seen := map[string]bool{}
 		for _, f := range columns {
 			if seen[f.Name] {
-				a.errorf(s, "give them different names with RENAME or AS",
-					"%s '%s': %s needs distinct names, and two columns are called %q", where, path.Base(p), o.Format, f.Name)
+				a.errorf(s, "use RENAME or AS to make the names unique",
+					"%s '%s': %s requires unique column names, but %q appears more than once", where, path.Base(p), o.Format, f.Name)
 				return logical.Target{}, false
 			}
 			seen[f.Name] = true
@@ -106,7 +106,7 @@ func hasOption(o *ast.Options, name string) bool {
 	return o != nil && slices.ContainsFunc(o.List, func(opt *ast.Option) bool { return strings.EqualFold(opt.Name.Text, name) })
 }
 
-// matchesColumnsByName reports a format that finds columns by name.
+// matchesColumnsByName reports whether format identifies columns by name rather than by position.
 func matchesColumnsByName(format string) bool {
 	switch format {
 	case "json", "jsonl", "parquet", "arrow":

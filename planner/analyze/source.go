@@ -17,13 +17,13 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// boundTable is a pipeline bound so far.
+// A boundTable is the result of binding a pipeline up to some verb.
 type boundTable struct {
 	node    logical.Node
 	flow    streamFlow
 	scope   *scope
 	target  *logical.Target // set by INTO
-	sorted  bool            // a SORT holds
+	sorted  bool            // the order from a SORT still applies
 	extends *extendChain    // nil unless the previous verb was EXTEND
 }
 
@@ -31,10 +31,10 @@ func unknownTable() *boundTable {
 	return &boundTable{node: &logical.Values{Rows: 0}, scope: &scope{poison: true}}
 }
 
-// maxNodes bounds the sources of a statement, including those of the LETs and views that it reads.
+// maxNodes limits the number of sources in a statement, including the sources of the LETs and views
+// that it reads.
 const maxNodes = 20_000
 
-// bindSource binds a source.
 func (a *Analyzer) bindSource(s *ast.Source) *boundTable {
 	if s == nil {
 		return unknownTable()
@@ -44,14 +44,15 @@ func (a *Analyzer) bindSource(s *ast.Source) *boundTable {
 	return a.countStreamRows(s, t)
 }
 
-// bindFirstSource binds the source of a pipeline, and its EVENT TIME unless one of the verbs makes the column.
+// bindFirstSource binds the source of a pipeline. It also binds the source's EVENT TIME, unless a
+// later verb creates that column.
 func (a *Analyzer) bindFirstSource(p *ast.Pipeline) (*boundTable, deferredEventTime) {
 	if p.From == nil {
 		return unknownTable(), deferredEventTime{}
 	}
 	t := a.bindSourceRows(p.From)
 	later := deferredEventTime{event: p.From.Event}
-	if later.event == nil && t.flow.kind == endless && t.flow.event == 0 {
+	if later.event == nil && t.flow.kind == unbounded && t.flow.event == 0 {
 		later = deferredEventTime{event: impliedEventTime(p.Verbs), implied: true}
 	}
 	if later.event != nil {
@@ -63,9 +64,9 @@ func (a *Analyzer) bindFirstSource(p *ast.Pipeline) (*boundTable, deferredEventT
 	return a.countStreamRows(p.From, t), later
 }
 
-// countStreamRows has the rows of a stream counted where it begins, and gives the source its name.
+// countStreamRows adds a row counter at the start of a stream and applies the source's alias.
 func (a *Analyzer) countStreamRows(s *ast.Source, t *boundTable) *boundTable {
-	if t.flow.kind == endless && !t.flow.read {
+	if t.flow.kind == unbounded && !t.flow.read {
 		a.countRows(t, false)
 		t.flow.read = true
 	}
@@ -76,10 +77,10 @@ func (a *Analyzer) countStreamRows(s *ast.Source, t *boundTable) *boundTable {
 	return t
 }
 
-// bindSourceRows binds the rows of a source without its clauses.
+// bindSourceRows binds a source without its EVENT TIME clause and alias.
 func (a *Analyzer) bindSourceRows(s *ast.Source) *boundTable {
 	if a.nodes++; a.nodes > maxNodes {
-		a.refuse("split it into several statements", "the query reads more than %d sources", maxNodes)
+		a.abortAtLimit("split it into several statements", "the query reads more than %d sources", maxNodes)
 	}
 	var t *boundTable
 	switch {
@@ -90,25 +91,25 @@ func (a *Analyzer) bindSourceRows(s *ast.Source) *boundTable {
 	case s.Sub != nil:
 		t = a.bindPipeline(s.Sub)
 		if t.target != nil {
-			a.errorf(s.Sub, "leave it out, or write TEE INTO", "a pipeline that ends with INTO has no rows to read")
+			a.errorf(s.Sub, "remove INTO, or use TEE INTO", "a pipeline that ends with INTO returns no rows to read")
 		}
 	case s.Call != nil:
 		t = a.bindTableFunction(s)
-	case s.Name == nil: // the parser could make nothing of it, and has said so
+	case s.Name == nil: // a syntax error, already reported by the parser
 		return unknownTable()
 	default:
 		t = a.bindNamedSource(s)
 	}
 	if s.Ordinality && s.Call == nil {
-		a.errorf(s, "", "WITH ORDINALITY is for functions; row_number() OVER () numbers the rows of a table")
+		a.errorf(s, "", "WITH ORDINALITY only applies to functions; use row_number() OVER () to number the rows of a table")
 	}
-	if s.Follow && s.Path == nil && s.Stdin == nil && t.flow.kind != endless && !t.scope.poison {
-		a.errorf(s, "write it behind the path, within the parentheses or the LET", "FOLLOW is for files")
+	if s.Follow && s.Path == nil && s.Stdin == nil && t.flow.kind != unbounded && !t.scope.poison {
+		a.errorf(s, "put FOLLOW directly after the path, inside the subquery or LET", "FOLLOW only applies to files")
 	}
 	return t
 }
 
-// setAlias names the table so far: every column is reached through the name only.
+// setAlias returns a copy of t in which name is the only table qualifier of every column.
 func (t *boundTable) setAlias(name string) *boundTable {
 	out := *t
 	out.scope = t.scope.clone()
@@ -118,10 +119,10 @@ func (t *boundTable) setAlias(name string) *boundTable {
 	return &out
 }
 
-// bindFile binds a source that is a path.
+// bindFile binds a source specified by a path.
 func (a *Analyzer) bindFile(s *ast.Source) *boundTable {
 	p, ok := a.bindPath(s.Path)
-	if !ok || a.refuseSecretInView(s.Path, p) {
+	if !ok || a.rejectSecretInView(s.Path, p) {
 		return unknownTable()
 	}
 	before := len(a.diags.List)
@@ -141,8 +142,8 @@ func (a *Analyzer) bindFile(s *ast.Source) *boundTable {
 	return a.bindFiles(s, s.Path, p, o)
 }
 
-// existsInCurrentDirectory reports whether the local fallback of a path matches files. It does not
-// count if the session has a cluster.
+// existsInCurrentDirectory reports whether the local fallback path p matches any files. It is
+// always false if the session uses a cluster.
 func (a *Analyzer) existsInCurrentDirectory(p string, o connect.Options) bool {
 	if !a.catalog.ReadsLocalFiles() {
 		return false
@@ -154,11 +155,11 @@ func (a *Analyzer) existsInCurrentDirectory(p string, o connect.Options) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// warnIfHidingLocalFile warns that adding rows to a path that the store lacks does not change the local
-// file that queries have read under that path so far.
+// warnIfHidingLocalFile warns if writing p creates a new file in the store that shadows a local
+// file with the same path. The local file is not modified.
 func (a *Analyzer) warnIfHidingLocalFile(p string, o connect.Options) {
 	if local, ok := registry.LocalFallback(p); ok && a.existsInCurrentDirectory(local, o) {
-		a.warn(fmt.Sprintf("'%s' is created in the file store and will hide the local file; to change that one, write './%[1]s'", p))
+		a.warn(fmt.Sprintf("'%s' will be created in the file store and will shadow the local file; to modify the local file, write './%[1]s'", p))
 	}
 }
 
@@ -167,7 +168,7 @@ func (a *Analyzer) readsWrittenFiles(p string) bool {
 	return a.isWritten(p) || connect.HasPattern(p) && len(a.written) > 0 || a.hasDropped && registry.Lookup(p).Managed
 }
 
-// bindStdin binds standard input, or the LET of that name.
+// bindStdin binds standard input, or the LET named stdin if there is one.
 func (a *Analyzer) bindStdin(s *ast.Source) *boundTable {
 	if a.env.lets.get(s.Stdin.Text) != nil || s.Stdin.Quoted {
 		named := *s
@@ -182,7 +183,7 @@ func (a *Analyzer) bindStdin(s *ast.Source) *boundTable {
 	return a.bindFiles(s, s.Stdin, "/dev/stdin", o)
 }
 
-// bindFiles binds a source that is the files of a path, which is as at names it.
+// bindFiles binds a scan of the files at path p. Errors are reported at the node at.
 func (a *Analyzer) bindFiles(s *ast.Source, at ast.Node, p string, o connect.Options) *boundTable {
 	if a.readsWrittenFiles(p) {
 		a.defers = true
@@ -222,14 +223,14 @@ func (a *Analyzer) bindFiles(s *ast.Source, at ast.Node, p string, o connect.Opt
 	sc.all = []*logical.Scan{scan}
 	t := &boundTable{node: scan, scope: sc}
 	if found.HasNoRows {
-		sc.rowless = []*emptySource{{p, file.ID}}
+		sc.emptySources = []*emptySource{{p, file.ID}}
 		t.node = &logical.Empty{Out: scan.Columns()}
 	}
 	if found.HasUnsampledKey != nil {
 		a.unsampledKeys = append(a.unsampledKeys, found.HasUnsampledKey)
 	}
 	if s.Follow {
-		t.flow.kind, t.flow.path, t.flow.file = endless, p, file
+		t.flow.kind, t.flow.path, t.flow.file = unbounded, p, file
 		if st := a.useStream(); !slices.Contains(st.Paths, p) {
 			st.Paths = append(st.Paths, p)
 			if s.FromEnd {
@@ -254,10 +255,11 @@ func (a *Analyzer) reportFileError(n ast.Node, err error) {
 	a.errorf(n, "", "%s", err)
 }
 
-// bindNamedSource binds a source that is a name: a LET.
+// bindNamedSource binds a source specified by name: a LET, a system table, a view or a stored
+// table.
 func (a *Analyzer) bindNamedSource(s *ast.Source) *boundTable {
 	if s.Options != nil {
-		a.errorf(s.Options, "give them where the LET reads its file", "options belong to a path, not to a name")
+		a.errorf(s.Options, "put the options after the path inside the LET", "options can only follow a path, not a name")
 	}
 	l := a.env.lets.get(s.Name.Text)
 	if l == nil {
@@ -273,7 +275,7 @@ func (a *Analyzer) bindNamedSource(s *ast.Source) *boundTable {
 			if t, ok := a.bindCatalogTable(s, strings.ToLower(s.Name.Text)); ok {
 				return t
 			}
-			a.report(errkind.NotFound, s.Name, fileHint(s.Name.Text), "no source %q", s.Name.Text)
+			a.report(errkind.NotFound, s.Name, fileHint(s.Name.Text), "source %q does not exist", s.Name.Text)
 			a.markNeedsQuotes()
 			return unknownTable()
 		}
@@ -301,10 +303,10 @@ func (a *Analyzer) bindNamedSource(s *ast.Source) *boundTable {
 	return a.letTable(*l)
 }
 
-// reportUnknownName reports that a source or view does not exist.
+// reportUnknownName reports an error for a source or view that does not exist.
 func (a *Analyzer) reportUnknownName(n *ast.Name, what string) {
 	if a.hasManyErrors() {
-		a.report(errkind.NotFound, n, "", "no %s %q", what, n.Text)
+		a.report(errkind.NotFound, n, "", "%s %q does not exist", what, n.Text)
 		return
 	}
 	var names []string
@@ -312,19 +314,19 @@ func (a *Analyzer) reportUnknownName(n *ast.Name, what string) {
 		names = append(names, l.name)
 	}
 	if near := suggest.Nearest(n.Text, names); near != "" {
-		a.report(errkind.NotFound, n, "did you mean "+near+"?", "no %s %q", what, n.Text)
+		a.report(errkind.NotFound, n, "did you mean "+near+"?", "%s %q does not exist", what, n.Text)
 		return
 	}
-	hint := fmt.Sprintf("a file is written in single quotes: './%s.csv'; a name comes from LET %s = (FROM …);", n.Text, n.Text)
+	hint := fmt.Sprintf("to read a file, use single quotes: './%s.csv'; to define a name, write LET %s = (FROM …);", n.Text, n.Text)
 	if n.Quoted {
 		hint = fileHint(n.Text)
 	}
-	a.report(errkind.NotFound, n, hint, "no %s %q", what, n.Text)
+	a.report(errkind.NotFound, n, hint, "%s %q does not exist", what, n.Text)
 	a.markNeedsQuotes()
 }
 
-// fileHint returns a hint how to write a path that stands in the place of a name.
+// fileHint returns a hint for a path that was written as a name.
 func fileHint(p string) string {
 	p, _ = registry.LocalFallback(p)
-	return fmt.Sprintf("a file is written in single quotes: '%s'", p)
+	return fmt.Sprintf("to read a file, use single quotes: '%s'", p)
 }

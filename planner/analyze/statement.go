@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// bindStatement binds one statement; nil where it has an error.
+// bindStatement binds one statement. It returns nil after an error.
 func (a *Analyzer) bindStatement(body ast.Body) Statement {
 	switch b := body.(type) {
 	case *ast.Pipeline:
@@ -63,7 +63,8 @@ func (a *Analyzer) bindQueryStatement(p *ast.Pipeline) Statement {
 	return nil
 }
 
-// bindDefinition binds a LET where it stands, so that its errors come once, and gives it its name.
+// bindDefinition defines a LET. It binds the pipeline at the definition so that errors are reported
+// only once.
 func (a *Analyzer) bindDefinition(body ast.Body, broken bool) Statement {
 	b, ok := body.(*ast.Let)
 	if !ok || b == nil || b.Name == nil {
@@ -72,7 +73,7 @@ func (a *Analyzer) bindDefinition(body ast.Body, broken bool) Statement {
 	before := len(a.diags.List)
 	if !broken {
 		if t := a.bindPipeline(b.Value); t.target != nil {
-			a.errorf(b.Value, "leave it out, or write TEE INTO", "a LET that ends with INTO has no rows to read")
+			a.errorf(b.Value, "remove INTO, or use TEE INTO", "a LET that ends with INTO returns no rows to read")
 		}
 	}
 	a.defineLet(&letDefinition{
@@ -83,8 +84,8 @@ func (a *Analyzer) bindDefinition(body ast.Body, broken bool) Statement {
 	return &Let{Name: b.Name.Text}
 }
 
-// noteWrittenFiles notes the files that a statement writes: those that its own verbs
-// name, and those of the LETs and subqueries that it reads.
+// noteWrittenFiles records the files that a statement writes, either directly or through the LETs
+// and subqueries that it reads.
 func (a *Analyzer) noteWrittenFiles(body ast.Body, meaning Statement) {
 	if q, ok := meaning.(*Query); ok {
 		for _, t := range Targets(q.Plan) {
@@ -110,13 +111,13 @@ func (a *Analyzer) noteWrittenFiles(body ast.Body, meaning Statement) {
 	}
 }
 
-// Output is a file that a plan writes, and its columns.
+// An Output is a file that a plan writes, together with its schema.
 type Output struct {
 	logical.Target
 	Schema types.Schema
 }
 
-// Outputs lists the files that a plan writes.
+// Outputs returns the files that plan writes.
 func Outputs(plan *logical.Sink) (list []Output) {
 	if plan.Target != nil {
 		list = append(list, Output{*plan.Target, plan.Schema()})
@@ -138,7 +139,7 @@ func Outputs(plan *logical.Sink) (list []Output) {
 	return list
 }
 
-// Targets lists the files that a plan writes, without their columns.
+// Targets is like Outputs, but omits the schemas.
 func Targets(plan *logical.Sink) []logical.Target {
 	var list []logical.Target
 	for _, out := range Outputs(plan) {
@@ -147,7 +148,7 @@ func Targets(plan *logical.Sink) []logical.Target {
 	return list
 }
 
-// bindQuery binds a whole pipeline with its end.
+// bindQuery binds a top-level pipeline and adds its sink.
 func (a *Analyzer) bindQuery(p *ast.Pipeline) *logical.Sink {
 	t := a.bindPipeline(p)
 	if t == nil || t.scope.poison {
@@ -166,12 +167,12 @@ func (a *Analyzer) bindQuery(p *ast.Pipeline) *logical.Sink {
 		sh.Input = a.separateLateRows(sh.Input)
 	}
 	if a.stream != nil {
-		a.stream.Kept, a.stream.Keeps = t.flow.kind == kept, a.kept > 0
+		a.stream.Kept, a.stream.Keeps = t.flow.kind == updating, a.stateCount > 0
 	}
 	sink.Cols, sink.Names = t.scope.columns()
 	a.Typed.noteTypes(sink)
 	if twice := fileWrittenTwice(sink); twice != "" {
-		a.errorf(p, "give one of them another name", "the query writes '%s' twice", twice)
+		a.errorf(p, "use a different name for one of the outputs", "the query writes '%s' twice", twice)
 		return nil
 	}
 	return sink
@@ -190,8 +191,8 @@ func fileWrittenTwice(plan *logical.Sink) (path string) {
 	return path
 }
 
-// OverwrittenSources lists the files, and the folders of files, that a plan reads and then replaces, as it names them, but not those
-// of which it keeps the other rows by a key.
+// OverwrittenSources returns the files and directories that plan both reads and replaces, spelled
+// as in the plan. It excludes targets whose existing rows are kept, as in an upsert.
 func OverwrittenSources(plan *logical.Sink) []string {
 	var targets []string
 	for _, t := range Targets(plan) {
@@ -221,8 +222,8 @@ func OverwrittenSources(plan *logical.Sink) []string {
 	return list
 }
 
-// castUntypedNulls gives columns that are only NULL, of no type, the type STRING:
-// what leaves a query has a type that files and callers know.
+// castUntypedNulls casts columns of type NULL to STRING, so that every result column has a type
+// that file formats and clients support.
 func (a *Analyzer) castUntypedNulls(t *boundTable) {
 	var want []types.Type
 	some := false
@@ -251,7 +252,7 @@ func (a *Analyzer) bindExplain(b *ast.Explain) Statement {
 		for _, o := range b.Options.List {
 			v, _ := a.optionText(o)
 			if !strings.EqualFold(o.Name.Text, "format") {
-				a.errorf(o, "EXPLAIN takes format", "unknown option %q", o.Name.Text)
+				a.errorf(o, "the only option of EXPLAIN is format", "unknown option %q", o.Name.Text)
 			} else if e.Format = strings.ToLower(v); !slices.Contains([]string{"text", "json", "dot"}, e.Format) {
 				a.errorf(o, "use 'text', 'json' or 'dot'", "unknown format '%s'", v)
 			}
@@ -261,13 +262,13 @@ func (a *Analyzer) bindExplain(b *ast.Explain) Statement {
 		return nil
 	}
 	if a.stream != nil && b.Analyze {
-		a.errorf(b, "leave ANALYZE out, or FOLLOW", "a query that follows a source does not end, and so cannot be analyzed")
+		a.errorf(b, "remove ANALYZE or FOLLOW", "EXPLAIN ANALYZE cannot run on an unbounded stream")
 		return nil
 	}
 	return e
 }
 
-const nameCluster = "name one with --connect or RAINSQL_CONNECT"
+const nameCluster = "connect to a cluster with --connect or RAINSQL_CONNECT"
 
 func (a *Analyzer) bindShow(b *ast.Show) Statement {
 	what := strings.ToUpper(b.What.Text)
@@ -276,13 +277,13 @@ func (a *Analyzer) bindShow(b *ast.Show) Statement {
 		return &Show{What: what}
 	case "NODES", "JOBS", "TASKS":
 		if !a.catalog.HasCluster() {
-			a.errorf(b, nameCluster, "SHOW %s is for a cluster, and this session has none", what)
+			a.errorf(b, nameCluster, "SHOW %s requires a cluster", what)
 			return nil
 		}
 		return &Show{What: what}
 	}
 	known := []string{"FILES", "NODES", "JOBS", "TASKS", "FUNCTIONS", "SETTINGS"}
-	hint := "it shows " + strings.Join(known, ", ")
+	hint := "SHOW supports " + strings.Join(known, ", ")
 	if near := suggest.Nearest(what, known); near != "" {
 		hint = fmt.Sprintf("did you mean %s?", near)
 	}

@@ -16,65 +16,71 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// A statement that follows a source runs for ever, in epochs. Each is bound and planned as a bounded query over the rows that have come since the one before.
+// A continuous query runs indefinitely as a series of epochs. Each epoch is bound and planned as a
+// bounded query over the rows that have arrived since the previous one.
 
-// Epoch is the state at the begin of an epoch. Its zero value is for statements that are only checked.
+// Epoch holds the inputs that vary between epochs: time, watermark and state locations. Use the
+// zero value for a statement that is only being checked.
 type Epoch struct {
-	Time      time.Time // proc_time() of its rows
-	Watermark int64     // µs since 1970: no row before is waited for; NoWatermark: none has come
-	First     bool      // nothing has been written yet
-	Last      bool      // all windows close
-	Counts    bool      // it is counted what becomes of the rows
-	Given     int64     // rows that earlier epochs have yielded, for LIMIT
-	Rows      bool      // the state is from an earlier version: see logical.Resume
-	// Place returns the file for some state between epochs, and whether the epoch before has written it.
+	Time      time.Time // value of proc_time() for this epoch's rows
+	Watermark int64     // µs since the Unix epoch, or NoWatermark before any rows
+	First     bool      // no output has been written yet
+	Last      bool      // final epoch, which closes all windows
+	Counts    bool      // collect row counts
+	Given     int64     // rows returned by earlier epochs, for LIMIT
+	Rows      bool      // state written by an older version; see logical.Resume
+	// Place returns the path of the file that holds the named state between epochs, and whether the
+	// previous epoch wrote that file.
 	Place func(name string) (path string, there bool)
 }
 
-// NoWatermark is before all times.
+// NoWatermark is the initial watermark, which precedes all timestamps.
 const NoWatermark = math.MinInt64
 
-// Stream has the needs of a continuous query beyond its plan.
+// A Stream describes what a continuous query needs in addition to its plan.
 type Stream struct {
-	Paths   []string // that are followed, each once
-	NewOnly []string // those of them whose present rows are left out
-	Clocks  []Clock  // of the sources with event time
-	Kept    bool     // each epoch yields a whole table, not further rows
-	Closes  bool     // groups wait until their windows have closed
-	Keeps   bool     // something is kept from epoch to epoch
-	Anew    bool     // its sink is to be replaced when the query begins
-	Limit   int64    // rows that it yields in all; negative: no bound
-	Groups  []Groups // of its aggregates
-	// Step is how far apart the ends of windows by arrival time are, in µs; 0: there are none.
+	Paths   []string // followed paths, without duplicates
+	NewOnly []string // subset of Paths whose existing rows are skipped
+	Clocks  []Clock  // event-time clocks and row counters
+	Kept    bool     // each epoch yields the full result, not just new rows
+	Closes  bool     // groups are emitted only when their windows close
+	Keeps   bool     // the query keeps state between epochs
+	Anew    bool     // replace the sink's contents when the query starts
+	Limit   int64    // maximum total rows to return; negative if unlimited
+	Groups  []Groups // state of each aggregate
+	// Step is the smallest interval between the ends of processing-time windows, in microseconds.
+	// It is 0 if there are no such windows.
 	Step    int64
-	Notices []string // what was taken for granted, for the user
-	Appends []string // files to which it appends though no option says so
+	Notices []string // messages about the assumptions that planning made
+	Appends []string // files that are appended to without an explicit mode
 }
 
-// Clock is the progress of event time in a source, or only the count of its rows.
+// A Clock tracks the progress of event time in a source, or only counts its rows.
 type Clock struct {
-	Path       string // of the source
-	Notes      string // the name, for Epoch.Place, of the notes about its rows
-	Event      bool   // they have a time
-	Used       bool   // the notes are of rows that have passed the filters
-	Superseded bool   // another EVENT TIME follows, which notes the same rows
-	Read       int    // what each row adds to the rows read: 1, 0 if it was counted before, or -1 if it is counted again further on
+	Path       string // path of the source
+	Notes      string // name of the clock's state, as passed to Epoch.Place
+	Event      bool   // the rows have an event time
+	Used       bool   // counts the rows that have passed the filters
+	Superseded bool   // a later EVENT TIME tracks the same rows
+	Read       int    // weight of each row in the rows-read total: 1, 0 if already counted, or -1 if counted again later
 
-	Delay time.Duration // by which rows may be late
-	Idle  time.Duration // after which a file without news is not waited for
-	Ahead time.Duration // how far after the machine's clock a time may be that moves the watermark
+	Delay time.Duration // allowed lateness
+	Idle  time.Duration // how long an idle file holds back the watermark
+	Ahead time.Duration // how far ahead of the system clock an event time may be and still advance the watermark
 }
 
-// Groups is the state that an aggregate keeps from epoch to epoch, for another text that is to go on with it.
+// Groups describes the state that an aggregate keeps between epochs. It is used to check whether an
+// edited query can resume from that state.
 type Groups struct {
-	Name  string // for Epoch.Place
-	What  string // its keys and functions
-	Types string // of those, and of their arguments
-	// Window is how the time is cut into the windows of its keys; "": they are no windows, or an earlier version has kept the groups.
+	Name  string // name of the state, as passed to Epoch.Place
+	What  string // grouping keys and aggregate functions
+	Types string // types of the keys, functions and arguments
+	// Window is the definition of the window in the grouping keys. It is empty if there is no
+	// window or if an older version wrote the state.
 	Window string `json:",omitempty"`
 }
 
-// windowsClosedUntil returns the time up to which windows have closed, for rows whose clock is at now.
+// windowsClosedUntil returns the time up to which windows are closed when the clock reads now.
 func (e Epoch) windowsClosedUntil(now int64) int64 {
 	if e.Last {
 		return math.MaxInt64
@@ -82,10 +88,10 @@ func (e Epoch) windowsClosedUntil(now int64) int64 {
 	return now
 }
 
-// SetEpoch says for which epoch the next statement is bound.
+// SetEpoch sets the epoch for which the next statement is bound.
 func (a *Analyzer) SetEpoch(e Epoch) { a.epoch = e }
 
-// useStream is the stream of the statement at hand, which has one from now on.
+// useStream returns the current statement's Stream, creating it if necessary.
 func (a *Analyzer) useStream() *Stream {
 	if a.stream == nil {
 		a.stream = &Stream{Limit: -1}
@@ -93,10 +99,11 @@ func (a *Analyzer) useStream() *Stream {
 	return a.stream
 }
 
-// statePlace returns the place for a kind of state of the statement between epochs.
+// statePlace allocates a name and location for state of the given kind that persists between
+// epochs. there reports whether the previous epoch wrote that state.
 func (a *Analyzer) statePlace(kind string) (name string, at logical.Target, there bool) {
-	a.kept++
-	name = fmt.Sprint(kind, a.kept)
+	a.stateCount++
+	name = fmt.Sprint(kind, a.stateCount)
 	at.Path, at.Options.Format = name, "arrow"
 	if a.epoch.Place != nil {
 		at.Path, there = a.epoch.Place(name)
@@ -104,7 +111,7 @@ func (a *Analyzer) statePlace(kind string) (name string, at logical.Target, ther
 	return name, at, there
 }
 
-// isFollowed tells whether a file is one that the statement follows.
+// isFollowed reports whether target matches one of the paths that the statement follows.
 func (a *Analyzer) isFollowed(target string) bool {
 	for _, path := range a.useStream().Paths {
 		if found, err := doublestar.Match(registry.Identity(path), registry.Identity(target)); found && err == nil || registry.Identity(path) == registry.Identity(target) {
@@ -114,9 +121,10 @@ func (a *Analyzer) isFollowed(target string) bool {
 	return false
 }
 
-// countRows has the rows of a stream counted where they are, if that is wanted.
+// countRows adds a node that counts the rows of a stream at this point, if the epoch collects row
+// counts.
 func (a *Analyzer) countRows(t *boundTable, used bool) {
-	if !a.epoch.Counts || t.flow.kind != endless || t.flow.counted || t.scope.poison {
+	if !a.epoch.Counts || t.flow.kind != unbounded || t.flow.counted || t.scope.poison {
 		return
 	}
 	name, notes, _ := a.statePlace("count")
@@ -147,10 +155,10 @@ func (a *Analyzer) bindDuration(e ast.Expr) time.Duration {
 	return d
 }
 
-// latenessCondition makes of the event time of a row whether it is late.
+// A latenessCondition builds an expression that is true if a row with the given event time is late.
 type latenessCondition func(time expr.Expr) expr.Expr
 
-// noteWindowed notes that the rows of a stream go into windows of their event time.
+// noteWindowed records that the rows of a stream are assigned to event-time windows.
 func (a *Analyzer) noteWindowed(f streamFlow) {
 	if a.timed == nil {
 		a.timed = map[string]bool{}
@@ -160,7 +168,8 @@ func (a *Analyzer) noteWindowed(f streamFlow) {
 	}
 }
 
-// defineLateRows defines which rows of some clocks are late: those for which all given conditions hold.
+// defineLateRows adds a lateness condition to each of the clocks. A row is late if all of its
+// clock's conditions hold.
 func (a *Analyzer) defineLateRows(clocks []string, cond latenessCondition) {
 	if a.lateRows == nil {
 		a.lateRows = map[string][]latenessCondition{}
@@ -170,7 +179,7 @@ func (a *Analyzer) defineLateRows(clocks []string, cond latenessCondition) {
 	}
 }
 
-// separateLateRows has the clocks of a plan part late rows from others.
+// separateLateRows updates the Clock nodes in a plan to separate out late rows.
 func (a *Analyzer) separateLateRows(n logical.Node) logical.Node {
 	if len(a.timed) == 0 {
 		return n
@@ -194,7 +203,8 @@ func (a *Analyzer) separateLateRows(n logical.Node) logical.Node {
 	})
 }
 
-// makeResumable makes an aggregate over a stream one that goes on from epoch to epoch. Its groups are finished by the window, if there is one.
+// makeResumable makes an aggregate over a stream keep its state between epochs. If there is a
+// window, each group is emitted when its window closes.
 func (a *Analyzer) makeResumable(agg *logical.Aggregate, w closingWindow) {
 	name, at, there := a.statePlace("state")
 	agg.Resume = &logical.Resume{From: there, Rows: there && a.epoch.Rows, At: at, End: w.end, Until: w.until}

@@ -12,57 +12,59 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// Windows over a stream are those of bounded input, and close: by event time once the watermark has passed their end, by arrival time with the clock.
+// Windows over a stream are computed like windows over bounded input, but they also close. An
+// event-time window closes when the watermark passes its end, and a processing-time window closes
+// when the system clock does.
 
-// closingWindow is the window by which groups of a stream are finished.
+// A closingWindow is the window that determines when the groups of a stream are final.
 type closingWindow struct {
-	end    int    // ID of window_end
-	until  int64  // windows that end by then have closed, µs
-	window []int  // as flow has it
-	text   string // the function and its arguments, the same for each spelling
+	end    int    // column ID of window_end
+	until  int64  // windows that end by this time are closed; in µs
+	window []int  // see streamFlow.window
+	text   string // the window call in normalized form
 }
 
-// isArrivalTime tells whether an argument is the time at which a row came.
+// isArrivalTime reports whether e is a call of proc_time.
 func isArrivalTime(e ast.Expr) bool {
 	c, ok := e.(*ast.Call)
 	return ok && strings.EqualFold(c.Name.Text, "proc_time")
 }
 
-// bindWindowTime binds the time of a window function.
+// bindWindowTime binds the time argument of an event-time window function.
 func (b *exprBinder) bindWindowTime(c *ast.Call, name string) expr.Expr {
 	a, f, at := b.a, b.table.flow, c.Args[0]
 	switch {
-	case isArrivalTime(at) && f.kind != endless:
-		a.errorf(at, "window by a column that holds the time", "%s(proc_time(), …) needs a stream", name)
+	case isArrivalTime(at) && f.kind != unbounded:
+		a.errorf(at, "use a timestamp column instead", "%s(proc_time(), …) requires a stream", name)
 		return nil
 	case f.kind == windowed:
-		a.reportUnsupported(c, name+"() over rows of windows")
+		a.reportUnsupported(c, name+"() over the results of another window")
 		return nil
-	case f.kind == endless && name == "session":
-		a.reportUnsupported(c, "session() over a source that is followed")
+	case f.kind == unbounded && name == "session":
+		a.reportUnsupported(c, "session() over a stream")
 		return nil
 	case isArrivalTime(at):
 		return timestampLiteral(a.epoch.Time.UnixMicro())
 	}
 	ts := b.bind(at)
-	if ts == nil || f.kind != endless {
+	if ts == nil || f.kind != unbounded {
 		return ts
 	}
 	if f.event == 0 && ts.Type().IsTemporal() {
 		return a.useWindowTime(b.table, at, ts)
 	}
 	if f.event == 0 {
-		a.errorf(at, "write it behind the source: … FOLLOW EVENT TIME "+a.nodeText(at)+" WATERMARK 5s", "%s() over a source that is followed needs its event time, and this is %s", name, ts.Type())
+		a.errorf(at, "declare it after the source: … FOLLOW EVENT TIME "+a.nodeText(at)+" WATERMARK 5s", "%s() over a stream requires an event time column, but this argument has type %s", name, ts.Type())
 		return nil
 	}
 	if col, ok := ts.(*expr.Column); !ok || col.ID != f.event {
-		a.errorf(at, "write EVENT TIME behind the verb that makes it, or window by the column that EVENT TIME names", "%s() over a source that is followed needs its event time", name)
+		a.errorf(at, "use the EVENT TIME column here, or add EVENT TIME after the verb that computes this value", "%s() over a stream must use the event time column", name)
 		return nil
 	}
 	return ts
 }
 
-// shortDuration writes a duration in microseconds without units that are zero at its end.
+// shortDuration formats a duration given in microseconds, omitting trailing zero units.
 func shortDuration(us int64) string {
 	text := (time.Duration(us) * time.Microsecond).String()
 	if strings.HasSuffix(text, "m0s") {
@@ -76,9 +78,10 @@ func shortDuration(us int64) string {
 
 func timestampLiteral(us int64) expr.Expr { return expr.Constant(arrow.Timestamp(us)) }
 
-// setWindowClose sets when the windows of a stream close, and leaves out rows of those that have.
+// setWindowClose records when the windows of a stream close, and filters out rows whose windows are
+// already closed.
 func (a *Analyzer) setWindowClose(t *boundTable, g *aggregateContext, c *ast.Call, name string, d [2]int64, start, end logical.Column, math *windowMath) bool {
-	if t.flow.kind != endless {
+	if t.flow.kind != unbounded {
 		return true
 	}
 	g.closes = &closingWindow{end: end.ID, until: a.epoch.windowsClosedUntil(a.epoch.Watermark), window: []int{start.ID, end.ID}}
@@ -93,13 +96,13 @@ func (a *Analyzer) setWindowClose(t *boundTable, g *aggregateContext, c *ast.Cal
 	g.closes.text += ")"
 	step := d[0]
 	if name == "cumulate" {
-		g.closes.window = []int{end.ID} // several begin together
+		g.closes.window = []int{end.ID} // cumulative windows share their start
 	}
 	if name != "tumble" {
 		step = d[1]
 	}
 	if math.onCalendar {
-		step = 15 * 60 * 1_000_000 // midnight is at some quarter of an hour of UTC
+		step = 15 * 60 * 1_000_000 // all time zone offsets are multiples of 15 minutes
 	}
 	if isArrivalTime(c.Args[0]) {
 		g.closes.until = a.epoch.windowsClosedUntil(a.epoch.Time.UnixMicro())
@@ -113,7 +116,7 @@ func (a *Analyzer) setWindowClose(t *boundTable, g *aggregateContext, c *ast.Cal
 		return true
 	}
 	t.node = &logical.Filter{Input: t.node, Cond: expr.MustCall(">", end.Ref(), timestampLiteral(a.epoch.Watermark))}
-	last := d[0] // the windows of a row begin at multiples of this; the last of them ends
+	last := d[0] // a row's last window starts at a multiple of this
 	if name == "hop" {
 		last = d[1]
 	}

@@ -8,24 +8,24 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// A subquery in an expression is a join of the table at hand with the
-// subquery's, of a kind that keeps the number of rows: the expression then reads
-// a column of it. See docs/ARCHITECTURE.md, "Subqueries".
+// A subquery in an expression becomes a join of the current relation with the subquery's result.
+// The join preserves the number of rows, and the expression reads one of its columns. See
+// "Subqueries" in docs/ARCHITECTURE.md.
 
-// boundSubquery is a subquery bound.
+// A boundSubquery is a subquery's plan and the outer columns that it uses.
 type boundSubquery struct {
 	table *boundTable
-	used  []logical.Column // of the table around it
+	used  []logical.Column
 }
 
-// bindSubquery binds a subquery, which may use the columns of the table around it.
+// bindSubquery binds a subquery, which may refer to the columns of the enclosing query.
 func (b *exprBinder) bindSubquery(p *ast.Pipeline, what string) (boundSubquery, bool) {
 	around := b.table
 	if b.sides != nil {
 		around = b.sides.allPairs()
 	}
 	if around == nil {
-		b.a.errorf(p, "compute it with EXTEND before", "%s cannot stand in %s", what, b.where)
+		b.a.errorf(p, "compute it in an earlier EXTEND", "%s is not allowed inside %s", what, b.where)
 		return boundSubquery{}, false
 	}
 	f := &outerTable{table: around, scope: b.scope, clause: b.where}
@@ -33,16 +33,16 @@ func (b *exprBinder) bindSubquery(p *ast.Pipeline, what string) (boundSubquery, 
 	t := b.a.bindPipeline(p)
 	b.a.outer = b.a.outer[:len(b.a.outer)-1]
 	if t.target != nil {
-		b.a.errorf(p, "leave it out", "a subquery that ends with INTO has no rows to read")
+		b.a.errorf(p, "remove INTO", "a subquery that ends with INTO returns no rows to read")
 		return boundSubquery{}, false
 	}
-	if t.scope.poison || !b.a.refuseStream(t, p, what, "write what it needs into a file, and read that") {
+	if t.scope.poison || !b.a.requireBounded(t, p, what, "write the stream to a file, and read that file in the subquery") {
 		return boundSubquery{}, false
 	}
 	if b.group != nil {
 		for _, c := range f.used {
 			if !b.group.isPlainKey(c) {
-				b.a.errorf(p, "add it to BY", "%s uses %q, which is neither a key nor inside an aggregate", what, c.Name)
+				b.a.errorf(p, "add it to BY", "%s uses column %q, which is neither a grouping key nor inside an aggregate", what, c.Name)
 				return boundSubquery{}, false
 			}
 		}
@@ -50,7 +50,7 @@ func (b *exprBinder) bindSubquery(p *ast.Pipeline, what string) (boundSubquery, 
 	return boundSubquery{table: t, used: f.used}, true
 }
 
-// isPlainKey reports that a column is a key of the grouping as it is.
+// isPlainKey reports whether c itself is a grouping key.
 func (g *aggregateContext) isPlainKey(c logical.Column) bool {
 	for _, k := range g.keys {
 		if k.item.IsPassThrough() && k.item.ID == c.ID {
@@ -60,17 +60,19 @@ func (g *aggregateContext) isPlainKey(c logical.Column) bool {
 	return false
 }
 
-// singleColumn is the single column that a subquery gives.
+// singleColumn returns the only column of a subquery, and reports an error if there is not exactly
+// one.
 func (b *exprBinder) singleColumn(p *ast.Pipeline, t *boundTable, what string) (logical.Column, bool) {
 	visible := t.scope.visible()
 	if len(visible) != 1 {
-		b.a.errorf(p, "SELECT chooses one", "%s needs one column, and this gives %d", what, len(visible))
+		b.a.errorf(p, "use SELECT to choose one column", "%s requires exactly one column, but the query returns %d", what, len(visible))
 		return logical.Column{}, false
 	}
 	return visible[0].col, !visible[0].poison
 }
 
-// joinSubquery puts a subquery beside the table at hand: of an AGGREGATE, once it is computed.
+// joinSubquery joins a subquery to the current relation. In the items of an AGGREGATE, the join is
+// deferred until after the aggregation.
 func (b *exprBinder) joinSubquery(at ast.Node, in boundSubquery, j *logical.Join) bool {
 	apply := func(t *boundTable) bool { return b.a.attachSubquery(at, t, in, j) }
 	if b.sides != nil {
@@ -83,7 +85,7 @@ func (b *exprBinder) joinSubquery(at ast.Node, in boundSubquery, j *logical.Join
 	return apply(b.table)
 }
 
-// attachSubquery completes a join whose right side is the subquery.
+// attachSubquery completes j with t as its left side and the subquery as its right side.
 func (a *Analyzer) attachSubquery(at ast.Node, t *boundTable, in boundSubquery, j *logical.Join) bool {
 	j.Left, j.Right, j.Ordered = t.node, in.table.node, true
 	if len(in.used) > 0 && !a.correlate(at, t, j, in.used) {
@@ -93,20 +95,21 @@ func (a *Analyzer) attachSubquery(at ast.Node, t *boundTable, in boundSubquery, 
 	return true
 }
 
-// bindScalarSubquery binds a pipeline that is a value: its only row's only column, or NULL of no row.
+// bindScalarSubquery binds a scalar subquery. Its value is the single column of its single row, or
+// NULL if it returns no rows.
 func (b *exprBinder) bindScalarSubquery(e *ast.Subquery) expr.Expr {
 	in, ok := b.bindSubquery(e.Sub, "a subquery")
 	if !ok {
 		return nil
 	}
-	col, ok := b.singleColumn(e.Sub, in.table, "a subquery that is a value")
+	col, ok := b.singleColumn(e.Sub, in.table, "a scalar subquery")
 	if !ok || !b.joinSubquery(e, in, &logical.Join{Kind: logical.SingleJoin}) {
 		return nil
 	}
 	return col.Ref()
 }
 
-// bindExists binds EXISTS (pipeline). How many rows there are beyond one does not matter.
+// bindExists binds EXISTS (pipeline). It drops a trailing LIMIT that cannot affect the result.
 func (b *exprBinder) bindExists(e *ast.Exists) expr.Expr {
 	in, ok := b.bindSubquery(e.Sub, "EXISTS")
 	if !ok {
@@ -135,7 +138,7 @@ func (b *exprBinder) bindInSubquery(e *ast.In) expr.Expr {
 	}
 	common, ok := types.ComparisonType(x.Type(), col.Type)
 	if !ok {
-		b.a.report(errkind.TypeMismatch, e, "CAST one of them", "%s cannot be compared with %s of the pipeline", x.Type(), col.Type)
+		b.a.report(errkind.TypeMismatch, e, "cast one side to the type of the other", "cannot compare %s with a subquery column of type %s", x.Type(), col.Type)
 		return nil
 	}
 	j := &logical.Join{Kind: logical.MarkJoin, Mark: logical.NewMark(b.a.newID()), In: true}
@@ -146,7 +149,7 @@ func (b *exprBinder) bindInSubquery(e *ast.In) expr.Expr {
 	return b.negate(j.Mark.Ref(), e.Not)
 }
 
-// mustCast gives an expression a type that it is known to convert to.
+// mustCast casts x to t. The caller must know that the cast is valid.
 func mustCast(x expr.Expr, t types.Type) expr.Expr {
 	if x.Type().Equal(t) {
 		return x

@@ -7,16 +7,15 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// Summarize asks for statistics of each column of a source. Plan gives them in
-// a single row: the number of rows, then those of Statistics, all as STRING,
-// for one column after the other.
+// Summarize is a bound SUMMARIZE statement. Plan returns a single row of strings: the row count,
+// followed by the Statistics of each column in turn.
 type Summarize struct {
 	Plan   *logical.Sink
 	Schema types.Schema
 }
 
-// Statistics returns the names of SUMMARIZE's figures of a column, in the order in which its
-// plan has them. One that makes no sense for a type is NULL.
+// Statistics returns the names of the per-column statistics that SUMMARIZE computes, in plan order.
+// A statistic that does not apply to a column's type is NULL.
 func Statistics() []string {
 	names := make([]string, len(statistics))
 	for i, s := range statistics {
@@ -25,7 +24,7 @@ func Statistics() []string {
 	return names
 }
 
-// statistic is an aggregate of a column.
+// A statistic is an aggregate that SUMMARIZE computes for each column.
 type statistic struct {
 	name  string
 	fn    string
@@ -53,7 +52,7 @@ func (a *Analyzer) bindSummarize(b *ast.Summarize) Statement {
 	if t == nil || t.scope.poison || a.defers {
 		return nil
 	}
-	if !a.refuseStream(t, b.Source, "SUMMARIZE", "leave FOLLOW out: it summarizes what is there") {
+	if !a.requireBounded(t, b.Source, "SUMMARIZE", "remove FOLLOW to summarize the existing rows") {
 		return nil
 	}
 	s := &Summarize{Schema: t.scope.schema()}

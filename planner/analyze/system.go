@@ -11,12 +11,13 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// ClusterTables are the tables of the system that only a cluster has, beside its logs.
+// ClusterTables lists the system tables, other than logs, that exist only on a cluster.
 var ClusterTables = []string{"blocks", "jobs", "metrics", "nodes", "ring", "tasks"}
 
-// bindSystemTable binds a table of the system, such as system.nodes. Its rows are those of now.
+// bindSystemTable binds a system table such as system.nodes. Its rows are a snapshot taken during
+// planning.
 func (a *Analyzer) bindSystemTable(s *ast.Source) *boundTable {
-	if len(a.written) > 0 { // it may list what an earlier statement writes
+	if len(a.written) > 0 { // it may list files that earlier statements write
 		a.defers = true
 		return unknownTable()
 	}
@@ -33,21 +34,21 @@ func (a *Analyzer) bindSystemTable(s *ast.Source) *boundTable {
 		return unknownTable()
 	}
 	if found == nil && (short == "logs" || slices.Contains(ClusterTables, short)) && !a.catalog.HasCluster() {
-		a.errorf(s.Name, nameCluster, "%s is for a cluster, and this session has none", full)
+		a.errorf(s.Name, nameCluster, "%s requires a cluster", full)
 		return unknownTable()
 	}
 	if found == nil {
-		hint := "there are system." + strings.Join(names, ", system.")
+		hint := "available tables: system." + strings.Join(names, ", system.")
 		if near := suggest.Nearest(short, names); near != "" {
 			hint = "did you mean system." + near + "?"
 		}
-		a.report(errkind.NotFound, s.Name, hint, "no table %q", full)
+		a.report(errkind.NotFound, s.Name, hint, "table %q does not exist", full)
 		return unknownTable()
 	}
 	return a.newListing(full, short, found)
 }
 
-// newListing binds rows that were found while planning.
+// newListing returns a relation for rows that were collected during planning.
 func (a *Analyzer) newListing(full, alias string, found *listing.Table) *boundTable {
 	n := &logical.Listing{Name: full, Schema: found.Schema, Cells: found.Cells()}
 	sc := &scope{source: full}

@@ -14,15 +14,15 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// TableFunction is a function that FROM reads.
+// A TableFunction is a function that can be used as a source in FROM.
 type TableFunction struct {
 	Name string
-	Call string // how to write it
+	Call string // usage string
 
 	bind func(*Analyzer, *ast.Source) *boundTable
 }
 
-// TableFunctions returns all of them, the most used first.
+// TableFunctions returns all table functions, most common first.
 func TableFunctions() []TableFunction {
 	return []TableFunction{
 		{"range", "range(from, to [, step])", (*Analyzer).bindRange},
@@ -57,14 +57,14 @@ func (a *Analyzer) bindTableFunction(s *ast.Source) *boundTable {
 		return t
 	}
 	if a.env.lets.get(s.Name.Text) != nil {
-		a.errorf(s.Call, "give them where the LET reads its file", "options belong to a path, not to a name")
+		a.errorf(s.Call, "put the options after the path inside the LET", "options can only follow a path, not a name")
 		return unknownTable()
 	}
-	hint := "there are " + strings.Join(calls[:len(calls)-1], ", ") + " and " + calls[len(calls)-1]
+	hint := "the table functions are " + strings.Join(calls[:len(calls)-1], ", ") + " and " + calls[len(calls)-1]
 	if near := suggest.Nearest(s.Name.Text, names); near != "" {
 		hint = fmt.Sprintf("did you mean %s?", near)
 	}
-	a.report(errkind.UndefinedFunction, s.Name, hint, "no table function %q", s.Name.Text)
+	a.report(errkind.UndefinedFunction, s.Name, hint, "table function %q does not exist", s.Name.Text)
 	return unknownTable()
 }
 
@@ -73,10 +73,12 @@ func (a *Analyzer) bindRange(s *ast.Source) *boundTable {
 	return a.newRange(s, "range", "value", false)
 }
 
-// rangeArgumentNames are the names that may label each position. Any other would suggest another order.
+// rangeArgumentNames lists the names accepted for each positional argument. Other names are
+// rejected because they would suggest a different order.
 var rangeArgumentNames = [][]string{{"start", "from"}, {"stop", "end", "to"}, {"step", "by"}}
 
-// newRange binds the whole numbers from the first argument to the second, which last includes.
+// newRange binds the series of integers from the first argument to the second. The end is included
+// if last is set.
 func (a *Analyzer) newRange(s *ast.Source, function, name string, last bool) *boundTable {
 	args := []int64{0, 0, 1}
 	given := s.Call.List
@@ -85,7 +87,7 @@ func (a *Analyzer) newRange(s *ast.Source, function, name string, last bool) *bo
 		if last {
 			end = "included"
 		}
-		a.errorf(s.Call, fmt.Sprintf("write %s(from, to), the end %s", function, end), "%s takes 1 to 3 numbers, not %d", function, len(given))
+		a.errorf(s.Call, fmt.Sprintf("write %s(from, to); the end is %s", function, end), "%s takes 1 to 3 arguments, not %d", function, len(given))
 		return unknownTable()
 	}
 	for i, arg := range given {
@@ -97,7 +99,7 @@ func (a *Analyzer) newRange(s *ast.Source, function, name string, last bool) *bo
 			a.errorf(arg, "", "%s takes its arguments by position: from, to, step", function)
 			return unknownTable()
 		}
-		n, ok := a.parseWholeNumber(arg.Value, "an argument of "+function)
+		n, ok := a.parseInteger(arg.Value, "each argument of "+function)
 		if !ok {
 			return unknownTable()
 		}
@@ -124,8 +126,8 @@ func (a *Analyzer) newRange(s *ast.Source, function, name string, last bool) *bo
 	}
 }
 
-// bindGenerateSeries binds generate_series(a, b [, step]), whose end is included: numbers or
-// times, in a column that is called as the source is.
+// bindGenerateSeries binds generate_series(a, b [, step]), a series of numbers or timestamps that
+// includes its end. The column is named after the source's alias.
 func (a *Analyzer) bindGenerateSeries(s *ast.Source) *boundTable {
 	name := "value"
 	if s.Alias != nil {
@@ -137,13 +139,13 @@ func (a *Analyzer) bindGenerateSeries(s *ast.Source) *boundTable {
 	args := make([]ast.Expr, len(s.Call.List))
 	for i, arg := range s.Call.List {
 		if arg.Name != nil {
-			a.errorf(arg, "write generate_series(from, to, step)", "the arguments of generate_series have no names")
+			a.errorf(arg, "write generate_series(from, to, step)", "generate_series does not accept named arguments")
 			return unknownTable()
 		}
 		args[i] = arg.Value
 	}
 	if _, times := args[0].(*ast.TypedLit); times && len(args) == 2 {
-		a.errorf(s.Call, "write how far apart they are: generate_series(from, to, 1h)", "a series of times needs a step")
+		a.errorf(s.Call, "add a step: generate_series(from, to, 1h)", "a series of dates or timestamps requires a step")
 		return unknownTable()
 	}
 	t := &boundTable{node: &logical.Values{Rows: 1}, scope: &scope{}}
@@ -160,7 +162,7 @@ func (a *Analyzer) bindGenerateSeries(s *ast.Source) *boundTable {
 	return t
 }
 
-// isNumberLiteral reports a number as it is written.
+// isNumberLiteral reports whether e is a numeric literal with an optional sign.
 func isNumberLiteral(e ast.Expr) bool {
 	if minus, ok := e.(*ast.Unary); ok {
 		e = minus.X
@@ -169,14 +171,14 @@ func isNumberLiteral(e ast.Expr) bool {
 	return ok
 }
 
-// bindNexmark binds nexmark(events = …), whose arguments go by name.
+// bindNexmark binds nexmark(events = …), which takes only named arguments.
 func (a *Analyzer) bindNexmark(s *ast.Source) *boundTable {
 	t := nexmark.Table{Events: -1, Rate: nexmark.Rate, Seed: 1}
 	before := len(a.diags.List)
 	seen := map[string]bool{}
 	for _, arg := range s.Call.List {
 		if arg.Name != nil && seen[strings.ToLower(arg.Name.Text)] {
-			a.errorf(arg, "", "%s is given twice", arg.Name.Text)
+			a.errorf(arg, "", "%s is specified more than once", arg.Name.Text)
 			continue
 		}
 		a.bindNexmarkArgument(&t, arg, seen)
@@ -185,7 +187,7 @@ func (a *Analyzer) bindNexmark(s *ast.Source) *boundTable {
 		return unknownTable()
 	}
 	if t.Events < 0 {
-		a.errorf(s.Call, "write nexmark(events = 100000)", "nexmark needs the number of events")
+		a.errorf(s.Call, "write nexmark(events = 100000)", "nexmark requires the events argument")
 		return unknownTable()
 	}
 	if err := t.Check(); err != nil {
@@ -203,16 +205,16 @@ func (a *Analyzer) bindNexmark(s *ast.Source) *boundTable {
 }
 
 func (a *Analyzer) bindNexmarkArgument(t *nexmark.Table, arg *ast.Argument, seen map[string]bool) {
-	const known = "there are events, rate, seed and kind"
+	const known = "valid arguments are events, rate, seed and kind"
 	if arg.Name == nil {
-		a.errorf(arg, known, "an argument of nexmark has a name")
+		a.errorf(arg, known, "nexmark only accepts named arguments")
 		return
 	}
 	name := strings.ToLower(arg.Name.Text)
 	seen[name] = true
 	switch name {
 	case "events", "rate", "seed":
-		n, ok := a.parseWholeNumber(arg.Value, name)
+		n, ok := a.parseInteger(arg.Value, name)
 		switch {
 		case !ok:
 		case n < 0:

@@ -9,14 +9,15 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// DropTable removes the files of a table from the store.
+// DropTable is a bound statement that removes the files of a table or view from the store.
 type DropTable struct{ Name, Path string }
 
-// Skipped is a statement that has nothing to do because of its IF [NOT] EXISTS.
+// Skipped is a statement that does nothing because of its IF [NOT] EXISTS clause.
 type Skipped struct{ Notice string }
 
-// storedTable returns the file or glob in the store that a name means, or "". If earlier statements of
-// the script can change the answer, the statement is deferred. ok is false then, and after an error.
+// storedTable returns the file or glob in the store that n refers to, or "" if there is none. If
+// earlier statements in the script could change the result, it defers the statement. ok is false in
+// that case and after an error.
 func (a *Analyzer) storedTable(n *ast.Name) (file string, ok bool) {
 	if len(a.written) > 0 || a.hasDropped {
 		a.defers = true
@@ -50,8 +51,9 @@ func (a *Analyzer) bindCreateTable(p *ast.Pipeline, into *ast.Into) Statement {
 	return a.bindQueryStatement(p)
 }
 
-// existingSpelling returns the file that CREATE writes for a name. If the store has the name in another
-// case, that file is meant: a second one would hide the first from some queries only.
+// existingSpelling returns the file that CREATE should write for n. If the store already has the
+// name in a different letter case, it returns that file, because a second file would shadow the
+// first for some queries but not others.
 func (a *Analyzer) existingSpelling(n *ast.Name, extension string) string {
 	wanted := n.Text + extension
 	if n.Quoted || a.written[wanted] {
@@ -62,7 +64,7 @@ func (a *Analyzer) existingSpelling(n *ast.Name, extension string) string {
 		return wanted
 	}
 	paths, err := a.catalog.TablesOfName(a.ctx, n.Text)
-	if err == nil && len(paths) == 0 { // as in tableOfName, so that a query finds what CREATE has written
+	if err == nil && len(paths) == 0 { // match tableOfName, so queries find what CREATE wrote
 		paths, err = a.catalog.TablesOfNameInAnyCase(a.ctx, n.Text)
 	}
 	if err != nil {
@@ -90,13 +92,13 @@ func (a *Analyzer) bindControl(b *ast.Control) Statement {
 	case b.IfExists && (!isDrop || b.Object == "JOB"):
 		a.reportUnsupported(b, b.Action+" "+b.Object+" IF EXISTS")
 	case b.Cascade && b.Object != "TABLE" && b.Object != "VIEW":
-		a.errorf(b, "leave it out", "CASCADE is for tables and views")
+		a.errorf(b, "remove CASCADE", "CASCADE only applies to tables and views")
 	case b.Object == "JOB":
 		if m := a.bindControlJob(b); m != nil {
 			return m
 		}
 	case b.Drain:
-		a.errorf(b, "leave it out", "DRAIN is for jobs")
+		a.errorf(b, "remove DRAIN", "DRAIN only applies to jobs")
 	case isDrop && b.Object == "VIEW" && a.env.lets.get(b.Name.Text) != nil:
 		a.env.lets = a.env.lets.without(b.Name.Text)
 		return &Let{Name: b.Name.Text}
@@ -119,7 +121,7 @@ func skippedDrop(b *ast.Control) Statement {
 	return &Skipped{Notice: strings.ToLower(b.Object) + " " + b.Name.Text + " does not exist, skipping"}
 }
 
-// bindDropStored binds DROP TABLE, and DROP VIEW of a view in the store.
+// bindDropStored binds DROP TABLE, or DROP VIEW for a view in the store.
 func (a *Analyzer) bindDropStored(b *ast.Control) Statement {
 	n := b.Name
 	if b.IfExists {
@@ -135,11 +137,11 @@ func (a *Analyzer) bindDropStored(b *ast.Control) Statement {
 	case b.Object == "VIEW" && !isView:
 		a.reportUnknownName(n, "view")
 	case !found:
-		a.report(errkind.NotFound, n, "", "no table %q", n.Text)
+		a.report(errkind.NotFound, n, "", "table %q does not exist", n.Text)
 	case b.Object == "TABLE" && isView:
 		a.errorf(n, "write DROP VIEW "+n.Text, "%q is a view", n.Text)
 	case b.Object == "TABLE" && !registry.Lookup(file).Managed:
-		a.errorf(n, "remove the file with the means of your system", "DROP TABLE is for tables of the store, and %q is %s", n.Text, file)
+		a.errorf(n, "delete the file with your operating system's tools", "DROP TABLE only removes tables in the store, but %q refers to %s", n.Text, file)
 	default:
 		if b.Cascade {
 			a.warn("CASCADE has no effect: views that read " + n.Text + " are not dropped")

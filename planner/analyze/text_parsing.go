@@ -6,10 +6,13 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// textParsing returns the expression, and its type, that reads the numbers or dates in a column of text, which a query writes as text; "": there is none.
+// A textParsing returns the expression that parses the numbers or dates in a string column, and its
+// result type. text is the column reference as written in the query. The expression is "" if there
+// is none.
 type textParsing func(text string) (string, types.Type)
 
-// parseTextHint advises the expression that reads a column of text, where the function would take what that gives.
+// parseTextHint returns a hint that suggests parsing a string column, if the function would accept
+// the parsed value.
 func (b *exprBinder) parseTextHint(fe *expr.FuncError, args []ast.Expr) string {
 	if fe.Err != nil || len(args) != len(fe.Args) {
 		return ""
@@ -26,13 +29,14 @@ func (b *exprBinder) parseTextHint(fe *expr.FuncError, args []ast.Expr) string {
 		}
 		text := b.a.nodeText(ref)
 		if x, as := reads(text); x != "" && b.acceptsType(fe, args, i, as) {
-			return "for " + text + " write " + x
+			return "for " + text + ", write " + x
 		}
 	}
 	return ""
 }
 
-// acceptsType tells whether a function takes the arguments that it refused if one of them has another type.
+// acceptsType reports whether the failed call would be valid if the argument at index at had the
+// type as.
 func (b *exprBinder) acceptsType(fe *expr.FuncError, args []ast.Expr, at int, as types.Type) bool {
 	list := make([]expr.Expr, len(args))
 	for i, t := range fe.Args {

@@ -10,19 +10,22 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// TypedParameters has the values of $name that have a type of their own; those of New are texts, which read as whatever their place asks for. Its methods
-// take nil, which has none.
+// TypedParameters holds the $name parameters that have an explicit type. In contrast, the
+// parameters passed to New are strings that are converted to the type their context requires. A nil
+// *TypedParameters is valid and empty.
 type TypedParameters struct {
 	Values  map[string]*expr.Literal
-	Unknown []string // names without a value: binding finds the types that they should have
+	Unknown []string // parameters without a value, whose types binding infers
 
-	asked map[string]types.Type // of the unknown ones, as far as their places have asked for some
+	asked map[string]types.Type // types inferred so far for the Unknown parameters
 }
 
-// firstUnknownID and those after it identify the columns that stand for values to come. No other column has such a number.
+// firstUnknownID is the first ID of the placeholder columns for unknown parameters. These IDs do
+// not collide with those of real columns.
 const firstUnknownID = math.MinInt32
 
-// bind returns the expression for $name; nil: it has no type of its own.
+// bind returns the expression for $name, or nil if the parameter has no explicit type and is not
+// unknown.
 func (p *TypedParameters) bind(name string) expr.Expr {
 	if p == nil {
 		return nil
@@ -36,7 +39,8 @@ func (p *TypedParameters) bind(name string) expr.Expr {
 	return nil
 }
 
-// ask gives a parameter a type before it is bound, which counts if it is unknown.
+// ask records t as the expected type of e if e is a parameter. It only affects unknown parameters
+// and must be called before e is bound.
 func (p *TypedParameters) ask(e ast.Expr, t types.Type) {
 	if param, ok := e.(*ast.Param); ok && p != nil {
 		if p.asked == nil {
@@ -46,7 +50,7 @@ func (p *TypedParameters) ask(e ast.Expr, t types.Type) {
 	}
 }
 
-// constant returns a number for $name, if it has no value yet.
+// constant returns a placeholder integer if $name is an unknown parameter.
 func (p *TypedParameters) constant(name string) (string, bool) {
 	if p == nil || !slices.Contains(p.Unknown, name) {
 		return "", false
@@ -55,10 +59,11 @@ func (p *TypedParameters) constant(name string) (string, bool) {
 	return "1", true
 }
 
-// areUnknown tells whether there are parameters without a value.
+// areUnknown reports whether any parameter has no value yet.
 func (p *TypedParameters) areUnknown() bool { return p != nil && len(p.Unknown) > 0 }
 
-// noteTypes notes which types a plan asks of the unknown parameters: x = $a asks for that of x.
+// noteTypes infers the types of unknown parameters from the casts in plan. For example, in x = $a,
+// the parameter gets the type of x.
 func (p *TypedParameters) noteTypes(plan *logical.Sink) {
 	if !p.areUnknown() {
 		return
@@ -87,7 +92,8 @@ func (p *TypedParameters) noteTypes(plan *logical.Sink) {
 	}
 }
 
-// Types returns the types that statements have asked of the unknown parameters, in their order. Where any will do it is STRING.
+// Types returns the inferred types of the unknown parameters, in order. An unconstrained parameter
+// has type STRING.
 func (p *TypedParameters) Types() []types.Type {
 	list := make([]types.Type, len(p.Unknown))
 	for i, name := range p.Unknown {

@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// bindUnnest binds UNNEST list AS x: a row for each element.
+// bindUnnest binds UNNEST list AS x, which produces one row per element.
 func (a *Analyzer) bindUnnest(t *boundTable, v *ast.Unnest) {
 	name, table := "", ""
 	if v.Table != nil {
@@ -36,7 +36,7 @@ func (a *Analyzer) bindUnnest(t *boundTable, v *ast.Unnest) {
 		t.scope.entries = append(t.scope.entries, added...)
 		return
 	}
-	if list.Type().Kind == types.Json { // a value that is no array is the only element of its list
+	if list.Type().Kind == types.Json { // a non-array value becomes a one-element list
 		list = &expr.Cast{Arg: list, T: types.ListOf(types.JSON)}
 	}
 	elem := types.NULL
@@ -44,7 +44,7 @@ func (a *Analyzer) bindUnnest(t *boundTable, v *ast.Unnest) {
 	case k == types.List:
 		elem = *list.Type().Elem
 	case k != types.Null:
-		a.errorf(v.Expr, "", "UNNEST needs a LIST, and this is %s", list.Type())
+		a.errorf(v.Expr, "", "UNNEST requires a LIST, not %s", list.Type())
 		t.scope.entries = append(t.scope.entries, added...)
 		return
 	}
@@ -66,7 +66,8 @@ func (a *Analyzer) bindUnnest(t *boundTable, v *ast.Unnest) {
 	t.scope.entries = append(t.scope.entries, added...)
 }
 
-// unnestWithPositions returns a row for each element of list, with its position counted from 1.
+// unnestWithPositions returns a plan with one row per element of list, including the element's
+// 1-based position.
 func (a *Analyzer) unnestWithPositions(in logical.Node, list expr.Expr, element, position logical.Column) logical.Node {
 	names := []string{"x", "n"}
 	fields := []expr.Expr{&expr.Element{Name: "x", T: element.Type}, &expr.Element{Name: "n", Place: true, T: types.INT}}
@@ -78,7 +79,8 @@ func (a *Analyzer) unnestWithPositions(in logical.Node, list expr.Expr, element,
 	})
 }
 
-// rowFunction returns the list whose elements are the rows of a function that gives several; nil: it gives one value.
+// rowFunction returns a list expression whose elements are the rows of a set-returning function. It
+// returns nil for a scalar function.
 func (a *Analyzer) rowFunction(name string, args []ast.Expr) ast.Expr {
 	if len(args) == 0 {
 		return nil
@@ -102,7 +104,7 @@ func (a *Analyzer) rowFunction(name string, args []ast.Expr) ast.Expr {
 	case "_pg_expandarray":
 		row := &ast.StructLit{Span: at, Names: []ast.Name{x, n}, Values: []ast.Expr{&ast.Ref{Span: at, Name: x}, &ast.Ref{Span: at, Name: n}}}
 		return call("list_transform", args[0], &ast.Lambda{Span: at, Params: []ast.Name{x, n}, Body: row})
-	case "pg_partition_ancestors": // no table is a partition
+	case "pg_partition_ancestors": // tables are never partitions
 		return call("list_filter", &ast.ListLit{Span: at, Items: []ast.Expr{&ast.Cast{Span: at, X: args[0], Type: &ast.TypeName{Span: at, Text: "OID"}}}}, &ast.Lambda{Span: at, Params: []ast.Name{x}, Body: &ast.BoolLit{Span: at}})
 	}
 	return nil
@@ -113,8 +115,8 @@ func spanOf(n ast.Node) ast.Span {
 	return ast.Span{Pos: start, EndPos: end}
 }
 
-// unfoldItems gives a row for each element of the lists that items of SELECT unfold, by unnest(list) for example. Of several lists the rows have the
-// elements side by side, with NULL where one is shorter.
+// unfoldItems expands the set-returning calls in a select list, such as unnest(list), into one row
+// per element. Multiple lists are expanded in parallel, and shorter ones are padded with NULL.
 func (a *Analyzer) unfoldItems(t *boundTable, v *ast.Select) []*ast.Item {
 	var calls []*ast.Call
 	var lists []ast.Expr
@@ -126,12 +128,12 @@ func (a *Analyzer) unfoldItems(t *boundTable, v *ast.Select) []*ast.Item {
 			if ok {
 				name = strings.ToLower(c.Name.Text)
 			}
-			if !ok || c.Over != nil || name == "range" || name == "generate_series" && !a.Postgres { // a list, as in DuckDB
+			if !ok || c.Over != nil || name == "range" || name == "generate_series" && !a.Postgres { // these return a list, as in DuckDB
 				return true
 			}
 			if rows := a.rowFunction(name, c.Args); rows != nil {
 				if c.Distinct || c.Filter != nil || len(c.OrderBy) > 0 {
-					a.errorf(c, "", "%s is no aggregate: it takes neither *, DISTINCT, ORDER BY nor FILTER", name)
+					a.errorf(c, "", "%s is not an aggregate function, so it does not accept *, DISTINCT, ORDER BY or FILTER", name)
 				}
 				calls, lists = append(calls, c), append(lists, rows)
 				if it.Alias != nil && !t.scope.hasColumn(it.Alias.Text) {
@@ -173,8 +175,8 @@ func (a *Analyzer) unfoldItems(t *boundTable, v *ast.Select) []*ast.Item {
 	return list
 }
 
-// bindWindowsBeforeUnfolding binds the window functions of a SELECT, which see its rows before unnest
-// multiplies them. A window function that reads an unnested value is left for later.
+// bindWindowsBeforeUnfolding binds the window functions of a SELECT, which must see its rows before
+// unnest multiplies them. A window function that reads an unnested value is bound later.
 func (a *Analyzer) bindWindowsBeforeUnfolding(t *boundTable, v *ast.Select, unfolding []*ast.Call, names map[string]bool) bool {
 	readsUnfolded := func(e ast.Expr) (found bool) {
 		ast.Walk(e, func(e ast.Expr) bool {
@@ -194,7 +196,7 @@ func (a *Analyzer) bindWindowsBeforeUnfolding(t *boundTable, v *ast.Select, unfo
 		if !isCall || c.Over == nil || readsUnfolded(c) {
 			return true
 		}
-		delete(a.unfolded, c) // from an earlier binding of the same text
+		delete(a.unfolded, c) // may be left from an earlier binding of this query
 		a.unfolded[c] = a.bind(t, c, "SELECT")
 		ok = ok && a.unfolded[c] != nil
 		return false
@@ -209,7 +211,8 @@ func (a *Analyzer) bindWindowsBeforeUnfolding(t *boundTable, v *ast.Select, unfo
 	return ok
 }
 
-// bindRowFunction binds a function in FROM, which gives the rows of a list or one row with its value. ok is false where there is no such function.
+// bindRowFunction binds a function call in FROM. A set-returning function produces its rows, and a
+// scalar function produces one row. ok is false if the function does not exist.
 func (a *Analyzer) bindRowFunction(s *ast.Source, name string) (t *boundTable, ok bool) {
 	args := make([]ast.Expr, len(s.Call.List))
 	for i, arg := range s.Call.List {

@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// bindUnpivot binds UNPIVOT v FOR k IN (a, b, …): a row for each of the columns that
-// has a value, with its name and that.
+// bindUnpivot binds UNPIVOT v FOR k IN (a, b, …), which produces a row with the name and value of
+// each listed column that is not NULL.
 func (a *Analyzer) bindUnpivot(t *boundTable, v *ast.Unpivot) {
 	before := len(a.diags.List)
 	from, items := a.bindItems(t, v.Items, "UNPIVOT")
@@ -21,7 +21,7 @@ func (a *Analyzer) bindUnpivot(t *boundTable, v *ast.Unpivot) {
 	for _, e := range from {
 		var ok bool
 		if common, ok = types.CommonType(common, e.col.Type); !ok {
-			a.errorf(v, "CAST it first: SET "+e.name+" = "+e.name+"::STRING", "UNPIVOT makes one column of all: %q is %s, and %q %s", from[0].name, from[0].col.Type, e.name, e.col.Type)
+			a.errorf(v, "cast it first: SET "+e.name+" = "+e.name+"::STRING", "UNPIVOT columns must have a common type, but %q is %s and %q is %s", from[0].name, from[0].col.Type, e.name, e.col.Type)
 			t.scope = &scope{poison: true}
 			return
 		}
@@ -53,5 +53,5 @@ func (a *Analyzer) bindUnpivot(t *boundTable, v *ast.Unpivot) {
 	t.node = &logical.Filter{Input: t.node, Cond: expr.MustBuild(expr.NewNot(none))}
 }
 
-// not negates a condition of the planner.
+// not negates a BOOL expression built by the planner.
 func not(x expr.Expr) expr.Expr { return expr.MustBuild(expr.NewNot(x)) }

@@ -12,14 +12,15 @@ import (
 )
 
 // maxRowsAsExprs is the number of VALUES rows above which constant rows are stored as plain values.
-// An expression takes about ten times the memory in the plan, and a hundred times when it runs.
+// An expression takes about ten times as much memory in the plan, and a hundred times as much at
+// run time.
 const maxRowsAsExprs = 16
 
 // bindValues binds VALUES as a list of structs that is unnested. It makes one pass for the column
 // types and another for the values, so that the expressions of packed rows are never all in memory.
 func (a *Analyzer) bindValues(t *boundTable, v *ast.Values) {
 	b := &exprBinder{a: a, table: t, scope: t.scope, where: "VALUES"}
-	// Reserving up front makes a list that does not fit fail before the work of binding it.
+	// Reserve memory up front, so that a list that does not fit fails before it is bound.
 	prepaid := packedValueBytes(v)
 	a.reserve(prepaid)
 	unpacked, common, count, ok := b.bindValueTypes(v)
@@ -67,7 +68,7 @@ func (a *Analyzer) bindValues(t *boundTable, v *ast.Values) {
 	t.node = rows.Unnest(t.node, element, cols)
 }
 
-// packedValueBytes estimates the memory of the values of the packed rows from their text.
+// packedValueBytes estimates from their text how much memory the values of the packed rows need.
 func packedValueBytes(v *ast.Values) (bytes int64) {
 	columns := len(v.Rows[0])
 	for _, run := range v.Packed {
@@ -81,11 +82,11 @@ func packedValueBytes(v *ast.Values) (bytes int64) {
 // each column, and the number of rows.
 func (b *exprBinder) bindValueTypes(v *ast.Values) (unpacked [][]expr.Expr, common []types.Type, count int, ok bool) {
 	ok = true
-	var mismatch func() // reports the first type error of the first column that has one
+	var mismatch func() // reports the first mismatch in the leftmost bad column
 	mismatchColumn := len(v.Rows[0])
 	for written, packed := range parser.ValueRows(v) {
 		if count++; len(written) != len(v.Rows[0]) {
-			b.a.errorf(written[0], "", "the rows of VALUES have %d values and %d", len(v.Rows[0]), len(written))
+			b.a.errorf(written[0], "", "all VALUES rows must have the same length, but found %d and %d values", len(v.Rows[0]), len(written))
 			return nil, nil, 0, false
 		}
 		mark := b.a.used
@@ -105,7 +106,7 @@ func (b *exprBinder) bindValueTypes(v *ast.Values) (unpacked [][]expr.Expr, comm
 			c, fits := types.CommonType(common[i], x.Type())
 			if !fits {
 				mismatchColumn, mismatch = i, func() {
-					b.a.errorf(written[i], "CAST one of them", "column %d of VALUES is %s, and this is %s", i+1, common[i], x.Type())
+					b.a.errorf(written[i], "cast one side to the type of the other", "column %d of VALUES has type %s, but this value is %s", i+1, common[i], x.Type())
 				}
 				break
 			}
@@ -138,5 +139,5 @@ func (a *Analyzer) constantValues(row []expr.Expr) []any {
 	return values
 }
 
-// dependsOnZone reports whether a time zone other than UTC changes an expression.
+// dependsOnZone reports whether x depends on the session's time zone.
 func dependsOnZone(x expr.Expr) bool { return expr.InZone(x, "Etc/GMT+1") != x }

@@ -12,16 +12,18 @@ import (
 	"github.com/rainsql/rainsql/parser/ast"
 )
 
-// ViewEnding is how the names of views end in the file store. Such a file has the text of a query.
+// ViewEnding is the file extension of views in the file store. A view file contains the text of a
+// query.
 const ViewEnding = ".view"
 
-// CreateView keeps the text of a query in the file store.
+// CreateView is a bound CREATE VIEW statement, which saves the text of a query in the file store.
 type CreateView struct {
 	Name, Path, Text string
 	Replace          bool
 }
 
-// bindCreateView checks the query among the names that it will see later: files and other views, but no LET, function or parameter of this session.
+// bindCreateView checks the view's query in the environment in which it will later run. It can use
+// files and other views, but not the session's LETs, functions or parameters.
 func (a *Analyzer) bindCreateView(v *ast.CreateView) Statement {
 	if v.IfNotExists {
 		if file, ok := a.storedTable(v.Name); !ok {
@@ -36,7 +38,7 @@ func (a *Analyzer) bindCreateView(v *ast.CreateView) Statement {
 	t := a.bindPipeline(v.Value)
 	a.viewDepth--
 	*a.env, a.params = env, params
-	if len(a.diags.List) > before || !a.refuseStream(t, v.Value, "a view", "name the query with LET") {
+	if len(a.diags.List) > before || !a.requireBounded(t, v.Value, "a view", "use LET instead of a view") {
 		return nil
 	}
 	start, end := v.Value.Extent()
@@ -46,7 +48,8 @@ func (a *Analyzer) bindCreateView(v *ast.CreateView) Statement {
 	}
 }
 
-// bindView binds a use of a view. It is bound once for a statement, however often it is read.
+// bindView binds a reference to a view. A view is bound only once per statement, no matter how
+// often it is read.
 func (a *Analyzer) bindView(n *ast.Name, file string) *boundTable {
 	if a.readsWrittenFiles(file) {
 		a.defers = true
@@ -65,17 +68,17 @@ func (a *Analyzer) bindView(n *ast.Name, file string) *boundTable {
 			pipe, _ = script.Statements[0].Body.(*ast.Pipeline)
 		}
 		if pipe == nil {
-			a.errorf(n, "write it anew with CREATE OR REPLACE VIEW", "the view %s has no query", n.Text)
+			a.errorf(n, "recreate it with CREATE OR REPLACE VIEW", "view %s does not contain a valid query", n.Text)
 			return unknownTable()
 		}
 		view = letDefinition{name: strings.TrimSuffix(path.Base(file), ViewEnding), pipe: pipe, src: text, unchecked: true}
 		if a.views == nil {
 			a.views = map[string]letDefinition{}
 		}
-		a.views[file] = letDefinition{broken: true} // while it is bound, so that it cannot read itself
+		a.views[file] = letDefinition{broken: true} // marks the view as in progress, to detect cycles
 	}
 	if view.broken {
-		a.errorf(n, "", "the view %s reads itself", n.Text)
+		a.errorf(n, "", "view %s refers to itself", n.Text)
 		return unknownTable()
 	}
 	outside := a.diags
@@ -87,14 +90,14 @@ func (a *Analyzer) bindView(n *ast.Name, file string) *boundTable {
 	a.diags, a.views[file] = outside, view
 	var found *parser.Diagnostics
 	if errors.As(err, &found) {
-		a.errorf(n, found.List[0].Hint, "the view %s: %s", n.Text, found.List[0].Msg)
+		a.errorf(n, found.List[0].Hint, "in view %s: %s", n.Text, found.List[0].Msg)
 		return unknownTable()
 	}
 	return t
 }
 
-// parseView parses the text of a view within the statement's memory budget. It returns syntax errors,
-// and stops binding for others.
+// parseView parses a view's definition within the statement's memory budget. It returns syntax
+// errors; any other error stops binding.
 func (a *Analyzer) parseView(file, text string) (*ast.Script, error) {
 	a.reserve(int64(len(text)))
 	options := parser.Options{PackRows: true, Reserve: func(bytes int64) error {
@@ -108,23 +111,24 @@ func (a *Analyzer) parseView(file, text string) (*ast.Script, error) {
 	return script, err
 }
 
-// A view runs with the rights of whoever reads it, but anyone who may write files can store one. So
-// the following rules apply when a view is read as well as when it is created.
+// A view runs with the privileges of the user who reads it, but anyone who can write files can
+// store one. The following rules are therefore enforced both when a view is created and when it is
+// read.
 
-// refuseInView reports an error and returns true if the pipeline being bound belongs to a view.
-func (a *Analyzer) refuseInView(at ast.Node, action string) bool {
+// rejectInView reports an error and returns true if the pipeline being bound is part of a view.
+func (a *Analyzer) rejectInView(at ast.Node, action string) bool {
 	if a.viewDepth > 0 {
-		a.errorf(at, "do that in the query that reads the view", "a view cannot %s", action)
+		a.errorf(at, "do this in the query that reads the view", "a view cannot %s", action)
 	}
 	return a.viewDepth > 0
 }
 
-// refuseSecretInView reports an error and returns true if a view names a URL with a secret in it.
-func (a *Analyzer) refuseSecretInView(at ast.Node, url string) bool {
+// rejectSecretInView reports an error and returns true if a view uses a URL that contains a secret.
+func (a *Analyzer) rejectSecretInView(at ast.Node, url string) bool {
 	hasSecret := a.viewDepth > 0 && secrets.Mask(url) != url
 	if hasSecret {
-		a.errorf(at, "put the password into ~/.netrc or, on a cluster, into the servers' --secrets file",
-			"a view cannot contain a password or key, because every reader can see its text")
+		a.errorf(at, "put the password in ~/.netrc or, on a cluster, in the servers' --secrets file",
+			"a view cannot contain a password or key, because all its readers can see its definition")
 	}
 	return hasSecret
 }

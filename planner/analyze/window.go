@@ -12,17 +12,17 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// A function OVER a window is computed by a node below the expression around it.
-// The expression then reads a column of that node.
+// A window function is computed by a plan node below the expression that contains it. The
+// expression then reads a column of that node.
 
-// windowShape is the signature of a function that needs OVER.
+// A windowShape is the signature of a window function.
 type windowShape struct {
 	usage       string
 	least, most int
-	framed      bool // it looks at the frame
+	framed      bool // the result depends on the frame
 }
 
-// windowFunctions are the functions that need OVER.
+// windowFunctions lists the functions that require OVER.
 var windowFunctions = map[string]windowShape{
 	"row_number":   {usage: "row_number()"},
 	"rank":         {usage: "rank()"},
@@ -37,12 +37,13 @@ var windowFunctions = map[string]windowShape{
 	"nth_value":    {usage: "nth_value(x, n)", least: 2, most: 2, framed: true},
 }
 
-// boundWindow is OVER (…) bound: partition and order are expressions still.
+// A boundWindow is a bound OVER clause whose partition and order keys have not yet been turned into
+// columns.
 type boundWindow struct {
 	partition []expr.Expr
 	order     []expr.SortKey
 	frame     logical.Frame
-	limits    [2]expr.Expr // of a range's ends; nil where they are no columns
+	limits    [2]expr.Expr // start and end values of a RANGE frame; nil without an offset
 }
 
 // bindOver binds f(…) OVER (…).
@@ -50,19 +51,19 @@ func (b *exprBinder) bindOver(c *ast.Call) expr.Expr {
 	name := strings.ToLower(c.Name.Text)
 	switch {
 	case eventWindows[name] != "":
-		b.a.errorf(c, "", "%s() stands only in BY", name)
+		b.a.errorf(c, "", "%s() is only allowed in BY", name)
 		return nil
 	case b.scope.names != nil && (b.where == "WHERE" || b.where == "GROUP BY" || b.where == "HAVING"):
-		b.a.errorf(c, "QUALIFY chooses rows by it, behind HAVING", "OVER cannot stand in %s: the rows of its window are those that %[1]s leaves", b.where)
+		b.a.errorf(c, "use QUALIFY, after HAVING, to filter on a window function", "window functions are not allowed in %s, because they are computed after %[1]s", b.where)
 		return nil
 	case b.inOver:
-		b.a.errorf(c, "compute the inner one with EXTEND before", "OVER cannot stand inside OVER")
+		b.a.errorf(c, "compute the inner function in an earlier EXTEND", "window function calls cannot be nested")
 		return nil
 	case b.group != nil:
-		b.a.errorf(c, "compute it with EXTEND after the AGGREGATE", "OVER cannot stand beside the aggregates of AGGREGATE")
+		b.a.errorf(c, "compute it in an EXTEND after the AGGREGATE", "window functions are not allowed in AGGREGATE")
 		return nil
 	case b.table == nil:
-		b.a.errorf(c, "compute it with EXTEND before", "OVER cannot stand in %s", b.where)
+		b.a.errorf(c, "compute it in an earlier EXTEND", "window functions are not allowed in %s", b.where)
 		return nil
 	}
 	inner := &exprBinder{a: b.a, table: b.table, scope: b.scope, where: "OVER", inOver: true}
@@ -78,7 +79,7 @@ func (b *exprBinder) bindOver(c *ast.Call) expr.Expr {
 			item.Type, ok = item.Agg.T, true
 		}
 	case expr.IsFunction(name):
-		b.a.errorf(c.Name.Span, "leave OVER out", "%s is no window function: it needs one row only", name)
+		b.a.errorf(c.Name.Span, "remove OVER", "%s is not a window function or an aggregate function", name)
 	default:
 		b.reportUnknownWindowFunction(c)
 	}
@@ -101,26 +102,26 @@ func (b *exprBinder) reportUnknownWindowFunction(c *ast.Call) {
 		names = append(names, n)
 	}
 	if near := suggest.Nearest(strings.ToLower(c.Name.Text), names); near != "" {
-		b.a.report(errkind.UndefinedFunction, c.Name.Span, "did you mean "+near+"?", "no function %q", c.Name.Text)
+		b.a.report(errkind.UndefinedFunction, c.Name.Span, "did you mean "+near+"?", "function %q does not exist", c.Name.Text)
 		return
 	}
 	_, err := expr.NewAgg(c.Name.Text, nil, false, nil, nil)
 	b.reportCallError(c, nil, err)
 }
 
-// reportMissingOver reports a function that was called without OVER.
+// reportMissingOver reports an error for a window function called without OVER.
 func (b *exprBinder) reportMissingOver(c *ast.Call, name string) {
-	b.a.errorf(c, "write "+b.a.nodeText(c)+" OVER (ORDER BY …)", "%s needs OVER (…)", name)
+	b.a.errorf(c, "write "+b.a.nodeText(c)+" OVER (ORDER BY …)", "window function %s requires an OVER clause", name)
 }
 
-// bindWindowArgs binds the arguments of a function that is no aggregate.
+// bindWindowArgs binds the arguments of a window function that is not an aggregate.
 func (b *exprBinder) bindWindowArgs(c *ast.Call, name string, shape windowShape) (args []expr.Expr, t types.Type, ok bool) {
 	switch {
 	case c.Star || c.Distinct || len(c.OrderBy) > 0 || c.Filter != nil:
-		b.a.errorf(c, "", "%s is no aggregate: it takes neither *, DISTINCT, ORDER BY nor FILTER", name)
+		b.a.errorf(c, "", "%s is not an aggregate function, so it does not accept *, DISTINCT, ORDER BY or FILTER", name)
 		return nil, t, false
 	case len(c.Args) < shape.least || len(c.Args) > shape.most:
-		b.a.errorf(c, "write "+shape.usage, "%s with %d arguments", name, len(c.Args))
+		b.a.errorf(c, "write "+shape.usage, "wrong number of arguments for %s: got %d", name, len(c.Args))
 		return nil, t, false
 	}
 	if args, ok = b.bindAll(c.Args); !ok {
@@ -155,24 +156,24 @@ func (b *exprBinder) bindWindowArgs(c *ast.Call, name string, shape windowShape)
 	return args, t, ok
 }
 
-// castToRowCount makes an argument that counts rows an INT.
+// castToRowCount casts an argument that is a row count to INT.
 func (b *exprBinder) castToRowCount(at ast.Expr, x expr.Expr, name string) (expr.Expr, bool) {
 	if k := x.Type().Kind; !x.Type().IsInt() && k != types.Null && !(k == types.String && expr.IsConstant(x)) {
-		b.a.errorf(at, "", "%s counts rows: it needs an INT here, and this is %s", name, x.Type())
+		b.a.errorf(at, "", "%s requires an INT here, not %s", name, x.Type())
 		return nil, false
 	}
 	out := b.castTo(at, x, types.INT)
 	return out, out != nil
 }
 
-// castTo converts an expression, a constant at once.
+// castTo casts x to t. Constants are converted immediately.
 func (b *exprBinder) castTo(at ast.Expr, x expr.Expr, t types.Type) expr.Expr {
 	if x.Type().Equal(t) {
 		return x
 	}
 	convert := func(x expr.Expr, t types.Type) (expr.Expr, error) { return expr.NewCast(x, t, false) }
 	if lit, ok := x.(*expr.Literal); ok && lit.T.Kind == types.String {
-		convert = expr.ConvertArgument // which reads the text at once
+		convert = expr.ConvertArgument // parses the string immediately
 	}
 	cast, err := convert(x, t)
 	if err == nil && expr.IsConstant(cast) {
@@ -191,7 +192,8 @@ func (b *exprBinder) bindWindowAggregate(c *ast.Call) *expr.AggCall {
 	if call == nil || call.Filter == nil {
 		return call
 	}
-	// All arguments are computed below the window: what fails must not meet rows that FILTER leaves out.
+	// The arguments are computed before the window node. Guard those that can fail, so that they
+	// are not evaluated for rows that FILTER excludes.
 	kept := 0
 	return call.Rewrite(func(e expr.Expr) expr.Expr {
 		kept++
@@ -206,8 +208,8 @@ func (b *exprBinder) bindWindowAggregate(c *ast.Call) *expr.AggCall {
 	})
 }
 
-// addWindow puts a function into the plan, in the window on top if that has the
-// same partitions and order, and returns its column.
+// addWindow adds a window function to the plan and returns its column. It reuses the topmost window
+// node if that has the same partitioning and order.
 func (b *exprBinder) addWindow(w *boundWindow, item logical.WindowItem) expr.Expr {
 	a, t := b.a, b.table
 	if top, ok := t.node.(*logical.Window); ok {
@@ -232,14 +234,14 @@ func (b *exprBinder) addWindow(w *boundWindow, item logical.WindowItem) expr.Exp
 	return first.Ref()
 }
 
-// windowBuilder adds functions to its own copy of a window node in place, which keeps many functions
-// over the same window linear.
+// A windowBuilder appends functions to a private copy of a window node, so that adding many
+// functions over the same window takes linear time.
 type windowBuilder struct {
 	node     *logical.Window
 	input    *logical.Project // node.Input, once the builder has added columns to it
-	computed computedColumns  // of node.Input
-	index    expr.Index       // of node.Items
-	made     map[int]bool     // the IDs of node.Items
+	computed computedColumns  // computed columns of node.Input
+	index    expr.Index       // index of node.Items
+	made     map[int]bool     // IDs of node.Items
 }
 
 func newWindowBuilder(top *logical.Window) *windowBuilder {
@@ -258,15 +260,15 @@ func windowItemKey(it logical.WindowItem) []expr.Expr {
 	return append(slices.Clip(it.Exprs()), expr.Constant(it.Frame.String()))
 }
 
-// makesInputOf reports whether a function or its window reads the result of a function in the node.
+// makesInputOf reports whether item or its window w reads the result of a function in b's node.
 func (b *windowBuilder) makesInputOf(w *boundWindow, item logical.WindowItem) bool {
 	return slices.ContainsFunc(append(w.exprs(), item.Exprs()...), func(e expr.Expr) bool {
 		return slices.ContainsFunc(expr.Columns(e), func(id int) bool { return b.made[id] })
 	})
 }
 
-// add returns the column of a function, which it adds unless the node has an equal one. args are the
-// new columns that the function reads.
+// add returns the column for item, adding item unless the node already has an equal function. args
+// are the new columns that item reads.
 func (b *windowBuilder) add(a *Analyzer, item logical.WindowItem, args []logical.Item) logical.Column {
 	for _, i := range b.index.Candidates(windowItemKey(item)...) {
 		if equalWindowItems(b.node.Items[i], item) {
@@ -302,8 +304,8 @@ func (w *boundWindow) exprs() []expr.Expr {
 	return out
 }
 
-// window returns a window node without an input that has item as its only function. The columns that
-// it needs are in p.added afterwards.
+// window returns a window node that has no input and has item as its only function. It adds the
+// columns that the node needs to p.added.
 func (p *columnMaker) window(w *boundWindow, item logical.WindowItem) *logical.Window {
 	out := &logical.Window{}
 	for _, e := range w.partition {
@@ -330,14 +332,15 @@ func (p *columnMaker) window(w *boundWindow, item logical.WindowItem) *logical.W
 	return out
 }
 
-// columnMaker makes columns of expressions over a node.
+// A columnMaker turns expressions over a node into columns.
 type columnMaker struct {
 	a     *Analyzer
-	known *computedColumns // by the node
+	known *computedColumns // columns that the node already computes
 	added computedColumns
 }
 
-// constantOrColumn is a constant as it is, and a column of anything else.
+// constantOrColumn returns e if it is a constant, and otherwise a reference to a column that holds
+// e.
 func (p *columnMaker) constantOrColumn(e expr.Expr) expr.Expr {
 	if expr.IsConstant(e) {
 		return e
@@ -345,7 +348,7 @@ func (p *columnMaker) constantOrColumn(e expr.Expr) expr.Expr {
 	return p.columnFor(e).Ref()
 }
 
-// columnFor is the column that holds e: one that there is already, or a new one.
+// columnFor returns a column that holds e, reusing an existing one if possible.
 func (p *columnMaker) columnFor(e expr.Expr) logical.Column {
 	if c, ok := e.(*expr.Column); ok && !p.a.isOuterColumn(c.ID) {
 		return logical.Column{ID: c.ID, Name: c.Name, Type: c.T}
@@ -360,7 +363,7 @@ func (p *columnMaker) columnFor(e expr.Expr) logical.Column {
 	return col
 }
 
-// computedColumns finds columns by their expressions.
+// computedColumns indexes columns by their defining expressions.
 type computedColumns struct {
 	items []logical.Item
 	index expr.Index
@@ -380,7 +383,8 @@ func (c *computedColumns) find(e expr.Expr) (logical.Column, bool) {
 	return logical.Column{}, false
 }
 
-// computedBy returns the columns of a node that the projections at its top have computed.
+// computedBy returns the output columns of node that are computed by its topmost chain of
+// projections.
 func computedBy(node logical.Node) *computedColumns {
 	found := &computedColumns{}
 	p, ok := node.(*logical.Project)

@@ -40,7 +40,7 @@ func (b *exprBinder) bindWindow(o *ast.Over) (*boundWindow, bool) {
 	return w, true
 }
 
-// resolveWindow adds what a window says to the one of the clause WINDOW that it names.
+// resolveWindow merges o with the named window from the WINDOW clause that it refers to, if any.
 func (b *exprBinder) resolveWindow(o *ast.Over) (*ast.Over, bool) {
 	if o.Base == nil {
 		return o, true
@@ -53,7 +53,7 @@ func (b *exprBinder) resolveWindow(o *ast.Over) (*ast.Over, bool) {
 				continue
 			}
 			if w.Over.Base != nil && strings.EqualFold(w.Over.Base.Text, o.Base.Text) {
-				b.a.errorf(w.Over.Base, "", "window %s is made of itself", o.Base.Text)
+				b.a.errorf(w.Over.Base, "", "window %s refers to itself", o.Base.Text)
 				return nil, false
 			}
 			out, ok := b.resolveWindow(w.Over)
@@ -74,11 +74,11 @@ func (b *exprBinder) resolveWindow(o *ast.Over) (*ast.Over, bool) {
 			return &merged, true
 		}
 	}
-	hint := "define it in WINDOW, behind HAVING: WINDOW " + o.Base.Text + " AS (ORDER BY …)"
+	hint := "define it in a WINDOW clause after HAVING: WINDOW " + o.Base.Text + " AS (ORDER BY …)"
 	if near := suggest.Nearest(o.Base.Text, known); near != "" {
 		hint = "did you mean " + near + "?"
 	}
-	b.a.errorf(o.Base, hint, "no window %q", o.Base.Text)
+	b.a.errorf(o.Base, hint, "window %q does not exist", o.Base.Text)
 	return nil, false
 }
 
@@ -96,7 +96,7 @@ func (b *exprBinder) warnOfOverriddenClauses(o, base *ast.Over) {
 	warn("frame", o.Frame != nil && base.Frame != nil)
 }
 
-// boundOrder orders the bounds of frames as they follow each other.
+// boundOrder ranks the kinds of frame bounds from earliest to latest.
 var boundOrder = map[logical.BoundKind]int{
 	logical.UnboundedPreceding: 0, logical.Preceding: 1, logical.CurrentRow: 2, logical.Following: 3, logical.UnboundedFollowing: 4,
 }
@@ -112,13 +112,13 @@ func (b *exprBinder) bindFrame(w *boundWindow, o *ast.Over) bool {
 	}
 	switch {
 	case start == logical.UnboundedFollowing:
-		b.a.errorf(f.Start, "", "a frame cannot begin with UNBOUNDED FOLLOWING")
+		b.a.errorf(f.Start, "", "frame start cannot be UNBOUNDED FOLLOWING")
 		return false
 	case end == logical.UnboundedPreceding:
-		b.a.errorf(endNode, "", "a frame cannot end with UNBOUNDED PRECEDING")
+		b.a.errorf(endNode, "", "frame end cannot be UNBOUNDED PRECEDING")
 		return false
 	case boundOrder[start] > boundOrder[end]:
-		b.a.errorf(f, "write BETWEEN the earlier AND the later bound", "the frame ends with %s, before it begins with %s",
+		b.a.errorf(f, "write the earlier bound first", "frame end %s cannot come before frame start %s",
 			strings.ToUpper(string(end)), strings.ToUpper(string(start)))
 		return false
 	}
@@ -133,12 +133,12 @@ func (b *exprBinder) bindFrame(w *boundWindow, o *ast.Over) bool {
 	return ok
 }
 
-// bindRowOffset reads n of n PRECEDING.
+// bindRowOffset binds the offset n in n PRECEDING or n FOLLOWING.
 func (b *exprBinder) bindRowOffset(bound *logical.Bound, at *ast.Bound, unit string) bool {
 	if at.Offset == nil {
 		return true
 	}
-	lit, ok := b.bindConstant(at.Offset, "the bound of a frame")
+	lit, ok := b.bindConstant(at.Offset, "the frame offset")
 	if !ok {
 		return false
 	}
@@ -151,14 +151,14 @@ func (b *exprBinder) bindRowOffset(bound *logical.Bound, at *ast.Bound, unit str
 	}
 	n, ok := lit.Value.(int64)
 	if !ok || n < 0 {
-		b.a.errorf(at.Offset, "", "%s counts with a whole number that is not negative, not with %s", unit, b.a.nodeText(at.Offset))
+		b.a.errorf(at.Offset, "", "the offset of a %s frame must be a non-negative integer, not %s", unit, b.a.nodeText(at.Offset))
 		return false
 	}
 	bound.Offset = n
 	return true
 }
 
-// bindConstant binds an expression that must not depend on rows.
+// bindConstant binds and evaluates an expression that must be constant.
 func (b *exprBinder) bindConstant(at ast.Expr, what string) (*expr.Literal, bool) {
 	before := len(b.a.diags.List)
 	x := b.bind(at)
@@ -180,8 +180,8 @@ func (b *exprBinder) bindConstant(at ast.Expr, what string) (*expr.Literal, bool
 	return lit, ok
 }
 
-// bindRangeFrame binds a frame by values of the key: each end that has an offset
-// becomes a column, the key less or more the offset.
+// bindRangeFrame binds a RANGE frame. Each bound with an offset becomes a column that holds the
+// sort key plus or minus the offset.
 func (b *exprBinder) bindRangeFrame(w *boundWindow, o *ast.Over) bool {
 	ends := []*ast.Bound{o.Frame.Start, o.Frame.End}
 	kinds := []logical.BoundKind{w.frame.Start.Kind, w.frame.End.Kind}
@@ -192,7 +192,7 @@ func (b *exprBinder) bindRangeFrame(w *boundWindow, o *ast.Over) bool {
 		}
 		offset = true
 		if len(w.order) != 1 {
-			b.a.errorf(at, "ROWS or GROUPS need none", "RANGE with an offset needs exactly one key in ORDER BY, and there are %d", len(w.order))
+			b.a.errorf(at, "use one sort key, or use ROWS or GROUPS instead", "RANGE with an offset requires exactly one ORDER BY key, not %d", len(w.order))
 			return false
 		}
 		if w.limits[i] = b.frameLimit(at, o, w.order[0], kinds[i]); w.limits[i] == nil {
@@ -202,7 +202,7 @@ func (b *exprBinder) bindRangeFrame(w *boundWindow, o *ast.Over) bool {
 	if !offset {
 		return true
 	}
-	// The key and the ends are compared, so they must be of one type.
+	// The key is compared with the bounds, so they must all have the same type.
 	common := w.order[0].Expr.Type()
 	for _, l := range w.limits {
 		if l != nil {
@@ -220,28 +220,28 @@ func (b *exprBinder) bindRangeFrame(w *boundWindow, o *ast.Over) bool {
 	return true
 }
 
-// frameLimit is the key at which a frame ends.
+// frameLimit returns an expression for the sort key value at one bound of a RANGE frame.
 func (b *exprBinder) frameLimit(at *ast.Bound, o *ast.Over, key expr.SortKey, kind logical.BoundKind) expr.Expr {
 	t := key.Expr.Type()
 	if !t.IsNumeric() && !t.IsTemporal() {
-		b.a.errorf(o.OrderBy[0], "ROWS or GROUPS take any key", "RANGE with an offset needs a number, a DATE or a TIMESTAMP to order by, and this is %s", t)
+		b.a.errorf(o.OrderBy[0], "use ROWS or GROUPS, which accept any key type", "RANGE with an offset requires a numeric, DATE or TIMESTAMP sort key, not %s", t)
 		return nil
 	}
-	lit, ok := b.bindConstant(at.Offset, "the bound of a frame")
+	lit, ok := b.bindConstant(at.Offset, "the frame offset")
 	if !ok {
 		return nil
 	}
 	switch ot := lit.T; {
-	case ot.Kind == types.String && t.IsTemporal(): // '1 day'
+	case ot.Kind == types.String && t.IsTemporal(): // a duration such as '1 day'
 		if lit, ok = b.castTo(at.Offset, lit, types.INTERVAL).(*expr.Literal); !ok {
 			return nil
 		}
-	case ot.Kind == types.String: // a parameter: it takes the type that it needs
+	case ot.Kind == types.String: // a parameter, converted to the required type later
 	case t.IsNumeric() && !ot.IsNumeric():
-		b.a.errorf(at.Offset, "", "a RANGE over %s reaches a number far, and this is %s", t, ot)
+		b.a.errorf(at.Offset, "", "RANGE over %s requires a numeric offset, not %s", t, ot)
 		return nil
 	case t.IsTemporal() && ot.Kind != types.Interval && !(t.Kind == types.Date && ot.IsInt()):
-		b.a.errorf(at.Offset, "write it like 10s, 1h or 7d", "a RANGE over %s reaches a duration far, and this is %s", t, ot)
+		b.a.errorf(at.Offset, "write a duration such as 10s, 1h or 7d", "RANGE over %s requires a duration as its offset, not %s", t, ot)
 		return nil
 	}
 	fn := "-"
@@ -255,14 +255,15 @@ func (b *exprBinder) frameLimit(at *ast.Bound, o *ast.Over, key expr.SortKey, ki
 	if call, ok := x.(*expr.Call); ok && len(call.Args) == 2 {
 		used, err := expr.Fold(b.a.ctx, call.Args[1])
 		if l, isLit := used.(*expr.Literal); err != nil || !isLit || !isNotNegative(l.Value) {
-			b.a.errorf(at.Offset, "", "a frame's offset cannot be negative or NULL")
+			b.a.errorf(at.Offset, "", "frame offset cannot be negative or NULL")
 			return nil
 		}
 	}
 	return x
 }
 
-// isNotNegative reports a number or duration that is not negative, NULL or NaN.
+// isNotNegative reports whether v is a non-negative number or duration. It is false for NULL and
+// NaN.
 func isNotNegative(v any) bool {
 	switch v := v.(type) {
 	case int64:

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// withWindowStarts has items and keys of ORDER BY that are windows of GROUP BY give the time at which each begins.
+// withWindowStarts replaces each select list item or ORDER BY key that repeats the GROUP BY window
+// with window_start.
 func withWindowStarts(s *ast.Select) *ast.Select {
 	if !hasEventWindow(s) {
 		return s
@@ -26,7 +27,7 @@ func withWindowStarts(s *ast.Select) *ast.Select {
 		}
 		out.Items[i] = &ast.Item{Span: it.Span, Expr: &ast.Ref{Span: it.Span, Name: ast.Name{Text: "window_start"}}, Alias: it.Alias}
 		if it.Alias != nil {
-			name = *it.Alias // by which ORDER BY knows it
+			name = *it.Alias // ORDER BY must use the alias
 		}
 	}
 	for i, k := range s.OrderBy {
@@ -39,7 +40,7 @@ func withWindowStarts(s *ast.Select) *ast.Select {
 	return &out
 }
 
-// hasEventWindow reports that a SELECT groups by tumble(…) or its like.
+// hasEventWindow reports whether s groups by an event-time window such as tumble.
 func hasEventWindow(s *ast.Select) bool {
 	return s.GroupBy != nil && slices.ContainsFunc(s.GroupBy.Keys, func(k *ast.GroupingKey) bool { return isEventWindow(k.Expr) })
 }
@@ -49,7 +50,8 @@ func isEventWindow(e ast.Expr) bool {
 	return ok && eventWindows[strings.ToLower(c.Name.Text)] != ""
 }
 
-// windowItems are the columns that a window of event time makes in BY.
+// windowItems returns items for window_start and window_end, the columns that an event-time window
+// produces.
 func windowItems(at ast.Span) []*ast.Item {
 	return []*ast.Item{
 		{Span: at, Expr: &ast.Ref{Span: at, Name: ast.Name{Span: at, Text: "window_start"}}},
@@ -57,19 +59,20 @@ func windowItems(at ast.Span) []*ast.Item {
 	}
 }
 
-// isWindowBound reports whether a name is one of the columns that a window of event time makes.
+// isWindowBound reports whether name is window_start or window_end.
 func isWindowBound(name string) bool {
 	return strings.EqualFold(name, "window_start") || strings.EqualFold(name, "window_end")
 }
 
-// groupWindow is the window of event time among the keys of a SELECT: the start and the end of each are columns of the rows before they are grouped.
+// A groupWindow is the event-time window among the grouping keys of a SELECT. Its start and end are
+// added as columns before the rows are grouped.
 type groupWindow struct {
-	text string // the call
-	keys [2]int // the positions of its start and its end among the keys
+	text string // canonical text of the call
+	keys [2]int // indexes of the start and end among the keys
 	of   *aggregateContext
 }
 
-// addWindowKeys binds a window of event time in GROUP BY, and returns the positions of its two keys.
+// addWindowKeys binds an event-time window in GROUP BY and returns the indexes of its two keys.
 func (a *Analyzer) addWindowKeys(t *boundTable, c *ast.Call, g *selectGroups) ([]int, bool) {
 	text := format.Expr(c)
 	if g.window != nil && g.window.text == text {
@@ -77,7 +80,7 @@ func (a *Analyzer) addWindowKeys(t *boundTable, c *ast.Call, g *selectGroups) ([
 	}
 	w := &groupWindow{text: text, keys: [2]int{len(g.keys), len(g.keys) + 1}, of: &aggregateContext{windowed: g.window != nil}}
 	a.bindEventWindow(t, &ast.Item{Span: c.Span, Expr: c}, c, w.of, &scope{})
-	if len(w.of.keys) == 0 { // after an error
+	if len(w.of.keys) == 0 { // an error was reported
 		return nil, false
 	}
 	g.window = w
@@ -87,13 +90,14 @@ func (a *Analyzer) addWindowKeys(t *boundTable, c *ast.Call, g *selectGroups) ([
 	return w.keys[:], true
 }
 
-// addSessions finds the sessions of the rows, if these are the window. They depend on the other keys.
+// addSessions computes the session windows if g groups by session(). It must run after the other
+// keys are bound, because sessions depend on them.
 func (a *Analyzer) addSessions(t *boundTable, g *selectGroups) bool {
 	if g.window == nil || g.window.of.session == nil {
 		return true
 	}
 	if len(g.sets) > 1 {
-		a.errorf(g.window.of.session.at, "write a query for each set, and join them by UNION ALL", "session() differs between sets of keys, and cannot stand beside them")
+		a.errorf(g.window.of.session.at, "write one query per grouping set, and combine them with UNION ALL", "session() cannot be used with multiple grouping sets")
 		return false
 	}
 	for i, k := range g.keys {
@@ -105,7 +109,7 @@ func (a *Analyzer) addSessions(t *boundTable, g *selectGroups) bool {
 	return true
 }
 
-// isWindow reports whether an expression is the call of the window by which the rows are grouped.
+// isWindow reports whether e is the window call that the rows are grouped by.
 func (g *selectGroups) isWindow(e ast.Expr) bool {
 	return g.window != nil && isEventWindow(e) && format.Expr(e) == g.window.text
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/parser"
 )
 
-// TestWrittenFiles lists the files that a query writes, and those that it reads and then replaces.
+// TestWrittenFiles checks which files a query writes, and which it both reads and replaces.
 func TestWrittenFiles(t *testing.T) {
 	for src, want := range map[string]string{
 		"FROM 't.csv'":                                                       "[] []",

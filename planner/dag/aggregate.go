@@ -8,10 +8,11 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Mode is which half of an aggregation an Aggregate does.
+// Mode specifies which phase of an aggregation an Aggregate performs.
 type Mode string
 
-// The modes. Partial yields keys and states; Final reads them; Combine does both.
+// Aggregation modes. Whole turns rows into results in one step. Partial turns rows into keys and
+// states, Final turns states into results, and Combine merges states into states.
 const (
 	Whole   Mode = "whole"
 	Partial Mode = "partial"
@@ -19,20 +20,19 @@ const (
 	Combine Mode = "combine"
 )
 
-// ReadsStates reports whether the input has the states of a first step.
+// ReadsStates reports whether the input consists of states from an earlier phase.
 func (m Mode) ReadsStates() bool { return m == Final || m == Combine }
 
 // GivesStates reports whether another aggregation step follows.
 func (m Mode) GivesStates() bool { return m == Partial || m == Combine }
 
-// Aggregate groups rows. In Final and Combine mode the first len(Keys) input columns are
-// the keys and the rest the states, aggregate by aggregate; Keys are then
-// references to them.
+// Aggregate groups rows. In Final and Combine mode, the first len(Keys) input columns are the keys
+// and the rest are the states of each aggregate in turn. Keys then refers to those columns.
 type Aggregate struct {
 	Mode  Mode     `json:"mode"`
 	Keys  []Expr   `json:"keys"`
 	Aggs  []Agg    `json:"aggs"`
-	Names []string `json:"names"` // of keys, then aggregates
+	Names []string `json:"names"` // key names, followed by aggregate names
 }
 
 // OnlyCountsRows reports whether the aggregate needs only the number of input rows.
@@ -47,7 +47,7 @@ func (s *Aggregate) OnlyCountsRows() bool {
 
 func (s *Aggregate) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 	if len(s.Names) != len(s.Keys)+len(s.Aggs) {
-		return nil, fmt.Errorf("%d names for %d columns", len(s.Names), len(s.Keys)+len(s.Aggs))
+		return nil, fmt.Errorf("got %d names for %d columns", len(s.Names), len(s.Keys)+len(s.Aggs))
 	}
 	out, err := checkExprs(s.Keys, in)
 	if err != nil {
@@ -56,12 +56,12 @@ func (s *Aggregate) check(_ *graphChecker, in []types.Type) ([]types.Type, error
 	at := len(s.Keys)
 	for _, a := range s.Aggs {
 		if a.AggCall == nil {
-			return nil, fmt.Errorf("an aggregate is missing")
+			return nil, fmt.Errorf("missing aggregate function")
 		}
 		states := a.StateTypes()
 		if s.Mode.ReadsStates() {
 			if at+len(states) > len(in) {
-				return nil, fmt.Errorf("the states of %s are missing", a.Fn)
+				return nil, fmt.Errorf("missing state columns for %s", a.Fn)
 			}
 			if err := checkSameTypes(states, in[at:at+len(states)]); err != nil {
 				return nil, err
@@ -83,7 +83,7 @@ func (s *Aggregate) check(_ *graphChecker, in []types.Type) ([]types.Type, error
 		}
 	}
 	if s.Mode.ReadsStates() && at != len(in) {
-		return nil, fmt.Errorf("%d columns beside the states", len(in)-at)
+		return nil, fmt.Errorf("%d extra columns after the states", len(in)-at)
 	}
 	if s.Mode != Whole && !s.Mode.ReadsStates() && !s.Mode.GivesStates() {
 		return nil, fmt.Errorf("unknown mode %q", s.Mode)
@@ -115,7 +115,7 @@ func (s *Aggregate) describe(inputNames) string {
 }
 
 func (s *Aggregate) columnNames(inputNames) []string {
-	if s.Mode.GivesStates() { // they follow the keys
+	if s.Mode.GivesStates() { // the state columns after the keys are unnamed
 		return s.Names[:min(len(s.Keys), len(s.Names))]
 	}
 	return s.Names

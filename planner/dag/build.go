@@ -10,21 +10,21 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// Config has the parameters of a graph's shape.
+// Config holds the parameters that determine the shape of a graph.
 type Config struct {
-	Parallelism int   // most tasks a stage has; at least 1
-	SplitBytes  int64 // of a scan's splits: a source of one split is read by one task
-	TaskValues  int64 // that a task of a light query reads before another is worth while; 0: any number
-	Memory      int64 // that a query may hold in a process; 0: not known
-	Expect      bool  // estimate the rows of operators, for EXPLAIN ANALYZE
+	Parallelism int   // maximum tasks per stage; at least 1
+	SplitBytes  int64 // split size; a single-split source is read by one task
+	TaskValues  int64 // minimum values per scan task in a light query; 0 for none
+	Memory      int64 // query memory limit per process in bytes; 0 if unknown
+	Expect      bool  // estimate row counts for EXPLAIN ANALYZE
 }
 
-// Build turns an optimised plan into stages.
+// Build converts an optimized logical plan into a stage graph.
 func Build(plan *logical.Sink, cfg Config) (*Graph, error) {
 	return BuildContext(context.Background(), plan, cfg)
 }
 
-// BuildContext is Build that stops with the cause of ctx when ctx ends.
+// BuildContext is like Build, but stops and returns the context's cause if ctx is done.
 func BuildContext(ctx context.Context, plan *logical.Sink, cfg Config) (*Graph, error) {
 	b := &builder{ctx: ctx, cfg: cfg, graph: &Graph{}, plan: plan, shared: map[int]*stageOutput{}, sizes: logical.NewSizes(plan)}
 	b.sharedInputs = make(map[int]logical.Node, len(plan.Shared))
@@ -57,23 +57,23 @@ type builder struct {
 	cfg          Config
 	graph        *Graph
 	plan         *logical.Sink
-	shared       map[int]*stageOutput // the tables that several places read
-	sharedInputs map[int]logical.Node // of plan.Shared, by ID
+	shared       map[int]*stageOutput // outputs of the shared tables built so far, by ID
+	sharedInputs map[int]logical.Node // inputs of plan.Shared, by ID
 	sizes        *logical.Sizes
 	probeTypes   chainTypes
 	edges        int
 	err          error
 }
 
-// stageOutput is the output of the last operator of a stage that is being built.
+// A stageOutput describes the output of the last operator in a stage that is being built.
 type stageOutput struct {
-	stage  *Stage
-	op     int
-	cols   []logical.Column // the column at each position; replaced as a whole, never changed in place
-	index  columnIndex      // of cols
-	inFile bool             // rows carry the order of the source's splits
-	placed bool             // the last column, none of the plan's, is the row's position in the file
-	spread []int            // columns by which rows have come to their tasks, by ID
+	stage         *Stage
+	op            int
+	cols          []logical.Column // output columns; replaced, never modified in place
+	index         columnIndex      // index of cols
+	inFile        bool             // rows are in the order of the source's splits
+	hasPosition   bool             // an extra last column holds each row's file position
+	partitionedBy []int            // IDs of the columns that the rows are partitioned by
 }
 
 func (b *builder) newStage(tasks int) *Stage {
@@ -82,7 +82,7 @@ func (b *builder) newStage(tasks int) *Stage {
 	return st
 }
 
-// addOperator puts an operator behind the stream's last.
+// addOperator appends an operator to the stage.
 func (s *stageOutput) addOperator(spec Spec) *stageOutput {
 	op := Op{Spec: spec}
 	if len(s.stage.Ops) > 0 {
@@ -93,7 +93,7 @@ func (s *stageOutput) addOperator(spec Spec) *stageOutput {
 	return s
 }
 
-// positions are those of columns in the output of s.
+// positions returns the positions of cols in the output of s.
 func (b *builder) positions(s *stageOutput, cols []logical.Column) []int {
 	out := make([]int, len(cols))
 	for i, c := range cols {
@@ -102,7 +102,8 @@ func (b *builder) positions(s *stageOutput, cols []logical.Column) []int {
 	return out
 }
 
-// positionOf is that of a column in the output of s. One that is missing is a fault of the plan, which Build reports.
+// positionOf returns the position of a column in the output of s. A missing column is a bug in the
+// plan, and Build reports it as an internal error.
 func (b *builder) positionOf(s *stageOutput, id int, name string) int {
 	at := s.position(id)
 	if at < 0 {
@@ -112,10 +113,10 @@ func (b *builder) positionOf(s *stageOutput, id int, name string) int {
 	return at
 }
 
-// columnIndex finds columns by id where there are many.
+// A columnIndex speeds up lookups by ID in a wide output.
 type columnIndex struct {
 	of      []logical.Column
-	at      map[int]int // nil until there have been enough lookups to pay for it
+	at      map[int]int // nil until enough lookups justify building it
 	lookups int
 }
 
@@ -136,7 +137,7 @@ func (s *stageOutput) position(id int) int {
 	}
 	if s.index.at == nil {
 		s.index.at = make(map[int]int, len(s.cols))
-		for i, c := range slices.Backward(s.cols) { // the first of an id counts
+		for i, c := range slices.Backward(s.cols) { // the first column with each ID wins
 			s.index.at[c.ID] = i
 		}
 	}
@@ -146,7 +147,7 @@ func (s *stageOutput) position(id int) int {
 	return -1
 }
 
-// bindColumns turns column identities into positions.
+// bindColumns replaces the column IDs in e with positions in the output of s.
 func (b *builder) bindColumns(s *stageOutput, e expr.Expr) Expr {
 	return Expr{expr.Rewrite(e, func(x expr.Expr) expr.Expr {
 		c, ok := x.(*expr.Column)
@@ -181,13 +182,14 @@ func namesOf(cols []logical.Column) []string {
 	return out
 }
 
-// addExchange ends the stream's stage with an edge and begins another stage of tasks tasks.
+// addExchange ends the stage of s with edge e and starts a new stage with the given number of
+// tasks.
 func (b *builder) addExchange(s *stageOutput, tasks int, e Edge) *stageOutput {
 	next := b.newStage(tasks)
 	return b.addEdge(s, next, e)
 }
 
-// addEdge adds an edge from the stream to a stage, and the Receive at its end.
+// addEdge adds an edge from s to the stage next, and a Receive operator in next.
 func (b *builder) addEdge(s *stageOutput, next *Stage, e Edge) *stageOutput {
 	e.ID, e.To = b.edges, next.ID
 	b.edges++
@@ -196,9 +198,9 @@ func (b *builder) addEdge(s *stageOutput, next *Stage, e Edge) *stageOutput {
 	return &stageOutput{stage: next, op: len(next.Ops) - 1, cols: s.cols, inFile: s.inFile && e.Kind == Forward}
 }
 
-// gatherInOneTask brings all rows to one task, in the order they have.
+// gatherInOneTask sends all rows to one task, preserving their order.
 func (b *builder) gatherInOneTask(s *stageOutput) *stageOutput {
-	if s.placed {
+	if s.hasPosition {
 		return b.mergeByPosition(s)
 	}
 	if s.stage.Tasks == 1 {
@@ -247,12 +249,12 @@ func (b *builder) sortStages() {
 	b.graph.Stages = order
 }
 
-// buildNode makes the operators of a node of the logical plan, and of those below it.
+// buildNode builds the operators for a logical plan node and its inputs.
 func (b *builder) buildNode(n logical.Node) *stageOutput {
 	return b.noteExpectedRows(n, b.buildOperator(n))
 }
 
-// noteExpectedRows notes how many rows a node is estimated to give, at its last operator.
+// noteExpectedRows records the estimated row count of n in its last operator.
 func (b *builder) noteExpectedRows(n logical.Node, s *stageOutput) *stageOutput {
 	if b.cfg.Expect && b.err == nil {
 		s.stage.Ops[s.op].Expected = max(1, b.sizes.Rows(n))
@@ -265,7 +267,7 @@ func (b *builder) buildLeaf(spec Spec, cols []logical.Column) *stageOutput {
 	return s.addOperator(spec)
 }
 
-// keepColumns leaves exactly the given columns, in their order.
+// keepColumns projects s to exactly the given columns, in order.
 func (b *builder) keepColumns(s *stageOutput, cols []logical.Column) *stageOutput {
 	at := b.positions(s, cols)
 	if !slices.Equal(at, firstIntegers(len(s.cols))) {
@@ -283,20 +285,20 @@ func firstIntegers(n int) []int {
 	return out
 }
 
-// addProject adds a projection. A position column stays last.
+// addProject adds a projection, keeping any position column last.
 func (b *builder) addProject(s *stageOutput, n *logical.Project) *stageOutput {
 	cols, exprs := n.Columns(), []Expr{}
 	for _, it := range n.Items {
 		exprs = append(exprs, b.bindColumns(s, it.Expr))
 	}
-	if last := len(s.cols) - 1; s.placed {
+	if last := len(s.cols) - 1; s.hasPosition {
 		cols, exprs = append(cols, s.cols[last]), append(exprs, columnAt(last, s.cols[last]))
 	}
 	s.cols = cols
 	return s.addOperator(&Project{Exprs: exprs, Names: namesOf(cols)})
 }
 
-// columnAt returns the expression that reads c from a position.
+// columnAt returns an expression that reads c at position at.
 func columnAt(at int, c logical.Column) Expr {
 	return Expr{&expr.Column{ID: at, Name: c.Name, T: c.Type}}
 }
@@ -314,7 +316,8 @@ func identityProject(cols []logical.Column) *Project {
 	return projectPositions(cols, firstIntegers(len(cols)))
 }
 
-// addMultiInput adds a stage that starts with an operator over several inputs, each through an edge like e.
+// addMultiInput adds a stage that starts with a multi-input operator. Each input is connected by a
+// copy of edge e.
 func (b *builder) addMultiInput(spec Spec, tasks int, e Edge, inputs ...*stageOutput) *stageOutput {
 	next, op := b.newStage(tasks), Op{Spec: spec}
 	for _, in := range inputs {

@@ -18,7 +18,7 @@ func (b *builder) buildAggregate(n *logical.Aggregate) *stageOutput {
 	return b.addAggregate(b.aggregateInput(n), n)
 }
 
-// addAggregate adds an aggregate to its input.
+// addAggregate adds the operators for n after s.
 func (b *builder) addAggregate(s *stageOutput, n *logical.Aggregate) *stageOutput {
 	spec := b.newAggregateSpec(s, n)
 	switch {
@@ -38,7 +38,7 @@ func (b *builder) addAggregate(s *stageOutput, n *logical.Aggregate) *stageOutpu
 	return s
 }
 
-// newAggregateSpec is an aggregate in one step.
+// newAggregateSpec returns the spec for a single-phase aggregation.
 func (b *builder) newAggregateSpec(s *stageOutput, n *logical.Aggregate) *Aggregate {
 	spec := &Aggregate{Mode: Whole, Keys: []Expr{}, Aggs: []Agg{}, Names: namesOf(n.Columns())}
 	for _, k := range n.Keys {
@@ -50,7 +50,7 @@ func (b *builder) newAggregateSpec(s *stageOutput, n *logical.Aggregate) *Aggreg
 	return spec
 }
 
-// aggregateInTwoSteps aggregates where the rows are, and merges the groups behind an exchange.
+// aggregateInTwoSteps aggregates partially in each task and merges the groups after an exchange.
 func (b *builder) aggregateInTwoSteps(s *stageOutput, n *logical.Aggregate, spec *Aggregate) *stageOutput {
 	s = b.aggregatePartially(s, n, spec)
 	if len(n.Keys) == 0 {
@@ -63,7 +63,7 @@ func (b *builder) aggregateInTwoSteps(s *stageOutput, n *logical.Aggregate, spec
 	return s
 }
 
-// aggregatePartially makes states of rows.
+// aggregatePartially adds the Partial phase, which turns rows into states.
 func (b *builder) aggregatePartially(s *stageOutput, n *logical.Aggregate, spec *Aggregate) *stageOutput {
 	first := *spec
 	first.Mode = Partial
@@ -81,7 +81,7 @@ func (b *builder) aggregatePartially(s *stageOutput, n *logical.Aggregate, spec 
 	return s
 }
 
-// forStates is the aggregate for the output of aggregatePartially.
+// forStates returns a copy of s that reads the output of aggregatePartially in the given mode.
 func (s *Aggregate) forStates(n *logical.Aggregate, mode Mode) *Aggregate {
 	next := *s
 	next.Mode, next.Keys = mode, []Expr{}
@@ -91,7 +91,8 @@ func (s *Aggregate) forStates(n *logical.Aggregate, mode Mode) *Aggregate {
 	return &next
 }
 
-// exchangeByKeys brings rows with equal keys to one task; it computes keys that are no columns yet.
+// exchangeByKeys sends rows with equal keys to the same task. It first computes any keys that are
+// not plain columns.
 func (b *builder) exchangeByKeys(s *stageOutput, spec *Aggregate) *stageOutput {
 	p := identityProject(s.cols)
 	keys := make([]int, len(spec.Keys))
@@ -125,22 +126,24 @@ func (b *builder) buildDistinct(n *logical.Distinct) *stageOutput {
 	return b.buildAggregate(agg)
 }
 
-// aggregateInput is the input of an aggregate, in order if that matters to it.
+// aggregateInput builds the input of an aggregate, preserving row order if the aggregate depends on
+// it.
 func (b *builder) aggregateInput(n *logical.Aggregate) *stageOutput {
 	if !slices.ContainsFunc(n.Aggs, func(a logical.AggItem) bool { return a.Call.Ordered() }) {
 		return b.buildNode(n.Input)
 	}
 	s := b.buildWithPosition(n.Input)
-	if s.placed {
+	if s.hasPosition {
 		s = b.gatherInOneTask(s)
 	}
 	return s
 }
 
-// aggregateDistinctValues computes an aggregate whose DISTINCT ones need not hold the values
-// of a group: rows are grouped by the keys and the value before, so that each comes
-// once. Every such value has a branch of its own, as have the other aggregates.
-// A branch gives states of all aggregates, empty ones of those that are not its own.
+// aggregateDistinctValues builds an aggregation in which DISTINCT aggregates do not need a set of
+// values per group. Instead, rows are first grouped by the keys and the argument, so that each
+// value occurs once. Each distinct argument gets its own branch, and the non-DISTINCT aggregates
+// share another. Every branch outputs states for all aggregates, with empty states for those that
+// belong to other branches.
 func (b *builder) aggregateDistinctValues(n *logical.Aggregate) *stageOutput {
 	s := b.buildNode(n.Input)
 	last, parallel := b.newAggregateSpec(s, n.WithoutDistinct()), s.stage.Tasks > 1
@@ -161,14 +164,15 @@ func (b *builder) aggregateDistinctValues(n *logical.Aggregate) *stageOutput {
 		for _, of := range branches {
 			parts = append(parts, b.distinctBranch(b.addEdge(s, b.newStage(s.stage.Tasks), Edge{Kind: Forward}), n, of))
 		}
-		s = b.addMultiInput(&Union{InOrder: !parallel}, tasks, edge, parts...) // groups of small files come out in one order
+		s = b.addMultiInput(&Union{InOrder: !parallel}, tasks, edge, parts...) // keeps the group order stable for small files
 	}
 	s.addOperator(last.forStates(n, Final))
 	s.cols = n.Columns()
 	return s
 }
 
-// distinctBranch makes the states of those aggregates that are as one of them is: over the same values, or without DISTINCT.
+// distinctBranch builds the branch for the aggregates that have the same DISTINCT argument as one
+// or, if one is not DISTINCT, for all non-DISTINCT aggregates.
 func (b *builder) distinctBranch(s *stageOutput, n *logical.Aggregate, one *expr.AggCall) *stageOutput {
 	states := *n.WithoutDistinct()
 	if one.Distinct {
@@ -194,7 +198,7 @@ func (b *builder) distinctBranch(s *stageOutput, n *logical.Aggregate, one *expr
 	return b.aggregatePartially(s, &states, b.newAggregateSpec(s, &states))
 }
 
-// withoutRows is an aggregate that lets no row through.
+// withoutRows returns a copy of c whose filter rejects every row.
 func withoutRows(c *expr.AggCall) *expr.AggCall {
 	out := c.Rewrite(func(e expr.Expr) expr.Expr {
 		if _, constant := e.(*expr.Literal); constant {

@@ -12,9 +12,10 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// buildResumedAggregate is an aggregate over a stream. Its state from the epoch before is joined with the new rows; from there one way leads to the file
-// for the next epoch, the other to the groups that are to be yielded. Where the order of rows matters all states are made and put together in one task, the
-// earlier ones first.
+// buildResumedAggregate builds an aggregate over a stream. The state from the previous epoch is
+// merged with the new rows. The merged state is then both written to a file for the next epoch and
+// finalized into the groups to emit. If row order matters, all states are computed and merged in
+// one task, earlier states first.
 func (b *builder) buildResumedAggregate(n *logical.Aggregate) *stageOutput {
 	s := b.aggregateInput(n)
 	rows, ordered := n.Resume.Rows && !n.HasMergeableStates(), slices.ContainsFunc(n.Aggs, func(a logical.AggItem) bool { return a.Call.Ordered() })
@@ -39,7 +40,7 @@ func (b *builder) buildResumedAggregate(n *logical.Aggregate) *stageOutput {
 	return s
 }
 
-// unionKeptStates joins the kept state of an aggregate with the new rows.
+// unionKeptStates unions the saved state of an aggregate with the new rows in s.
 func (b *builder) unionKeptStates(r *logical.Resume, s *stageOutput, tasks int, e Edge) *stageOutput {
 	schema := keptSchema(s.cols)
 	if !r.From {
@@ -52,7 +53,8 @@ func (b *builder) unionKeptStates(r *logical.Resume, s *stageOutput, tasks int, 
 	return b.addMultiInput(&Union{InOrder: tasks == 1}, tasks, e, b.buildLeaf(scan, s.cols), s)
 }
 
-// keptSchema gives columns names of their own: those of a query need not be distinct.
+// keptSchema returns a schema with generated column names, because a query's column names need not
+// be unique.
 func keptSchema(cols []logical.Column) types.Schema {
 	out := make(types.Schema, len(cols))
 	for i, c := range cols {
@@ -61,7 +63,8 @@ func keptSchema(cols []logical.Column) types.Schema {
 	return out
 }
 
-// writeKeptState writes the state for the next epoch, and passes on the groups that this one yields.
+// writeKeptState writes the state for the next epoch and passes on the groups that this epoch
+// emits.
 func (b *builder) writeKeptState(s *stageOutput, r *logical.Resume) *stageOutput {
 	edge := Edge{Kind: Gather}
 	if s.stage.Tasks == 1 {
@@ -79,16 +82,19 @@ func (b *builder) writeKeptState(s *stageOutput, r *logical.Resume) *stageOutput
 	return s
 }
 
-// compareWindowEnd compares the end of a window with the time until which windows are finished.
+// compareWindowEnd returns a comparison of the window end with r.Until, the time up to which
+// windows are closed.
 func (b *builder) compareWindowEnd(s *stageOutput, r *logical.Resume, op string) Expr {
 	at := b.positionOf(s, r.End, "window_end")
 	return Expr{expr.MustCall(op, &expr.Column{ID: at, Name: s.cols[at].Name, T: s.cols[at].Type}, expr.Constant(arrow.Timestamp(r.Until)))}
 }
 
-// buildClock notes the times of a stream beside it, and parts late rows from the others. Rows without a time go on: they are in no window, but TEE INTO may stand before that.
+// buildClock records a stream's event times in a side branch and separates out the late rows. Rows
+// with a NULL time are passed through. They belong to no window, but a TEE INTO before the window
+// may still write them.
 func (b *builder) buildClock(n *logical.Clock) *stageOutput {
 	s := b.buildWithPosition(n.Input)
-	if s.placed {
+	if s.hasPosition {
 		s = b.gatherInOneTask(s)
 	}
 	b.writeClockNotes(s, n)
@@ -105,7 +111,7 @@ func (b *builder) buildClock(n *logical.Clock) *stageOutput {
 	return s.addOperator(&Filter{Cond: Expr{expr.MustBuild(expr.NewNot(b.bindColumns(s, n.Late).Expr))}})
 }
 
-// writeClockNotes writes how far the clock has come.
+// writeClockNotes writes the clock's progress to its state file.
 func (b *builder) writeClockNotes(s *stageOutput, n *logical.Clock) {
 	agg := n.NotesQuery()
 	s = b.addEdge(s, b.newStage(s.stage.Tasks), Edge{Kind: Forward})

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// plannedJoin is a join with its sides chosen.
+// A plannedJoin is a join whose build and probe sides have been chosen.
 type plannedJoin struct {
 	n            *logical.Join
 	kind         JoinKind
@@ -21,8 +21,9 @@ type plannedJoin struct {
 	buildRows    float64
 }
 
-// buildJoin reads the smaller side first and holds it. That side goes to every task
-// of the other one, or both are divided by the hash of their keys.
+// buildJoin builds a join that reads the smaller side first and keeps it in memory. Either that
+// side is broadcast to every task of the other side, or both sides are hash-partitioned by their
+// keys.
 func (b *builder) buildJoin(n *logical.Join) *stageOutput {
 	p := b.chooseSides(n)
 	spec := &Join{Kind: p.kind, In: n.In, NullSafe: []bool{}}
@@ -37,7 +38,7 @@ func (b *builder) buildJoin(n *logical.Join) *stageOutput {
 		cond := b.bindColumns(s, n.Residual)
 		spec.Residual = &cond
 	}
-	var added []logical.Column // follow the probe side's columns
+	var added []logical.Column // columns appended after those of the probe side
 	switch {
 	case p.kind.Pairs():
 		added = p.build.cols
@@ -48,16 +49,17 @@ func (b *builder) buildJoin(n *logical.Join) *stageOutput {
 	if spec.Out = positionsInOrder(s.cols, p.probe.cols, added); spec.Out == nil {
 		spec.Out = b.positions(&stageOutput{cols: slices.Concat(p.probe.cols, added)}, s.cols)
 	}
-	if s.placed {
+	if s.hasPosition {
 		spec.Out = append(spec.Out, len(p.probe.cols)-1)
 		s.cols = append(slices.Clip(s.cols), positionColumn)
 	}
 	return s
 }
 
-// chainTypes converts the columns along a chain of joins to types, each column only once.
+// chainTypes caches the column types along a chain of joins, so that each column is converted only
+// once.
 type chainTypes struct {
-	cols   []logical.Column // of the previous call
+	cols   []logical.Column // columns passed to the previous call
 	types  []types.Type
 	buffer prefix.Buffer[types.Type]
 }
@@ -72,8 +74,9 @@ func (c *chainTypes) of(cols []logical.Column) []types.Type {
 	return c.types
 }
 
-// positionsInOrder returns the positions of cols in first followed by second, or nil if they are not
-// in that order. It needs no index, which would dominate the planning of a long chain of joins.
+// positionsInOrder returns the positions of cols in the concatenation of first and second, or nil
+// if cols is not a subsequence of it. It avoids building an index, which would dominate the
+// planning time for a long chain of joins.
 func positionsInOrder(cols, first, second []logical.Column) []int {
 	out := make([]int, 0, len(cols))
 	for offset, side := range [][]logical.Column{first, second} {
@@ -90,8 +93,8 @@ func positionsInOrder(cols, first, second []logical.Column) []int {
 	return out
 }
 
-// chooseSides chooses the side that is held: the smaller table, where the kind leaves the
-// choice; of two small ones the right, so that the rows keep the order of the left.
+// chooseSides makes the smaller input the build side if the join kind allows it. If both are small,
+// it picks the right input, so that the result keeps the order of the left.
 func (b *builder) chooseSides(n *logical.Join) *plannedJoin {
 	p := &plannedJoin{n: n, kind: JoinKind(n.Kind), probeRows: b.sizes.Rows(n.Left), buildRows: b.sizes.Rows(n.Right)}
 	for _, k := range n.Keys {
@@ -106,12 +109,13 @@ func (b *builder) chooseSides(n *logical.Join) *plannedJoin {
 	}
 	p.probe, p.build = b.buildWithPosition(probe), b.buildNode(build)
 	if p.kind.KeepsBuild() {
-		p.probe = b.dropPosition(p.probe) // rows that come last of all have no position
+		p.probe = b.dropPosition(p.probe) // unmatched build rows have no position
 	}
 	return p
 }
 
-// computeColumns returns the positions of expressions, as new columns where they are none yet.
+// computeColumns returns the position of each expression in the output of s, adding columns for
+// those that are not plain columns.
 func (b *builder) computeColumns(s *stageOutput, exprs []expr.Expr) []int {
 	out := make([]int, len(exprs))
 	var computed []Expr
@@ -135,7 +139,7 @@ func (b *builder) computeColumns(s *stageOutput, exprs []expr.Expr) []int {
 			p.Names, cols = append(p.Names, name), append(cols, logical.Column{ID: -1, Name: name, Type: p.Exprs[at].Type()})
 		}
 	}
-	if s.placed { // the row's position stays the last column
+	if s.hasPosition { // keep the row position as the last column
 		position, last := len(s.cols)-1, len(cols)-1
 		p.Exprs[position], p.Exprs[last] = p.Exprs[last], p.Exprs[position]
 		p.Names[position], p.Names[last] = p.Names[last], p.Names[position]
@@ -147,22 +151,22 @@ func (b *builder) computeColumns(s *stageOutput, exprs []expr.Expr) []int {
 	return out
 }
 
-// maxBroadcastRows is how many rows each process may hold of a build side, by
-// estimate, to spare the larger side its way to other tasks. Of a larger one
-// the rows are divided, and can go to disk.
+// maxBroadcastRows returns the largest estimated build side, in rows, that is broadcast to avoid
+// shuffling the probe side. A larger build side is partitioned, which also allows it to spill to
+// disk.
 func (b *builder) maxBroadcastRows() float64 {
-	const unknown, most, perRow = 1_000_000, 10_000_000, 1 << 10 // of memory: ten times what most rows take, as estimates may be wrong
+	const unknown, most, perRow = 1_000_000, 10_000_000, 1 << 10 // perRow is 10× a typical row's bytes, as estimates can be wrong
 	if b.cfg.Memory <= 0 {
 		return unknown
 	}
 	return min(most, float64(b.cfg.Memory)/perRow)
 }
 
-// exchangeSides brings both sides to the tasks that join them.
+// exchangeSides sends both sides to the tasks that join them.
 func (b *builder) exchangeSides(p *plannedJoin, spec *Join) *stageOutput {
 	dividing := 0
 	if p.n.In {
-		dividing = 1 // NULL in the first key matters to every row
+		dividing = 1 // a NULL in the first key affects every row
 	}
 	tasks := p.probe.stage.Tasks
 	inPlace := p.n.Ordered || p.buildRows <= logical.SmallTable || b.cfg.Parallelism == 1 ||
@@ -178,13 +182,13 @@ func (b *builder) exchangeSides(p *plannedJoin, spec *Join) *stageOutput {
 		next.Ops = append(next.Ops, Op{Spec: spec, Inputs: []int{probe.op, build.op}})
 		return &stageOutput{stage: next, op: len(next.Ops) - 1}
 	}
-	// Rows without a partner anywhere are known only where all rows are.
+	// Only a task that sees all probe rows can determine which build rows are unmatched.
 	p.probe = b.gatherInOneTask(p.probe)
 	return b.joinInPlace(p, spec)
 }
 
-// joinInPlace puts the join behind the probe side, whose order it keeps, and
-// sends the build side to each of its tasks.
+// joinInPlace appends the join to the probe side's stage, preserving its row order, and sends the
+// build side to each of that stage's tasks.
 func (b *builder) joinInPlace(p *plannedJoin, spec *Join) *stageOutput {
 	st := p.probe.stage
 	e := Edge{Kind: Broadcast}
@@ -194,5 +198,5 @@ func (b *builder) joinInPlace(p *plannedJoin, spec *Join) *stageOutput {
 	build := b.addEdge(p.build, st, e)
 	st.Ops = append(st.Ops, Op{Spec: spec, Inputs: []int{p.probe.op, build.op}})
 	keeps := !p.kind.KeepsBuild()
-	return &stageOutput{stage: st, op: len(st.Ops) - 1, inFile: p.probe.inFile && keeps, placed: p.probe.placed && keeps}
+	return &stageOutput{stage: st, op: len(st.Ops) - 1, inFile: p.probe.inFile && keeps, hasPosition: p.probe.hasPosition && keeps}
 }

@@ -21,7 +21,7 @@ func (b *builder) buildScan(n *logical.Scan) *stageOutput {
 	return s.addOperator(spec)
 }
 
-// scanTasks returns in how many tasks a source is read.
+// scanTasks returns the number of tasks that read a source.
 func (b *builder) scanTasks(n *logical.Scan) int {
 	if n.Size < 0 {
 		return 1
@@ -38,7 +38,7 @@ func (b *builder) scanTasks(n *logical.Scan) int {
 	return max(1, int(most))
 }
 
-// isLight reports whether a plan has only operators that take little time for each row that is read.
+// isLight reports whether a plan consists only of operators that are cheap per input row.
 func isLight(n logical.Node) bool {
 	switch n.(type) {
 	case *logical.Sink, *logical.Scan, *logical.Filter, *logical.Project, *logical.Aggregate, *logical.TopK, *logical.Limit, *logical.Sort:

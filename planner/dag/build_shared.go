@@ -6,9 +6,9 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// buildSharedScan reads a table that others read too. Each of them has a spool: an
-// operator that reads one input before another would otherwise hold up the
-// table for all, itself included.
+// buildSharedScan builds one reader of a shared table. Each reader gets its own spool. Otherwise,
+// an operator that consumes one input before another could block the shared table for all readers,
+// including itself.
 func (b *builder) buildSharedScan(n *logical.SharedScan) *stageOutput {
 	from := b.shared[n.ID]
 	if from == nil {
@@ -27,7 +27,7 @@ func (b *builder) buildSharedScan(n *logical.SharedScan) *stageOutput {
 		p.Names = append(p.Names, c.Name)
 	}
 	cols := n.Columns()
-	if s.placed = from.placed; s.placed {
+	if s.hasPosition = from.hasPosition; s.hasPosition {
 		cols = append(cols, positionColumn)
 		p.Exprs, p.Names = append(p.Exprs, b.bindColumns(s, positionColumn.Ref())), append(p.Names, positionColumn.Name)
 	}
@@ -40,6 +40,6 @@ func (b *builder) buildSharedTable(n *logical.SharedScan) *stageOutput {
 	if input := b.sharedInputs[n.ID]; input != nil {
 		return b.buildWithPosition(input)
 	}
-	b.err = errkind.Internal.Errorf("internal: no shared table %d", n.ID)
+	b.err = errkind.Internal.Errorf("internal: shared table %d does not exist", n.ID)
 	return b.buildLeaf(&Values{}, nil)
 }

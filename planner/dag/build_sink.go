@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// buildFinalSink ends the query with its sink.
+// buildFinalSink adds the sink that ends the query.
 func (b *builder) buildFinalSink(s *stageOutput, plan *logical.Sink) {
 	how, many := b.chooseSharing(s, plan.Target, plan.Input)
 	if !many {
@@ -18,10 +18,10 @@ func (b *builder) buildFinalSink(s *stageOutput, plan *logical.Sink) {
 	s.addOperator(b.newSink(s, plan.Target, how, plan.Cols, plan.Schema()))
 }
 
-// buildTee sends the rows two ways: to a stage that writes them, and on.
+// buildTee sends the rows both to a stage that writes them and to the rest of the query.
 func (b *builder) buildTee(n *logical.Tee) *stageOutput {
 	s := b.buildWithPosition(n.Input)
-	if s.placed {
+	if s.hasPosition {
 		s = b.gatherInOneTask(s)
 	}
 	how, many := b.chooseSharing(s, &n.Target, n.Input)
@@ -41,16 +41,17 @@ func (b *builder) newSink(s *stageOutput, t *logical.Target, sharing connect.Sha
 	return &Sink{Path: t.Path, Options: t.Options, Columns: b.positions(s, cols), Schema: schema, Sharing: sharing}
 }
 
-// chooseSharing returns how a target is written: by all tasks that have the rows of a node, or by one. One task writes rows in an order that pieces
-// cannot be put into, formats that cannot be divided, little data, and files that would need too many pieces.
+// chooseSharing decides whether all tasks of s write the target or only one does. A single task is
+// used if the row order could not be restored from separate parts, if the format cannot be split,
+// if there is little data, or if the file would need too many parts.
 func (b *builder) chooseSharing(s *stageOutput, t *logical.Target, n logical.Node) (sharing connect.Sharing, byAllTasks bool) {
 	if len(t.Options.PartitionBy) > 0 {
 		return "", false
 	}
-	folder := strings.HasSuffix(t.Path, "/")
-	byAllTasks = s.stage.Tasks > 1 && !s.placed && registry.Lookup(t.Path).WorkersWrite && (folder || t.Options.CanBeWrittenInPieces()) && (s.inFile || !b.fitsOneSplit(n))
+	isDir := strings.HasSuffix(t.Path, "/")
+	byAllTasks = s.stage.Tasks > 1 && !s.hasPosition && registry.Lookup(t.Path).WorkersWrite && (isDir || t.Options.CanBeWrittenInPieces()) && (s.inFile || !b.fitsOneSplit(n))
 	switch {
-	case folder:
+	case isDir:
 		return connect.InFolder, byAllTasks
 	case byAllTasks && s.inFile && b.splitCount(n) > maxSplitsOfOneWriter:
 		return "", false
@@ -62,12 +63,12 @@ func (b *builder) chooseSharing(s *stageOutput, t *logical.Target, n logical.Nod
 	return "", false
 }
 
-// maxSplitsOfOneWriter bounds how many splits the rows come from that are written into
-// one file by split. A piece is five of them or more, and all blocks of a file go
-// into one entry of a cluster's log, which has room for some 30,000.
+// maxSplitsOfOneWriter limits the number of input splits for a file that is written in parts by
+// split. Each part covers at least five splits, and all blocks of a file must fit in one Raft log
+// entry, which holds about 30,000.
 const maxSplitsOfOneWriter = 100_000
 
-// splitCount is how many splits of text the rows of a node come from.
+// splitCount returns the number of splits of text files that n reads.
 func (b *builder) splitCount(n logical.Node) (sum int64) {
 	logical.Walk(n, func(n logical.Node) {
 		if s, ok := n.(*logical.Scan); ok && b.cfg.SplitBytes > 0 && s.Size > 0 && s.Options.CanBeWrittenInPieces() {
@@ -77,10 +78,10 @@ func (b *builder) splitCount(n logical.Node) (sum int64) {
 	return sum
 }
 
-// rowBytes is the assumed size of a row of text.
+// rowBytes is the assumed size in bytes of a row in a text format.
 const rowBytes = 64
 
-// fitsOneSplit reports that the rows of a node are, by estimate, no more than one split.
+// fitsOneSplit reports whether the estimated output of n fits in one split.
 func (b *builder) fitsOneSplit(n logical.Node) bool {
 	return b.sizes.Rows(n)*rowBytes <= float64(b.cfg.SplitBytes)
 }

@@ -5,13 +5,14 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// buildSort sorts in every task and merges; count >= 0 keeps only the first rows.
+// buildSort sorts in every task and merges the results. If count >= 0, it keeps only the first
+// count rows after offset.
 func (b *builder) buildSort(s *stageOutput, by []logical.SortKey, count, offset int64) *stageOutput {
 	keys := b.sortKeys(s, by)
 	parallel := s.stage.Tasks > 1
 	width := len(s.cols)
 	switch {
-	case s.placed:
+	case s.hasPosition:
 		width--
 		keys = append(keys, SortKey{Column: width})
 	case parallel && s.inFile:
@@ -24,7 +25,7 @@ func (b *builder) buildSort(s *stageOutput, by []logical.SortKey, count, offset 
 	} else {
 		s.addOperator(&Sort{Keys: keys})
 	}
-	s.inFile, s.placed = false, false
+	s.inFile, s.hasPosition = false, false
 	if parallel {
 		s = b.addExchange(s, 1, Edge{Kind: Merge, Sort: keys})
 	}

@@ -8,9 +8,9 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// buildWithPosition is node for operators that can use the order of the rows: where a
-// window has spread the rows of a file by its partitions, the stream's last
-// column is their position, by which single brings them back in order.
+// buildWithPosition is like buildNode, but for consumers that need the row order. If a window has
+// repartitioned the rows of a file, the last output column holds their original position, which
+// gatherInOneTask uses to restore the order.
 func (b *builder) buildWithPosition(n logical.Node) *stageOutput {
 	return b.noteExpectedRows(n, b.buildInFileOrder(n))
 }
@@ -34,9 +34,8 @@ func (b *builder) buildInFileOrder(n logical.Node) *stageOutput {
 	return b.buildNode(n)
 }
 
-// buildWindow computes functions where the partitions are: in the stage at hand if it
-// has one task, or has the rows by these partitions already; else behind an
-// exchange.
+// buildWindow builds the operator for window functions. It stays in the current stage if that has
+// one task or is already suitably partitioned. Otherwise it adds an exchange first.
 func (b *builder) buildWindow(n *logical.Window) *stageOutput {
 	s := b.buildWithPosition(n.Input)
 	at := b.positions(s, n.Partition)
@@ -45,16 +44,16 @@ func (b *builder) buildWindow(n *logical.Window) *stageOutput {
 	case len(at) == 0:
 		s = b.gatherInOneTask(s)
 	case !s.hasGroupsInOneTask(n.Partition):
-		if s.inFile && !s.placed {
+		if s.inFile && !s.hasPosition {
 			s.addOperator(&Position{})
 			s.cols = append(slices.Clone(s.cols), positionColumn)
-			s.placed = true
+			s.hasPosition = true
 		}
-		placed := s.placed
+		placed := s.hasPosition
 		s = b.addExchange(s, b.cfg.Parallelism, Edge{Kind: Hash, Keys: at})
-		s.placed = placed
+		s.hasPosition = placed
 		for _, c := range n.Partition {
-			s.spread = append(s.spread, c.ID)
+			s.partitionedBy = append(s.partitionedBy, c.ID)
 		}
 	}
 	s.inFile = s.inFile && s.stage.Tasks == 1
@@ -63,7 +62,7 @@ func (b *builder) buildWindow(n *logical.Window) *stageOutput {
 		spec.Items = append(spec.Items, b.bindWindowItem(s, it))
 	}
 	width := len(s.cols)
-	if s.placed {
+	if s.hasPosition {
 		last := width - 1
 		spec.Position = &last
 	}
@@ -72,14 +71,14 @@ func (b *builder) buildWindow(n *logical.Window) *stageOutput {
 	for _, it := range n.Items {
 		s.cols = append(s.cols, it.Column)
 	}
-	if s.placed { // the position comes last again
+	if s.hasPosition { // move the position column back to the end
 		at := firstIntegers(len(s.cols))
 		s.keepPositions(append(slices.Delete(at, width-1, width), width-1))
 	}
 	return s
 }
 
-// positionColumn is the column that a Position appends.
+// positionColumn is the column that the Position operator appends.
 var positionColumn = logical.Column{ID: -1, Name: "position", Type: types.INT}
 
 func (b *builder) bindWindowItem(s *stageOutput, it logical.WindowItem) WindowItem {
@@ -105,14 +104,14 @@ func (b *builder) bindFrameBound(s *stageOutput, l logical.Bound) Bound {
 	return out
 }
 
-// hasGroupsInOneTask reports that rows that agree in these columns are in one task.
+// hasGroupsInOneTask reports whether rows with equal values in cols are already in the same task.
 func (s *stageOutput) hasGroupsInOneTask(cols []logical.Column) bool {
-	return len(s.spread) > 0 && !slices.ContainsFunc(s.spread, func(id int) bool {
+	return len(s.partitionedBy) > 0 && !slices.ContainsFunc(s.partitionedBy, func(id int) bool {
 		return !slices.ContainsFunc(cols, func(c logical.Column) bool { return c.ID == id })
 	})
 }
 
-// keepPositions leaves exactly the columns of the stream at these positions.
+// keepPositions projects s to the columns at the given positions.
 func (s *stageOutput) keepPositions(at []int) {
 	cols := make([]logical.Column, len(at))
 	for i, from := range at {
@@ -122,20 +121,21 @@ func (s *stageOutput) keepPositions(at []int) {
 	s.cols = cols
 }
 
-// mergeByPosition brings rows that carry their position to one task, and drops it.
+// mergeByPosition merges the rows into one task in order of their position column, and then drops
+// that column.
 func (b *builder) mergeByPosition(s *stageOutput) *stageOutput {
 	last := len(s.cols) - 1
 	s = b.addExchange(s, 1, Edge{Kind: Merge, Sort: []SortKey{{Column: last}}})
-	s.placed = true
+	s.hasPosition = true
 	return b.dropPosition(s)
 }
 
-// dropPosition drops the position, if there is one.
+// dropPosition removes the position column, if there is one.
 func (b *builder) dropPosition(s *stageOutput) *stageOutput {
-	if !s.placed {
+	if !s.hasPosition {
 		return s
 	}
 	s.keepPositions(firstIntegers(len(s.cols) - 1))
-	s.placed = false
+	s.hasPosition = false
 	return s
 }

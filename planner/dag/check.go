@@ -8,20 +8,21 @@ import (
 	"github.com/rainsql/rainsql/internal/prefix"
 )
 
-// Bounds of a graph, far above those that a planner makes.
+// Limits on the size of a graph, far above anything that the planner produces.
 const (
 	maxTasks   = 4096
 	maxStages  = 100_000
-	maxColumns = 1 << 21 // of all operators together: a few bytes may say that there is one more than before
-	maxPaths   = 1 << 22 // pairs of stages of which one gets rows of the other
+	maxColumns = 1 << 21 // total over all operators; can be quadratic in the encoded size
+	maxPaths   = 1 << 22 // pairs of stages where one is upstream of the other
 )
 
-// Check reports whether the graph is well formed: every reference exists, every
-// column has the type that its reader expects, every edge has two ends, and
-// stages come in order. A graph that passes can be run.
+// Check verifies that the graph is well formed: all references are valid, every column has the type
+// that its reader expects, every edge has a sender and a receiver, and the stages are in
+// topological order. A graph that passes Check is safe to run.
 func (g *Graph) Check() error { return g.check(func(int, []types.Type) {}) }
 
-// CheckWidths is Check, and also returns how many values each operator puts into a row, by stage.
+// CheckWidths is like Check, but also returns the number of values per output row of each operator,
+// indexed by stage.
 func (g *Graph) CheckWidths() ([][]int, error) {
 	widths := make([][]int, len(g.Stages))
 	return widths, g.check(func(stage int, columns []types.Type) {
@@ -35,10 +36,11 @@ func (g *Graph) CheckWidths() ([][]int, error) {
 	})
 }
 
-// check calls visit with the output columns of each operator, in order.
+// check validates the graph and calls visit with the output column types of each operator, in
+// order.
 func (g *Graph) check(visit func(stage int, columns []types.Type)) error {
 	if len(g.Stages) == 0 || len(g.Stages) > maxStages {
-		return fmt.Errorf("%d stages", len(g.Stages))
+		return fmt.Errorf("a graph cannot have %d stages", len(g.Stages))
 	}
 	c := &graphChecker{g: g, visit: visit, arriving: map[int][]types.Type{}, edges: map[int]edgeEnd{}}
 	for i, st := range g.Stages {
@@ -51,7 +53,7 @@ func (g *Graph) check(visit func(stage int, columns []types.Type)) error {
 	}
 	for id, e := range c.edges {
 		if !e.received {
-			return fmt.Errorf("edge %d is not received", id)
+			return fmt.Errorf("edge %d has no receiver", id)
 		}
 	}
 	if err := g.checkSpools(); err != nil {
@@ -61,7 +63,7 @@ func (g *Graph) check(visit func(stage int, columns []types.Type)) error {
 		return err
 	}
 	if c.results > 1 || (c.results == 0) != (g.Schema == nil) {
-		return fmt.Errorf("%d results for a schema of %d columns", c.results, len(g.Schema))
+		return fmt.Errorf("got %d results for a schema of %d columns", c.results, len(g.Schema))
 	}
 	return nil
 }
@@ -69,15 +71,15 @@ func (g *Graph) check(visit func(stage int, columns []types.Type)) error {
 type edgeEnd struct {
 	to       int
 	kind     Kind
-	tasks    int // of the producer
+	tasks    int // number of producer tasks
 	received bool
 }
 
 type graphChecker struct {
 	joined   prefix.Buffer[types.Type]
 	g        *Graph
-	stage    *Stage         // of the operator being checked
-	inputs   [][]types.Type // the column types of each of its inputs
+	stage    *Stage         // stage of the operator being checked
+	inputs   [][]types.Type // column types of that operator's inputs
 	visit    func(stage int, columns []types.Type)
 	edges    map[int]edgeEnd
 	arriving map[int][]types.Type
@@ -87,10 +89,10 @@ type graphChecker struct {
 
 func (c *graphChecker) checkStage(i int, st *Stage) error {
 	if st.ID != i {
-		return fmt.Errorf("it is numbered %d", st.ID)
+		return fmt.Errorf("unexpected ID %d", st.ID)
 	}
 	if st.Tasks < 1 || st.Tasks > maxTasks {
-		return fmt.Errorf("%d tasks", st.Tasks)
+		return fmt.Errorf("a stage cannot have %d tasks", st.Tasks)
 	}
 	if len(st.Ops) == 0 {
 		return fmt.Errorf("no operators")
@@ -101,7 +103,7 @@ func (c *graphChecker) checkStage(i int, st *Stage) error {
 		var inputs [][]types.Type
 		for _, in := range op.Inputs {
 			if in < 0 || in >= j || read[in] {
-				return fmt.Errorf("operator %d reads operator %d", j, in)
+				return fmt.Errorf("operator %d cannot read operator %d", j, in)
 			}
 			read[in] = true
 			inputs = append(inputs, out[in])
@@ -112,13 +114,13 @@ func (c *graphChecker) checkStage(i int, st *Stage) error {
 		}
 		out[j] = ts
 		if c.columns += len(ts); c.columns > maxColumns {
-			return fmt.Errorf("the operators up to here have more than %d columns", maxColumns)
+			return fmt.Errorf("operators have more than %d columns in total", maxColumns)
 		}
 		c.visit(i, ts)
 	}
 	for j := range st.Ops[:len(st.Ops)-1] {
 		if !read[j] {
-			return fmt.Errorf("nothing reads operator %d", j)
+			return fmt.Errorf("output of operator %d is unused", j)
 		}
 	}
 	last := len(st.Ops) - 1
@@ -128,7 +130,7 @@ func (c *graphChecker) checkStage(i int, st *Stage) error {
 		ends = true
 	}
 	if ends != (len(st.Outputs) == 0) {
-		return fmt.Errorf("%d outputs after %s", len(st.Outputs), Name(st.Ops[last].Spec))
+		return fmt.Errorf("cannot have %d outputs after %s", len(st.Outputs), Name(st.Ops[last].Spec))
 	}
 	for _, e := range st.Outputs {
 		if err := c.checkEdge(i, st, e, out[last]); err != nil {
@@ -140,23 +142,23 @@ func (c *graphChecker) checkStage(i int, st *Stage) error {
 
 func (c *graphChecker) checkEdge(i int, st *Stage, e Edge, available []types.Type) error {
 	if _, dup := c.edges[e.ID]; dup {
-		return fmt.Errorf("it exists twice")
+		return fmt.Errorf("duplicate edge ID")
 	}
 	if e.To <= i || e.To >= len(c.g.Stages) || c.g.Stages[e.To] == nil {
-		return fmt.Errorf("it leads to stage %d", e.To)
+		return fmt.Errorf("invalid destination stage %d", e.To)
 	}
 	tasks := c.g.Stages[e.To].Tasks
 	if e.Spool && e.Kind != Forward {
-		return fmt.Errorf("a spool on %s", e.Kind)
+		return fmt.Errorf("cannot use a spool on %s", e.Kind)
 	}
 	switch e.Kind {
 	case Forward:
 		if tasks != st.Tasks {
-			return fmt.Errorf("forward from %d tasks to %d", st.Tasks, tasks)
+			return fmt.Errorf("cannot forward from %d tasks to %d", st.Tasks, tasks)
 		}
 	case Gather, BySplit, Merge:
 		if tasks != 1 {
-			return fmt.Errorf("%s to %d tasks", e.Kind, tasks)
+			return fmt.Errorf("invalid exchange: %s to %d tasks", e.Kind, tasks)
 		}
 	case Hash, Broadcast, Rebalance:
 	default:
@@ -169,7 +171,7 @@ func (c *graphChecker) checkEdge(i int, st *Stage, e Edge, available []types.Typ
 		return err
 	}
 	if e.Kind == Merge && len(e.Sort) == 0 || e.Kind == Hash && len(e.Keys) == 0 && len(available) > 0 {
-		return fmt.Errorf("%s without keys", e.Kind)
+		return fmt.Errorf("%s exchange has no keys", e.Kind)
 	}
 	c.edges[e.ID] = edgeEnd{to: e.To, kind: e.Kind, tasks: st.Tasks}
 	c.arriving[e.ID] = available
@@ -179,7 +181,7 @@ func (c *graphChecker) checkEdge(i int, st *Stage, e Edge, available []types.Typ
 func checkPositions(cols []int, width int) error {
 	for _, c := range cols {
 		if c < 0 || c >= width {
-			return fmt.Errorf("column %d of %d", c, width)
+			return fmt.Errorf("column %d is out of range for %d columns", c, width)
 		}
 	}
 	return nil
@@ -199,7 +201,7 @@ func checkOutputColumns(cols []int, schema types.Schema, in []types.Type) error 
 		return err
 	}
 	if len(cols) != len(schema) {
-		return fmt.Errorf("%d columns for a schema of %d", len(cols), len(schema))
+		return fmt.Errorf("got %d columns for a schema of %d", len(cols), len(schema))
 	}
 	for i, col := range cols {
 		if !in[col].Equal(schema[i].Type) {
@@ -211,7 +213,7 @@ func checkOutputColumns(cols []int, schema types.Schema, in []types.Type) error 
 
 func checkSameTypes(a, b []types.Type) error {
 	if len(a) != len(b) {
-		return fmt.Errorf("%d columns, not %d", len(b), len(a))
+		return fmt.Errorf("got %d columns, want %d", len(b), len(a))
 	}
 	for i := range a {
 		if !a[i].Equal(b[i]) {
@@ -223,10 +225,10 @@ func checkSameTypes(a, b []types.Type) error {
 
 func checkCondition(e *Expr, in []types.Type) error {
 	if e.Expr == nil {
-		return fmt.Errorf("a condition is missing")
+		return fmt.Errorf("missing condition")
 	}
 	if e.Type().Kind != types.Bool {
-		return fmt.Errorf("a condition is %s", e.Type())
+		return fmt.Errorf("condition must be BOOL, not %s", e.Type())
 	}
 	return checkExpr(e.Expr, in)
 }
@@ -235,7 +237,7 @@ func checkExprs(list []Expr, in []types.Type) ([]types.Type, error) {
 	out := make([]types.Type, len(list))
 	for i, e := range list {
 		if e.Expr == nil {
-			return nil, fmt.Errorf("an expression is missing")
+			return nil, fmt.Errorf("missing expression")
 		}
 		if err := checkExpr(e.Expr, in); err != nil {
 			return nil, err
@@ -245,7 +247,7 @@ func checkExprs(list []Expr, in []types.Type) ([]types.Type, error) {
 	return out, nil
 }
 
-// checkExpr checks that every column it reads is there, with its type.
+// checkExpr checks that every column that e reads exists in the input and has the expected type.
 func checkExpr(e expr.Expr, in []types.Type) (err error) {
 	expr.Walk(e, func(x expr.Expr) bool {
 		c, ok := x.(*expr.Column)
@@ -254,7 +256,7 @@ func checkExpr(e expr.Expr, in []types.Type) (err error) {
 		}
 		switch {
 		case c.ID < 0 || c.ID >= len(in):
-			err = fmt.Errorf("column %d of %d", c.ID, len(in))
+			err = fmt.Errorf("column %d is out of range for %d columns", c.ID, len(in))
 		case !in[c.ID].Equal(c.T):
 			err = fmt.Errorf("column %d is %s, not %s", c.ID, in[c.ID], c.T)
 		}
@@ -265,14 +267,14 @@ func checkExpr(e expr.Expr, in []types.Type) (err error) {
 
 func (c *graphChecker) checkOperator(st *Stage, s Spec, in [][]types.Type) ([]types.Type, error) {
 	if s == nil {
-		return nil, fmt.Errorf("it is missing")
+		return nil, fmt.Errorf("missing spec")
 	}
 	t := typeOf(s)
 	if t == nil {
 		return nil, fmt.Errorf("unknown operator %T", s)
 	}
 	if len(in) != t.inputs && (t.inputs != oneOrMore || len(in) == 0) {
-		return nil, fmt.Errorf("%s with %d inputs", t.name, len(in))
+		return nil, fmt.Errorf("cannot run %s with %d inputs", t.name, len(in))
 	}
 	c.stage, c.inputs = st, in
 	if len(in) == 0 {

@@ -8,20 +8,21 @@ import (
 	"github.com/rainsql/rainsql/connect/registry"
 )
 
-// checkSharing reports whether so many tasks can write the target in this way.
+// checkSharing checks that the given number of tasks can write the target in the sink's sharing
+// mode.
 func (s *Sink) checkSharing(tasks int) error {
-	folder := strings.HasSuffix(s.Path, "/")
+	isDir := strings.HasSuffix(s.Path, "/")
 	possible := false
 	switch s.Sharing {
 	case "":
-		possible = tasks == 1 && !folder
+		possible = tasks == 1 && !isDir
 	case connect.BySplit, connect.ByTask:
-		possible = s.Options.CanBeWrittenInPieces() && !folder
+		possible = s.Options.CanBeWrittenInPieces() && !isDir
 	case connect.InFolder:
-		possible = folder
+		possible = isDir
 	}
 	if !possible || s.Sharing != "" && !registry.Lookup(s.Path).WorkersWrite {
-		return fmt.Errorf("a sink '%s' (%s) in %d tasks, %q", s.Path, s.Options.Format, tasks, s.Sharing)
+		return fmt.Errorf("cannot write sink '%s' (%s) in %d tasks with sharing mode %q", s.Path, s.Options.Format, tasks, s.Sharing)
 	}
 	return nil
 }

@@ -6,14 +6,14 @@ import (
 	"slices"
 )
 
-// checkSpools refuses a graph that can come to a stop: where two roads lead
-// from one stage to an operator that leaves one input waiting for the other,
-// the stage must not be held up by the one that waits.
+// checkSpools rejects a graph that can deadlock. If two paths lead from one stage to an operator
+// that reads its inputs one after the other, the path to the later input must not be able to block
+// that stage.
 //
-// Such roads part at a stage with several outputs, and that stage is held up only through an output
-// without a spool. Only these stages are tracked, so the check is linear for most graphs.
+// Such paths diverge at a stage with several outputs, and only an output without a spool can block
+// it. Only those stages are tracked, so the check takes linear time for most graphs.
 func (g *Graph) checkSpools() error {
-	arriving := map[int]upstream{} // by edge
+	arriving := map[int]upstream{} // keyed by edge ID
 	tracked := 0
 	for _, st := range g.Stages {
 		of := make([]upstream, len(st.Ops))
@@ -52,7 +52,8 @@ func (g *Graph) checkSpools() error {
 	return nil
 }
 
-// upstream has the tracked stages whose rows reach an operator, and those that wait when it does.
+// upstream holds the tracked stages whose rows reach an operator, and the subset that blocks when
+// the operator stops reading.
 type upstream struct{ all, waiting map[int]bool }
 
 // absorb adds the stages of other, which must not be used afterwards.

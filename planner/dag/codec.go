@@ -10,22 +10,22 @@ import (
 	"github.com/rainsql/rainsql/expr"
 )
 
-// Version is that of the wire form. A decoder refuses any other.
+// Version is the version of the wire format. Decode rejects any other version.
 const Version = 1
 
-// MaxWireBytes bounds what Decode reads.
+// MaxWireBytes is the maximum size of an encoded graph that Decode accepts.
 const MaxWireBytes = 64 << 20
 
 // operatorType is an entry of operatorTypes.
 type operatorType struct {
-	name   string // on the wire; it must never change
+	name   string // name in the wire format; must never change
 	inputs int
-	spec   Spec // a nil pointer of the type
+	spec   Spec // nil pointer of the spec's type
 }
 
-const oneOrMore = -1 // inputs
+const oneOrMore = -1 // value of operatorType.inputs for a variadic operator
 
-// typeOf returns the entry for s, or nil.
+// typeOf returns the operatorTypes entry for s, or nil.
 func typeOf(s Spec) *operatorType {
 	for i := range operatorTypes {
 		if reflect.TypeOf(operatorTypes[i].spec) == reflect.TypeOf(s) {
@@ -35,7 +35,7 @@ func typeOf(s Spec) *operatorType {
 	return nil
 }
 
-// Name returns the name of a spec on the wire and in EXPLAIN.
+// Name returns the name of a spec as used in the wire format and in EXPLAIN.
 func Name(s Spec) string {
 	if t := typeOf(s); t != nil {
 		return t.name
@@ -48,23 +48,23 @@ type wireGraph struct {
 	*Graph
 }
 
-// Encode writes a graph in its wire form: JSON, the same for equal graphs.
+// Encode returns the wire format of a graph, which is JSON. Equal graphs have identical encodings.
 func Encode(g *Graph) ([]byte, error) {
 	return json.Marshal(wireGraph{Version: Version, Graph: g})
 }
 
-// Decode reads a graph and checks it, so that running it cannot meet a column,
-// a type or a function that does not exist. Text that is no graph is an error.
+// Decode parses and validates a graph, so that running it cannot encounter an unknown column, type
+// or function. It returns an error for malformed input.
 func Decode(b []byte) (*Graph, error) {
 	if len(b) > MaxWireBytes {
-		return nil, fmt.Errorf("plan of %d bytes is larger than %d", len(b), MaxWireBytes)
+		return nil, fmt.Errorf("plan of %d bytes exceeds the limit of %d", len(b), MaxWireBytes)
 	}
 	w := wireGraph{Graph: &Graph{}}
 	if err := decodeStrictly(b, &w); err != nil {
 		return nil, fmt.Errorf("not a plan: %w", err)
 	}
 	if w.Version != Version {
-		return nil, fmt.Errorf("plan of version %d: this program reads version %d", w.Version, Version)
+		return nil, fmt.Errorf("plan has version %d, but this binary only supports version %d", w.Version, Version)
 	}
 	if w.Graph == nil {
 		return nil, fmt.Errorf("not a plan: it is empty")
@@ -82,7 +82,7 @@ func decodeStrictly(b []byte, target any) error {
 		return err
 	}
 	if d.More() {
-		return fmt.Errorf("text after the end")
+		return fmt.Errorf("unexpected trailing data")
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ func (o *Op) UnmarshalJSON(b []byte) error {
 	}
 	o.Spec, o.Inputs = reflect.New(reflect.TypeOf(operatorTypes[i].spec).Elem()).Interface().(Spec), w.Inputs
 	if len(w.Spec) == 0 {
-		return fmt.Errorf("operator %q without its spec", w.Op)
+		return fmt.Errorf("operator %q has no spec", w.Op)
 	}
 	return decodeStrictly(w.Spec, o.Spec)
 }

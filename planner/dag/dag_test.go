@@ -18,7 +18,7 @@ import (
 	"github.com/rainsql/rainsql/planner/optimize"
 )
 
-// catalog knows one table, whatever the path, which is large if that says so.
+// catalog returns the same table for every path. Only the size of "./large" differs.
 type catalog struct{}
 
 func (catalog) Table(_ context.Context, path string, _ connect.Options) (*analyze.Table, error) {
@@ -76,7 +76,7 @@ func (catalog) CheckTarget(_ string, o connect.Options, _ types.Schema) (connect
 	return o, nil
 }
 
-// scripts go through every kind of operator, exchange and expression.
+// scripts cover every kind of operator, exchange and expression.
 var scripts = []string{
 	`FROM './t'`,
 	`FROM './t' FILTER i > 3 AND s LIKE 'a%' OR f IS NULL TRANSFORM i + 1 AS j, upper(s) AS u, _line`,
@@ -133,7 +133,8 @@ func build(t testing.TB, src string, parallelism int) *dag.Graph {
 	return g
 }
 
-// TestSpoolsAreNeeded takes the spools off a table that meets itself.
+// TestSpoolsAreNeeded checks that a self-join of a shared table is rejected if its spools are
+// removed.
 func TestSpoolsAreNeeded(t *testing.T) {
 	script := "LET a = (FROM './t' AGGREGATE sum(i) AS n BY s); FROM a AS x JOIN a AS y ON x.n = y.n"
 	g := build(t, script, 3)
@@ -154,8 +155,8 @@ func TestSpoolsAreNeeded(t *testing.T) {
 	}
 }
 
-// TestSmallTablesKeepOrder joins a large table that one task reads with a small
-// one: its rows must not be divided, which would lose their order.
+// TestSmallTablesKeepOrder checks that a join of a sorted large table with a small one is not
+// hash-partitioned, which would lose the order.
 func TestSmallTablesKeepOrder(t *testing.T) {
 	g := build(t, "FROM './t' SORT i LEFT JOIN range(10) AS r ON i = r.value", 3)
 	for _, st := range g.Stages {
@@ -167,14 +168,15 @@ func TestSmallTablesKeepOrder(t *testing.T) {
 	}
 }
 
-// TestDividedJoins: the smaller side is sent to all tasks that read the larger one, as long as it is much smaller and fits their memory. Else both are divided.
+// TestDividedJoins checks that the build side is broadcast if it is much smaller than the probe
+// side and fits in memory, and that both sides are partitioned otherwise.
 func TestDividedJoins(t *testing.T) {
 	for src, want := range map[string]bool{
 		"FROM './large' JOIN range(1000000) AS r ON i = r.value":       false,
 		"FROM './large' JOIN range(1000001) AS r ON i = r.value":       true,
 		"FROM range(1000000) AS r JOIN './large' ON i = r.value":       false,
 		"FROM './large' LEFT JOIN range(1000000) AS r ON i = r.value":  false,
-		"FROM './large' RIGHT JOIN range(1000000) AS r ON i = r.value": true, // a row without partner must be known as one
+		"FROM './large' RIGHT JOIN range(1000000) AS r ON i = r.value": true, // unmatched build rows must be found in one task
 		"FROM './t' JOIN './t' AS u ON t.i = u.i":                      true,
 	} {
 		g, got := build(t, src, 3), false
@@ -210,7 +212,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// inputs gives a graph that reads './t' files to read, as the engine does.
+// inputs sets the input files of a graph that reads './t', as the engine would.
 func inputs(g *dag.Graph) *dag.Graph {
 	g.Inputs = []dag.Input{{Path: "./t", Files: []dag.InputFile{
 		{Name: "t/1.csv", ID: 1<<64 - 1, Generation: 3, Size: 1 << 40}, {Name: "t/2.csv", ID: 7, Generation: 1}, {Name: "t/3.csv", ID: 8, Generation: 1, Size: 9, From: 9, Lines: 2},
@@ -218,7 +220,7 @@ func inputs(g *dag.Graph) *dag.Graph {
 	return g
 }
 
-// TestInputs takes what is to be read through the wire form, and refuses what cannot be meant.
+// TestInputs checks that inputs survive encoding and that invalid inputs are rejected.
 func TestInputs(t *testing.T) {
 	g := inputs(build(t, `FROM './t' JOIN './t' AS u USING (i) FILTER i > 3`, 2))
 	wire, err := dag.Encode(g)
@@ -273,7 +275,7 @@ func TestInputs(t *testing.T) {
 	}
 }
 
-// A plan that comes from elsewhere is checked before it can run.
+// TestDecodeRefuses checks that Decode rejects invalid plans.
 func TestDecodeRefuses(t *testing.T) {
 	wire, err := dag.Encode(build(t, `FROM './t' FILTER i > 3 AGGREGATE count(*) AS n BY s SORT n`, 2))
 	if err != nil {
@@ -313,7 +315,7 @@ func TestDecodeRefuses(t *testing.T) {
 	}
 }
 
-// TestDecodeRefusesJoins: a join whose columns are not there, or have other types, is an error.
+// TestDecodeRefusesJoins checks that Decode rejects joins with missing or mistyped columns.
 func TestDecodeRefusesJoins(t *testing.T) {
 	wire, err := dag.Encode(build(t, `FROM './t' AS a JOIN './t' AS b ON a.i = b.i AND a.s > b.s TRANSFORM a.i, b.s`, 2))
 	if err != nil {
@@ -340,7 +342,8 @@ func TestDecodeRefusesJoins(t *testing.T) {
 	}
 }
 
-// TestSortsNeedKeys: an operator that sorts looks at its first key.
+// TestSortsNeedKeys checks that sorts without keys are rejected, because the operators access their
+// first key.
 func TestSortsNeedKeys(t *testing.T) {
 	for _, spec := range []dag.Spec{&dag.Sort{}, &dag.TopK{Count: 3}} {
 		st := &dag.Stage{Tasks: 1, Ops: []dag.Op{{Spec: &dag.Range{Step: 1}}, {Spec: spec, Inputs: []int{0}}, {Spec: &dag.Result{}, Inputs: []int{1}}}}
@@ -383,7 +386,8 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// TestSmallButVast: a few bytes for each operator or stage cannot make a graph whose check takes the memory of a server.
+// TestSmallButVast checks that a graph with a small encoding cannot make Check use excessive
+// memory.
 func TestSmallButVast(t *testing.T) {
 	wide := &dag.Stage{Tasks: 1, Ops: []dag.Op{{Spec: &dag.Range{Step: 1, Columns: 1}}}}
 	for i := range 3000 {

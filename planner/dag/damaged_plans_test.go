@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/test/messages"
 )
 
-// TestDamagedPlans damages each part of plans of all kinds in their JSON: it is refused, or reads back as it is.
+// TestDamagedPlans corrupts each part of the JSON of many plans. Each result must either be
+// rejected or survive a round trip unchanged.
 func TestDamagedPlans(t *testing.T) {
 	refused, taken := 0, 0
 	for _, src := range scripts {
@@ -27,11 +28,11 @@ func TestDamagedPlans(t *testing.T) {
 		refused, taken = refused+r, taken+n
 	}
 	if refused < 100 || taken < 20 {
-		t.Errorf("%d are refused, %d taken", refused, taken)
+		t.Errorf("%d rejected, %d accepted", refused, taken)
 	}
 }
 
-// TestPlanTooLarge: text beyond the limit is refused before it is read.
+// TestPlanTooLarge checks that input over the size limit is rejected before it is parsed.
 func TestPlanTooLarge(t *testing.T) {
 	text := make([]byte, dag.MaxWireBytes+1)
 	for size, want := range map[int]string{dag.MaxWireBytes: "not a plan: ", dag.MaxWireBytes + 1: "plan of 67108865 bytes is larger than 67108864"} {

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestDescribedOperators reads what EXPLAIN shows of each operator over one or two tables with the columns n and s, and of a result behind it.
+// TestDescribedOperators checks the EXPLAIN text of each operator, and of a Result after it, for
+// inputs with the columns n and s.
 func TestDescribedOperators(t *testing.T) {
 	schema := types.Schema{{Name: "n", Type: types.INT}, {Name: "s", Type: types.STRING}}
 	of := func(i int) dag.Expr {
@@ -42,7 +43,7 @@ func TestDescribedOperators(t *testing.T) {
 	}}
 	for _, c := range []struct {
 		spec         dag.Spec
-		want, result string // result: the columns behind it
+		want, result string // result lists the operator's output columns
 	}{
 		{&dag.Filter{Cond: dag.Expr{Expr: expr.Constant(true)}}, "filter true", "n, s, #2"},
 		{&dag.Assert{Cond: dag.Expr{Expr: expr.Constant(true)}}, "assert true", "n, s, #2"},

@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Exec sends the columns Columns through an external program, one process a task.
+// Exec pipes the input columns listed in Columns through an external program, using one process per
+// task.
 type Exec struct {
 	connect.Program
 	Columns []int `json:"columns"`
@@ -16,7 +17,7 @@ type Exec struct {
 
 func (s *Exec) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 	if s.Path == "" || len(s.Out) == 0 || s.Timeout < 0 {
-		return nil, fmt.Errorf("exec of %q for %d columns", s.Path, len(s.Out))
+		return nil, fmt.Errorf("invalid exec of %q for %d columns", s.Path, len(s.Out))
 	}
 	out := make([]types.Type, len(s.Out))
 	for i, f := range s.Out {

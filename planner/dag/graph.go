@@ -1,11 +1,10 @@
-// Package dag is the plan of a query as stages of tasks: what runs where, and
-// how rows move between. It is plain data that survives a round trip through
-// its wire form (Encode, Decode); executors know this package and nothing else
-// of the planner.
+// Package dag defines the physical plan of a query: a graph of stages that specifies what runs
+// where and how rows move between tasks. A graph is plain data and can be serialized with Encode
+// and Decode. This is the only planner package that the executor depends on.
 //
-// A stage is a small tree of operators that runs without moving rows between
-// tasks, in as many tasks as its parallelism. Columns are positions in an
-// operator's input. Stages meet at edges, each an exchange of a certain kind.
+// A stage is a small tree of operators that does not move rows between tasks. It runs as one or
+// more parallel tasks. Columns are identified by their position in an operator's input. Stages are
+// connected by edges, each of which is an exchange of a particular Kind.
 package dag
 
 import (
@@ -13,30 +12,31 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Graph is a query. Stages are in an order in which producers come before consumers.
+// A Graph is the physical plan of a query. Its stages are ordered so that producers come before
+// consumers.
 type Graph struct {
 	Stages []*Stage     `json:"stages"`
-	Schema types.Schema `json:"schema"`           // of the rows handed to the caller; none where a sink takes them
-	Inputs []Input      `json:"inputs,omitempty"` // the files behind the names of its scans; none if the process that runs it finds them itself
+	Schema types.Schema `json:"schema"`           // result schema; nil if all rows go to sinks
+	Inputs []Input      `json:"inputs,omitempty"` // files to scan; empty if the executor resolves paths itself
 }
 
-// Stage is a tree of operators, run by Tasks tasks at once.
+// A Stage is a tree of operators that runs as Tasks parallel tasks.
 type Stage struct {
-	ID      int    `json:"id"` // its position in Graph.Stages
+	ID      int    `json:"id"` // index in Graph.Stages
 	Tasks   int    `json:"tasks"`
-	Ops     []Op   `json:"ops"`               // inputs before what reads them; the last is the root
-	Outputs []Edge `json:"outputs,omitempty"` // where the root's rows go; none for Sink and Result
+	Ops     []Op   `json:"ops"`               // inputs precede their consumers; the last is the root
+	Outputs []Edge `json:"outputs,omitempty"` // edges from the root; empty for Sink and Result
 }
 
-// Op is an operator and the operators of its stage that feed it, in order.
+// An Op is an operator and the indexes of its input operators within the stage.
 type Op struct {
 	Spec     Spec
 	Inputs   []int
-	Expected float64 // rows that it yields, by estimate; 0: nobody asked. It does not travel
+	Expected float64 // estimated output rows, or 0 if not requested; not encoded
 }
 
-// InputOrder lists the inputs of an operator that reads one after another, a build
-// side before the rows that probe it; nil where it takes them as they come.
+// InputOrder returns the order in which an operator reads its inputs, such as the build side before
+// the probe side. It returns nil if the operator reads them concurrently.
 func (o Op) InputOrder() []int {
 	switch s := o.Spec.(type) {
 	case *Join, *SetOp:
@@ -49,41 +49,42 @@ func (o Op) InputOrder() []int {
 	return nil
 }
 
-// Kind is how an edge moves rows.
+// Kind specifies how an edge distributes rows.
 type Kind string
 
-// The exchanges.
+// Exchange kinds.
 const (
-	Forward   Kind = "forward"         // task i to task i
-	Hash      Kind = "hash"            // by the hash of the key columns
+	Forward   Kind = "forward"         // from task i to task i
+	Hash      Kind = "hash"            // partitioned by the hash of the key columns
 	Broadcast Kind = "broadcast"       // every row to every task
-	Gather    Kind = "gather"          // all to one task, in any order
-	BySplit   Kind = "gather by split" // all to one task, in the order of the source's splits
-	Merge     Kind = "ordered merge"   // sorted streams to one task, merged
-	Rebalance Kind = "rebalance"       // batches in turn to every task
+	Gather    Kind = "gather"          // all rows to one task, in any order
+	BySplit   Kind = "gather by split" // all rows to one task, in split order
+	Merge     Kind = "ordered merge"   // sorted streams merged into one task
+	Rebalance Kind = "rebalance"       // batches distributed round-robin
 )
 
 // Edge is an exchange between two stages.
 type Edge struct {
-	ID   int       `json:"id"` // unique in the graph; a Receive names it
-	To   int       `json:"to"` // the consuming stage
+	ID   int       `json:"id"` // unique within the graph; referenced by a Receive
+	To   int       `json:"to"` // ID of the consuming stage
 	Kind Kind      `json:"kind"`
-	Keys []int     `json:"keys,omitempty"` // Hash
-	Sort []SortKey `json:"sort,omitempty"` // Merge
-	// Spool, of Forward, keeps the rows that the consumer has not read yet, on disk
-	// if they are many, so that the producer never waits for it.
+	Keys []int     `json:"keys,omitempty"` // key columns of a Hash exchange
+	Sort []SortKey `json:"sort,omitempty"` // sort keys of a Merge exchange
+	// Spool makes a Forward exchange buffer the rows that the consumer has not read yet, spilling
+	// to disk if necessary, so that the producer never blocks.
 	Spool bool `json:"spool,omitempty"`
 }
 
-// SortKey orders by a column.
+// A SortKey specifies the sort order for one column.
 type SortKey struct {
 	Column     int  `json:"column"`
 	Desc       bool `json:"desc,omitempty"`
 	NullsFirst bool `json:"nulls_first,omitempty"`
 }
 
-// Spec is the specification of an operator. Its exported fields are its wire form. Every Spec is
-// listed in operatorTypes. One that changes the columns of its input also has columnNames.
+// Spec is the specification of an operator. Its exported fields make up its wire format. Every Spec
+// is listed in operatorTypes. A Spec whose output columns differ from its input also implements
+// columnNames.
 type Spec interface {
 	// check validates the spec, which may come from another server, against the column types of its
 	// first input. It returns the types of the output.
@@ -92,8 +93,9 @@ type Spec interface {
 	describe(in inputNames) string
 }
 
-// Expr is an expression in its wire form's clothes; Column.ID is a position.
+// Expr wraps an expression so that it can be encoded as JSON. Its column IDs are positions in the
+// operator's input.
 type Expr struct{ expr.Expr }
 
-// Agg is an aggregate call in its wire form's clothes.
+// Agg wraps an aggregate call so that it can be encoded as JSON.
 type Agg struct{ *expr.AggCall }

@@ -7,7 +7,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestOnlyCountsRows: a reader that is asked only for the number of rows need not make any column.
+// TestOnlyCountsRows checks which aggregates need only a row count, which lets the scan skip all
+// columns.
 func TestOnlyCountsRows(t *testing.T) {
 	for src, want := range map[string]bool{
 		"FROM './t' AGGREGATE count(*)": true, "FROM './t' AGGREGATE count(*) AS a, count(*) AS b": true,
@@ -28,7 +29,6 @@ func TestOnlyCountsRows(t *testing.T) {
 	}
 }
 
-// TestJoinKinds: which rows a join gives that have no partner, and whether it puts rows together.
 func TestJoinKinds(t *testing.T) {
 	for kind, want := range map[dag.JoinKind][3]bool{
 		dag.InnerJoin: {true, false, false}, dag.LeftJoin: {true, true, false}, dag.RightJoin: {true, false, true}, dag.FullJoin: {true, true, true},
@@ -40,7 +40,8 @@ func TestJoinKinds(t *testing.T) {
 	}
 }
 
-// TestResultStages: the rows of one stage go to the caller, unless all are written.
+// TestResultStages checks that one stage returns rows to the caller, unless the query ends in a
+// sink.
 func TestResultStages(t *testing.T) {
 	for src, want := range map[string]int{"FROM './t' FILTER b": 1, "FROM './t' AGGREGATE count(*) BY s": 2, "FROM './t' TEE INTO './a' FILTER b": 3, "FROM './t' INTO './a'": -1} {
 		g, got := build(t, src, 3), -1
@@ -55,7 +56,7 @@ func TestResultStages(t *testing.T) {
 	}
 }
 
-// TestInputSizes: the sizes of all files together fit 64 bits.
+// TestInputSizes checks that a total input size that overflows int64 is rejected.
 func TestInputSizes(t *testing.T) {
 	g := inputs(build(t, `FROM './t'`, 1))
 	for i := range g.Inputs[0].Files {

@@ -1,6 +1,6 @@
 package dag
 
-// Targets lists the files that the graph writes, in the order of its stages.
+// Targets returns the paths that the graph writes, in stage order.
 func (g *Graph) Targets() []string {
 	var list []string
 	for _, st := range g.Stages {
@@ -11,7 +11,7 @@ func (g *Graph) Targets() []string {
 	return list
 }
 
-// ReturnsRows tells whether the graph gives rows to its caller.
+// ReturnsRows reports whether the graph returns rows to its caller.
 func (g *Graph) ReturnsRows() bool {
 	for _, st := range g.Stages {
 		if st.ReturnsRows() {
@@ -21,7 +21,7 @@ func (g *Graph) ReturnsRows() bool {
 	return false
 }
 
-// ReturnsRows tells whether the rows of a stage go to the caller.
+// ReturnsRows reports whether the stage's rows go to the caller.
 func (st *Stage) ReturnsRows() bool {
 	_, ok := st.lastOperator().(*Result)
 	return ok

@@ -14,13 +14,14 @@ type Input = connector.Input
 // InputFile is one version of a file, or a slice of it.
 type InputFile = connector.InputFile
 
-// ErrChanged is found by errors.Is if a file has changed since the graph was planned.
+// ErrChanged indicates that a file has changed since the graph was planned. Use errors.Is to check
+// for it.
 var ErrChanged = connector.ErrChanged
 
-// InputFiles returns g.Inputs, for connectors, which do not import this package.
+// InputFiles returns g.Inputs. It exists for connectors, which cannot import this package.
 func (g *Graph) InputFiles() []Input { return g.Inputs }
 
-// Input returns the input that belongs to a path; nil: the graph has none for it.
+// Input returns the input for path, or nil if the graph has none.
 func (g *Graph) Input(path string) *Input {
 	for i := range g.Inputs {
 		if g.Inputs[i].Path == path {
@@ -30,7 +31,7 @@ func (g *Graph) Input(path string) *Input {
 	return nil
 }
 
-// Scans lists the paths that the graph reads, each once, in the order of its stages.
+// Scans returns the distinct paths that the graph reads, in stage order.
 func (g *Graph) Scans() []string {
 	var list []string
 	seen := map[string]bool{}
@@ -45,8 +46,8 @@ func (g *Graph) Scans() []string {
 	return list
 }
 
-// checkInputs looks for inputs that nothing reads, and for files that cannot be
-// or that are said to be two things at once.
+// checkInputs rejects inputs that no scan reads, invalid file descriptions, and conflicting
+// descriptions of the same file.
 func (g *Graph) checkInputs() error {
 	scanned := map[string]bool{}
 	if len(g.Inputs) > 0 {
@@ -57,7 +58,7 @@ func (g *Graph) checkInputs() error {
 	known := map[string]InputFile{}
 	for _, in := range g.Inputs {
 		if !scanned[in.Path] {
-			return fmt.Errorf("input %q is not read, or listed twice", in.Path)
+			return fmt.Errorf("input %q is not read or is listed twice", in.Path)
 		}
 		delete(scanned, in.Path)
 		if len(in.Files) == 0 {
@@ -67,10 +68,10 @@ func (g *Graph) checkInputs() error {
 		seen := map[string]bool{}
 		for _, f := range in.Files {
 			if f.Name == "" || (f.ID == 0 || f.Generation == 0) != registry.Lookup(f.Name).Versioned || f.Size < 0 || f.Size > math.MaxInt64-total {
-				return fmt.Errorf("input %q: file %q with id %d, generation %d, %d bytes", in.Path, f.Name, f.ID, f.Generation, f.Size)
+				return fmt.Errorf("input %q: invalid file %q with id %d, generation %d, %d bytes", in.Path, f.Name, f.ID, f.Generation, f.Size)
 			}
 			if f.From < 0 || f.From > f.Size || f.Lines < 0 || f.Lines > f.From {
-				return fmt.Errorf("input %q: file %q of %d bytes is read from %d on, behind %d lines", in.Path, f.Name, f.Size, f.From, f.Lines)
+				return fmt.Errorf("input %q: file %q of %d bytes cannot be read from offset %d after %d lines", in.Path, f.Name, f.Size, f.From, f.Lines)
 			}
 			if other, ok := known[f.Name]; seen[f.Name] || ok && other != f {
 				return fmt.Errorf("input %q: file %q is listed twice", in.Path, f.Name)

@@ -9,26 +9,26 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// JoinKind is which rows a Join yields, of its inputs probe and build.
+// JoinKind specifies which rows of its probe and build inputs a Join returns.
 type JoinKind string
 
-// The joins. Inner to Single yield the columns of both; LeftJoin and Single
-// keep probe rows without partner, RightJoin those of the build side.
+// Join kinds. InnerJoin through Single return the columns of both sides. LeftJoin and Single keep
+// unmatched probe rows, and RightJoin keeps unmatched build rows.
 const (
 	InnerJoin JoinKind = "inner"
 	LeftJoin  JoinKind = "left"
 	RightJoin JoinKind = "right"
 	FullJoin  JoinKind = "full"
-	Single    JoinKind = "single" // LeftJoin; a second partner is an error
+	Single    JoinKind = "single" // like LeftJoin, but a second match is an error
 	SemiJoin  JoinKind = "semi"
 	AntiJoin  JoinKind = "anti"
-	MarkJoin  JoinKind = "mark" // every probe row, and whether it has a partner
+	MarkJoin  JoinKind = "mark" // every probe row, with a flag for whether it matched
 )
 
-// Join joins its first input, the probe side, with its second, the build side,
-// which it reads first and holds. Partners agree in the key columns (NULL with
-// NULL where NullSafe) and satisfy Residual, over the columns of both. In says
-// that the first key is that of x IN (…), so that a mark may be NULL.
+// Join joins its first input, the probe side, with its second input, the build side, which it reads
+// first and keeps in memory. Two rows match if their key columns are equal and they satisfy
+// Residual, an expression over the columns of both sides. NULL equals NULL for the keys marked in
+// NullSafe. In indicates that the first key comes from x IN (…), so the mark may be NULL.
 type Join struct {
 	Kind       JoinKind     `json:"kind"`
 	Probe      []int        `json:"probe"`
@@ -36,18 +36,18 @@ type Join struct {
 	NullSafe   []bool       `json:"null_safe"`
 	Residual   *Expr        `json:"residual,omitempty"`
 	In         bool         `json:"in,omitempty"`
-	ProbeTypes []types.Type `json:"probe_types"` // of all columns
+	ProbeTypes []types.Type `json:"probe_types"` // types of all probe columns
 	BuildTypes []types.Type `json:"build_types"`
-	Out        []int        `json:"out"` // positions among the probe's columns, then the build's or the mark
+	Out        []int        `json:"out"` // indexes into the probe columns followed by the build columns or mark
 }
 
-// Pairs reports that rows of both sides are put together.
+// Pairs reports whether the join outputs columns from both sides.
 func (k JoinKind) Pairs() bool { return k != SemiJoin && k != AntiJoin && k != MarkJoin }
 
-// KeepsProbe reports that probe rows without partner are yielded with NULLs.
+// KeepsProbe reports whether unmatched probe rows are output, padded with NULLs.
 func (k JoinKind) KeepsProbe() bool { return k == LeftJoin || k == FullJoin || k == Single }
 
-// KeepsBuild reports that build rows without partner are yielded with NULLs.
+// KeepsBuild reports whether unmatched build rows are output, padded with NULLs.
 func (k JoinKind) KeepsBuild() bool { return k == RightJoin || k == FullJoin }
 
 func (s *Join) check(c *graphChecker, in []types.Type) ([]types.Type, error) {
@@ -58,10 +58,10 @@ func (s *Join) check(c *graphChecker, in []types.Type) ([]types.Type, error) {
 		return nil, fmt.Errorf("unknown join %q", s.Kind)
 	}
 	if len(s.Probe) != len(s.Build) || len(s.NullSafe) != len(s.Probe) {
-		return nil, fmt.Errorf("a join of %d keys with %d", len(s.Probe), len(s.Build))
+		return nil, fmt.Errorf("join has mismatched keys: %d probe and %d build", len(s.Probe), len(s.Build))
 	}
 	if s.In && (s.Kind != MarkJoin || len(s.Probe) == 0 || s.NullSafe[0] || slices.Contains(s.NullSafe[1:], false)) {
-		return nil, fmt.Errorf("a %s join for IN", s.Kind)
+		return nil, fmt.Errorf("invalid %s join for IN", s.Kind)
 	}
 	if err := checkSameTypes(probe, s.ProbeTypes); err != nil {
 		return nil, fmt.Errorf("probe side: %w", err)
@@ -77,7 +77,7 @@ func (s *Join) check(c *graphChecker, in []types.Type) ([]types.Type, error) {
 	}
 	for i, p := range s.Probe {
 		if !probe[p].Equal(build[s.Build[i]]) {
-			return nil, fmt.Errorf("a join of %s with %s", probe[p], build[s.Build[i]])
+			return nil, fmt.Errorf("cannot join %s with %s", probe[p], build[s.Build[i]])
 		}
 	}
 	if s.Residual != nil {
@@ -85,7 +85,7 @@ func (s *Join) check(c *graphChecker, in []types.Type) ([]types.Type, error) {
 			return nil, err
 		}
 	}
-	var added []types.Type // follow the probe side's columns
+	var added []types.Type // columns appended after those of the probe side
 	switch {
 	case s.Kind.Pairs():
 		added = build
@@ -95,7 +95,7 @@ func (s *Join) check(c *graphChecker, in []types.Type) ([]types.Type, error) {
 	if err := checkPositions(s.Out, len(probe)+len(added)); err != nil {
 		return nil, err
 	}
-	same := 0 // leading columns that are passed on in place
+	same := 0 // number of leading columns that keep their position
 	for same < min(len(probe), len(s.Out)) && s.Out[same] == same {
 		same++
 	}

@@ -6,23 +6,24 @@ import (
 	"github.com/rainsql/rainsql/expr"
 )
 
-// JoinRange is the part of a join's residual condition that compares the order of both sides, so
-// that the partners of a row are looked up in sorted build rows instead of
-// tried one by one. It is derived, and not part of a plan's wire form.
+// A JoinRange is the part of a join's residual condition that consists of inequalities between the
+// two sides. It lets the join search sorted build rows for matches instead of testing every row. It
+// is derived from the condition and is not part of the wire format.
 type JoinRange struct {
-	Low, High *JoinBound // a build value that is at most, or at least, a probe value; nil: none
-	Rest      expr.Expr  // the condition that is left for the pairs found; nil: none
+	Low, High *JoinBound // build value <= probe value, and >= probe value; may be nil
+	Rest      expr.Expr  // remaining condition to check for each pair, or nil
 }
 
-// JoinBound compares something of the build side with something of the probe side,
-// both over the columns of the residual condition.
+// A JoinBound compares a build-side expression with a probe-side expression. Both use the column
+// positions of the residual condition.
 type JoinBound struct {
 	Build, Probe expr.Expr
-	Strict       bool // they may not be equal
+	Strict       bool // the comparison excludes equality
 	cond         expr.Expr
 }
 
-// ParseRange takes the residual condition apart; nil where it compares no order.
+// ParseRange extracts a JoinRange from the residual condition. It returns nil if there is no
+// suitable inequality.
 func (s *Join) ParseRange() *JoinRange {
 	if s.Residual == nil {
 		return nil
@@ -60,8 +61,8 @@ func (s *Join) ParseRange() *JoinRange {
 	return r
 }
 
-// chooseBounds takes a bound of each kind: best are two that hold one value between
-// two others, as most rows agree with either of them alone.
+// chooseBounds picks one low and one high bound. It prefers a pair that encloses a single value, as
+// in BETWEEN, because either bound alone usually matches many rows.
 func (r *JoinRange) chooseBounds(low, high []*JoinBound) {
 	for _, l := range low {
 		for _, h := range high {
@@ -79,8 +80,8 @@ func (r *JoinRange) chooseBounds(low, high []*JoinBound) {
 	}
 }
 
-// parseBound reads a comparison of one side with the other; low says that it is the
-// build side's value that is at most the other.
+// parseBound parses an inequality between the two sides. low is set if the build value must be the
+// smaller one.
 func (s *Join) parseBound(e expr.Expr) (b *JoinBound, low bool) {
 	c, ok := e.(*expr.Call)
 	if !ok || len(c.Args) != 2 || expr.Volatile(e) {
@@ -113,7 +114,7 @@ func (s *Join) readsBuildOnly(e expr.Expr) bool {
 	return len(ids) > 0 && !slices.ContainsFunc(ids, func(id int) bool { return id < len(s.ProbeTypes) })
 }
 
-// text is the bound on one line, with the columns of the build side on the left.
+// text formats the bound with the build side on the left.
 func (b *JoinBound) text(op string) string {
 	if !b.Strict {
 		op += "="
@@ -121,7 +122,7 @@ func (b *JoinBound) text(op string) string {
 	return "build " + expr.String(b.Build) + " " + op + " probe " + expr.String(b.Probe)
 }
 
-// describe returns the text of the range, then that of the rest.
+// describe formats the range, followed by the remaining condition.
 func (r *JoinRange) describe() string {
 	text := " by range "
 	if r.Low != nil {

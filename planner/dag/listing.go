@@ -7,7 +7,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Listing yields the columns at Chosen of rows that travel with the graph, as texts; nil is NULL.
+// Listing outputs rows that are embedded in the graph, projected to the columns in Chosen. Values
+// are stored as strings, with nil for NULL.
 type Listing struct {
 	Name   string       `json:"name"`
 	Schema types.Schema `json:"schema"`
@@ -17,7 +18,7 @@ type Listing struct {
 
 func (s *Listing) check(c *graphChecker, _ []types.Type) ([]types.Type, error) {
 	if c.stage.Tasks != 1 {
-		return nil, fmt.Errorf("listing in %d tasks", c.stage.Tasks)
+		return nil, fmt.Errorf("cannot run a listing in %d tasks", c.stage.Tasks)
 	}
 	if err := checkPositions(s.Chosen, len(s.Schema)); err != nil {
 		return nil, err
@@ -30,7 +31,7 @@ func (s *Listing) check(c *graphChecker, _ []types.Type) ([]types.Type, error) {
 		switch t.Kind {
 		case types.String, types.Bool, types.Int16, types.Int32, types.Int64, types.Float32, types.Float64, types.Timestamp:
 		default:
-			return nil, fmt.Errorf("a listing has no column of type %s", f.Type)
+			return nil, fmt.Errorf("a listing cannot have a column of type %s", f.Type)
 		}
 	}
 	for i, r := range s.Cells {

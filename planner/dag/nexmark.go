@@ -8,14 +8,15 @@ import (
 	"github.com/rainsql/rainsql/internal/gen/nexmark"
 )
 
-// Nexmark yields the columns at Chosen of generated events. Its tasks take blocks of rows in turn.
+// Nexmark generates benchmark events and outputs the columns in Chosen. Its tasks take blocks of
+// rows in turn.
 type Nexmark struct {
 	Table  nexmark.Table `json:"table"`
 	Chosen []int         `json:"chosen"`
 	Names  []string      `json:"names"`
 }
 
-// NexmarkBlock is how many rows a block has, which is a split of their order.
+// NexmarkBlock is the number of rows in a block. Each block counts as one split for ordering.
 const NexmarkBlock = 64 << 10
 
 func (s *Nexmark) check(_ *graphChecker, _ []types.Type) ([]types.Type, error) {
@@ -27,7 +28,7 @@ func (s *Nexmark) check(_ *graphChecker, _ []types.Type) ([]types.Type, error) {
 		return nil, err
 	}
 	if len(s.Names) != len(s.Chosen) {
-		return nil, fmt.Errorf("%d names for %d columns", len(s.Names), len(s.Chosen))
+		return nil, fmt.Errorf("got %d names for %d columns", len(s.Names), len(s.Chosen))
 	}
 	out := make([]types.Type, len(s.Chosen))
 	for i, c := range s.Chosen {

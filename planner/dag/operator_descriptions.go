@@ -2,19 +2,19 @@ package dag
 
 import "fmt"
 
-// OperatorDescriptions are the operators and the exchanges of a graph, each on one line, with
-// the names of columns where they are known in place of their positions.
+// OperatorDescriptions holds a one-line description of each operator and exchange in a graph.
+// Columns are shown by name where known, and otherwise by position.
 type OperatorDescriptions struct {
-	Ops   [][]string // by stage, then as in its Ops
-	Edges [][]string // by stage, then as in its Outputs
+	Ops   [][]string // indexed by stage, then by position in Stage.Ops
+	Edges [][]string // indexed by stage, then by position in Stage.Outputs
 }
 
-// DescribeOperators describes a graph to people. It is as Describe says, which is shorter
-// and tells columns of one name apart.
+// DescribeOperators describes a graph for human readers. It is like Describe, but shows column
+// names. The positions that Describe shows are shorter and distinguish columns with the same name.
 func DescribeOperators(g *Graph) OperatorDescriptions {
 	l := OperatorDescriptions{Ops: make([][]string, len(g.Stages)), Edges: make([][]string, len(g.Stages))}
-	sent := map[int][]string{} // names of the columns that an edge carries
-	from := map[int]int{}      // the stage at its beginning
+	sent := map[int][]string{} // column names, by edge ID
+	from := map[int]int{}      // producing stage, by edge ID
 	for i, st := range g.Stages {
 		out := make([][]string, len(st.Ops))
 		for j, o := range st.Ops {
@@ -44,11 +44,11 @@ func DescribeOperators(g *Graph) OperatorDescriptions {
 	return l
 }
 
-// inputNames holds the column names of an operator's inputs, as far as they are known. A name may be
-// empty, and a list may end early.
+// inputNames holds the known column names of an operator's inputs. A name may be empty, and a list
+// may be shorter than the input.
 type inputNames struct{ first, second []string }
 
-// columnLabel is the name of a column, or its position if it has none.
+// columnLabel returns the name of column c, or its position if it has no name.
 func columnLabel(names []string, c int) string {
 	if c < len(names) && names[c] != "" {
 		return names[c]

@@ -38,9 +38,9 @@ var operatorTypes = []operatorType{
 	{"result", 1, (*Result)(nil)},
 }
 
-// buildOperator is the one place where nodes of the logical plan become operators. buildNode
-// returns the input in as many tasks as it has; an operator that needs all rows in order starts
-// from gatherInOneTask(buildWithPosition(input)).
+// buildOperator converts a logical plan node to operators. Every node type is dispatched here.
+// buildNode leaves an input spread over its tasks, so an operator that needs all rows in order must
+// start from gatherInOneTask(buildWithPosition(input)).
 func (b *builder) buildOperator(n logical.Node) *stageOutput {
 	if b.ctx.Err() != nil { // BuildContext discards the graph
 		return b.buildLeaf(&Values{}, n.Columns())
@@ -96,7 +96,7 @@ func (b *builder) buildOperator(n logical.Node) *stageOutput {
 	case *logical.Exec:
 		s := b.buildNode(n.Input)
 		s.addOperator(&Exec{Program: n.Program, Columns: b.positions(s, n.Cols)})
-		s.cols, s.inFile = n.Out, false // each task has its own process, so only the order within a task remains
+		s.cols, s.inFile = n.Out, false // order is preserved only within each task's process
 		return s
 	case *logical.SharedScan:
 		return b.dropPosition(b.buildSharedScan(n))
@@ -116,7 +116,8 @@ func (s *Filter) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 
 func (s *Filter) describe(inputNames) string { return "filter " + expr.String(s.Cond.Expr) }
 
-// Assert ends the query with an error if there is a row for which Cond is not true. Columns of such rows, under Names, are in the error.
+// Assert fails the query if Cond is not true for some row. The error shows the Columns of the
+// failing rows, labeled with Names.
 type Assert struct {
 	Cond    Expr     `json:"cond"`
 	Message string   `json:"message"`
@@ -126,7 +127,7 @@ type Assert struct {
 
 func (s *Assert) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 	if len(s.Names) != len(s.Columns) {
-		return nil, fmt.Errorf("%d names for %d columns", len(s.Names), len(s.Columns))
+		return nil, fmt.Errorf("got %d names for %d columns", len(s.Names), len(s.Columns))
 	}
 	if err := checkPositions(s.Columns, len(in)); err != nil {
 		return nil, err
@@ -136,8 +137,8 @@ func (s *Assert) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 
 func (s *Assert) describe(inputNames) string { return "assert " + expr.String(s.Cond.Expr) }
 
-// Distinct keeps the first row of those that agree in the key columns, or so
-// many as Most says after the first Skip.
+// Distinct keeps the first row for each key. If Most is set, it instead skips Skip rows per key and
+// keeps the next Most.
 type Distinct struct {
 	Keys []int `json:"keys"`
 	Most int64 `json:"most,omitempty"`
@@ -146,7 +147,7 @@ type Distinct struct {
 
 func (s *Distinct) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 	if s.Most < 0 || s.Skip < 0 {
-		return nil, fmt.Errorf("%d rows of each key after %d", s.Most, s.Skip)
+		return nil, fmt.Errorf("invalid limit of %d rows per key with offset %d", s.Most, s.Skip)
 	}
 	return in, checkPositions(s.Keys, len(in))
 }
@@ -158,8 +159,8 @@ func (s *Distinct) describe(in inputNames) string {
 	return "distinct: the first of each " + positions(s.Keys, in.first)
 }
 
-// Position appends an INT column that orders rows as their source does: split,
-// then row within it.
+// Position appends an INT column that encodes the source order: first the split, then the row
+// within the split.
 type Position struct{}
 
 func (s *Position) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
@@ -172,7 +173,7 @@ func (s *Position) columnNames(in inputNames) []string {
 	return append(slices.Clip(in.first), "position")
 }
 
-// Limit passes Count rows after Offset; Count < 0 passes all.
+// Limit skips Offset rows and outputs the next Count. A negative Count means no limit.
 type Limit struct {
 	Count  int64 `json:"count"`
 	Offset int64 `json:"offset"`
@@ -180,7 +181,7 @@ type Limit struct {
 
 func (s *Limit) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 	if s.Offset < 0 {
-		return nil, fmt.Errorf("offset %d", s.Offset)
+		return nil, fmt.Errorf("invalid offset %d", s.Offset)
 	}
 	return in, nil
 }

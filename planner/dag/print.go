@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/internal/tree"
 )
 
-// String prints the graph stage by stage, each as its operators from the last
-// to the first, as EXPLAIN shows it and tests compare it.
+// String formats the graph as shown by EXPLAIN. It lists each stage with its operators from last to
+// first.
 func (g *Graph) String() string {
 	var sb strings.Builder
 	for _, st := range g.Stages {
@@ -22,18 +22,18 @@ func (g *Graph) String() string {
 	return sb.String()
 }
 
-// Title names a stage, and how many tasks run it.
+// Title returns a heading with the stage's ID and number of tasks.
 func (st *Stage) Title() string {
 	return fmt.Sprintf("stage %d: %s", st.ID, human.Count(int64(st.Tasks), "task"))
 }
 
-// Walk visits the operators of a stage as a tree, from the last to the first,
-// with the text that stands before each on its line.
+// Walk visits the operators of a stage as a tree, starting at the root. before is the prefix that
+// draws the tree on the operator's line.
 func (st *Stage) Walk(visit func(before string, op int)) {
 	tree.Walk(len(st.Ops)-1, func(op int) []int { return st.Ops[op].Inputs }, visit)
 }
 
-// Describe is an edge on one line: how rows move, and where to.
+// Describe returns a one-line description of the edge's kind and destination.
 func (e Edge) Describe() string { return e.describe(nil) }
 
 func (e Edge) describe(names []string) string {
@@ -72,5 +72,5 @@ func sortText(keys []SortKey, names []string) string {
 	return strings.Join(list, ", ")
 }
 
-// Describe is an operator on one line, with columns as positions in its input.
+// Describe returns a one-line description of an operator, with columns shown as input positions.
 func Describe(s Spec) string { return s.describe(inputNames{}) }

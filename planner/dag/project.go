@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Project computes its columns.
+// Project computes one output column for each expression.
 type Project struct {
 	Exprs []Expr   `json:"exprs"`
 	Names []string `json:"names"`
@@ -16,7 +16,7 @@ type Project struct {
 
 func (s *Project) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 	if len(s.Names) != len(s.Exprs) {
-		return nil, fmt.Errorf("%d names for %d columns", len(s.Names), len(s.Exprs))
+		return nil, fmt.Errorf("got %d names for %d columns", len(s.Names), len(s.Exprs))
 	}
 	return checkExprs(s.Exprs, in)
 }

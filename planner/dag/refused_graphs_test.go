@@ -14,10 +14,11 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// inputTypes are those of the columns that the operators of TestCheckedOperators read.
+// inputTypes are the input column types for the operators in TestCheckedOperators.
 var inputTypes = []types.Type{types.INT, types.STRING, types.ListOf(types.INT), types.BOOL}
 
-// graphOf is a graph of one operator over as many inputs, each of inputTypes.
+// graphOf returns a graph with the operator s over the given number of inputs, each with
+// inputTypes.
 func graphOf(s dag.Spec, inputs int) *dag.Graph {
 	st := &dag.Stage{Tasks: 1}
 	op := dag.Op{Spec: s}
@@ -33,7 +34,8 @@ func column(i int, t types.Type) dag.Expr { return dag.Expr{Expr: &expr.Column{I
 
 func value(v any) dag.Expr { return dag.Expr{Expr: expr.Constant(v)} }
 
-// TestCheckedOperators: an operator is refused if a part of it cannot be meant, and taken if all are just within their bounds.
+// TestCheckedOperators checks that invalid operators are rejected and that valid boundary cases are
+// accepted.
 func TestCheckedOperators(t *testing.T) {
 	n, s, l, b := column(0, types.INT), column(1, types.STRING), column(2, types.ListOf(types.INT)), column(3, types.BOOL)
 	sum, err := expr.NewAgg("sum", []expr.Expr{n.Expr}, false, nil, nil)
@@ -72,7 +74,7 @@ func TestCheckedOperators(t *testing.T) {
 	cell, bids := "1", nexmark.Table{Kind: "bid", Events: 100, Rate: 10}
 	for i, c := range []struct {
 		spec dag.Spec
-		want string // "": it is taken
+		want string // expected error; empty if the operator is valid
 	}{
 		{nil, "it is missing"},
 		{scan(connect.Column{Index: 1}), ""},
@@ -103,7 +105,7 @@ func TestCheckedOperators(t *testing.T) {
 		{&dag.Values{Rows: 1, Types: inputTypes}, "values of 1 rows"},
 		{&dag.Receive{Edge: 1}, "edge 1 does not arrive here"},
 		{&dag.Filter{Cond: b}, ""},
-		{&dag.Filter{}, "a condition is missing"},
+		{&dag.Filter{}, "missing condition"},
 		{&dag.Filter{Cond: column(4, types.BOOL)}, "column 4 of 4"},
 		{&dag.Filter{Cond: column(-1, types.BOOL)}, "column -1 of 4"},
 		{&dag.Filter{Cond: column(0, types.BOOL)}, "column 0 is INT, not BOOL"},
@@ -113,12 +115,12 @@ func TestCheckedOperators(t *testing.T) {
 		{&dag.Assert{Cond: n}, "a condition is INT"},
 		{&dag.Project{Exprs: []dag.Expr{n, s}, Names: []string{"n", "s"}}, ""},
 		{&dag.Project{Exprs: []dag.Expr{n, s}, Names: []string{"n"}}, "1 names for 2 columns"},
-		{&dag.Project{Exprs: []dag.Expr{{}}, Names: []string{"n"}}, "an expression is missing"},
+		{&dag.Project{Exprs: []dag.Expr{{}}, Names: []string{"n"}}, "missing expression"},
 		{&dag.Project{Exprs: []dag.Expr{column(1, types.INT)}, Names: []string{"n"}}, "column 1 is STRING, not INT"},
 		{&dag.Aggregate{Mode: dag.Whole, Keys: []dag.Expr{s}, Aggs: []dag.Agg{{AggCall: sum}}, Names: []string{"s", "n"}}, ""},
 		{&dag.Aggregate{Mode: dag.Whole, Keys: []dag.Expr{s}, Aggs: []dag.Agg{{AggCall: sum}}, Names: []string{"s"}}, "1 names for 2 columns"},
-		{&dag.Aggregate{Mode: dag.Whole, Keys: []dag.Expr{{}}, Names: []string{"s"}}, "an expression is missing"},
-		{&dag.Aggregate{Mode: dag.Whole, Aggs: []dag.Agg{{}}, Names: []string{"s"}}, "an aggregate is missing"},
+		{&dag.Aggregate{Mode: dag.Whole, Keys: []dag.Expr{{}}, Names: []string{"s"}}, "missing expression"},
+		{&dag.Aggregate{Mode: dag.Whole, Aggs: []dag.Agg{{}}, Names: []string{"s"}}, "missing aggregate function"},
 		{&dag.Aggregate{Mode: dag.Whole, Aggs: []dag.Agg{{AggCall: beyond}}, Names: []string{"s"}}, "column 4 of 4"},
 		{&dag.Aggregate{Mode: "half", Aggs: []dag.Agg{{AggCall: sum}}, Names: []string{"s"}}, `unknown mode "half"`},
 		{&dag.Aggregate{Mode: dag.Final, Keys: []dag.Expr{n, s, l, b}, Names: []string{"n", "s", "l", "b"}}, ""},
@@ -144,8 +146,8 @@ func TestCheckedOperators(t *testing.T) {
 		{&dag.Exec{Program: connect.Program{Path: "p", Out: two, In: two}, Columns: []int{0, 0}}, `column "b" is INT, not STRING`},
 		{&dag.Exec{Program: connect.Program{Path: "p", Out: two, In: two}, Columns: []int{0, 4}}, "column 4 of 4"},
 		{&dag.Unnest{List: l, Columns: []int{0}}, ""},
-		{&dag.Unnest{}, "unnest of no list"},
-		{&dag.Unnest{List: n}, "unnest of no list"},
+		{&dag.Unnest{}, "unnest requires a list"},
+		{&dag.Unnest{List: n}, "unnest requires a list"},
 		{&dag.Unnest{List: l, Columns: []int{4}}, "column 4 of 4"},
 		{&dag.Unnest{List: column(4, types.ListOf(types.INT))}, "column 4 of 4"},
 		{join(func(*dag.Join) {}), ""},
@@ -168,7 +170,7 @@ func TestCheckedOperators(t *testing.T) {
 		{window("lag", types.STRING, s, n, n), "argument 3 of lag is INT"},
 		{window("lag", types.STRING, s, s, s), "argument 2 of lag is STRING"},
 		{window("lead", types.INT, s), "lead is STRING, not INT"},
-		{window("lead", types.INT, dag.Expr{}), "an expression is missing"},
+		{window("lead", types.INT, dag.Expr{}), "missing expression"},
 		{window("lead", types.INT, dag.Expr{Expr: computed}), "is neither a column nor a constant"},
 		{window("lead", types.INT, value(7)), ""},
 		{window("first_value", types.INT, n), `unknown unit "" of a frame`},
@@ -177,9 +179,9 @@ func TestCheckedOperators(t *testing.T) {
 		{&dag.Window{Position: at(0)}, ""},
 		{&dag.Window{Position: at(1)}, "position 1 is no column of INT"},
 		{&dag.Window{Position: at(4)}, "position 4 is no column of INT"},
-		{&dag.Window{Items: []dag.WindowItem{{Agg: &dag.Agg{}}}}, "an aggregate is missing"},
-		{&dag.Window{Items: []dag.WindowItem{{Agg: &dag.Agg{AggCall: sum}, Fn: "lag"}}}, "an aggregate is missing"},
-		{&dag.Window{Items: []dag.WindowItem{{Agg: &dag.Agg{AggCall: sum}, Args: []dag.Expr{n}}}}, "an aggregate is missing"},
+		{&dag.Window{Items: []dag.WindowItem{{Agg: &dag.Agg{}}}}, "missing aggregate function"},
+		{&dag.Window{Items: []dag.WindowItem{{Agg: &dag.Agg{AggCall: sum}, Fn: "lag"}}}, "missing aggregate function"},
+		{&dag.Window{Items: []dag.WindowItem{{Agg: &dag.Agg{AggCall: sum}, Args: []dag.Expr{n}}}}, "missing aggregate function"},
 		{&dag.Window{Items: []dag.WindowItem{{Agg: &dag.Agg{AggCall: beyond}}}}, "column 4 of 4"},
 		{&dag.Window{Items: []dag.WindowItem{{Agg: &dag.Agg{AggCall: sum}, Type: types.FLOAT}}}, "sum is INT, not FLOAT"},
 		{frame(rows), `unknown bound "" of a frame`},
@@ -218,7 +220,7 @@ func TestCheckedOperators(t *testing.T) {
 	}
 }
 
-// TestCheckedStages: stages and the exchanges between them must fit each other.
+// TestCheckedStages checks that inconsistent stages and edges are rejected.
 func TestCheckedStages(t *testing.T) {
 	source := func(outputs ...dag.Edge) *dag.Stage {
 		return &dag.Stage{Tasks: 1, Ops: []dag.Op{{Spec: &dag.Range{Step: 1, Columns: 1}}}, Outputs: outputs}
@@ -277,7 +279,7 @@ func TestCheckedStages(t *testing.T) {
 	}
 }
 
-// manyTasks puts a stage of so many tasks between the two of a graph.
+// manyTasks inserts a stage with n tasks between the two stages of g.
 func manyTasks(g *dag.Graph, n int) {
 	last := g.Stages[1]
 	last.ID, last.Ops[0].Spec = 2, &dag.Receive{Edge: 1, Types: []types.Type{types.INT}}

@@ -10,8 +10,9 @@ import (
 	"github.com/rainsql/rainsql/expr"
 )
 
-// IsRepeatable reports whether the graph gives the same rows each time that it runs: it reads files as they were at its planning, calls neither random() nor
-// now(), and runs no program.
+// IsRepeatable reports whether the graph returns the same rows every time it runs. That requires
+// that it reads fixed versions of its files, calls no function such as random() or now(), and runs
+// no external program.
 func (g *Graph) IsRepeatable() bool {
 	for _, st := range g.Stages {
 		for _, o := range st.Ops {
@@ -32,14 +33,16 @@ func (g *Graph) IsRepeatable() bool {
 	return true
 }
 
-// mayChangeUnseen reports whether the file can get another content under the same version: some web servers tell no more than a time.
+// mayChangeUnseen reports whether the file's content can change without a change in its version.
+// Some web servers provide only a modification time.
 func mayChangeUnseen(f InputFile) bool {
 	return registry.Lookup(f.Name).Versioned && !connect.IsExactVersion(f.Version)
 }
 
 var exprType = reflect.TypeFor[expr.Expr]()
 
-// hasChangingExpr looks for expressions in all fields of a value, so that operators to come need no list of theirs.
+// hasChangingExpr reports whether v contains an expression whose value can differ between queries.
+// It uses reflection so that new operators are covered automatically.
 func hasChangingExpr(v reflect.Value) bool {
 	if t := v.Type(); t == exprType || t.Kind() == reflect.Pointer && t.Elem().PkgPath() == exprType.PkgPath() && t.Implements(exprType) {
 		return !v.IsNil() && expr.ChangesBetweenQueries(v.Interface().(expr.Expr))

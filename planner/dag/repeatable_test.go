@@ -7,7 +7,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestRepeatable: a call that changes from query to query is found wherever an operator has expressions.
+// TestRepeatable checks that a nondeterministic call is detected in every operator that has
+// expressions.
 func TestRepeatable(t *testing.T) {
 	for _, text := range []string{
 		`FROM './t' TRANSFORM i + 1 AS j, s`,
@@ -20,7 +21,7 @@ func TestRepeatable(t *testing.T) {
 		}
 		g.Inputs = []dag.Input{{Path: "./t"}}
 		if !g.IsRepeatable() {
-			t.Errorf("%s gives the same each time", text)
+			t.Errorf("%s is not repeatable, but should be", text)
 		}
 	}
 	for _, text := range []string{
@@ -39,12 +40,13 @@ func TestRepeatable(t *testing.T) {
 		g := build(t, text, 2)
 		g.Inputs = []dag.Input{{Path: "./t"}}
 		if g.IsRepeatable() {
-			t.Errorf("%s gives something else each time", text)
+			t.Errorf("%s is repeatable, but should not be", text)
 		}
 	}
 }
 
-// TestRepeatableOutside: a file of another system may get another content under a version that is only a time.
+// TestRepeatableOutside checks that a remote file is not repeatable if its version is only a
+// modification time.
 func TestRepeatableOutside(t *testing.T) {
 	g := build(t, "FROM './t' TRANSFORM i", 2)
 	for version, want := range map[string]bool{`tag "abc"`: true, "": false, connect.InexactVersion + "modified yesterday": false} {

@@ -9,23 +9,23 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Scan reads the splits of a source, handed out to its tasks on demand. Filter,
-// over the columns read, is applied at once.
+// Scan reads the splits of a source, which are assigned to its tasks on demand. Filter is an
+// expression over the columns read and is applied during the scan.
 type Scan struct {
 	Path    string           `json:"path"`
 	Options connect.Options  `json:"options"`
-	Stored  types.Schema     `json:"stored"` // the source's columns at planning
+	Stored  types.Schema     `json:"stored"` // schema of the source at planning time
 	Columns []connect.Column `json:"columns"`
 	Names   []string         `json:"names"`
 	Filter  *Expr            `json:"filter,omitempty"`
-	All     bool             `json:"all,omitempty"`  // the query takes every column there is
-	Kept    bool             `json:"kept,omitempty"` // rows that the query itself has kept: they do not count as read
+	All     bool             `json:"all,omitempty"`  // the query selects every column
+	Kept    bool             `json:"kept,omitempty"` // the query's own saved state; not counted as rows read
 }
 
 func (s *Scan) check(_ *graphChecker, _ []types.Type) ([]types.Type, error) {
 	out := make([]types.Type, 0, len(s.Columns))
 	if len(s.Names) != len(s.Columns) {
-		return nil, fmt.Errorf("%d names for %d columns", len(s.Names), len(s.Columns))
+		return nil, fmt.Errorf("got %d names for %d columns", len(s.Names), len(s.Columns))
 	}
 	pseudo := connect.Pseudos()
 	for _, col := range s.Columns {
@@ -36,7 +36,7 @@ func (s *Scan) check(_ *graphChecker, _ []types.Type) ([]types.Type, error) {
 		case col.Pseudo == "" && stored:
 			out = append(out, t)
 		default:
-			return nil, fmt.Errorf("scan of column %d %q", col.Index, col.Pseudo)
+			return nil, fmt.Errorf("invalid scan of column %d %q", col.Index, col.Pseudo)
 		}
 	}
 	if s.Filter != nil {

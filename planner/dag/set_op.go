@@ -6,7 +6,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Union passes the rows of all its inputs on; InOrder one input after another.
+// Union outputs the rows of all its inputs. If InOrder is set, it reads the inputs one after
+// another.
 type Union struct {
 	InOrder bool `json:"in_order,omitempty"`
 }
@@ -22,7 +23,8 @@ func (s *Union) describe(inputNames) string {
 	return "union"
 }
 
-// SetOp is INTERSECT or EXCEPT of two inputs: Except true, All counting duplicates.
+// SetOp computes the INTERSECT of two inputs, or their EXCEPT if Except is set. All preserves
+// duplicates.
 type SetOp struct {
 	Except bool `json:"except,omitempty"`
 	All    bool `json:"all,omitempty"`

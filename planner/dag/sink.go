@@ -8,9 +8,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Sink writes the columns Columns to a file, all or nothing, under the names of
-// Schema. Sharing is how its tasks do that together, where it may have several;
-// with InFolder Path is a folder, which ends with a slash.
+// Sink atomically writes the input columns listed in Columns to a file, using the names in Schema.
+// Sharing specifies how multiple tasks cooperate on the write. With connect.InFolder, Path is a
+// directory and ends with a slash.
 type Sink struct {
 	Path    string          `json:"path"`
 	Options connect.Options `json:"options"`
@@ -34,7 +34,7 @@ func (s *Sink) describe(inputNames) string {
 	return text
 }
 
-// Result hands the columns Columns to the caller.
+// Result returns the input columns listed in Columns to the caller.
 type Result struct {
 	Columns []int `json:"columns"`
 }
@@ -42,7 +42,7 @@ type Result struct {
 func (s *Result) check(c *graphChecker, in []types.Type) ([]types.Type, error) {
 	c.results++
 	if c.stage.Tasks != 1 {
-		return nil, fmt.Errorf("a result in %d tasks", c.stage.Tasks)
+		return nil, fmt.Errorf("cannot return a result in %d tasks", c.stage.Tasks)
 	}
 	return nil, checkOutputColumns(s.Columns, c.g.Schema, in)
 }

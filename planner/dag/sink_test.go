@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// sinks are those of a graph, each with how many tasks write it.
+// sinks describes each sink of g with its number of tasks, path and sharing mode.
 func sinks(g *dag.Graph) (list []string) {
 	for _, st := range g.Stages {
 		if s, ok := st.Ops[len(st.Ops)-1].Spec.(*dag.Sink); ok {
@@ -21,7 +21,8 @@ func sinks(g *dag.Graph) (list []string) {
 	return list
 }
 
-// TestSharing: all tasks write what can be put together, in the order there is.
+// TestSharing checks that all tasks write in parallel whenever their parts can be assembled in the
+// right order.
 func TestSharing(t *testing.T) {
 	for src, want := range map[string][]string{
 		`FROM './t' FILTER i > 1 INTO 'a'`:                                                            {"3 'a' by split"},
@@ -63,19 +64,19 @@ func TestSharing(t *testing.T) {
 	}
 }
 
-// TestSharingRefused: a graph that comes from elsewhere cannot have several tasks write what they could not.
+// TestSharingRefused checks that a graph with an invalid sharing mode is rejected.
 func TestSharingRefused(t *testing.T) {
 	for name, spoil := range map[string]func(st *dag.Stage, s *dag.Sink){
-		"not shared":          func(_ *dag.Stage, s *dag.Sink) { s.Sharing = "" },
-		"unknown":             func(_ *dag.Stage, s *dag.Sink) { s.Sharing = "by moon" },
-		"a file in parts":     func(_ *dag.Stage, s *dag.Sink) { s.Sharing = connect.InFolder },
-		"a folder in pieces":  func(_ *dag.Stage, s *dag.Sink) { s.Path = "a/" },
-		"a folder in one":     func(st *dag.Stage, s *dag.Sink) { s.Path, s.Sharing, st.Tasks = "a/", "", 1 },
-		"a compressed file":   func(_ *dag.Stage, s *dag.Sink) { s.Options.Format = "csv.gz" },
-		"of unknown format":   func(_ *dag.Stage, s *dag.Sink) { s.Options.Format = "" },
-		"of binary format":    func(_ *dag.Stage, s *dag.Sink) { s.Options.Format = "parquet" },
-		"a file of a machine": func(_ *dag.Stage, s *dag.Sink) { s.Path = "./a" },
-		"a folder of one":     func(_ *dag.Stage, s *dag.Sink) { s.Path, s.Sharing = "/a/", connect.InFolder },
+		"not shared":            func(_ *dag.Stage, s *dag.Sink) { s.Sharing = "" },
+		"unknown":               func(_ *dag.Stage, s *dag.Sink) { s.Sharing = "by moon" },
+		"a file in parts":       func(_ *dag.Stage, s *dag.Sink) { s.Sharing = connect.InFolder },
+		"a directory in pieces": func(_ *dag.Stage, s *dag.Sink) { s.Path = "a/" },
+		"a directory in one":    func(st *dag.Stage, s *dag.Sink) { s.Path, s.Sharing, st.Tasks = "a/", "", 1 },
+		"a compressed file":     func(_ *dag.Stage, s *dag.Sink) { s.Options.Format = "csv.gz" },
+		"of unknown format":     func(_ *dag.Stage, s *dag.Sink) { s.Options.Format = "" },
+		"of binary format":      func(_ *dag.Stage, s *dag.Sink) { s.Options.Format = "parquet" },
+		"a file of a machine":   func(_ *dag.Stage, s *dag.Sink) { s.Path = "./a" },
+		"a directory of one":    func(_ *dag.Stage, s *dag.Sink) { s.Path, s.Sharing = "/a/", connect.InFolder },
 	} {
 		g := build(t, `FROM './t' INTO 'a'`, 3)
 		st := g.Stages[0]
@@ -84,7 +85,7 @@ func TestSharingRefused(t *testing.T) {
 			t.Fatal(err)
 		}
 		spoil(st, s)
-		want := fmt.Sprintf("a sink '%s' (%s) in %d tasks, %q", s.Path, s.Options.Format, st.Tasks, s.Sharing)
+		want := fmt.Sprintf("cannot write sink '%s' (%s) in %d tasks with sharing mode %q", s.Path, s.Options.Format, st.Tasks, s.Sharing)
 		if err := g.Check(); err == nil || !strings.HasSuffix(err.Error(), want) {
 			t.Errorf("%s: %v", name, err)
 		}

@@ -6,21 +6,21 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Sort orders all rows, stably.
+// Sort is a stable sort of all rows.
 type Sort struct {
 	Keys []SortKey `json:"keys"`
 }
 
 func (s *Sort) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 	if len(s.Keys) == 0 {
-		return nil, fmt.Errorf("a sort without keys")
+		return nil, fmt.Errorf("sort has no keys")
 	}
 	return in, checkSortKeys(s.Keys, in)
 }
 
 func (s *Sort) describe(in inputNames) string { return "sort " + sortText(s.Keys, in.first) }
 
-// TopK yields the first Count rows in order of Keys, stably.
+// TopK outputs the first Count rows of a stable sort by Keys.
 type TopK struct {
 	Keys  []SortKey `json:"keys"`
 	Count int64     `json:"count"`
@@ -28,7 +28,7 @@ type TopK struct {
 
 func (s *TopK) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 	if s.Count < 0 || len(s.Keys) == 0 {
-		return nil, fmt.Errorf("top %d by %d keys", s.Count, len(s.Keys))
+		return nil, fmt.Errorf("invalid top %d by %d keys", s.Count, len(s.Keys))
 	}
 	return in, checkSortKeys(s.Keys, in)
 }

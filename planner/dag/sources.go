@@ -6,7 +6,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Range yields From, From+Step, … before To, or up to it if it is Closed; Columns is 1, or 0 where only rows count.
+// Range outputs From, From+Step, … up to To, which is included only if Closed is set. Columns is 1,
+// or 0 if only the number of rows is needed.
 type Range struct {
 	From    int64 `json:"from"`
 	To      int64 `json:"to"`
@@ -17,7 +18,7 @@ type Range struct {
 
 func (s *Range) check(c *graphChecker, _ []types.Type) ([]types.Type, error) {
 	if s.Step == 0 || s.Columns < 0 || s.Columns > 1 || c.stage.Tasks != 1 {
-		return nil, fmt.Errorf("range by %d with %d columns in %d tasks", s.Step, s.Columns, c.stage.Tasks)
+		return nil, fmt.Errorf("invalid range with step %d and %d columns in %d tasks", s.Step, s.Columns, c.stage.Tasks)
 	}
 	return []types.Type{types.INT}[:s.Columns], nil
 }
@@ -28,7 +29,7 @@ func (s *Range) describe(inputNames) string {
 
 func (s *Range) columnNames(inputNames) []string { return []string{"value"}[:min(1, s.Columns)] }
 
-// Values yields Rows rows without columns, or no rows of the given types.
+// Values outputs either Rows rows without columns, or an empty relation with the given Types.
 type Values struct {
 	Rows  int64        `json:"rows"`
 	Types []types.Type `json:"types,omitempty"`
@@ -36,7 +37,7 @@ type Values struct {
 
 func (s *Values) check(c *graphChecker, _ []types.Type) ([]types.Type, error) {
 	if s.Rows < 0 || c.stage.Tasks != 1 || s.Rows > 0 && len(s.Types) > 0 {
-		return nil, fmt.Errorf("values of %d rows", s.Rows)
+		return nil, fmt.Errorf("invalid values operator with %d rows", s.Rows)
 	}
 	return s.Types, nil
 }
@@ -45,7 +46,7 @@ func (s *Values) describe(inputNames) string { return fmt.Sprintf("values: rows=
 
 func (s *Values) columnNames(inputNames) []string { return make([]string, len(s.Types)) }
 
-// Receive yields what arrives over an edge.
+// Receive outputs the rows that arrive over an edge.
 type Receive struct {
 	Edge  int          `json:"edge"`
 	Types []types.Type `json:"types"`
@@ -54,7 +55,7 @@ type Receive struct {
 func (s *Receive) check(c *graphChecker, _ []types.Type) ([]types.Type, error) {
 	e, ok := c.edges[s.Edge]
 	if !ok || e.to != c.stage.ID || e.received {
-		return nil, fmt.Errorf("edge %d does not arrive here", s.Edge)
+		return nil, fmt.Errorf("edge %d does not lead to this stage or is already received", s.Edge)
 	}
 	e.received = true
 	c.edges[s.Edge] = e

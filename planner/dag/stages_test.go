@@ -16,9 +16,9 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write down what the tests give now")
+var rewrite = flag.Bool("rewrite", false, "rewrite the golden files")
 
-// sizedCatalog has tables whose names begin with their size in bytes.
+// sizedCatalog takes each table's size in bytes from the start of its name.
 type sizedCatalog struct{ catalog }
 
 func (c sizedCatalog) Table(ctx context.Context, path string, o connect.Options) (*analyze.Table, error) {
@@ -42,14 +42,15 @@ func (c sizedCatalog) Follow(ctx context.Context, path string, o connect.Options
 	return c.Table(ctx, path, o)
 }
 
-// thousandRows is what a file tells that has a thousand rows.
+// thousandRows provides the statistics of a file with a thousand rows.
 type thousandRows struct{}
 
 func (thousandRows) Rows() int64                                   { return 1000 }
 func (thousandRows) ValueRange(int) (least, most float64, ok bool) { return 0, 0, false }
 func (thousandRows) DistinctTexts(int) (float64, bool)             { return 0, false }
 
-// TestStages compares the stages of plans. A setting has fields of the configuration, as in tasks=4 split=1MB; kept says that states are there from an epoch before.
+// TestStages compares stage graphs with the golden files. Each case's setting lists Config fields,
+// as in tasks=4 split=1MB. The word "kept" means that a previous epoch has saved state.
 func TestStages(t *testing.T) {
 	paragraphs.Compare(t, *rewrite, func(t *testing.T, config, src string) string {
 		cfg, epoch := dag.Config{Parallelism: 4, SplitBytes: 1e6}, analyze.Epoch{Watermark: analyze.NoWatermark}

@@ -7,7 +7,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Unnest yields a row for each element of List: the columns Columns, then the element.
+// Unnest outputs one row per element of List. Each row has the input columns listed in Columns,
+// followed by the element.
 type Unnest struct {
 	List    Expr   `json:"list"`
 	Name    string `json:"name"`
@@ -16,7 +17,7 @@ type Unnest struct {
 
 func (s *Unnest) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 	if s.List.Expr == nil || s.List.Type().Kind != types.List {
-		return nil, fmt.Errorf("unnest of no list")
+		return nil, fmt.Errorf("unnest requires a list")
 	}
 	if err := checkPositions(s.Columns, len(in)); err != nil {
 		return nil, err

@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// TestFind: columns are found by their place also where there are many, and as the list changes.
+// TestFind checks column lookups in a wide output, including after the column list changes.
 func TestFind(t *testing.T) {
 	s := &stageOutput{}
 	for n := range 5 * fewColumns {

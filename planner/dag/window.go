@@ -9,9 +9,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Window appends functions over the rows around each row. All rows of a
-// partition must come to the same task. It yields rows in the order in which
-// they came, or in that of the INT column Position, which also orders peers.
+// Window appends the results of window functions to each row. All rows of a partition must be in
+// the same task. Rows are output in input order or, if Position is set, in the order of that INT
+// column, which also breaks ties between peers.
 type Window struct {
 	Partition []int        `json:"partition"`
 	Order     []SortKey    `json:"order"`
@@ -19,7 +19,7 @@ type Window struct {
 	Items     []WindowItem `json:"items"`
 }
 
-// WindowItem is an aggregate, or the function Fn of Args. All of them are
+// A WindowItem is either an aggregate or the window function Fn applied to Args. All arguments are
 // columns or constants.
 type WindowItem struct {
 	Name  string     `json:"name"`
@@ -30,16 +30,16 @@ type WindowItem struct {
 	Type  types.Type `json:"type"`
 }
 
-// Frame is the rows of its partition that a function sees. Unit is rows, range
-// or groups, or empty where the function sees the whole partition.
+// A Frame specifies the rows of a partition that a window function sees. Unit is "rows", "range" or
+// "groups", or empty for the whole partition.
 type Frame struct {
 	Unit  string `json:"unit,omitempty"`
 	Start Bound  `json:"start,omitzero"`
 	End   Bound  `json:"end,omitzero"`
 }
 
-// Bound is an end of a frame. A range ends at the key that the column Limit
-// holds in the row, of the type of the sort key.
+// A Bound is one end of a frame. For a range frame with an offset, the column Limit holds the
+// boundary value for each row and has the same type as the sort key.
 type Bound struct {
 	Kind   BoundKind `json:"kind"`
 	Offset int64     `json:"offset,omitempty"`
@@ -49,7 +49,7 @@ type Bound struct {
 // BoundKind is the kind of a Bound.
 type BoundKind string
 
-// The bounds of frames.
+// Kinds of frame bounds.
 const (
 	UnboundedPreceding BoundKind = "unbounded preceding"
 	Preceding          BoundKind = "preceding"
@@ -66,7 +66,7 @@ func (s *Window) check(_ *graphChecker, in []types.Type) ([]types.Type, error) {
 		return nil, err
 	}
 	if s.Position != nil && (checkPositions([]int{*s.Position}, len(in)) != nil || in[*s.Position].Kind != types.Int64) {
-		return nil, fmt.Errorf("position %d is no column of INT", *s.Position)
+		return nil, fmt.Errorf("position %d is not an INT column", *s.Position)
 	}
 	out := slices.Clone(in)
 	for _, it := range s.Items {
@@ -110,8 +110,8 @@ func (s *Window) columnNames(in inputNames) []string {
 	return names
 }
 
-// windowFunctions are the functions that are no aggregates: how many arguments
-// they take, and whether they look at the frame.
+// windowFunctions describes the window functions that are not aggregates: their number of arguments
+// and whether they depend on the frame.
 var windowFunctions = map[string]struct {
 	least, most int
 	framed      bool
@@ -130,7 +130,7 @@ func (it WindowItem) check(in []types.Type, order []SortKey) error {
 		return fmt.Errorf("unknown window function %q", it.Fn)
 	}
 	if len(it.Args) < f.least || len(it.Args) > f.most {
-		return fmt.Errorf("%s of %d arguments", it.Fn, len(it.Args))
+		return fmt.Errorf("%s does not take %d arguments", it.Fn, len(it.Args))
 	}
 	want := types.INT
 	for i, a := range it.Args {
@@ -142,14 +142,14 @@ func (it WindowItem) check(in []types.Type, order []SortKey) error {
 		case value && i == 0:
 			want = a.Type()
 		case value && !a.Type().Equal(want), !value && a.Type().Kind != types.Int64:
-			return fmt.Errorf("argument %d of %s is %s", i+1, it.Fn, a.Type())
+			return fmt.Errorf("argument %d of %s cannot be %s", i+1, it.Fn, a.Type())
 		}
 	}
 	if it.Fn == "percent_rank" || it.Fn == "cume_dist" {
 		want = types.FLOAT
 	}
 	if !it.Type.Equal(want) {
-		return fmt.Errorf("%s is %s, not %s", it.Fn, want, it.Type)
+		return fmt.Errorf("%s returns %s, not %s", it.Fn, want, it.Type)
 	}
 	if f.framed || it.Frame.Unit != "" {
 		return it.Frame.check(in, order)
@@ -159,7 +159,7 @@ func (it WindowItem) check(in []types.Type, order []SortKey) error {
 
 func (it WindowItem) checkAggregate(in []types.Type, order []SortKey) error {
 	if it.Agg.AggCall == nil || it.Fn != "" || len(it.Args) > 0 {
-		return fmt.Errorf("an aggregate is missing")
+		return fmt.Errorf("missing aggregate function")
 	}
 	for _, e := range it.Agg.Exprs() {
 		if err := plainArgument(e, in); err != nil {
@@ -167,15 +167,15 @@ func (it WindowItem) checkAggregate(in []types.Type, order []SortKey) error {
 		}
 	}
 	if !it.Type.Equal(it.Agg.T) {
-		return fmt.Errorf("%s is %s, not %s", it.Agg.Fn, it.Agg.T, it.Type)
+		return fmt.Errorf("%s returns %s, not %s", it.Agg.Fn, it.Agg.T, it.Type)
 	}
 	return it.Frame.check(in, order)
 }
 
-// plainArgument checks a column or a constant.
+// plainArgument checks that e is a valid column reference or a constant.
 func plainArgument(e expr.Expr, in []types.Type) error {
 	if e == nil {
-		return fmt.Errorf("an expression is missing")
+		return fmt.Errorf("missing expression")
 	}
 	if _, ok := e.(*expr.Column); !ok && !expr.IsConstant(e) {
 		return fmt.Errorf("%s is neither a column nor a constant", expr.String(e))
@@ -185,30 +185,30 @@ func plainArgument(e expr.Expr, in []types.Type) error {
 
 func (f Frame) check(in []types.Type, order []SortKey) error {
 	if f.Unit != "rows" && f.Unit != "range" && f.Unit != "groups" {
-		return fmt.Errorf("unknown unit %q of a frame", f.Unit)
+		return fmt.Errorf("unknown frame unit %q", f.Unit)
 	}
 	if f.Start.Kind == UnboundedFollowing || f.End.Kind == UnboundedPreceding {
-		return fmt.Errorf("a frame from %s to %s", f.Start.Kind, f.End.Kind)
+		return fmt.Errorf("invalid frame from %s to %s", f.Start.Kind, f.End.Kind)
 	}
 	for _, b := range []Bound{f.Start, f.End} {
 		switch b.Kind {
 		case UnboundedPreceding, CurrentRow, UnboundedFollowing:
 			if b.Limit != nil || b.Offset != 0 {
-				return fmt.Errorf("%s with an offset", b.Kind)
+				return fmt.Errorf("%s cannot have an offset", b.Kind)
 			}
 			continue
 		case Preceding, Following:
 		default:
-			return fmt.Errorf("unknown bound %q of a frame", b.Kind)
+			return fmt.Errorf("unknown frame bound %q", b.Kind)
 		}
 		switch {
 		case f.Unit != "range" && (b.Limit != nil || b.Offset < 0):
-			return fmt.Errorf("%d %s", b.Offset, b.Kind)
+			return fmt.Errorf("invalid frame bound %d %s", b.Offset, b.Kind)
 		case f.Unit != "range":
 		case b.Limit == nil || b.Offset != 0 || len(order) != 1 || checkPositions([]int{*b.Limit}, len(in)) != nil:
-			return fmt.Errorf("a range without its limit, or its key")
+			return fmt.Errorf("range frame requires a limit column and exactly one sort key")
 		case !in[*b.Limit].Equal(in[order[0].Column]):
-			return fmt.Errorf("a range of %s up to %s", in[order[0].Column], in[*b.Limit])
+			return fmt.Errorf("range frame has a key of type %s but a limit of type %s", in[order[0].Column], in[*b.Limit])
 		}
 	}
 	return nil

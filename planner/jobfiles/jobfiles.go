@@ -1,5 +1,6 @@
-// Package jobfiles reads from the text of a continuous job which files the job follows and writes. It opens no files, so the jobs of a cluster can be compared
-// whenever one is created.
+// Package jobfiles determines from the query text which files a continuous job follows and writes.
+// It opens no files, so it is cheap enough to compare all jobs in a cluster whenever one is
+// created.
 package jobfiles
 
 import (
@@ -14,16 +15,17 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// Files are the files of a job, by their paths.
+// Files lists the paths that a job uses.
 type Files struct {
-	Follows  []string // patterns among them
-	Writes   []string // by INTO, TEE INTO and LATE INTO; a folder ends with a slash
-	Replaces []string // those of Writes that each epoch writes anew: tables that are kept up to date
+	Follows  []string // followed paths, which may be globs
+	Writes   []string // targets of INTO, TEE INTO and LATE INTO; directories end in "/"
+	Replaces []string // subset of Writes that every epoch rewrites (updating results)
 
-	RunsProgram bool // the text has TRANSFORM USING EXEC
+	RunsProgram bool // the query uses TRANSFORM USING EXEC
 }
 
-// InText returns the files of a job. A text that cannot be read has none.
+// InText returns the files used by the job with the given query text. The result is empty if the
+// text cannot be parsed.
 func InText(text string, params map[string]string) Files {
 	script, err := parser.Parse("", text)
 	if err != nil || len(script.Statements) == 0 {
@@ -42,7 +44,8 @@ func InText(text string, params map[string]string) Files {
 	return r.files
 }
 
-// runsProgram looks at tokens, so that it also finds programs in subqueries and functions.
+// runsProgram reports whether text uses USING EXEC. It scans tokens so that it also finds uses in
+// subqueries and functions.
 func runsProgram(text string) bool {
 	tokens, _ := lex.Tokens("", text)
 	tokens = slices.DeleteFunc(tokens, func(t lexer.Token) bool { return t.Type == lex.Comment })
@@ -58,29 +61,29 @@ func runsProgram(text string) bool {
 }
 
 type fileCollector struct {
-	visited map[*ast.Pipeline]rowFlow // so that LETs which use one another twice take linear time
+	visited map[*ast.Pipeline]rowFlow // cache that keeps repeated uses of LETs linear
 
 	params map[string]string
 	lets   map[string]*ast.Pipeline
-	depth  int // of LETs within LETs
+	depth  int // nesting depth of pipelines
 	files  Files
 }
 
-// maxLetDepth bounds LETs that name one another.
+// maxLetDepth limits the length of a chain of LETs that refer to each other.
 const maxLetDepth = 200
 
-// rowFlow says how the rows of a pipeline come, as the analyzer's flow does.
+// A rowFlow describes how the rows of a pipeline arrive. It mirrors streamFlow in package analyze.
 type rowFlow struct {
 	follows bool
-	kept    bool     // each epoch gives the whole table
-	windows []string // columns that tell closed windows apart, in lower case; none: the rows are not those of windows
+	kept    bool     // each epoch yields the full result
+	windows []string // lowercase columns that identify a window; empty if unwindowed
 }
 
 func (r *fileCollector) pipeline(p *ast.Pipeline) rowFlow {
 	if flow, ok := r.visited[p]; ok || r.depth >= maxLetDepth {
 		return flow
 	}
-	r.visited[p] = rowFlow{} // ends a LET that names itself
+	r.visited[p] = rowFlow{} // stops recursion if a LET refers to itself
 	r.depth++
 	defer func() { r.depth-- }()
 	now := r.source(p.From)
@@ -171,7 +174,7 @@ func (r *fileCollector) verb(v ast.Verb, now rowFlow) rowFlow {
 	return now
 }
 
-// afterAggregate are the rows behind an AGGREGATE.
+// afterAggregate returns the flow after an AGGREGATE with the given keys.
 func (now rowFlow) afterAggregate(keys []*ast.Item) rowFlow {
 	if !now.follows || now.kept {
 		return now
@@ -185,7 +188,7 @@ func (now rowFlow) afterAggregate(keys []*ast.Item) rowFlow {
 	return now
 }
 
-// keysOfSelect returns the keys of a SELECT, if it makes groups.
+// keysOfSelect returns the grouping keys of v and whether v aggregates its rows.
 func keysOfSelect(v *ast.Select) (keys []*ast.Item, grouped bool) {
 	if v.GroupBy != nil {
 		for _, k := range v.GroupBy.Keys {
@@ -203,7 +206,7 @@ func keysOfSelect(v *ast.Select) (keys []*ast.Item, grouped bool) {
 	return nil, grouped || v.Having != nil
 }
 
-// isWindowKey reports a key that makes windows.
+// isWindowKey reports whether k is a call of tumble, hop or cumulate.
 func isWindowKey(k *ast.Item) bool {
 	c, ok := k.Expr.(*ast.Call)
 	if !ok {
@@ -213,7 +216,7 @@ func isWindowKey(k *ast.Item) bool {
 	return name == "tumble" || name == "hop" || name == "cumulate"
 }
 
-// windowColumnsKept returns the names under which items pass on columns that tell windows apart.
+// windowColumnsKept returns the output names of the items that pass through a window column.
 func (now rowFlow) windowColumnsKept(items []*ast.Item) (names []string) {
 	for _, it := range items {
 		if it.Star != nil {
@@ -233,7 +236,8 @@ func (now rowFlow) windowColumnsKept(items []*ast.Item) (names []string) {
 	return names
 }
 
-// addSink notes the file of a sink. A kept table replaces the one before, unless its options say that it is appended.
+// addSink records the file that a sink writes. An updating result replaces the file unless the sink
+// uses append mode.
 func (r *fileCollector) addSink(s *ast.Sink, kept bool) {
 	path := r.path(s.Path)
 	if path == "" || slices.Contains(r.files.Writes, path) {

@@ -7,17 +7,18 @@ import (
 	"github.com/rainsql/rainsql/expr"
 )
 
-// AggItem is an aggregate and the column it makes.
+// An AggItem is an aggregate call and its output column.
 type AggItem struct {
 	Column
 	Call *expr.AggCall
 }
 
-// Aggregate groups by its keys (none: one group, even of no rows) and computes
-// aggregates. Its columns are the keys, then the aggregates. Partial says that
-// it may be computed in two steps, before and after an exchange, ValuesFirst that
-// rows are grouped by the values of its DISTINCT aggregates before these are
-// computed. Resume is that of an aggregate over a stream.
+// Aggregate groups rows by its keys and computes aggregates. Without keys, it produces exactly one
+// row, even for empty input. Its columns are the keys followed by the aggregates.
+//
+// Partial allows it to be computed in two phases, before and after an exchange. ValuesFirst means
+// that the rows are first grouped by the arguments of the DISTINCT aggregates. Resume is set for an
+// aggregate over a stream.
 type Aggregate struct {
 	Input       Node
 	Keys        []Item
@@ -73,12 +74,14 @@ func (n *Aggregate) describe() string {
 	return s + n.Resume.describe()
 }
 
-// HasMergeableStates reports whether the aggregate can be computed in steps: the first makes states, and later ones put states together.
+// HasMergeableStates reports whether the aggregate can be computed in phases, by building partial
+// states and merging them later.
 func (n *Aggregate) HasMergeableStates() bool {
 	return !slices.ContainsFunc(n.Aggs, func(a AggItem) bool { return !a.Call.HasMergeableStates() || a.Call.Ordered() })
 }
 
-// SameValues reports whether two aggregates are over the same values, each of them once, or both over all rows.
+// SameValues reports whether a and b are both DISTINCT with the same arguments and filter, or are
+// both not DISTINCT.
 func SameValues(a, b *expr.AggCall) bool {
 	if !a.Distinct || !b.Distinct {
 		return a.Distinct == b.Distinct
@@ -86,10 +89,11 @@ func SameValues(a, b *expr.AggCall) bool {
 	return slices.EqualFunc(a.Args, b.Args, expr.Equal) && expr.Equal(a.Filter, b.Filter)
 }
 
-// DistinctBranches has one aggregate of each set that is over the same values.
+// DistinctBranches returns one aggregate from each group of aggregates that have the SameValues.
 func (n *Aggregate) DistinctBranches() []*expr.AggCall { return n.FirstDistinctBranches(len(n.Aggs)) }
 
-// FirstDistinctBranches returns at most limit of the DistinctBranches; finding all is quadratic.
+// FirstDistinctBranches returns at most limit of the DistinctBranches. Finding all of them takes
+// quadratic time.
 func (n *Aggregate) FirstDistinctBranches(limit int) []*expr.AggCall {
 	var out []*expr.AggCall
 	for _, a := range n.Aggs {
@@ -103,7 +107,8 @@ func (n *Aggregate) FirstDistinctBranches(limit int) []*expr.AggCall {
 	return out
 }
 
-// WithoutDistinct is the aggregate over values that each come once.
+// WithoutDistinct returns a copy of n with DISTINCT removed from every aggregate, for input that is
+// already deduplicated.
 func (n *Aggregate) WithoutDistinct() *Aggregate {
 	out := *n
 	out.Aggs = slices.Clone(n.Aggs)

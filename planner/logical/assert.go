@@ -2,8 +2,8 @@ package logical
 
 import "github.com/rainsql/rainsql/expr"
 
-// Assert ends the query with an error if there is a row for which Cond is not true. The error shows the columns Cols of such rows
-// under Names.
+// Assert fails the query if Cond is not true for some row. The error shows the columns Cols of the
+// failing rows, labeled with Names.
 type Assert struct {
 	Input   Node
 	Cond    expr.Expr

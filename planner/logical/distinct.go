@@ -2,8 +2,8 @@ package logical
 
 import "fmt"
 
-// Distinct keeps one row of those that agree in On: the first in order where
-// Ordered. With Most, which needs that, it is so many, after the first Skip.
+// Distinct keeps one row for each combination of values in On. If Ordered is set, it keeps the
+// first such row. If Most is also set, it skips Skip rows per combination and keeps the next Most.
 type Distinct struct {
 	Input      Node
 	On         []Column

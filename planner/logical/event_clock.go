@@ -10,27 +10,34 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// A continuous query is planned anew for each epoch, as a bounded query over the rows that its sources have got since the one before. The nodes and fields here
-// are its needs beyond that.
+// A continuous query is replanned for each epoch, as a bounded query over the rows that have
+// arrived since the previous epoch. This file defines the additional nodes and fields that it needs.
 
-// Clock notes how far the event time of a stream has come, and lets rows that came too late go their own way.
+// Clock records the progress of a stream's event time and separates out late rows.
 type Clock struct {
 	Input Node
-	Time  *Column   // the event time; nil: rows are only counted
-	File  *Column   // _file, where it can still be read: each file has a time of its own
-	Late  expr.Expr // true of rows of which all windows have closed, else false; nil: no row is late
-	Notes Target    // gets a row for each file: ClockSchema
-	Into  *Target   // gets the late rows and those without a time, the columns Cols under Names; nil: they are only counted
+	Time  *Column   // event time column; nil to only count rows
+	File  *Column   // _file, if available, to track time per file
+	Late  expr.Expr // true if all of a row's windows have closed; nil if never
+	Notes Target    // receives one row per file; see ClockSchema
+	Into  *Target   // receives Cols of late and untimed rows; nil to only count them
 	Cols  []Column
 	Names []string
-	// Windowed says that the rows go into windows of the event time: a row without a time is in none.
+	// Windowed is set if the rows are assigned to event-time windows. A row with a NULL time then
+	// belongs to no window.
 	Windowed bool
-	// Most is the greatest event time that moves the clock, in microseconds since 1970: later ones are errors of the clock that made them.
+	// Most is the latest event time that can advance the clock, in microseconds since the Unix
+	// epoch. Later times are assumed to come from a faulty clock.
 	Most int64
 }
 
-// ClockSchema is the schema of a Clock's notes about a file: the latest event time up to Clock.Most, how many rows came, how many of these late or, if they
-// go into windows, without a time, how many had a time after Clock.Most, and the latest of those times.
+// ClockSchema returns the schema of the statistics that a Clock records for each file:
+//   - latest: the latest event time up to Clock.Most
+//   - rows: the number of rows
+//   - late: the number of late rows
+//   - untimed: the number of rows with a NULL time, if the rows are windowed
+//   - ahead: the number of rows with a time after Clock.Most
+//   - furthest: the latest time among those rows
 func ClockSchema() types.Schema {
 	return types.Schema{
 		{Name: "file", Type: types.STRING}, {Name: "latest", Type: types.TIMESTAMP}, {Name: "rows", Type: types.INT}, {Name: "late", Type: types.INT},
@@ -47,10 +54,11 @@ func (n *Clock) Inputs() []Node { return []Node{n.Input} }
 // With implements Node.
 func (n *Clock) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
 
-// Schema is the schema of the late rows.
+// Schema returns the schema of the late rows.
 func (n *Clock) Schema() types.Schema { return schemaOf(n.Cols, n.Names) }
 
-// UnusedRows is the condition of rows that are in no open window; nil: there are none.
+// UnusedRows returns a condition that matches the rows that belong to no open window, or nil if
+// there can be no such rows.
 func (n *Clock) UnusedRows() expr.Expr {
 	if !n.Windowed || n.Time == nil {
 		return n.Late
@@ -62,7 +70,7 @@ func (n *Clock) UnusedRows() expr.Expr {
 	return &expr.Logic{Or: true, Args: []expr.Expr{untimed, n.Late}}
 }
 
-// NotesQuery is the aggregate that makes the notes.
+// NotesQuery returns the aggregate that computes the rows written to Notes.
 func (n *Clock) NotesQuery() *Aggregate {
 	schema := ClockSchema()
 	file := Item{Column: Column{ID: -1, Name: schema[0].Name, Type: types.STRING}, Expr: expr.Constant("")}
@@ -108,13 +116,14 @@ func (n *Clock) describe() string {
 	return s
 }
 
-// Resume has the places for the states that an aggregate over a stream keeps of its groups from epoch to epoch.
+// Resume describes the state that an aggregate over a stream keeps between epochs.
 type Resume struct {
-	From bool   // it has something from the epoch before
-	Rows bool   // that is from an earlier version, which kept the rows of aggregates that are not Splittable
-	At   Target // the state of the epoch before, and the place for that of the next
-	// End is the key, by ID, at which a group's window ends. Groups whose windows have ended by Until, in microseconds since 1970, are finished: they are
-	// yielded, and forgotten. 0: no group is ever finished. All are yielded in each epoch, and kept.
+	From bool   // state from the previous epoch exists
+	Rows bool   // that state is from an older version, which stored raw rows for aggregates without mergeable states
+	At   Target // location of the previous and the next state
+	// End is the ID of the key that holds the end of each group's window. Groups whose windows end
+	// by Until, in microseconds since the Unix epoch, are emitted and then discarded. If End is 0,
+	// every epoch emits and keeps all groups.
 	End   int
 	Until int64
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// Exec sends the columns Cols of its input through an external program, and
-// yields its output. The program decides how many rows it makes of how many.
+// Exec pipes the input columns Cols through an external program and returns its output. The program
+// may produce any number of rows.
 type Exec struct {
 	Input   Node
 	Program connect.Program

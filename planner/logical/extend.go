@@ -2,9 +2,9 @@ package logical
 
 import "github.com/rainsql/rainsql/expr"
 
-// Extend yields the columns of its input and then Items, which are all computed. Unlike a Project it
-// does not list the input's columns, so a chain of steps that each add a column takes linear space.
-// Column pruning replaces it with a Project of the columns that are read.
+// Extend outputs all input columns followed by Items, which are all computed columns. Unlike
+// Project, it does not list the input columns, so a chain of steps that each add a column takes
+// linear space. Column pruning replaces it with a Project of the columns that are used.
 type Extend struct {
 	Input Node
 	Items []Item
@@ -29,8 +29,8 @@ func (n *Extend) Project() *Project {
 	return &Project{Input: n.Input, Items: append(items, n.Items...)}
 }
 
-// appendColumnsOf fills one slice for a whole chain of joins and extensions instead of copying at
-// each level.
+// appendColumnsOf appends the columns of n to out. It fills one slice for a whole chain of joins
+// and Extends instead of copying at each level.
 func appendColumnsOf(out []Column, n Node) []Column {
 	switch n := n.(type) {
 	case *Extend:

@@ -7,48 +7,46 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// JoinKind is which rows a Join yields.
+// JoinKind specifies which rows a Join returns.
 type JoinKind string
 
-// The joins. A row's partners are the rows of the other side that agree with it
-// in every key and satisfy the residual condition.
+// Join kinds. Two rows match if all their keys are equal and they satisfy the residual condition.
 const (
-	InnerJoin JoinKind = "inner" // each pair of partners
-	LeftJoin  JoinKind = "left"  // and the left rows without one, with NULLs
-	RightJoin JoinKind = "right" // and the right rows without one
-	FullJoin  JoinKind = "full"  // and both
-	SemiJoin  JoinKind = "semi"  // the left rows that have a partner
-	AntiJoin  JoinKind = "anti"  // the left rows that have none
-	// MarkJoin yields every left row once, with a BOOL: whether it has a
-	// partner. Where In is set, the first key is that of x IN (…): the mark is
-	// NULL where only a NULL stands between the row and a partner.
+	InnerJoin JoinKind = "inner" // all matching pairs
+	LeftJoin  JoinKind = "left"  // also unmatched left rows, padded with NULLs
+	RightJoin JoinKind = "right" // also unmatched right rows, padded with NULLs
+	FullJoin  JoinKind = "full"  // also unmatched rows from both sides
+	SemiJoin  JoinKind = "semi"  // left rows that have a match
+	AntiJoin  JoinKind = "anti"  // left rows that have no match
+	// MarkJoin returns every left row once, with a BOOL mark that indicates whether it has a match.
+	// If Join.In is set, the first key comes from x IN (…), and the mark is NULL if a NULL makes
+	// the comparison unknown.
 	MarkJoin JoinKind = "mark"
-	// SingleJoin is LeftJoin for a subquery that is a value: a second partner is an error.
+	// SingleJoin is a LeftJoin for a scalar subquery. More than one match is an error.
 	SingleJoin JoinKind = "single"
 )
 
-// JoinKey is an equality that partners satisfy, of values of one type: Left
-// reads the left table only, Right the right. NULL equals nothing, or itself
-// where NullSafe.
+// A JoinKey is an equality between two expressions of the same type. Left reads only the left input
+// and Right only the right. NULL matches NULL only if NullSafe is set.
 type JoinKey struct {
 	Left, Right expr.Expr
 	NullSafe    bool
 }
 
-// Join combines two tables. Its columns are those of the left, then those of
-// the right where the kind pairs rows, or the mark.
+// Join combines two inputs. Its columns are those of the left input, followed by those of the right
+// input if Kind.Pairs is true, or by the mark for a MarkJoin.
 type Join struct {
 	Kind        JoinKind
 	Left, Right Node
 	Keys        []JoinKey
-	Residual    expr.Expr // over both sides; nil: none
-	Mark        *Column   // of MarkJoin
-	In          bool      // of MarkJoin
-	Out         []Column  // those of its columns that it yields; nil: all
-	Ordered     bool      // the rows of the left side keep their order, as a subquery may not change it
+	Residual    expr.Expr // additional condition over both sides; may be nil
+	Mark        *Column   // MarkJoin only
+	In          bool      // MarkJoin only
+	Out         []Column  // subset of columns to output; nil means all
+	Ordered     bool      // preserve the order of the left side, as subqueries require
 }
 
-// Conjuncts splits a AND b AND c.
+// Conjuncts returns the operands of e if it is an AND, or else e itself.
 func Conjuncts(e expr.Expr) []expr.Expr {
 	if l, ok := e.(*expr.Logic); ok && !l.Or {
 		return l.Args
@@ -56,8 +54,8 @@ func Conjuncts(e expr.Expr) []expr.Expr {
 	return []expr.Expr{e}
 }
 
-// KeyOf makes a key of a condition by which an expression of the left table
-// equals one of the right, be it as = or as IS NOT DISTINCT FROM has it.
+// KeyOf converts e to a join key if it compares an expression over left with an expression over
+// right using = or IS NOT DISTINCT FROM.
 func KeyOf(e expr.Expr, left, right Node) (JoinKey, bool) {
 	c, ok := e.(*expr.Call)
 	fn, nullSafe := "=", ok && c.Fn == "not"
@@ -78,7 +76,7 @@ func KeyOf(e expr.Expr, left, right Node) (JoinKey, bool) {
 	return newKey(l, r, nullSafe)
 }
 
-// ReadsOnly reports that e reads columns of n, and no others.
+// ReadsOnly reports whether e reads at least one column and all its columns come from n.
 func ReadsOnly(e expr.Expr, n Node) bool {
 	ids := expr.Columns(e)
 	if len(ids) > 4 { // one pass over the columns instead of one for each ID
@@ -91,8 +89,8 @@ func ReadsOnly(e expr.Expr, n Node) bool {
 	return len(ids) > 0 && !slices.ContainsFunc(ids, func(id int) bool { return !HasColumn(n, id) })
 }
 
-// HasColumn reports whether n yields a column. It searches a chain of joins from its end, without
-// listing the columns of the whole chain.
+// HasColumn reports whether n outputs the column with the given ID. It searches a chain of joins
+// from the end, without listing all its columns.
 func HasColumn(n Node, id int) bool {
 	switch n := n.(type) {
 	case *Extend:
@@ -111,7 +109,8 @@ func HasColumn(n Node, id int) bool {
 	return false
 }
 
-// newKey makes l = r a key, if both have one type or become it without fail.
+// newKey returns the key l = r if both sides have the same type or can be cast to a common type
+// without errors.
 func newKey(l, r expr.Expr, nullSafe bool) (JoinKey, bool) {
 	common, ok := types.ComparisonType(l.Type(), r.Type())
 	if !ok {
@@ -132,7 +131,7 @@ func newKey(l, r expr.Expr, nullSafe bool) (JoinKey, bool) {
 	return JoinKey{Left: l, Right: r, NullSafe: nullSafe}, true
 }
 
-// Pairs reports that rows of both sides are put together.
+// Pairs reports whether the join outputs columns from both sides.
 func (k JoinKind) Pairs() bool { return k != SemiJoin && k != AntiJoin && k != MarkJoin }
 
 // Columns implements Node.
@@ -149,7 +148,7 @@ func (n *Join) Inputs() []Node { return []Node{n.Left, n.Right} }
 // With implements Node.
 func (n *Join) With(in []Node) Node { c := *n; c.Left, c.Right = in[0], in[1]; return &c }
 
-// NewMark returns the column of a mark.
+// NewMark returns the mark column for a MarkJoin.
 func NewMark(id int) *Column { return &Column{ID: id, Name: "mark", Type: types.BOOL} }
 
 func (n *Join) mapExprs(f func(expr.Expr) expr.Expr) Node {

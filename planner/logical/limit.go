@@ -2,7 +2,7 @@ package logical
 
 import "fmt"
 
-// Limit passes Count rows after Offset; Count < 0 is without limit.
+// Limit skips Offset rows and outputs the next Count. A negative Count means no limit.
 type Limit struct {
 	Input         Node
 	Count, Offset int64

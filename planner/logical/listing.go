@@ -6,11 +6,12 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Listing is rows that were found when the query was planned: a table of the system. Chosen has for each column of Out its position.
+// A Listing holds rows that were computed during planning, such as a system table. Chosen holds the
+// position in Schema of each column in Out.
 type Listing struct {
 	Name   string
 	Schema types.Schema
-	Cells  [][]*string // the rows as texts, nil for NULL
+	Cells  [][]*string // values as strings; nil for NULL
 	Chosen []int
 	Out    []Column
 }

@@ -6,21 +6,21 @@ import (
 	"github.com/rainsql/rainsql/expr"
 )
 
-// Upper estimates of the memory of a plan's parts.
+// Upper bounds on the memory used by parts of a plan.
 const (
 	nodeBytes         = 512
-	passedColumnBytes = 128 // the column and type that a join or an exchange lists
-	valueBytes        = 48  // an element of a list or struct constant, or a cell of a Listing
+	passedColumnBytes = 128 // a column and type listed by a join or exchange
+	valueBytes        = 48  // an element of a list or struct constant, or a Listing cell
 )
 
-// ExprNodeBytes is an upper estimate of the memory of an expression node.
+// ExprNodeBytes is an upper bound on the memory used by an expression node.
 const ExprNodeBytes = 144
 
-// ColumnBytes is an upper estimate of the memory of an Item, its column reference, and its name in
-// the binder's scope.
+// ColumnBytes is an upper bound on the memory used by an Item, its column reference and its entry
+// in the binder's scope.
 const ColumnBytes = 320
 
-// NodeBytes estimates the memory of a node without its inputs and expressions.
+// NodeBytes estimates the memory used by a node, excluding its inputs and expressions.
 func NodeBytes(n Node) int64 {
 	columns := 0
 	switch n := n.(type) {
@@ -46,8 +46,8 @@ func NodeBytes(n Node) int64 {
 	return nodeBytes + int64(columns)*ColumnBytes
 }
 
-// Width returns the number of a node's columns, given those of its inputs. Unlike len(n.Columns()), it
-// does not descend into the inputs.
+// Width returns the number of columns of n, using ofInput for the widths of its inputs. Unlike
+// len(n.Columns()), it does not recurse.
 func Width(n Node, ofInput func(Node) int) int {
 	switch n := n.(type) {
 	case *Project:
@@ -76,8 +76,8 @@ func Width(n Node, ofInput func(Node) int) int {
 	return len(n.Columns())
 }
 
-// CountNodes returns the number of nodes of an expression. A shared subexpression counts once for
-// each use, which can be exponential, so counting stops soon after limit nodes.
+// CountNodes returns the number of nodes in an expression. A shared subexpression is counted at
+// each use, which can be exponential, so counting stops soon after limit is exceeded.
 func CountNodes(e expr.Expr, limit int) (nodes int) {
 	expr.Walk(e, func(expr.Expr) bool {
 		nodes++
@@ -86,7 +86,7 @@ func CountNodes(e expr.Expr, limit int) (nodes int) {
 	return nodes
 }
 
-// ValueBytes estimates the memory of the value of a constant.
+// ValueBytes estimates the memory used by a constant's value.
 func ValueBytes(v any) int64 {
 	bytes := int64(valueBytes)
 	switch v := v.(type) {
@@ -102,7 +102,7 @@ func ValueBytes(v any) int64 {
 	return bytes
 }
 
-// ConstantBytes estimates the memory of the values of the constants in an expression.
+// ConstantBytes estimates the memory used by the constant values in an expression.
 func ConstantBytes(e expr.Expr) (bytes int64) {
 	expr.Walk(e, func(e expr.Expr) bool {
 		if l, ok := e.(*expr.Literal); ok {
@@ -113,7 +113,7 @@ func ConstantBytes(e expr.Expr) (bytes int64) {
 	return bytes
 }
 
-// CellBytes estimates the memory of a row of a Listing.
+// CellBytes estimates the memory used by one row of a Listing.
 func CellBytes(row []*string) int64 {
 	bytes := int64(valueBytes)
 	for _, cell := range row {
@@ -124,8 +124,8 @@ func CellBytes(row []*string) int64 {
 	return bytes
 }
 
-// PlanBytes estimates the memory of a plan in two parts. Optimizing copies the structure, but shares
-// the data, which are constants and the rows of listings.
+// PlanBytes estimates the memory used by a plan's structure and by its data, which consists of
+// constants and Listing rows. The optimizer copies the structure but shares the data.
 func PlanBytes(plan *Sink) (structure, data int64) {
 	widths := map[Node]int{}
 	add := func(n Node) Node {
@@ -145,7 +145,7 @@ func PlanBytes(plan *Sink) (structure, data int64) {
 		}
 		return n
 	}
-	Transform(plan.Input, add) // for its bottom-up order
+	Transform(plan.Input, add) // used only to visit nodes bottom-up
 	for _, sh := range plan.Shared {
 		Transform(sh.Input, add)
 	}

@@ -6,7 +6,8 @@ import (
 	"github.com/rainsql/rainsql/internal/gen/nexmark"
 )
 
-// Nexmark is events of the NEXMark benchmark. Chosen has for each column of Out its position in the table.
+// Nexmark generates events for the NEXMark benchmark. Chosen holds the position in the table of
+// each column in Out.
 type Nexmark struct {
 	Table  nexmark.Table
 	Chosen []int

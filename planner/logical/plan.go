@@ -1,9 +1,9 @@
-// Package logical is the plan of a query as relational algebra: what is to be
-// computed, with every name and type bound, and nothing of how or where.
+// Package logical defines the logical plan of a query as relational algebra. A plan specifies what
+// to compute, with all names and types resolved, but not how or where.
 //
-// A column has an identity (ID) that is unique in its plan and survives the
-// nodes that pass it through, so a rule may move a node without renumbering
-// expressions. Nodes are plain data, immutable once built: a rule returns new ones.
+// Each column has an ID that is unique within its plan and is preserved by nodes that pass the
+// column through, so a rule can move a node without renumbering expressions. Nodes are plain data
+// and are immutable once built; rules return new nodes.
 package logical
 
 import (
@@ -18,35 +18,35 @@ type Column struct {
 	Type types.Type
 }
 
-// Ref returns the expression that reads the column.
+// Ref returns an expression that reads the column.
 func (c Column) Ref() *expr.Column { return &expr.Column{ID: c.ID, Name: c.Name, T: c.Type} }
 
-// Node is a relational operator. Each node has a file with all its methods.
+// Node is a relational operator. Each node type is defined in one file with all its methods.
 //
-// A node that holds expressions must also have the method mapExprs (see MapExprs). It may implement
-// PassThrough. Nothing else needs to know a new node except dag.Build: optimizer rules treat it as
-// a barrier that reads all columns of its inputs and must be executed.
+// A node that holds expressions must also implement mapExprs (see MapExprs), and any node may
+// implement PassThrough. Only dag.Build needs to know about a new node type. Optimizer rules treat
+// an unknown node as a barrier that reads all columns of its inputs and must be executed.
 type Node interface {
 	// Columns returns the node's columns, in order.
 	Columns() []Column
-	// Inputs returns the nodes that it reads.
+	// Inputs returns the node's children.
 	Inputs() []Node
-	// With returns a copy of the node with other inputs, as many as Inputs returns.
+	// With returns a copy of the node with new inputs. The number of inputs must not change.
 	With(inputs []Node) Node
 	// describe returns the node's line in EXPLAIN.
 	describe() string
 }
 
-// PassThrough is a node with one input whose columns it returns unchanged. Unused columns can be
-// pruned below it.
+// A PassThrough is a node that has one input and outputs its columns unchanged. Unused columns can
+// be pruned below it.
 type PassThrough interface {
 	Node
 	// Reads returns the input columns that the node itself uses, apart from those in its expressions.
 	Reads() []Column
 }
 
-// Transform rebuilds a plan bottom up: f gets each node with its inputs already
-// rebuilt and returns the node that takes its place.
+// Transform rebuilds a plan bottom-up. It calls f for each node after rebuilding the node's inputs,
+// and replaces the node with the result.
 func Transform(n Node, f func(Node) Node) Node {
 	old := n.Inputs()
 	if len(old) > 0 {
@@ -63,7 +63,7 @@ func Transform(n Node, f func(Node) Node) Node {
 	return f(n)
 }
 
-// Walk calls f for every node, a node before its inputs.
+// Walk calls f for every node in preorder.
 func Walk(n Node, f func(Node)) {
 	f(n)
 	for _, in := range n.Inputs() {
@@ -71,7 +71,7 @@ func Walk(n Node, f func(Node)) {
 	}
 }
 
-// Exprs lists the expressions of a node, without those of its inputs.
+// Exprs returns the expressions of n, excluding those of its inputs.
 func Exprs(n Node) []expr.Expr {
 	var out []expr.Expr
 	MapExprs(n, func(e expr.Expr) expr.Expr {

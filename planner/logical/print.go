@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/internal/tree"
 )
 
-// String prints a plan as a tree, a node before its inputs, then the
-// tables that it shares. EXPLAIN shows this text, and tests compare it.
+// String formats a plan as a tree, followed by its shared tables. This is the text that EXPLAIN
+// shows and that tests compare.
 func String(n Node) string {
 	var sb strings.Builder
 	writeTree(&sb, "", n)
@@ -25,7 +25,7 @@ func writeTree(sb *strings.Builder, indent string, n Node) {
 	tree.Walk(n, Node.Inputs, func(before string, n Node) { sb.WriteString(indent + before + Describe(n) + "\n") })
 }
 
-// Describe describes one node without its inputs.
+// Describe returns a one-line description of n without its inputs.
 func Describe(n Node) string { return n.describe() }
 
 func offsetText(n int64) string {

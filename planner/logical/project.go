@@ -6,19 +6,20 @@ import (
 	"github.com/rainsql/rainsql/expr"
 )
 
-// Item is a computed column. One that passes a column on keeps its ID.
+// An Item is an output column and its expression. An item that only passes a column through keeps
+// that column's ID.
 type Item struct {
 	Column
 	Expr expr.Expr
 }
 
-// IsPassThrough reports whether the item only hands its input column on.
+// IsPassThrough reports whether the item outputs an input column unchanged.
 func (i Item) IsPassThrough() bool {
 	c, ok := i.Expr.(*expr.Column)
 	return ok && c.ID == i.ID
 }
 
-// Project yields exactly its items.
+// Project outputs exactly the columns in Items.
 type Project struct {
 	Input Node
 	Items []Item

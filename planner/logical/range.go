@@ -2,12 +2,12 @@ package logical
 
 import "fmt"
 
-// Range is range(From, To, Step): one column of INT. To is excluded, unless Closed is set, which a
-// range that ends at the largest INT needs.
+// Range produces the INT column of range(From, To, Step). To is excluded unless Closed is set,
+// which is needed for a range that includes the largest INT.
 type Range struct {
 	From, To, Step int64
 	Closed         bool
-	Out            []Column // the column, or none where only rows count
+	Out            []Column // the column; empty if only the row count is needed
 }
 
 // Columns implements Node.

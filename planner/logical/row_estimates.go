@@ -9,18 +9,17 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// SmallTable is how many rows, by estimate, a join holds and sends to all tasks of the other side, whatever that one's
-// size: so its rows keep their order.
+// SmallTable is the estimated row count up to which a join always broadcasts its build side,
+// regardless of the size of the probe side. This preserves the order of the probe rows.
 const SmallTable = 20_000
 
-// Sizes estimates how many rows a plan's nodes give. The figures are rough, and
-// only compared with each other: which of two tables is held in memory, which
-// is joined first.
+// Sizes estimates the number of rows that each plan node produces. The estimates are rough and are
+// meant for comparisons, such as choosing the build side or the join order.
 type Sizes struct {
-	roots   []Node // the plan, and the tables that it shares
+	roots   []Node // the plan and its shared tables
 	shared  map[int]Node
 	known   map[Node]float64
-	domains *valueDomains // nil: nobody has asked
+	domains *valueDomains // computed on first use
 }
 
 // NewSizes returns the estimates for a plan.
@@ -33,7 +32,7 @@ func NewSizes(plan *Sink) *Sizes {
 	return s
 }
 
-// Rows estimates a node's rows.
+// Rows returns the estimated number of rows that n produces.
 func (s *Sizes) Rows(n Node) float64 {
 	if n == nil {
 		return 0
@@ -46,8 +45,7 @@ func (s *Sizes) Rows(n Node) float64 {
 	return r
 }
 
-// How many of a filter's rows are taken to pass each of its conditions, and how
-// the rows of a group or a list are counted, where nothing is known.
+// Default selectivities and sizes, used when no statistics are available.
 const (
 	equalitySelectivity   = 0.1
 	defaultSelectivity    = 0.4
@@ -156,7 +154,7 @@ func (s *Sizes) joinRows(n *Join) float64 {
 	return both
 }
 
-// groupCount estimates how many groups rows have by some keys.
+// groupCount estimates the number of groups that keys form over the given number of rows.
 func (s *Sizes) groupCount(rows float64, keys []expr.Expr) float64 {
 	all := 1.0
 	for _, k := range keys {
@@ -174,7 +172,7 @@ func (s *Sizes) groupCount(rows float64, keys []expr.Expr) float64 {
 	return math.Max(1, math.Min(rows, all))
 }
 
-// distinctJoinKeys is Values for the keys of a join, whose sides have so many rows.
+// distinctJoinKeys is like DistinctKeys, but for a join whose sides have the given row counts.
 func (s *Sizes) distinctJoinKeys(n *Join, left, right float64) float64 {
 	if !slices.ContainsFunc(n.Keys, func(k JoinKey) bool { return columnOf(k.Left) != nil || columnOf(k.Right) != nil }) {
 		return math.Max(1, math.Min(left, right))
@@ -182,8 +180,8 @@ func (s *Sizes) distinctJoinKeys(n *Join, left, right float64) float64 {
 	return s.DistinctKeys(n.Keys, []Node{n.Left}, []Node{n.Right})
 }
 
-// DistinctKeys estimates how many different values keys have together, between tables
-// that they connect: no more than the tables on one side have rows, unfiltered.
+// DistinctKeys estimates the number of distinct combinations of the keys that join left and right.
+// For multiple keys, the estimate is capped by the unfiltered row count of the smaller side.
 func (s *Sizes) DistinctKeys(keys []JoinKey, left, right []Node) float64 {
 	d := s.estimateDomains()
 	all, most := 1.0, 0.0
@@ -206,7 +204,8 @@ func (s *Sizes) DistinctKeys(keys []JoinKey, left, right []Node) float64 {
 	return math.Max(1, all)
 }
 
-// unfilteredRows is how many rows the tables have from which the keys of a side come.
+// unfilteredRows returns the product of the unfiltered row counts of the tables that supply one
+// side's keys.
 func (s *Sizes) unfilteredRows(side []Node, keys []JoinKey) float64 {
 	ids := map[int]bool{}
 	for _, k := range keys {
@@ -225,7 +224,8 @@ func (s *Sizes) unfilteredRows(side []Node, keys []JoinKey) float64 {
 	return rows
 }
 
-// scanRows guesses from the size of a file and the width of its rows.
+// scanRows returns the row count from the file's statistics, or else estimates it from the file
+// size and the number of columns.
 func scanRows(n *Scan) float64 {
 	if n.Figures != nil {
 		return float64(n.Figures.Rows())
@@ -233,7 +233,7 @@ func scanRows(n *Scan) float64 {
 	if n.Size < 0 {
 		return unknownRows
 	}
-	per := 8.0 // bytes a value
+	per := 8.0 // bytes per value
 	format := n.Options.Format
 	switch {
 	case strings.HasPrefix(format, "json"):

@@ -13,7 +13,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// catalog has tables of seven columns. Of './known' a file tells its figures; others have 1,400,000 bytes, or an unknown size.
+// catalog provides tables with seven columns. './known' has statistics, and the others have a size
+// of 1,400,000 bytes or an unknown size.
 type catalog struct{ analyze.Catalog }
 
 func (catalog) Table(_ context.Context, path string, _ connect.Options) (*analyze.Table, error) {
@@ -26,7 +27,7 @@ func (catalog) Table(_ context.Context, path string, _ connect.Options) (*analyz
 	}
 	switch path {
 	case "./known":
-		t.Figures = figures{}
+		t.Figures = knownStats{}
 	case "./unknown":
 		t.Size = -1
 	case "./empty":
@@ -35,21 +36,21 @@ func (catalog) Table(_ context.Context, path string, _ connect.Options) (*analyz
 	return t, nil
 }
 
-// figures are those of 1000 rows: id counts them, n is from 0 to 99, f from 0 to 10, k is one of five texts and u of 900, day is one of the first ten thousand
-// days since 1970, and c is always 7.
-type figures struct{}
+// knownStats describes 1000 rows. id is the row number, n ranges from 0 to 99, f ranges from 0 to
+// 10, k has 5 distinct strings, u has 900, day is within 10,000 days of 1970, and c is always 7.
+type knownStats struct{}
 
-func (figures) Rows() int64 { return 1000 }
+func (knownStats) Rows() int64 { return 1000 }
 
-func (figures) ValueRange(column int) (least, most float64, ok bool) {
+func (knownStats) ValueRange(column int) (least, most float64, ok bool) {
 	return []float64{1, 0, 0, 0, 0, 0, 7}[column], []float64{1000, 99, 10, 0, 0, 10_000, 7}[column], column < 3 || column > 4
 }
 
-func (figures) DistinctTexts(column int) (float64, bool) {
+func (knownStats) DistinctTexts(column int) (float64, bool) {
 	return []float64{0, 0, 0, 5, 900, 0, 0}[column], column == 3 || column == 4
 }
 
-// TestRowEstimates works out how many rows queries give by the figures of a file, and else by what is usual.
+// TestRowEstimates checks row estimates both with file statistics and with the defaults.
 func TestRowEstimates(t *testing.T) {
 	for src, want := range map[string]float64{
 		"FROM './known'": 1000, "FROM './unknown'": 1_000_000, "FROM './empty'": 0, "FROM './t'": 1_400_000 / 8 / 7, "FROM './t.csv.gz'": 125_000, "FROM './t.csv.zst'": 125_000, "FROM './t.jsonl'": 10_000, "FROM './t.json'": 10_000,

@@ -5,15 +5,15 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// RowList builds a table from rows that are written out in a query. Consecutive constant rows become
-// one list constant.
+// A RowList builds a relation from rows that are written literally in a query. Consecutive constant
+// rows are stored as one list constant.
 type RowList struct {
-	Names []string // distinct
+	Names []string // must be unique
 	Types []types.Type
 
-	lists     []expr.Expr // the finished runs of rows
-	constants []any       // the current run, if it is constant
-	structs   []expr.Expr // the current run otherwise
+	lists     []expr.Expr // completed runs of rows
+	constants []any       // current run, if its rows are constant
+	structs   []expr.Expr // current run, if its rows are not constant
 }
 
 // AddValues appends a constant row.
@@ -24,7 +24,7 @@ func (l *RowList) AddValues(row []any) {
 	l.constants = append(l.constants, row)
 }
 
-// AddExprs appends a row of expressions, which have the list's types.
+// AddExprs appends a row of expressions, which must have the list's types.
 func (l *RowList) AddExprs(row []expr.Expr) {
 	if len(l.constants) > 0 {
 		l.endRun()
@@ -46,8 +46,8 @@ func (l *RowList) endRun() {
 	l.constants, l.structs = nil, nil
 }
 
-// Unnest returns a node that yields the list's rows, of which there is at least one, as cols for each
-// row of input. elementID is an unused column ID.
+// Unnest returns a node that outputs the list's rows as cols, once for each row of input. The list
+// must not be empty, and elementID must be an unused column ID.
 func (l *RowList) Unnest(input Node, elementID int, cols []Column) Node {
 	l.endRun()
 	list := l.lists[0]

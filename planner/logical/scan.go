@@ -11,19 +11,19 @@ import (
 	"github.com/rainsql/rainsql/internal/human"
 )
 
-// Scan reads files. Filter, if any, is a predicate pushed down into it, over its columns.
+// Scan reads files. Filter, if set, is a pushed-down predicate over the scan's columns.
 type Scan struct {
-	Path    string // as the user wrote it
+	Path    string // as written in the query
 	Options connect.Options
-	Size    int64              // bytes, or -1
+	Size    int64              // size in bytes; -1 if unknown
 	Figures connect.Statistics // nil if the source has no statistics
 	Schema  types.Schema       // the stored columns
 	Out     []ScanColumn
 	Filter  expr.Expr
-	All     bool // the query takes every column there is, also one that planning has not seen
+	All     bool // the query selects all columns, even those not seen in planning
 }
 
-// ScanColumn is a column of a Scan and where it comes from.
+// A ScanColumn is an output column of a Scan and the source column that it reads.
 type ScanColumn struct {
 	Column
 	From connect.Column
@@ -68,7 +68,7 @@ func (n *Scan) describe() string {
 	return s
 }
 
-// travel describes how many bytes a scan requests from a remote system.
+// travel returns the EXPLAIN suffix that shows how many bytes the scan fetches from remote storage.
 func (n *Scan) travel() string {
 	sizes, ok := n.Figures.(connect.ColumnSizes)
 	if !ok {

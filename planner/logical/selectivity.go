@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/expr"
 )
 
-// Selectivity estimates which part of the rows fulfils a condition.
+// Selectivity estimates the fraction of rows that satisfy a condition.
 func (s *Sizes) Selectivity(e expr.Expr) float64 {
 	switch e := e.(type) {
 	case nil:
@@ -56,7 +56,7 @@ func (s *Sizes) Selectivity(e expr.Expr) float64 {
 	return defaultSelectivity
 }
 
-// exactDistinctValues is how many different values an expression has, where a file tells.
+// exactDistinctValues returns the number of distinct values of e if file statistics provide it.
 func (s *Sizes) exactDistinctValues(e expr.Expr) (float64, bool) {
 	c := columnOf(e)
 	if c == nil {
@@ -72,7 +72,8 @@ func isLiteral(e expr.Expr) bool {
 	return ok
 }
 
-// selectivityOfAll is Passing for conditions that all must hold. Bounds of one column count together.
+// selectivityOfAll estimates the selectivity of a conjunction. Bounds on the same column are
+// combined into one range.
 func (s *Sizes) selectivityOfAll(conds []expr.Expr) float64 {
 	p := 1.0
 	bounds := map[int][]expr.Expr{}
@@ -93,7 +94,7 @@ func (s *Sizes) selectivityOfAll(conds []expr.Expr) float64 {
 	return p
 }
 
-// selectivityOfBounds estimates the part of a column's values that lies within bounds.
+// selectivityOfBounds estimates the fraction of a column's values that are within the bounds.
 func (s *Sizes) selectivityOfBounds(bounds []expr.Expr) (float64, bool) {
 	id, _, _, ok := boundOf(bounds[0])
 	if !ok {
@@ -112,11 +113,11 @@ func (s *Sizes) selectivityOfBounds(bounds []expr.Expr) (float64, bool) {
 		}
 	}
 	part := (to - from) / (all.most - all.least)
-	return math.Max(0.001, part), !math.IsNaN(part) // as of inf
+	return math.Max(0.001, part), !math.IsNaN(part) // NaN results from infinite bounds
 }
 
-// boundOf takes the comparison of a column with a constant apart: above says
-// that the column is greater.
+// boundOf decomposes an inequality between a column and a constant. above is set if the column must
+// be the greater value.
 func boundOf(e expr.Expr) (column int, value float64, above, ok bool) {
 	c, isCall := e.(*expr.Call)
 	if !isCall || len(c.Args) != 2 {
@@ -139,14 +140,14 @@ func boundOf(e expr.Expr) (column int, value float64, above, ok bool) {
 	}
 	value, ok = literalAsFloat(lit.(*expr.Literal))
 	if _, isTime := lit.(*expr.Literal).Value.(arrow.Timestamp); isTime && !l.Type().Equal(col.T) {
-		value /= microsPerDay // beside a DATE
+		value /= microsPerDay // the column is a DATE
 	}
 	return col.ID, value, above, ok
 }
 
 const microsPerDay = 24 * 60 * 60 * 1e6
 
-// literalAsFloat is a constant as connect.Statistics has values.
+// literalAsFloat converts a constant to the float64 representation that connect.Statistics uses.
 func literalAsFloat(lit *expr.Literal) (float64, bool) {
 	switch v := lit.Value.(type) {
 	case int64:

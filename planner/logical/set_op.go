@@ -3,7 +3,7 @@ package logical
 // SetKind is the kind of a SetOp.
 type SetKind string
 
-// The set operations.
+// Set operation kinds.
 const (
 	UnionAll     SetKind = "union all"
 	Intersect    SetKind = "intersect"
@@ -12,8 +12,8 @@ const (
 	ExceptAll    SetKind = "except all"
 )
 
-// SetOp combines tables by position. Cols[i] are the columns of input i, in
-// order and of the types of Out.
+// SetOp combines its inputs, matching columns by position. Cols[i] lists the columns of input i,
+// which have the same order and types as Out.
 type SetOp struct {
 	Kind  SetKind
 	Parts []Node

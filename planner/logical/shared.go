@@ -2,25 +2,26 @@ package logical
 
 import "fmt"
 
-// Shared is a table that a plan computes once and reads in several places: a
-// LET, or a table that a correlated subquery looks back at.
+// Shared is a relation that a plan computes once and reads in several places, such as a LET or the
+// outer input of a correlated subquery.
 type Shared struct {
 	ID    int
 	Name  string
 	Input Node
 }
 
-// SharedColumn is a column of a SharedScan, and the ID of the shared table's column.
+// A SharedColumn is an output column of a SharedScan. From is the ID of the shared table's column
+// that it reads.
 type SharedColumn struct {
 	Column
 	From int
 }
 
-// SharedScan reads a Shared, under column identities of its own. One that asks
-// reads the table around a subquery to know for which values the subquery is
-// computed: it needs only those of rows that some other place reads.
+// SharedScan reads a Shared table, using its own column IDs. Asks is set if the scan only supplies
+// the outer values for a decorrelated subquery. Such a scan needs only the rows that some other
+// scan of the table also reads.
 type SharedScan struct {
-	ID   int // of the Shared
+	ID   int // ID of the Shared table
 	Name string
 	Out  []SharedColumn
 	Asks bool

@@ -8,17 +8,19 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Target is the file that rows are written to. KeepsRows says that they hold the rows that it had.
+// A Target is a file that rows are written to. KeepsRows is set if the new rows include the file's
+// existing rows.
 type Target struct {
 	Path      string
 	Options   connect.Options
 	KeepsRows bool
 }
 
-// Sink ends a plan: the columns Cols go to Target, or to the caller if it is
-// nil, under Names. A column may appear in Cols several times. Shared are the
-// tables that the plan reads in several places, each before those that read it.
-// Beside are plans of their own that write files; all of it succeeds or fails together.
+// Sink is the root of a plan. It sends the columns Cols, named by Names, to Target or, if Target is
+// nil, to the caller. Cols may contain duplicates.
+//
+// Shared lists the plan's shared tables in dependency order. Beside holds additional plans that
+// write files. All the plans succeed or fail together.
 type Sink struct {
 	Input  Node
 	Target *Target
@@ -28,7 +30,7 @@ type Sink struct {
 	Beside []*Sink
 }
 
-// Schema is the schema of the rows that the sink receives.
+// Schema returns the schema of the rows that the sink receives.
 func (n *Sink) Schema() types.Schema { return schemaOf(n.Cols, n.Names) }
 
 // Columns implements Node.

@@ -5,14 +5,14 @@ import (
 	"strings"
 )
 
-// SortKey is a column to order by.
+// A SortKey is a column and its sort order.
 type SortKey struct {
 	Column     Column
 	Desc       bool
 	NullsFirst bool
 }
 
-// Sort orders its input, stably.
+// Sort is a stable sort of its input.
 type Sort struct {
 	Input Node
 	Keys  []SortKey
@@ -32,7 +32,7 @@ func (n *Sort) Reads() []Column { return keyColumns(n.Keys) }
 
 func (n *Sort) describe() string { return "sort " + keyList(n.Keys) }
 
-// TopK is the first Count rows after Offset of the sorted input.
+// TopK sorts its input, skips Offset rows and outputs the next Count.
 type TopK struct {
 	Input         Node
 	Keys          []SortKey

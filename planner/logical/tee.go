@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Tee writes the columns Cols to Target under Names, and passes its input on.
+// Tee writes the columns Cols, named by Names, to Target and passes its input through.
 type Tee struct {
 	Input  Node
 	Target Target
@@ -15,7 +15,7 @@ type Tee struct {
 	Names  []string
 }
 
-// Schema is the schema of the rows that the tee writes.
+// Schema returns the schema of the rows that the Tee writes.
 func (n *Tee) Schema() types.Schema { return schemaOf(n.Cols, n.Names) }
 
 // Columns implements Node.

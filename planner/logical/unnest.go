@@ -6,16 +6,16 @@ import (
 	"github.com/rainsql/rainsql/expr"
 )
 
-// Unnest yields a row for each element of List, a LIST, of each row: its
-// columns, then the element. A row whose list is empty or NULL yields none.
+// Unnest outputs one row per element of List for each input row. Its columns are the input columns
+// followed by Element. An empty or NULL list produces no rows.
 type Unnest struct {
 	Input   Node
 	List    expr.Expr
 	Element Column
-	Out     []Column // of the input's, those that it yields; nil: all
+	Out     []Column // input columns to output; nil means all
 }
 
-// KeptColumns are the columns of the input that it yields.
+// KeptColumns returns the input columns that n outputs.
 func (n *Unnest) KeptColumns() []Column {
 	if n.Out != nil {
 		return slices.Clone(n.Out)

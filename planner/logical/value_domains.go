@@ -8,24 +8,23 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// valueDomains estimates how many different values columns have. Columns that a join
-// compares, and those that hand others on, have their values from one domain: so
-// the nations of customers are as few as the rows of a table of nations, even
-// where no file tells.
+// valueDomains estimates the number of distinct values in each column. Columns that a join
+// compares, or that are copies of each other, share one domain. For example, customer.nation then
+// has no more values than the nation table has rows, even without file statistics.
 type valueDomains struct {
-	parent map[int]int // of a column in the same domain; a column without is the root of its own
+	parent map[int]int // union-find parent by column ID; roots are absent
 	of     map[int]valueCount
 	spread map[int]storedValues
 }
 
-// valueCount is how many values there are, by its roots. One that is not sure is
-// only bounded by the rows of a table; a key of one has about as many.
+// A valueCount is the number of distinct values in a domain. If it is not exact, it is only an
+// upper bound from a table's row count, which is close to the true number if the column is a key.
 type valueCount struct {
 	values       float64
 	isExact, key bool
 }
 
-// storedValues is what a file tells of the values of a column of its own.
+// storedValues is the range of a stored column according to its file's statistics.
 type storedValues struct{ least, most float64 }
 
 func (s *Sizes) estimateDomains() *valueDomains {
@@ -84,10 +83,10 @@ func (s *Sizes) addDomainsOf(n Node) {
 	}
 }
 
-// rowsPerValue is how often a column has each value, at least, where it is no key of its table.
+// rowsPerValue is the minimum average number of rows per value for a column that is not a key.
 const rowsPerValue = 1.5
 
-// valuesPerUnit is how many values of a type lie between two whole numbers, as a file counts them.
+// valuesPerUnit returns how many values of type t fit into a range of length 1 in file statistics.
 func valuesPerUnit(t types.Type) float64 {
 	switch {
 	case t.IsInt() || t.Kind == types.Date:
@@ -106,7 +105,7 @@ func (d *valueDomains) addItems(items []Item) {
 	}
 }
 
-// columnOf is the column whose values an expression has, be it in another type.
+// columnOf returns the column that e reads if e is a column or a cast of one, and nil otherwise.
 func columnOf(e expr.Expr) *expr.Column {
 	if c, ok := e.(*expr.Cast); ok {
 		e = c.Arg
@@ -139,8 +138,8 @@ func (d *valueDomains) unite(a, b int) {
 	}
 }
 
-// add notes a column's estimate for its domain: the largest of those that are
-// sure, or else the least, as that of a table of which the column is the key.
+// add merges a column's estimate into its domain. It keeps the largest exact count or, if there is
+// none, the smallest upper bound, which presumably comes from the table whose key the column is.
 func (d *valueDomains) add(id int, of valueCount) {
 	id = d.root(id)
 	have, ok := d.of[id]
@@ -154,7 +153,7 @@ func (d *valueDomains) add(id int, of valueCount) {
 	}
 }
 
-// distinctValues estimates how many different values an expression has; ok is false where nothing is known.
+// distinctValues estimates the number of distinct values of e. ok is false if nothing is known.
 func (d *valueDomains) distinctValues(e expr.Expr) (n float64, ok bool) {
 	c := columnOf(e)
 	if c == nil {
@@ -164,7 +163,8 @@ func (d *valueDomains) distinctValues(e expr.Expr) (n float64, ok bool) {
 	return math.Max(1, of.values), ok
 }
 
-// originRows lists the rows of the scans, or else of the nodes, that make columns.
+// originRows returns the row counts of the scans that produce the given columns or, for computed
+// columns, of the nodes that compute them.
 func (s *Sizes) originRows(n Node, ids map[int]bool) []float64 {
 	here := false
 	for _, c := range n.Columns() {

@@ -2,8 +2,8 @@ package logical
 
 import "fmt"
 
-// Values is Rows rows without columns: one for a pipeline that begins with
-// TRANSFORM, none where a filter can never be true.
+// Values outputs Rows rows without columns. It has one row for a pipeline that starts with
+// TRANSFORM, and none in place of a filter that is never true.
 type Values struct{ Rows int64 }
 
 // Columns implements Node.
@@ -17,7 +17,7 @@ func (n *Values) With([]Node) Node { return n }
 
 func (n *Values) describe() string { return fmt.Sprintf("values: rows=%d", n.Rows) }
 
-// Empty yields no rows of the given columns.
+// Empty is a relation with the given columns and no rows.
 type Empty struct{ Out []Column }
 
 // Columns implements Node.

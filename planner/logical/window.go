@@ -8,44 +8,43 @@ import (
 	"github.com/rainsql/rainsql/expr"
 )
 
-// Window computes functions over the rows around each row: those of its
-// partition, in order, within a frame. Its columns are its input's, then the
-// items'; rows keep their order.
+// Window computes window functions over a frame of each row's partition. Its columns are the input
+// columns followed by the items. It preserves the row order.
 type Window struct {
 	Input     Node
 	Partition []Column
-	Order     []SortKey // of rows within a partition; equal ones are peers, and keep their order
+	Order     []SortKey // order within a partition; ties keep their input order
 	Items     []WindowItem
 }
 
-// WindowItem is a function and the column it makes: Agg, or the function Fn of
-// Args. Their arguments are columns of the input or constants.
+// A WindowItem is a window function and its output column. The function is either Agg or Fn applied
+// to Args. All arguments are input columns or constants.
 type WindowItem struct {
 	Column
-	Fn    string // lower case; empty where Agg is set
+	Fn    string // lowercase; empty if Agg is set
 	Args  []expr.Expr
 	Agg   *expr.AggCall
 	Frame Frame
 }
 
-// Frame is which rows of a partition a function sees, from Start to End; Unit
-// is rows, range or groups.
+// A Frame specifies the rows of a partition that a window function sees. Unit is "rows", "range" or
+// "groups".
 type Frame struct {
 	Unit       string
 	Start, End Bound
 }
 
-// Bound is an end of a frame.
+// A Bound is one end of a frame.
 type Bound struct {
 	Kind   BoundKind
-	Offset int64   // of Preceding and Following by rows or groups; at least 0
-	Limit  *Column // of Preceding and Following by range: the key at which the frame ends
+	Offset int64   // non-negative offset in a rows or groups frame
+	Limit  *Column // column with the boundary key value in a range frame
 }
 
 // BoundKind is the kind of a Bound.
 type BoundKind string
 
-// The bounds of frames.
+// Kinds of frame bounds.
 const (
 	UnboundedPreceding BoundKind = "unbounded preceding"
 	Preceding          BoundKind = "preceding"
@@ -69,7 +68,7 @@ func (n *Window) Inputs() []Node { return []Node{n.Input} }
 // With implements Node.
 func (n *Window) With(in []Node) Node { c := *n; c.Input = in[0]; return &c }
 
-// Exprs are the expressions of the item.
+// Exprs returns the item's expressions.
 func (it WindowItem) Exprs() []expr.Expr {
 	if it.Agg != nil {
 		return it.Agg.Exprs()
@@ -77,7 +76,7 @@ func (it WindowItem) Exprs() []expr.Expr {
 	return it.Args
 }
 
-// Limits are the columns that bound the item's frame.
+// Limits returns the columns that bound the item's frame.
 func (it WindowItem) Limits() []Column {
 	var out []Column
 	for _, b := range []Bound{it.Frame.Start, it.Frame.End} {
@@ -105,7 +104,7 @@ func (n *Window) mapExprs(f func(expr.Expr) expr.Expr) Node {
 	return &c
 }
 
-// Text is the function without its window.
+// Text formats the function call without its OVER clause.
 func (it WindowItem) Text() string {
 	if it.Agg != nil {
 		return expr.AggString(it.Agg)
@@ -117,7 +116,7 @@ func (it WindowItem) Text() string {
 	return it.Fn + "(" + strings.Join(args, ", ") + ")"
 }
 
-// String is the frame as RQL, and empty for that of functions that have none.
+// String formats the frame as RQL. It returns "" for a function without a frame.
 func (f Frame) String() string {
 	if f.Unit == "" {
 		return ""
@@ -125,7 +124,7 @@ func (f Frame) String() string {
 	return fmt.Sprintf("%s between %s and %s", f.Unit, f.Start, f.End)
 }
 
-// String is the bound as RQL.
+// String formats the bound as RQL.
 func (b Bound) String() string {
 	switch {
 	case b.Kind != Preceding && b.Kind != Following:

@@ -11,10 +11,9 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// bareColumns has a condition compare a column as it is stored: where a DATE
-// meets a TIMESTAMP, as day < DATE '2026-01-01' + INTERVAL '1 month' has it, or a
-// DECIMAL a whole number, the constant changes its type, not each row. A reader
-// can then pass over rows.
+// bareColumns rewrites comparisons so that the constant is converted instead of the column. This
+// applies to a DATE compared with a TIMESTAMP, as in day < DATE '2026-01-01' + INTERVAL '1 month',
+// and to a DECIMAL compared with an integer. A reader can then use the comparison to skip rows.
 func bareColumns(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		f, ok := n.(*logical.Filter)
@@ -44,7 +43,8 @@ var comparisons = map[string]bool{"=": true, "<>": true, "<": true, "<=": true, 
 
 const microsPerDay = 24 * 60 * 60 * 1_000_000
 
-// compareDays compares a DATE with the day on which a TIMESTAMP lies, or with the next; nil where c does something else.
+// compareDays rewrites a comparison of a DATE with a TIMESTAMP constant as a comparison of two
+// dates. It returns nil if c does not have that form.
 func compareDays(c *expr.Call) expr.Expr {
 	cast, ok := c.Args[0].(*expr.Cast)
 	if !ok || cast.Try || cast.Zone != "" || cast.Arg.Type().Kind != types.Date || !cast.T.HasClock() {
@@ -62,7 +62,7 @@ func compareDays(c *expr.Call) expr.Expr {
 	if part < 0 {
 		day, part = day-1, part+microsPerDay
 	}
-	if part > 0 && (c.Fn == "<" || c.Fn == ">=") { // midnight is before it, so the first day that is not is the next
+	if part > 0 && (c.Fn == "<" || c.Fn == ">=") { // round up, since that day's midnight is before the constant
 		day++
 	} else if part > 0 && c.Fn != "<=" && c.Fn != ">" {
 		return nil
@@ -74,7 +74,8 @@ func compareDays(c *expr.Call) expr.Expr {
 	return next
 }
 
-// compareDecimals compares a DECIMAL with a constant of the same scale, where c has one of a lesser.
+// compareDecimals rescales the constant in a DECIMAL comparison if its scale is smaller than the
+// other operand's. It returns nil otherwise.
 func compareDecimals(c *expr.Call) expr.Expr {
 	lit, ok := c.Args[1].(*expr.Literal)
 	if !ok || !comparisons[c.Fn] {

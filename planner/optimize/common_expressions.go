@@ -7,11 +7,11 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// commonExpressions computes once what several aggregates of one node compute:
-// sum(a * b) and sum(a * b * c) share a column with a * b. At least one of them must
-// compute it for every row, so that no row can fail that did not before.
+// commonExpressions eliminates common subexpressions among the aggregates of one node. For example,
+// sum(a * b) and sum(a * b * c) share a column for a * b. At least one aggregate must evaluate the
+// expression for every row, so that the rewrite cannot introduce errors.
 func commonExpressions(ctx context.Context, plan *logical.Sink) *logical.Sink {
-	next := 0 // the last identity of a column; 0: nobody has looked
+	next := 0 // highest column ID in use; 0 until computed
 	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		agg, ok := n.(*logical.Aggregate)
 		if !ok || len(agg.Aggs) < 2 || agg.Resume != nil {
@@ -43,14 +43,15 @@ func commonExpressions(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	})
 }
 
-// maxSharedExpressions bounds the columns that one node gets, and maxColumnsOfShared the expressions that are looked through for them.
+// maxSharedExpressions limits the number of columns added for one node, and maxColumnsOfShared
+// limits the number of expression nodes that are examined.
 const (
 	maxSharedExpressions = 16
 	maxColumnsOfShared   = 400
 )
 
-// largestRepeated finds the largest expression that stands twice in the aggregates, and
-// once where every row meets it; nil if there is none.
+// largestRepeated returns the largest expression that occurs more than once in the aggregates and
+// is evaluated unconditionally at least once. It returns nil if there is none.
 func largestRepeated(agg *logical.Aggregate) expr.Expr {
 	counts, certain := map[string]int{}, map[string]expr.Expr{}
 	read := 0
@@ -80,7 +81,8 @@ func largestRepeated(agg *logical.Aggregate) expr.Expr {
 	return best
 }
 
-// isArithmetic reports arithmetic: it is worth a column, and always reads all its operands.
+// isArithmetic reports whether e is an arithmetic operation. These are worth sharing and always
+// evaluate all their operands.
 func isArithmetic(e expr.Expr) bool {
 	c, ok := e.(*expr.Call)
 	if !ok || expr.Volatile(e) {
@@ -93,7 +95,7 @@ func isArithmetic(e expr.Expr) bool {
 	return false
 }
 
-// eachUnconditional calls f with the arithmetic in e that is computed whatever a row has.
+// eachUnconditional calls f for each arithmetic operation in e that is evaluated for every row.
 func eachUnconditional(e expr.Expr, f func(expr.Expr)) {
 	if cast, ok := e.(*expr.Cast); ok {
 		eachUnconditional(cast.Arg, f)
@@ -108,7 +110,7 @@ func eachUnconditional(e expr.Expr, f func(expr.Expr)) {
 	}
 }
 
-// replaceExpr puts a column in the place of an expression.
+// replaceExpr returns a copy of agg in which the expression with key id is replaced.
 func replaceExpr(agg *logical.Aggregate, id string, replacement expr.Expr) *logical.Aggregate {
 	out := *agg
 	out.Aggs = make([]logical.AggItem, len(agg.Aggs))
@@ -125,7 +127,7 @@ func replaceExpr(agg *logical.Aggregate, id string, replacement expr.Expr) *logi
 	return &out
 }
 
-// greatestColumnID is the greatest identity that a column of a plan has.
+// greatestColumnID returns the highest column ID in a plan.
 func greatestColumnID(plan *logical.Sink) int {
 	last := 0
 	for _, root := range planRoots(plan) {

@@ -8,11 +8,11 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// minMergedRows is the number of consecutive constant rows from which they are merged.
+// minMergedRows is the minimum number of consecutive constant rows that are merged.
 const minMergedRows = 16
 
-// mergeConstantRows replaces runs of SELECTs without FROM in a UNION ALL by one list of rows. Each
-// input of a union is otherwise a stage with its own task.
+// mergeConstantRows replaces each run of SELECTs without FROM in a UNION ALL with one list of rows.
+// Otherwise each input of the union would be a stage with its own task.
 func (f *constantFolder) mergeConstantRows(n *logical.SetOp) logical.Node {
 	if n.Kind != logical.UnionAll || len(n.Parts) < minMergedRows || len(n.Out) == 0 {
 		return n
@@ -62,7 +62,7 @@ func (f *constantFolder) newColumns(like []logical.Column) []logical.Column {
 	return cols
 }
 
-// constantRow returns the values of cols if n yields exactly one constant row, and nil otherwise.
+// constantRow returns the values of cols if n produces exactly one constant row, and nil otherwise.
 func (f *constantFolder) constantRow(n logical.Node, cols []logical.Column) []any {
 	constants := f.constantColumns(n)
 	if constants == nil {
@@ -79,8 +79,8 @@ func (f *constantFolder) constantRow(n logical.Node, cols []logical.Column) []an
 	return values
 }
 
-// constantColumns returns the constant of each column by ID, or nil unless n is projections of
-// constants over a single row.
+// constantColumns returns the constant value of each column by ID. It returns nil unless n is a
+// chain of constant projections over a single row.
 func (f *constantFolder) constantColumns(n logical.Node) map[int]expr.Expr {
 	if v, ok := n.(*logical.Values); ok && v.Rows == 1 {
 		return map[int]expr.Expr{}

@@ -5,17 +5,17 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// equalColumns are columns that the keys of joins make equal, by the first of each
-// class: of a = b and b = c, also a = c is a key, by which a table can meet one
-// that leaves few of its rows.
+// equalColumns maps each column to the first column of its equivalence class under the join keys.
+// Given a = b and b = c, the implied key a = c may let a table be joined earlier with a more
+// selective one.
 type equalColumns map[int]int
 
-// addImpliedKeys adds the keys that follow from others. One of a class is then enough
-// between two sides, as the columns of each side are equal already.
+// addImpliedKeys adds the keys that follow by transitivity. A join then needs only one key per
+// equivalence class, because the columns within each side are already equal.
 func (g *joinGraph) addImpliedKeys() {
 	g.classes = equalColumns{}
 	var members [][]*expr.Column
-	at := map[int]int{} // of a column in members
+	at := map[int]int{} // index in members, by column ID
 	for _, k := range g.keys {
 		l, r, ok := columnsOfKey(k)
 		if !ok {
@@ -50,14 +50,14 @@ func (g *joinGraph) addImpliedKeys() {
 	}
 }
 
-// columnsOfKey are the columns of a key that has nothing else.
+// columnsOfKey returns both sides of k if it is a plain equality of two different columns.
 func columnsOfKey(k logical.JoinKey) (l, r *expr.Column, ok bool) {
 	l, ok1 := k.Left.(*expr.Column)
 	r, ok2 := k.Right.(*expr.Column)
 	return l, r, ok1 && ok2 && !k.NullSafe && l.ID != r.ID
 }
 
-// isRedundant reports a key whose class has one already, and notes its class.
+// isRedundant reports whether k's equivalence class is already in seen, and adds the class to seen.
 func (c equalColumns) isRedundant(k logical.JoinKey, seen map[int]bool) bool {
 	l, _, ok := columnsOfKey(k)
 	if !ok {

@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// factorOr takes out of an OR what stands in all of its branches: (a AND b) OR
-// (a AND c) becomes a AND (b OR c), so that a can move, or be the key of a join.
+// factorOr factors common conditions out of an OR, so that (a AND b) OR (a AND c) becomes a AND (b
+// OR c). The condition a can then be pushed down or become a join key.
 func factorOr(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		switch n := n.(type) {
@@ -48,14 +48,14 @@ func factorCondition(cond expr.Expr) (expr.Expr, bool) {
 	return conjunction(out), true
 }
 
-// splitCommon divides an OR into what all branches have and an OR of what is left
-// of them, nil where a branch has nothing else.
+// splitCommon splits an OR into the conditions common to all branches and an OR of the remainders.
+// rest is nil if some branch has only common conditions.
 func splitCommon(e expr.Expr) (common []expr.Expr, rest expr.Expr) {
 	or, ok := e.(*expr.Logic)
 	if !ok || !or.Or || expr.CanFail(e) || expr.Volatile(e) {
 		return nil, e
 	}
-	in := map[string]int{} // in how many branches a condition stands
+	in := map[string]int{} // number of branches that contain each condition
 	for _, branch := range or.Args {
 		seen := map[string]bool{}
 		for _, c := range logical.Conjuncts(branch) {
@@ -87,7 +87,8 @@ func splitCommon(e expr.Expr) (common []expr.Expr, rest expr.Expr) {
 	return common, &expr.Logic{Or: true, Args: branches}
 }
 
-// exprKey tells expressions apart: by their text, and the columns behind its names, in order.
+// exprKey returns a string that identifies an expression by its text and the IDs of the columns
+// that it reads.
 func exprKey(e expr.Expr) string {
 	var ids []int
 	expr.Walk(e, func(e expr.Expr) bool {

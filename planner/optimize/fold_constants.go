@@ -7,9 +7,9 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// foldConstants computes expressions that do not depend on rows, and drops filters that
-// are always or never true, unless something below is to be written. An
-// expression that fails stays: it is an error only if a row reaches it.
+// foldConstants evaluates constant expressions and removes filters that are always true. It
+// replaces a filter that is never true with an empty relation, unless its input has side effects.
+// An expression that fails is left unchanged, because it is an error only if a row reaches it.
 func foldConstants(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	w := writtenTables{shared: map[int]bool{}}
 	for _, sh := range plan.Shared {
@@ -43,18 +43,20 @@ func foldConstants(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	})
 }
 
-// maxFoldedBytes bounds how much larger folding makes the constants of a plan: a short call such as
-// repeat('x', 60000) becomes a long string. Later expressions are evaluated when the query runs.
+// maxFoldedBytes limits how much folding may grow the constants in a plan, since a short call such
+// as repeat('x', 60000) becomes a long string. Beyond the limit, expressions are evaluated at run
+// time.
 const maxFoldedBytes = 8 << 20
 
 type constantFolder struct {
 	ctx    context.Context
 	plan   *logical.Sink
-	lastID int   // the greatest column ID in use; 0 until one is needed
-	added  int64 // bytes by which constants have grown
+	lastID int   // highest column ID in use; 0 until computed
+	added  int64 // total growth of constants in bytes
 }
 
-// writtenTables finds subplans that may have side effects. They run even if their rows are unused.
+// writtenTables finds subplans that may have side effects, which must run even if their rows are
+// unused.
 type writtenTables struct{ shared map[int]bool }
 
 func (w writtenTables) hasWriter(n logical.Node) bool {
@@ -67,7 +69,7 @@ func (w writtenTables) hasWriter(n logical.Node) bool {
 			found = found || n.Resume != nil
 		case *logical.SharedScan:
 			found = found || w.shared[n.ID]
-		default: // such as TEE and ASSERT; a source has no effects
+		default: // such as TEE and ASSERT; sources have no side effects
 			found = found || len(n.Inputs()) > 0
 		}
 	})

@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// groupValues marks aggregates with DISTINCT where rows can be grouped by its
-// value first, so that no task has to hold all values of a group.
+// groupValues marks the DISTINCT aggregations that can first group rows by the DISTINCT argument,
+// so that no task has to hold all values of a group.
 func groupValues(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		agg, ok := n.(*logical.Aggregate)
@@ -25,11 +25,11 @@ func groupValues(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	})
 }
 
-// maxBranches bounds how often the rows of an aggregate are looked at.
+// maxBranches limits the number of branches, each of which processes every input row.
 const maxBranches = 4
 
-// canUseBranches reports whether an aggregate has DISTINCT, and can be put together
-// from states that its branches make. One of them at least must meet every group.
+// canUseBranches reports whether agg has a DISTINCT aggregate and can be computed by merging the
+// states of separate branches. At least one branch must see every group.
 func canUseBranches(agg *logical.Aggregate) bool {
 	if agg.Resume != nil || !agg.WithoutDistinct().HasMergeableStates() {
 		return false
@@ -49,7 +49,8 @@ func canUseBranches(agg *logical.Aggregate) bool {
 	return distinct && complete && len(branches) <= maxBranches
 }
 
-// projectKeysFirst has keys that are no columns computed once, not in each branch.
+// projectKeysFirst computes the grouping keys that are not plain columns once, below agg, instead
+// of in each branch.
 func projectKeysFirst(agg *logical.Aggregate) logical.Node {
 	p := &logical.Project{Input: agg.Input}
 	for _, c := range agg.Input.Columns() {

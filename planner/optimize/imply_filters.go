@@ -8,9 +8,9 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// implyFilters gives each side of a join the filter that an OR over both sides
-// implies for it: of (a AND b) OR (c AND d), where a and c read the left side, it
-// is a OR c. The OR stays, as it also says which rows fit together.
+// implyFilters adds to each side of a join the filter implied by an OR over both sides. For
+// example, if a and c read only the left side, (a AND b) OR (c AND d) implies a OR c. The original
+// condition is kept, because it still determines which pairs match.
 func implyFilters(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		j, ok := n.(*logical.Join)
@@ -37,7 +37,8 @@ func implyFilters(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	})
 }
 
-// impliedCondition is what an OR says of some columns, nil if a branch says nothing of them.
+// impliedCondition returns the condition on the given columns that an OR implies. It returns nil if
+// some branch does not restrict those columns.
 func impliedCondition(e expr.Expr, ids map[int]bool) expr.Expr {
 	or, ok := e.(*expr.Logic)
 	if !ok || !or.Or || expr.CanFail(e) || expr.Volatile(e) {

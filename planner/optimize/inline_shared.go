@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// inlineShared puts a table that is read in one place only where it is read,
-// and drops those that nothing reads. What is left is computed once.
+// inlineShared inlines shared tables that have a single reader and drops those that have none. The
+// remaining tables are computed once.
 func inlineShared(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	uses := map[int]int{}
 	count := func(n logical.Node) {
@@ -22,7 +22,7 @@ func inlineShared(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	for _, sh := range plan.Shared {
 		count(sh.Input)
 	}
-	// From the last to the first: a table that goes no longer reads those before it.
+	// Iterate backward, because dropping a table removes its reads of earlier tables.
 	once := map[int]logical.Node{}
 	var kept []*logical.Shared
 	for i := len(plan.Shared) - 1; i >= 0; i-- {
@@ -57,7 +57,7 @@ func inlineShared(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	return transformPlan(ctx, &out, inline)
 }
 
-// withColumnsOf gives a table the column identities under which s reads it.
+// withColumnsOf projects input to the output columns of the scan s.
 func withColumnsOf(s *logical.SharedScan, input logical.Node) logical.Node {
 	by := map[int]logical.Column{}
 	for _, c := range input.Columns() {

@@ -9,11 +9,10 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// joinOrder reorders inner joins of three tables and more: it searches for the
-// cheapest tree. Of many tables, or where not all are connected by keys, it takes
-// one after the other, each time the one that leaves the fewest rows, by estimate,
-// of those that a key connects with what is there. Joins with a condition that
-// can fail stay where they are, as in another place it would meet other rows.
+// joinOrder reorders inner joins of three or more tables by searching for the cheapest join tree.
+// If there are too many tables, or they are not all connected by keys, it greedily adds the
+// connected table that yields the fewest estimated rows. A join whose condition can fail is not
+// moved, because the condition would then be evaluated on different rows.
 func joinOrder(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	sizes := logical.NewSizes(plan)
 	var order func(n logical.Node) logical.Node
@@ -62,16 +61,16 @@ func canReorder(j *logical.Join) bool {
 	return true
 }
 
-// joinGraph is tables that are joined, and the conditions between them.
+// A joinGraph is a set of joined tables and the conditions between them.
 type joinGraph struct {
 	sizes   *logical.Sizes
 	tables  []logical.Node
 	keys    []logical.JoinKey
-	classes equalColumns // of their columns; nil: no keys were added to those of the query
+	classes equalColumns // nil unless implied keys were added
 	rest    []expr.Expr
 }
 
-// add takes a tree of joins apart.
+// add flattens a tree of joins into g.
 func (g *joinGraph) add(n logical.Node, rewrite func(logical.Node) logical.Node) {
 	j, ok := n.(*logical.Join)
 	if !ok || !canReorder(j) {
@@ -86,7 +85,7 @@ func (g *joinGraph) add(n logical.Node, rewrite func(logical.Node) logical.Node)
 	}
 }
 
-// keepTreeShape puts the tables, which are in order already, where they stood in a tree of joins.
+// keepTreeShape rebuilds the join tree n in its original shape from the rewritten tables in g.
 func (g *joinGraph) keepTreeShape(n logical.Node) logical.Node {
 	j, ok := n.(*logical.Join)
 	if !ok || !canReorder(j) {
@@ -101,10 +100,12 @@ func (g *joinGraph) keepTreeShape(n logical.Node) logical.Node {
 	return j.With([]logical.Node{left, right})
 }
 
-// maxReorderedTables bounds the tables that are reordered: each of so many is tried each time.
+// maxReorderedTables limits the number of tables that are reordered, because each greedy step tries
+// every remaining table.
 const maxReorderedTables = 100
 
-// joinGreedily puts the tables together again.
+// joinGreedily builds a join tree from g. It searches exhaustively if there are few tables, and is
+// greedy otherwise.
 func (g *joinGraph) joinGreedily() logical.Node {
 	if len(g.tables) <= maxSearchedTables {
 		g.addImpliedKeys()
@@ -123,12 +124,14 @@ func (g *joinGraph) joinGreedily() logical.Node {
 	return have
 }
 
-// keepsOrder reports that all tables but the leftmost are small: the rows then keep its order.
+// keepsOrder reports whether all tables except the leftmost are small, in which case the result
+// must keep the leftmost table's order.
 func (g *joinGraph) keepsOrder() bool {
 	return !slices.ContainsFunc(g.tables[1:], func(t logical.Node) bool { return g.sizes.Rows(t) > logical.SmallTable })
 }
 
-// firstTable is the table to begin with: the leftmost where its order counts, else the smallest.
+// firstTable returns the table to start with: the leftmost if its order must be kept, and otherwise
+// the smallest.
 func (g *joinGraph) firstTable() int {
 	if g.keepsOrder() {
 		return 0
@@ -142,7 +145,8 @@ func (g *joinGraph) firstTable() int {
 	return best
 }
 
-// joinNextTable joins the best of the remaining tables to the present join.
+// joinNextTable joins current with the best remaining table. It returns that table's index and the
+// join.
 func (g *joinGraph) joinNextTable(current logical.Node) (best int, joined *logical.Join) {
 	have := columnsOf(current)
 	candidates := g.connectedTables(have)
@@ -160,7 +164,7 @@ func (g *joinGraph) joinNextTable(current logical.Node) (best int, joined *logic
 	return best, joined
 }
 
-// connectedTables returns the positions of the tables that a key connects with the given columns.
+// connectedTables returns the indexes of the tables that a key connects to the given columns.
 func (g *joinGraph) connectedTables(have map[int]bool) map[int]bool {
 	connected := map[int]bool{}
 	for _, k := range g.keys {
@@ -177,12 +181,12 @@ func (g *joinGraph) connectedTables(have map[int]bool) map[int]bool {
 	return connected
 }
 
-// newJoin makes the join of two tables with all conditions that hold between them.
+// newJoin returns a join of left and right with all the conditions that apply to them.
 func (g *joinGraph) newJoin(left, right logical.Node) *logical.Join {
 	return g.joinWithColumns(left, columnsOf(left), right)
 }
 
-// joinWithColumns is newJoin for a left table whose columns l are already known.
+// joinWithColumns is like newJoin, but takes the precomputed column set l of left.
 func (g *joinGraph) joinWithColumns(left logical.Node, l map[int]bool, right logical.Node) *logical.Join {
 	j := &logical.Join{Kind: logical.InnerJoin, Left: left, Right: right}
 	r := columnsOf(right)
@@ -202,7 +206,7 @@ func (g *joinGraph) joinWithColumns(left logical.Node, l map[int]bool, right log
 			j.Keys = append(j.Keys, k)
 		case turned:
 			j.Keys = append(j.Keys, logical.JoinKey{Left: k.Right, Right: k.Left, NullSafe: k.NullSafe})
-		case inBoth(k.Left) && inBoth(k.Right): // one of its sides is now spread over two tables
+		case inBoth(k.Left) && inBoth(k.Right): // one side of the key spans both inputs
 			rest = append(rest, equation(k))
 		}
 	}
@@ -224,7 +228,7 @@ func equation(k logical.JoinKey) expr.Expr {
 	return &expr.Call{Fn: "=", Args: []expr.Expr{k.Left, k.Right}, T: types.BOOL}
 }
 
-// removeConditionsOf forgets the conditions that a join has seen to.
+// removeConditionsOf removes from g the conditions that j already applies.
 func (g *joinGraph) removeConditionsOf(j *logical.Join) {
 	both := columnsOf(j)
 	var keys []logical.JoinKey
@@ -242,7 +246,7 @@ func (g *joinGraph) removeConditionsOf(j *logical.Join) {
 	g.keys, g.rest = keys, rest
 }
 
-// readsOnlyOrNothing reports that e reads no columns but those, if any.
+// readsOnlyOrNothing reports whether every column that e reads is in ids.
 func readsOnlyOrNothing(e expr.Expr, ids map[int]bool) bool {
 	for _, id := range expr.Columns(e) {
 		if !ids[id] {

@@ -8,36 +8,37 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// maxSearchedTables bounds the tables whose joins are searched for the cheapest tree:
-// each more takes three times as long, ten of them half a millisecond.
+// maxSearchedTables limits the number of tables for the exhaustive search. Each additional table
+// triples the time, and ten tables take half a millisecond.
 const maxSearchedTables = 10
 
-// tableSet is a set of the tables of a joinGraph, by position.
+// A tableSet is a bit set of indexes into joinGraph.tables.
 type tableSet uint
 
-// joinLink is a key between two tables.
+// A joinLink is a join key that connects two tables.
 type joinLink struct {
 	a, b tableSet
 	key  logical.JoinKey
 }
 
-// joinTree is the cheapest way found to join some tables.
+// A joinTree is the cheapest plan found for joining a set of tables.
 type joinTree struct {
-	left, right tableSet // 0: there is one table
+	left, right tableSet // 0 for a single table
 	rows, cost  float64
 }
 
-// isMissing reports that no tree was found for a set.
+// isMissing reports whether no tree was found for set.
 func (t joinTree) isMissing(set tableSet) bool { return t.left == 0 && bits.OnesCount(uint(set)) > 1 }
 
-// cheapestJoins returns the cheapest tree of joins in which each has a key, by the rows
-// that its joins read and give; nil where there is none. In order, what is joined
-// with the leftmost table is small and on its right, so that its rows keep their order.
+// cheapestJoins returns the cheapest join tree in which every join has a key, or nil if there is
+// none. The cost is based on the rows that the joins read and produce. If inOrder is set, only
+// small inputs are joined to the leftmost table, and always on its right, so that its row order is
+// preserved.
 func (g *joinGraph) cheapestJoins(inOrder bool) logical.Node {
 	n := len(g.tables)
 	links := g.links()
 	trees := make([]joinTree, 1<<n)
-	near := make([]tableSet, 1<<n) // the tables that a key connects with some of these
+	near := make([]tableSet, 1<<n) // for each set, the tables connected to it by a key
 	for i, t := range g.tables {
 		trees[1<<i] = joinTree{rows: math.Max(1, g.sizes.Rows(t))}
 	}
@@ -64,7 +65,7 @@ func (g *joinGraph) cheapestJoins(inOrder bool) logical.Node {
 			if t.rows == 0 {
 				t.rows, t.cost = math.Max(1, l.rows*r.rows/g.distinctKeys(links, left, right)), math.Inf(1)
 			}
-			if cost := l.cost + r.cost + math.Max(l.rows, r.rows) + buildCost*math.Min(l.rows, r.rows) + t.rows; cost <= t.cost { // of equal ones the order of the text
+			if cost := l.cost + r.cost + math.Max(l.rows, r.rows) + buildCost*math.Min(l.rows, r.rows) + t.rows; cost <= t.cost { // ties favor the order in the query
 				t.left, t.right, t.cost = left, right, cost
 			}
 		}
@@ -75,10 +76,10 @@ func (g *joinGraph) cheapestJoins(inOrder bool) logical.Node {
 	return g.joinsOfTree(trees, 1<<n-1, inOrder)
 }
 
-// buildCost is how much longer a row takes that is held than one that looks its partners up.
+// buildCost is the cost of a build row relative to a probe row.
 const buildCost = 2
 
-// links lists the keys that read one table on each side.
+// links returns the keys that read exactly one table on each side.
 func (g *joinGraph) links() []joinLink {
 	var out []joinLink
 	for _, k := range g.keys {
@@ -98,7 +99,7 @@ func (g *joinGraph) tablesReadBy(e expr.Expr) tableSet {
 	return 0
 }
 
-// distinctKeys estimates how many different values the keys between two sets of tables have.
+// distinctKeys estimates the number of distinct values of the keys between two sets of tables.
 func (g *joinGraph) distinctKeys(links []joinLink, left, right tableSet) float64 {
 	var keys []logical.JoinKey
 	var l, r tableSet
@@ -126,16 +127,16 @@ func (g *joinGraph) tablesIn(set tableSet) []logical.Node {
 	return out
 }
 
-// leftmost is the table whose order a join may have to keep.
+// leftmost is the set that contains only the first table, whose order may have to be preserved.
 const leftmost tableSet = 1
 
-// joinsOfTree makes the joins of a tree.
+// joinsOfTree builds the plan nodes for the best tree of the tables in all.
 func (g *joinGraph) joinsOfTree(trees []joinTree, all tableSet, inOrder bool) logical.Node {
 	t := trees[all]
 	if t.left == 0 {
 		return g.tables[bits.TrailingZeros(uint(all))]
 	}
-	left, right := t.right, t.left // as in the text
+	left, right := t.right, t.left // the order in the query
 	turn := trees[left].rows < trees[right].rows
 	if inOrder && all&leftmost != 0 {
 		turn = right&leftmost != 0

@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// copiesJSONRows reports a plan that writes JSON of what it reads from JSON, row by row: a value that it does not look into can stay as it is
-// written.
+// copiesJSONRows reports whether a plan reads JSON and writes JSON row by row. Values that the plan
+// does not inspect can then be copied as raw text.
 func copiesJSONRows(plan *logical.Sink) bool {
 	t := plan.Target
 	if t == nil || !strings.HasPrefix(t.Options.Format, "json") || t.Options.TimeZone != "" || len(t.Options.PartitionBy)+len(t.Options.Key)+len(plan.Beside) > 0 {
@@ -25,23 +25,23 @@ func copiesJSONRows(plan *logical.Sink) bool {
 	}
 }
 
-// addWritten notes columns that are written as JSON.
+// addWritten records that cols are written as JSON.
 func (u columnUses) addWritten(cols []logical.Column) {
 	for _, c := range cols {
 		u.of(c.ID).sink = true
 	}
 }
 
-// isCopy reports values that are only written again.
+// isCopy reports whether the values are only copied to the sink.
 func (u *columnUse) isCopy() bool { return u.sink && !u.whole && !u.text && len(u.fields) == 0 }
 
-// hasGivenType reports a column whose type the query says.
+// hasGivenType reports whether the query specifies the column's type in the columns option.
 func hasGivenType(s *logical.Scan, c logical.ScanColumn) bool {
 	_, given, _ := s.Options.Columns.Index(s.Schema[c.From.Index].Name)
 	return given
 }
 
-// retypeSink gives the sink the types of its columns, and tells it which keys a row may lack.
+// retypeSink updates the sink's column types and marks the copied columns as optional keys.
 func (r *typeNarrower) retypeSink(plan *logical.Sink) {
 	plan.Cols = r.columns(plan.Cols)
 	target := *plan.Target

@@ -7,9 +7,9 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// markJoins turns the join of EXISTS or IN into a semi join where a filter wants
-// just the rows with the mark, and into an anti join where it wants those
-// without; NOT IN keeps its mark, which may be NULL.
+// markJoins turns the mark join of EXISTS or IN into a semi join if a filter keeps only the marked
+// rows, and into an anti join if it keeps only the unmarked rows. NOT IN remains a mark join,
+// because its mark may be NULL.
 func markJoins(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		f, ok := n.(*logical.Filter)
@@ -37,7 +37,7 @@ func markJoins(ctx context.Context, plan *logical.Sink) *logical.Sink {
 		}
 		out := *j
 		out.Kind, out.Mark, out.In = kind, nil, false
-		// What reads the mark further up finds the value that all rows now have.
+		// Nodes above may still read the mark, which is now the same for all rows.
 		mark := logical.Item{Column: *j.Mark, Expr: expr.Constant(kind == logical.SemiJoin)}
 		return filterUnlessEmpty(&logical.Extend{Input: &out, Items: []logical.Item{mark}}, rest)
 	})

@@ -7,8 +7,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// mergeProjects removes projections that do nothing, and joins two in a row
-// where that computes nothing twice.
+// mergeProjects removes identity projections, and merges adjacent projections if no expression
+// would be computed twice.
 func mergeProjects(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		p, ok := n.(*logical.Project)
@@ -27,7 +27,8 @@ func mergeProjects(ctx context.Context, plan *logical.Sink) *logical.Sink {
 			by[it.ID] = it.Expr
 		}
 		uses := map[int]int{}
-		// A column that is only passed on is evaluated on exactly the rows on which it was.
+		// Inlining into a plain column reference evaluates an expression on exactly the same rows
+		// as before.
 		passedOn := map[int]bool{}
 		for _, it := range p.Items {
 			if c, ok := it.Expr.(*expr.Column); ok {
@@ -41,7 +42,8 @@ func mergeProjects(ctx context.Context, plan *logical.Sink) *logical.Sink {
 			})
 		}
 		for id, e := range by {
-			// What is not used may not vanish if it can fail; what is used twice stays shared.
+			// An unused expression must be kept because it may fail, and one that is used twice
+			// must stay shared.
 			if _, plain := e.(*expr.Column); !plain && (uses[id] != 1 || !passedOn[id]) {
 				return n
 			}
@@ -54,7 +56,7 @@ func mergeProjects(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	})
 }
 
-// isIdentity reports a projection that yields exactly its input's columns.
+// isIdentity reports whether p outputs exactly its input's columns.
 func isIdentity(p *logical.Project) bool {
 	in := p.Input.Columns()
 	if len(in) != len(p.Items) {

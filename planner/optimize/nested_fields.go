@@ -10,9 +10,9 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// nestedFields has scans of JSON make only those fields that the query reads, at any depth: of a STRUCT, and of the STRUCTs in a
-// LIST. The columns have a type with fewer fields then, up to where their fields are taken out. What is only written as JSON again stays the
-// text that it is.
+// nestedFields makes JSON scans decode only the fields that the query reads, at any depth, in
+// STRUCTs and in lists of STRUCTs. The affected columns get a narrower type up to the node that
+// extracts their fields. Values that are only written back as JSON are kept as raw text.
 func nestedFields(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	copies := copiesJSONRows(plan)
 	if !copies && !slices.ContainsFunc(planRoots(plan), hasNestedScan) {
@@ -25,7 +25,7 @@ func nestedFields(ctx context.Context, plan *logical.Sink) *logical.Sink {
 		u.addWhole(plan.Cols)
 	}
 	logical.Walk(plan.Input, u.addNode)
-	for i := len(plan.Shared) - 1; i >= 0; i-- { // those that read it come after it
+	for i := len(plan.Shared) - 1; i >= 0; i-- { // visit readers before the tables they read
 		logical.Walk(plan.Shared[i].Input, u.addNode)
 	}
 	r := &typeNarrower{uses: u, types: map[int]types.Type{}, copied: map[int]bool{}}
@@ -44,7 +44,8 @@ func nestedFields(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	return &out
 }
 
-// hasNestedScan reports a scan that can make parts of its columns, and has such columns.
+// hasNestedScan reports whether n contains a scan that has nested columns and can read individual
+// fields.
 func hasNestedScan(n logical.Node) (found bool) {
 	logical.Walk(n, func(n logical.Node) {
 		if s, ok := n.(*logical.Scan); ok && canReadFields(s) {
@@ -56,15 +57,16 @@ func hasNestedScan(n logical.Node) (found bool) {
 
 func canReadFields(s *logical.Scan) bool { return strings.HasPrefix(s.Options.Format, "json") }
 
-// columnUse is how much is read of the values of a column, or of a field: all, or some fields of it, or of the elements of the lists that it has.
+// A columnUse describes how much of a column or field is read: the whole value, or only some fields
+// of the value or of its list elements.
 type columnUse struct {
 	whole  bool
-	text   bool // its text as JSON is enough
-	sink   bool // likewise, to write it again: null and a missing key are not the same
+	text   bool // its JSON text is sufficient
+	sink   bool // copied to a JSON sink, where null differs from a missing key
 	fields map[string]*columnUse
 }
 
-// field returns the use of a field.
+// field returns the use of the field at path, creating it if necessary.
 func (u *columnUse) field(path []string) *columnUse {
 	for _, name := range path {
 		if u.fields == nil {
@@ -85,7 +87,7 @@ func (u *columnUse) merge(other *columnUse) {
 	}
 }
 
-// usedType returns the type that has what is used of t, and nothing else.
+// usedType returns t narrowed to the parts that are used.
 func (u *columnUse) usedType(t types.Type) types.Type {
 	switch {
 	case u.whole, (u.text || u.sink) && len(u.fields) > 0:
@@ -107,7 +109,8 @@ func (u *columnUse) usedType(t types.Type) types.Type {
 	return t
 }
 
-// columnUses has the use of each column, by its ID. A node is visited before its inputs, so that all uses of a column are known where it is made.
+// columnUses maps column IDs to their uses. Nodes are visited before their inputs, so all uses of a
+// column are known by the time its producer is visited.
 type columnUses map[int]*columnUse
 
 func (u columnUses) of(id int) *columnUse {
@@ -129,7 +132,7 @@ func (u columnUses) addKeys(keys []logical.SortKey) {
 	}
 }
 
-// addExpr notes what an expression reads.
+// addExpr records the columns and fields that e reads.
 func (u columnUses) addExpr(e expr.Expr) {
 	if e == nil {
 		return
@@ -149,7 +152,7 @@ func (u columnUses) addExpr(e expr.Expr) {
 	})
 }
 
-// addPassedOn notes an expression whose values become those of another column.
+// addPassedOn records that the value of e becomes another column, whose use is to.
 func (u columnUses) addPassedOn(e expr.Expr, to *columnUse) {
 	if id, path, ok := fieldOf(e); ok {
 		u.of(id).field(path).merge(to)
@@ -158,7 +161,8 @@ func (u columnUses) addPassedOn(e expr.Expr, to *columnUse) {
 	u.addExpr(e)
 }
 
-// fieldOf takes a column, or a field of one, apart.
+// fieldOf decomposes a column reference or a chain of field accesses into the column ID and the
+// field path.
 func fieldOf(e expr.Expr) (column int, path []string, ok bool) {
 	if c, ok := e.(*expr.Column); ok {
 		return c.ID, nil, true
@@ -174,7 +178,8 @@ func fieldOf(e expr.Expr) (column int, path []string, ok bool) {
 	return column, append(path, name), ok
 }
 
-// fieldName is the name of the field that a call of struct_extract takes out, as its type has it.
+// fieldName returns the name of the field that a struct_extract call reads, as spelled in the
+// struct's type.
 func fieldName(c *expr.Call) (string, bool) {
 	lit, ok := c.Args[1].(*expr.Literal)
 	if !ok {
@@ -192,7 +197,7 @@ func fieldName(c *expr.Call) (string, bool) {
 	return "", false
 }
 
-// addNode notes what a node reads of its inputs' columns. What it only passes on is not among that.
+// addNode records how n uses its input columns. Passing a column through does not count as a use.
 func (u columnUses) addNode(n logical.Node) {
 	switch n := n.(type) {
 	case *logical.Project:
@@ -235,11 +240,12 @@ func (u columnUses) addNode(n logical.Node) {
 	}
 }
 
-// typeNarrower gives columns the types that have just what is read of them. A node comes after its inputs.
+// A typeNarrower narrows column types to the parts that are read. It visits each node after its
+// inputs.
 type typeNarrower struct {
 	uses   columnUses
-	types  map[int]types.Type // of the columns that have others than before
-	copied map[int]bool       // the columns whose NULL means that a row lacks the key
+	types  map[int]types.Type // new types of the columns that changed, by ID
+	copied map[int]bool       // columns in which NULL means a missing key
 }
 
 func (r *typeNarrower) column(c logical.Column) logical.Column {
@@ -260,7 +266,7 @@ func (r *typeNarrower) columns(cols []logical.Column) []logical.Column {
 	return out
 }
 
-// narrowColumn notes the type of a column where it is made.
+// narrowColumn records the new type of c at the node that produces it.
 func (r *typeNarrower) narrowColumn(c logical.Column, t types.Type) logical.Column {
 	if !t.Equal(c.Type) {
 		r.types[c.ID] = t
@@ -300,7 +306,7 @@ func (r *typeNarrower) node(n logical.Node) logical.Node {
 	n = logical.MapExprs(n, r.expr)
 	switch n := n.(type) {
 	case *logical.Project:
-		for i, it := range n.Items { // MapExprs has copied the list
+		for i, it := range n.Items { // safe to modify: MapExprs copied the slice
 			n.Items[i].Column = r.narrowColumn(it.Column, it.Expr.Type())
 		}
 	case *logical.Extend:

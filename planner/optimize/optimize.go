@@ -1,9 +1,9 @@
-// Package optimize rewrites logical plans into equivalent ones that cost less.
-// It is an ordered list of small named rules, one a file; each keeps the rule
-// of the language that an optimiser may remove an error but never add one.
+// Package optimize rewrites logical plans into cheaper, equivalent ones. The optimizer is an
+// ordered list of small named rules, each in its own file. Every rule upholds the language's
+// guarantee that optimization may remove an error but never introduces one.
 //
-// A rule rewrites only the node types that it names. Any other node is a barrier: nothing moves
-// across it, it keeps all its input columns, and it is never removed.
+// A rule rewrites only the node types that it handles explicitly. Any other node is a barrier:
+// nothing moves across it, it keeps all its input columns, and it is never removed.
 package optimize
 
 import (
@@ -13,13 +13,13 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// Rule is a rewriting of a whole plan.
+// A Rule is a named rewrite of a whole plan.
 type Rule struct {
 	Name  string
 	Apply func(context.Context, *logical.Sink) *logical.Sink
 }
 
-// Rules lists the rules in the order in which they run.
+// Rules returns the rules in the order in which they run.
 func Rules() []Rule {
 	return []Rule{
 		{"inline-shared", inlineShared},
@@ -44,9 +44,9 @@ func Rules() []Rule {
 	}
 }
 
-// ApplyRules applies every rule but those named in off. trace, if not nil, is called
-// after each rule that changed the plan. Once ctx has ended rules leave out
-// what takes time, and the plan is good for nothing but to be dropped.
+// ApplyRules applies all rules except those named in off. If trace is not nil, it is called after
+// each rule that changes the plan. Once ctx is done, the rules skip their remaining work and the
+// caller must discard the result.
 func ApplyRules(ctx context.Context, plan *logical.Sink, off map[string]bool, trace func(rule string, plan *logical.Sink)) *logical.Sink {
 	for _, r := range Rules() {
 		if off[r.Name] || ctx.Err() != nil {
@@ -61,7 +61,7 @@ func ApplyRules(ctx context.Context, plan *logical.Sink, off map[string]bool, tr
 	return plan
 }
 
-// ReplaceScans puts something else in the place of scans.
+// ReplaceScans returns a copy of plan in which each scan is replaced by the result of f.
 func ReplaceScans(plan *logical.Sink, f func(*logical.Scan) logical.Node) *logical.Sink {
 	return transformPlan(context.Background(), plan, func(n logical.Node) logical.Node {
 		if s, ok := n.(*logical.Scan); ok {
@@ -71,8 +71,8 @@ func ReplaceScans(plan *logical.Sink, f func(*logical.Scan) logical.Node) *logic
 	})
 }
 
-// transformPlan applies rewrite to every node below the sink and of its shared tables, bottom up.
-// Once ctx has ended, it leaves the remaining nodes unchanged.
+// transformPlan applies rewrite bottom-up to every node below the sink and in its shared tables.
+// Once ctx is done, it leaves the remaining nodes unchanged.
 func transformPlan(ctx context.Context, plan *logical.Sink, rewrite func(logical.Node) logical.Node) *logical.Sink {
 	f := func(n logical.Node) logical.Node {
 		if ctx.Err() != nil {
@@ -97,7 +97,8 @@ func transformPlan(ctx context.Context, plan *logical.Sink, rewrite func(logical
 	return &out
 }
 
-// replaceColumns puts expressions in place of columns, by ID.
+// replaceColumns replaces column references in e with the expressions in replacements, which is
+// keyed by column ID.
 func replaceColumns(e expr.Expr, replacements map[int]expr.Expr) expr.Expr {
 	return expr.Rewrite(e, func(x expr.Expr) expr.Expr {
 		if c, ok := x.(*expr.Column); ok {

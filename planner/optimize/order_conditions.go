@@ -10,9 +10,9 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// orderConditions puts first, of conditions that all must hold, those that drop
-// many rows at little cost: the others are computed for what is left. Among
-// conditions that can fail each may depend on those before it, so they stay.
+// orderConditions sorts the operands of an AND so that cheap, selective conditions come first and
+// the others are evaluated on fewer rows. If any condition can fail, the order is kept, because
+// earlier conditions may guard it.
 func orderConditions(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	sizes := logical.NewSizes(plan)
 	order := func(cond expr.Expr) (expr.Expr, bool) {
@@ -47,7 +47,8 @@ func orderConditions(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	})
 }
 
-// evaluationCost is roughly how long an expression takes for a row, in comparisons of numbers.
+// evaluationCost estimates the cost of evaluating e for one row, in units of one numeric
+// comparison.
 func evaluationCost(e expr.Expr) float64 {
 	sum := 0.0
 	expr.Walk(e, func(e expr.Expr) bool {

@@ -6,10 +6,9 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// partialAggregation marks aggregates that can be computed where the rows are
-// and then merged, so that only groups cross the exchange. Aggregates that
-// depend on the order of rows, or must see all values of a group at once
-// (DISTINCT, ORDER BY), are left whole.
+// partialAggregation marks aggregates that can be computed partially in each task and then merged,
+// so that only groups cross the exchange. It skips aggregates that depend on row order or need all
+// values of a group together, such as those with DISTINCT or ORDER BY.
 func partialAggregation(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		agg, ok := n.(*logical.Aggregate)

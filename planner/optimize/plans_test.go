@@ -17,19 +17,20 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write down what the tests give now")
+var rewrite = flag.Bool("rewrite", false, "rewrite the golden files")
 
-// catalog has tables whose names begin with their size in bytes, and end with their format. Of such with told in their names the size of each column is known.
+// catalog derives each table's size in bytes from the start of its name and its format from the
+// extension. Tables whose names contain "sized" also report the size of each column.
 type catalog struct{ analyze.Catalog }
 
-// columnFigures are those of a file whose first column has 1,000 bytes, the next 2,000, and so on.
-type columnFigures struct{}
+// columnStats describes a file whose first column takes 1,000 bytes, the second 2,000, and so on.
+type columnStats struct{}
 
-func (columnFigures) Rows() int64                                   { return 1000 }
-func (columnFigures) ValueRange(int) (least, most float64, ok bool) { return 0, 0, false }
-func (columnFigures) DistinctTexts(int) (float64, bool)             { return 0, false }
+func (columnStats) Rows() int64                                   { return 1000 }
+func (columnStats) ValueRange(int) (least, most float64, ok bool) { return 0, 0, false }
+func (columnStats) DistinctTexts(int) (float64, bool)             { return 0, false }
 
-func (columnFigures) BytesOf(columns []int) (sum int64) {
+func (columnStats) BytesOf(columns []int) (sum int64) {
 	for _, c := range columns {
 		sum += 1000 * int64(c+1)
 	}
@@ -46,8 +47,8 @@ func (catalog) Table(_ context.Context, path string, o connect.Options) (*analyz
 	if t.Size, err = setting.ParseSize(size); err != nil {
 		t.Size = -1
 	}
-	if kind == "told" {
-		t.Figures = columnFigures{}
+	if kind == "sized" {
+		t.Figures = columnStats{}
 	}
 	t.Options.Format = format
 	if format == "jsonl" {
@@ -67,7 +68,8 @@ func (catalog) CheckTarget(path string, o connect.Options, _ types.Schema) (conn
 	return o, nil
 }
 
-// TestPlans compares optimised plans. A setting names rules to leave out, and the time zone of the session.
+// TestPlans compares optimized plans with the golden files. Each case's setting lists the rules to
+// disable and the session's time zone.
 func TestPlans(t *testing.T) {
 	paragraphs.Compare(t, *rewrite, func(t *testing.T, setting, src string) string {
 		script, err := parser.Parse("test", src)

@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// pruneColumns drops every column that nothing reads, down to the scans, which
-// then do not decode it.
+// pruneColumns removes unused columns all the way down to the scans, so that they are never
+// decoded.
 func pruneColumns(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	need := columnSet{}
 	need.addColumns(plan.Cols)
@@ -17,7 +17,7 @@ func pruneColumns(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	out := *plan
 	out.Input = p.prune(plan.Input, need)
 	out.Shared = make([]*logical.Shared, len(plan.Shared))
-	for i := len(plan.Shared) - 1; i >= 0; i-- { // those that read it come after it
+	for i := len(plan.Shared) - 1; i >= 0; i-- { // visit readers before the tables they read
 		sh := *plan.Shared[i]
 		sh.Input = p.prune(sh.Input, p.neededOfShared(sh.ID))
 		out.Shared[i] = &sh
@@ -26,11 +26,11 @@ func pruneColumns(ctx context.Context, plan *logical.Sink) *logical.Sink {
 }
 
 type columnPruner struct {
-	shared map[int]columnSet // what the readers of each shared table need
+	shared map[int]columnSet // columns needed by the readers of each shared table
 	joined prefix.Buffer[logical.Column]
 }
 
-// columnSet is a set of columns.
+// A columnSet is a set of column IDs.
 type columnSet map[int]bool
 
 func (s columnSet) addColumns(cols []logical.Column) {
@@ -80,7 +80,7 @@ func (s columnSet) hasAll(cols []logical.Column) bool {
 	return true
 }
 
-// filter returns those of cols that are in the set. The result is never nil.
+// filter returns the elements of cols that are in the set. The result is never nil.
 func (s columnSet) filter(cols []logical.Column) []logical.Column {
 	out := make([]logical.Column, 0, min(len(cols), len(s)))
 	for i := range cols {
@@ -91,7 +91,7 @@ func (s columnSet) filter(cols []logical.Column) []logical.Column {
 	return out
 }
 
-// prune returns n yielding at least the needed columns and few others.
+// prune rewrites n to output the needed columns and as few others as possible.
 func (p *columnPruner) prune(n logical.Node, needed columnSet) logical.Node {
 	switch n := n.(type) {
 	case *logical.Scan:
@@ -141,7 +141,7 @@ func (p *columnPruner) prune(n logical.Node, needed columnSet) logical.Node {
 	case *logical.Unnest:
 		below := needed.with(func(s columnSet) { s.addColumnsOf(n.List) })
 		out := *n
-		out.Out = needed.filter(n.KeptColumns()) // above all not the list itself, once for each of its elements
+		out.Out = needed.filter(n.KeptColumns()) // avoids copying the list for each of its elements
 		return withInput(&out, p.prune(n.Input, below))
 	case *logical.Exec:
 		below := columnSet{}
@@ -157,8 +157,8 @@ func (p *columnPruner) prune(n logical.Node, needed columnSet) logical.Node {
 			}
 		})))
 	}
-	// Any other node may read all columns of its inputs. They must still be visited, because
-	// shared tables keep only the columns that some reader asks for.
+	// Any other node may read all columns of its inputs. The inputs must still be visited, because
+	// shared tables keep only the columns that some reader needs.
 	var inputs []logical.Node
 	for _, in := range n.Inputs() {
 		all := columnSet{}
@@ -237,7 +237,8 @@ func (p *columnPruner) pruneAggregate(n *logical.Aggregate, needed columnSet) lo
 	return &out
 }
 
-// pruneSetOp narrows a UNION ALL; the other operations compare whole rows.
+// pruneSetOp prunes the columns of a UNION ALL. Other set operations compare whole rows and need
+// all their columns.
 func (p *columnPruner) pruneSetOp(n *logical.SetOp, needed columnSet) logical.Node {
 	out := *n
 	if n.Kind == logical.UnionAll {
@@ -262,7 +263,8 @@ func (p *columnPruner) pruneSetOp(n *logical.SetOp, needed columnSet) logical.No
 }
 
 func (p *columnPruner) pruneJoin(n *logical.Join, needed columnSet) logical.Node {
-	// needed is changed in place and restored, because a copy for each join of a chain is quadratic.
+	// Modify needed in place and restore it later, because copying it for each join in a chain
+	// would take quadratic time.
 	previous := map[int]bool{}
 	setNeeded := func(id int, value bool) {
 		if _, saved := previous[id]; !saved {
@@ -277,14 +279,14 @@ func (p *columnPruner) pruneJoin(n *logical.Join, needed columnSet) logical.Node
 	}
 	out := *n
 	out.Right = p.prune(n.Right, needed)
-	for _, c := range out.Right.Columns() { // otherwise the set grows along a chain of joins
+	for _, c := range out.Right.Columns() { // keep the set from growing along a chain of joins
 		setNeeded(c.ID, false)
 	}
 	out.Left = p.prune(n.Left, needed)
 	for id, value := range previous {
 		needed.set(id, value)
 	}
-	var added []logical.Column // follow the left side's columns
+	var added []logical.Column // columns appended after those of the left side
 	switch {
 	case n.Kind.Pairs():
 		added = out.Right.Columns()

@@ -8,12 +8,11 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// pushFilters moves conditions towards the scans, where they cost least, and
-// into them. A condition that can fail is evaluated only on rows for which those
-// before it hold, so that none meets a row that was not to reach it; one that
-// cannot fail may overtake others, and only spares them rows.
+// pushFilters pushes conditions down toward and into the scans, where they are cheapest. A
+// condition that can fail is evaluated only on rows that satisfy the conditions before it. A
+// condition that cannot fail may move ahead of others, which only reduces the rows that they see.
 func pushFilters(ctx context.Context, plan *logical.Sink) *logical.Sink {
-	filtersBelow := map[logical.Node]int{} // the most on any path down from a rewritten node
+	filtersBelow := map[logical.Node]int{} // maximum number of filters on any path below a node
 	return transformPlan(ctx, mergeFilters(plan).(*logical.Sink), func(n logical.Node) logical.Node {
 		count := 0
 		for _, in := range n.Inputs() {
@@ -35,11 +34,13 @@ func pushFilters(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	})
 }
 
-// maxStackedFilters is how many filters above each other are moved. Each one rebuilds the plan below
-// it, which is quadratic for a long chain. A filter over a join always moves: it may hold the keys.
+// maxStackedFilters limits the number of filters on one path that are pushed down. Each push
+// rebuilds the plan below it, which takes quadratic time for a long chain. A filter directly above
+// a join is always pushed, because it may contain the join keys.
 const maxStackedFilters = 64
 
-// mergeFilters makes one of filters that stand on each other: pushed one by one, each would copy the conditions of those before.
+// mergeFilters merges adjacent filters into one. If they were pushed separately, each would copy
+// the conditions of the earlier ones.
 func mergeFilters(n logical.Node) logical.Node {
 	f, ok := n.(*logical.Filter)
 	if !ok {
@@ -54,7 +55,7 @@ func mergeFilters(n logical.Node) logical.Node {
 		}
 		return n
 	}
-	var chain []expr.Expr // the last first
+	var chain []expr.Expr // in reverse order of evaluation
 	under := n
 	for ok {
 		chain = append(chain, f.Cond)
@@ -69,7 +70,7 @@ func mergeFilters(n logical.Node) logical.Node {
 	return &logical.Filter{Input: in, Cond: conjunction(chain)}
 }
 
-// conjunction joins conditions, evaluated in their order.
+// conjunction combines conditions with AND, preserving their order of evaluation.
 func conjunction(list []expr.Expr) expr.Expr {
 	if len(list) == 1 {
 		return list[0]
@@ -81,8 +82,8 @@ func conjunction(list []expr.Expr) expr.Expr {
 	return &expr.Logic{Args: flat}
 }
 
-// pushConditions puts conditions over n, as far down as they may go. They are in order:
-// a later one is evaluated only where the earlier ones hold.
+// pushConditions applies conds to n, pushing them down as far as possible. The order of conds
+// matters: each is evaluated only on rows that satisfy the earlier ones.
 func pushConditions(n logical.Node, conds []expr.Expr) logical.Node {
 	if len(conds) == 0 {
 		return n
@@ -134,8 +135,8 @@ func pushConditions(n logical.Node, conds []expr.Expr) logical.Node {
 	return &logical.Filter{Input: n, Cond: conjunction(conds)}
 }
 
-// pushProject lets conditions through that read only columns passed on; a
-// condition on a computed column stays above, so that nothing is computed twice.
+// pushProject pushes down the conditions that read only passed-through columns. A condition on a
+// computed column stays above the projection, so that nothing is computed twice.
 func pushProject(n *logical.Project, conds []expr.Expr) logical.Node {
 	by := map[int]expr.Expr{}
 	computed := map[int]bool{}
@@ -149,8 +150,8 @@ func pushProject(n *logical.Project, conds []expr.Expr) logical.Node {
 	return filterUnlessEmpty(n.With([]logical.Node{pushConditions(n.Input, replaceInConditions(below, by))}), above)
 }
 
-// splitConditions divides conditions into those that go below a node and those that
-// stay above it. Behind one that stays only those go that cannot fail.
+// splitConditions splits conds into those that can be pushed below a node and those that stay above
+// it. Once one condition stays, later ones are pushed only if they cannot fail.
 func splitConditions(conds []expr.Expr, passes func(expr.Expr) bool) (below, above []expr.Expr) {
 	for _, c := range conds {
 		if passes(c) && (len(above) == 0 || !expr.CanFail(c) && !expr.Volatile(c)) {
@@ -162,7 +163,7 @@ func splitConditions(conds []expr.Expr, passes func(expr.Expr) bool) (below, abo
 	return below, above
 }
 
-// filterUnlessEmpty puts the remaining conditions over n.
+// filterUnlessEmpty returns a filter of conds over n, or n itself if conds is empty.
 func filterUnlessEmpty(n logical.Node, conds []expr.Expr) logical.Node {
 	if len(conds) == 0 {
 		return n
@@ -187,8 +188,9 @@ func readsAny(e expr.Expr, ids map[int]bool) bool {
 	return false
 }
 
-// pushAggregate lets conditions on plain keys through: they choose whole groups. Groups that are kept for later epochs are kept all: a job may go on with
-// another filter.
+// pushAggregate pushes down conditions on plain grouping keys, since they select whole groups. It
+// pushes nothing below a streaming aggregate, whose state must include all groups because the job
+// may resume with a different filter.
 func pushAggregate(n *logical.Aggregate, conds []expr.Expr) logical.Node {
 	if len(n.Keys) == 0 || n.Resume != nil {
 		return &logical.Filter{Input: n, Cond: conjunction(conds)}
@@ -214,13 +216,14 @@ func readsOnlyReplaced(e expr.Expr, replacements map[int]expr.Expr) bool {
 	return true
 }
 
-// maxCopiedNodes bounds the expression nodes that pushUnion creates, unless the conditions are short.
+// maxCopiedNodes limits the number of expression nodes that pushUnion creates. Conditions of up to
+// shortConditionNodes nodes are always pushed.
 const (
 	maxCopiedNodes      = 200_000
 	shortConditionNodes = 32
 )
 
-// pushUnion filters each part by itself.
+// pushUnion pushes the conditions into each input of a union.
 func pushUnion(n *logical.SetOp, conds []expr.Expr) logical.Node {
 	all := conjunction(conds)
 	if most := max(maxCopiedNodes/len(n.Parts), shortConditionNodes); len(n.Parts) > 2 && logical.CountNodes(all, most) > most {

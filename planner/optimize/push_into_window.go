@@ -5,7 +5,7 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// pruneWindow drops the functions that nothing reads, and the window with the last of them.
+// pruneWindow removes unused window functions, and the node itself if none remain.
 func (p *columnPruner) pruneWindow(n *logical.Window, needed columnSet) logical.Node {
 	out := *n
 	out.Items = nil
@@ -32,7 +32,7 @@ func (p *columnPruner) pruneWindow(n *logical.Window, needed columnSet) logical.
 	return &out
 }
 
-// pushWindow lets conditions through that choose whole partitions.
+// pushWindow pushes down conditions on the partition keys, since they select whole partitions.
 func pushWindow(n *logical.Window, conds []expr.Expr) logical.Node {
 	by := map[int]expr.Expr{}
 	for _, c := range n.Partition {

@@ -7,11 +7,11 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// pushJoin lets conditions through to the side whose columns they read, where
-// that side's rows are not kept for want of a partner; of an inner join, an
-// equality of both sides becomes a key, and what else reads both a condition of
-// the join, which may look it up by range. Below a join a condition would meet
-// rows that have no partner, so none that can fail goes there.
+// pushJoin pushes each condition to the side whose columns it reads, unless an outer join pads that
+// side with NULLs. For an inner join, an equality between the sides becomes a key, and any other
+// condition on both sides becomes part of the residual, where it may enable a range lookup. A
+// condition that can fail is never pushed below the join, because it would be evaluated on
+// unmatched rows.
 func pushJoin(n *logical.Join, conds []expr.Expr) logical.Node {
 	list := make([]joinCondition, len(conds))
 	for i, c := range conds {
@@ -20,15 +20,15 @@ func pushJoin(n *logical.Join, conds []expr.Expr) logical.Node {
 	return pushIntoJoin(n, list)
 }
 
-// joinCondition is a condition with the facts about it that each join of a chain needs.
+// A joinCondition is a condition with precomputed properties that every join in a chain needs.
 type joinCondition struct {
 	expr    expr.Expr
 	columns []int
-	safe    bool // it cannot fail and is not volatile
+	safe    bool // cannot fail and is not volatile
 }
 
-// pushIntoJoin is pushJoin. It overwrites conds, and does not list the columns of the left side, which
-// for a chain of joins would be quadratic.
+// pushIntoJoin implements pushJoin and overwrites conds. It avoids listing the columns of the left
+// side, which would take quadratic time for a chain of joins.
 func pushIntoJoin(n *logical.Join, conds []joinCondition) logical.Node {
 	var right map[int]bool
 	if len(conds) > 0 {
@@ -74,12 +74,13 @@ func pushIntoJoin(n *logical.Join, conds []joinCondition) logical.Node {
 	return filterUnlessEmpty(pushResidual(&out), above)
 }
 
-// isJoinOfJoins reports a join of joins, whose order a condition that can fail would fix.
+// isJoinOfJoins reports whether an input of n is itself a join. Adding a condition that can fail to
+// such a join would prevent reordering.
 func isJoinOfJoins(n *logical.Join) bool {
 	return slices.ContainsFunc(n.Inputs(), func(in logical.Node) bool { _, ok := in.(*logical.Join); return ok })
 }
 
-// pushResidual moves the parts of the residual condition that read one side to that side.
+// pushResidual pushes the parts of the residual condition that read only one side into that side.
 func pushResidual(n *logical.Join) logical.Node {
 	if n.Residual == nil {
 		return n
@@ -104,7 +105,8 @@ func pushResidual(n *logical.Join) logical.Node {
 	return n
 }
 
-// addKey makes an equality between the sides a key.
+// addKey adds e to the join's keys if it is an equality between the two sides, and reports whether
+// it did.
 func addKey(n *logical.Join, e expr.Expr) bool {
 	key, ok := logical.KeyOf(e, n.Left, n.Right)
 	if ok {
@@ -122,7 +124,7 @@ func columnsOf(n logical.Node) map[int]bool {
 	return out
 }
 
-// readsOnly reports that e reads some columns, and only of those.
+// readsOnly reports whether e reads at least one column and all its columns are in ids.
 func readsOnly(e expr.Expr, ids map[int]bool) bool {
 	if c, ok := e.(*expr.Column); ok {
 		return ids[c.ID]

@@ -7,9 +7,9 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// pushSemi moves a semi or anti join below an inner join, to the side whose rows
-// it chooses, where that has no more rows than both sides together. What can
-// fail stays, as it would meet rows that have no partner.
+// pushSemi moves a semi or anti join below an inner join, onto the side that it filters, if that
+// side has no more rows than the inner join. A join whose condition can fail is not moved, because
+// the condition would be evaluated on unmatched rows.
 func pushSemi(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	sizes := logical.NewSizes(plan)
 	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
@@ -26,7 +26,7 @@ func pushSemi(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	})
 }
 
-// pushSemiJoin puts the semi join j over n, or further down.
+// pushSemiJoin applies the semi join j to n, pushing it down as far as possible.
 func pushSemiJoin(j *logical.Join, n logical.Node, sizes *logical.Sizes) logical.Node {
 	in, ok := n.(*logical.Join)
 	if ok && in.Kind == logical.InnerJoin && in.Out == nil {
@@ -41,7 +41,7 @@ func pushSemiJoin(j *logical.Join, n logical.Node, sizes *logical.Sizes) logical
 	return j.With([]logical.Node{n, j.Right})
 }
 
-// filtersOnly reports that a semi join reads no columns of its left side but those.
+// filtersOnly reports whether all columns that j reads from its left side are in ids.
 func filtersOnly(j *logical.Join, ids map[int]bool) bool {
 	for _, k := range j.Keys {
 		if !readsOnlyOrNothing(k.Left, ids) {

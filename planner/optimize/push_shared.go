@@ -8,12 +8,11 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// pushShared moves the conditions on the table around a subquery into that
-// table, where they stand above the only place that reads it for its rows. The
-// others ask it for the values of which the subquery is computed, and a row that
-// the conditions drop asks for nothing.
+// pushShared pushes a filter into the shared outer input of a decorrelated subquery if the filter
+// is above the only scan that reads that input's rows. The other scans only supply outer values to
+// the subquery, and the values of filtered-out rows are not needed.
 func pushShared(ctx context.Context, plan *logical.Sink) *logical.Sink {
-	readers := map[int]int{} // by shared table: the scans that want its rows
+	readers := map[int]int{} // number of scans without Asks, by shared table ID
 	for _, root := range planRoots(plan) {
 		logical.Walk(root, func(n logical.Node) {
 			if s, ok := n.(*logical.SharedScan); ok && !s.Asks {
@@ -21,7 +20,7 @@ func pushShared(ctx context.Context, plan *logical.Sink) *logical.Sink {
 			}
 		})
 	}
-	moved := map[int][]expr.Expr{} // by shared table: conditions over its own columns
+	moved := map[int][]expr.Expr{} // conditions to push, by shared table ID
 	removeFilter := func(n logical.Node) logical.Node {
 		f, ok := n.(*logical.Filter)
 		if !ok || ctx.Err() != nil {
@@ -41,7 +40,8 @@ func pushShared(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	out := *plan
 	out.Input = logical.Transform(plan.Input, removeFilter)
 	out.Shared = slices.Clone(plan.Shared)
-	// A table comes before its readers, so going backwards finds its conditions first.
+	// A table precedes its readers, so iterating backward collects its conditions before it is
+	// visited.
 	for i, sh := range slices.Backward(plan.Shared) {
 		input := logical.Transform(pushConditions(sh.Input, moved[sh.ID]), removeFilter)
 		out.Shared[i] = &logical.Shared{ID: sh.ID, Name: sh.Name, Input: input}
@@ -52,7 +52,7 @@ func pushShared(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	return &out
 }
 
-// planRoots are the plan and the tables that it shares.
+// planRoots returns the root nodes of the plan and of its shared tables.
 func planRoots(plan *logical.Sink) []logical.Node {
 	out := []logical.Node{plan.Input}
 	for _, sh := range plan.Shared {

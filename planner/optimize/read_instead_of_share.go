@@ -8,10 +8,10 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// readAgain has each place that reads a LET of one Parquet file read the file
-// itself, so that conditions and columns of each reach it, and no rows wait for
-// the slowest. All scans of a query read the file as one of them has opened it.
-// The table around a subquery stays one: conditions on it go to both places.
+// readAgain makes each use of a LET over a single Parquet file scan the file directly. Each scan
+// then gets its own filters and columns, and no reader waits for a slower one. All scans in a query
+// see the same version of the file. The outer input of a subquery stays shared, so that its filters
+// apply to both readers.
 func readAgain(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	again, asked := map[int]logical.Node{}, map[int]bool{}
 	for _, root := range planRoots(plan) {

@@ -7,7 +7,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// InZone puts the time zone of a session into the expressions of a plan, before any rule: the servers that run it know no sessions.
+// InZone applies a session's time zone to the expressions in a plan, because the servers that run
+// the plan do not have the session. It must be called before any rule.
 func InZone(plan *logical.Sink, zone string) *logical.Sink {
 	out := *transformPlan(context.Background(), plan, func(n logical.Node) logical.Node {
 		return logical.MapExprs(n, func(e expr.Expr) expr.Expr { return expr.InZone(e, zone) })

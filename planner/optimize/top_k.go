@@ -6,11 +6,12 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// maxTopK is how many rows a top-k may hold; beyond, a sort is as good.
+// maxTopK is the largest count or offset for which TopK is used. Beyond that, a full sort is just
+// as fast.
 const maxTopK = 100_000
 
-// topK turns a LIMIT over a SORT into one node that holds only the rows it
-// gives, looking through projections, which do not change the number of rows.
+// topK turns a LIMIT over a SORT into a TopK node, which keeps only the rows that it needs. It
+// looks through a projection, which does not change the number of rows.
 func topK(ctx context.Context, plan *logical.Sink) *logical.Sink {
 	return transformPlan(ctx, plan, func(n logical.Node) logical.Node {
 		l, ok := n.(*logical.Limit)

@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/planner/optimize"
 )
 
-// unknownNode is a node that no rule names. It has only the methods of logical.Node.
+// unknownNode is a node that no rule handles. It implements only logical.Node.
 type unknownNode struct{ logical.Node }
 
 func (n *unknownNode) With(in []logical.Node) logical.Node { return &unknownNode{n.Node.With(in)} }

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/internal/suggest"
 )
 
-// Info describes a setting, for SHOW SETTINGS and help.
+// Info describes a setting for SHOW SETTINGS and the help text.
 type Info struct {
 	Name, Default, Description string
 }
@@ -21,26 +21,26 @@ type Info struct {
 // All returns the settings that SET and --set accept.
 func All() []Info {
 	return []Info{
-		{"parallelism", "the number of cores", "tasks that a stage may run at once"},
-		{"memory_limit", "80% of the memory", "bytes that a query may hold, such as 512MB"},
-		{"time_limit", "none", "how long a query may run, such as 30s"},
-		{"row_limit", "none", "rows that a query may hand to its caller"},
-		{"timezone", "UTC", "the time zone of dates, and of texts without one, such as Europe/Berlin"},
-		{"checkpoint_interval", "20ms", "least time between the epochs of a query that follows its source; 50ms on a cluster"},
-		{"priority", "normal", "low: on a cluster, other queries go before"},
+		{"parallelism", "the number of cores", "maximum number of parallel tasks per stage"},
+		{"memory_limit", "80% of memory", "maximum memory per query, such as 512MB"},
+		{"time_limit", "none", "maximum run time of a query, such as 30s"},
+		{"row_limit", "none", "maximum number of rows that a query may return"},
+		{"timezone", "UTC", "time zone for dates and for timestamps written without a zone, such as Europe/Berlin"},
+		{"checkpoint_interval", "20ms", "minimum time between the epochs of a continuous query; defaults to 50ms on a cluster"},
+		{"priority", "normal", "normal or low; on a cluster, low lets other queries run first"},
 	}
 }
 
-// LowPriority is the value of the setting priority for queries that others may delay.
+// LowPriority is the value of the priority setting that lets other queries run first.
 const LowPriority = "low"
 
-// Check returns an error if there is no such setting or the value is invalid for it.
+// Check returns an error if the setting does not exist or the value is invalid.
 func Check(name, value string) error {
 	var err error
 	switch name {
 	case "parallelism":
 		if n, bad := strconv.ParseInt(value, 10, 32); bad != nil || n < 1 || n > 1024 {
-			err = errors.New("it is a number from 1 to 1024")
+			err = errors.New("must be an integer from 1 to 1024")
 		}
 	case "memory_limit":
 		_, err = ParseSize(value)
@@ -48,13 +48,13 @@ func Check(name, value string) error {
 		_, err = ParseDuration(value)
 	case "priority":
 		if value != "normal" && value != LowPriority {
-			err = errors.New("it is normal or low")
+			err = errors.New("must be normal or low")
 		}
 	case "timezone":
 		err = expr.CheckZone(value)
 	case "row_limit":
 		if n, bad := strconv.ParseInt(value, 10, 64); bad != nil || n < 0 {
-			err = errors.New("it is a whole number, 0 or more; 0 is without limit")
+			err = errors.New("must be a non-negative integer (0 means no limit)")
 		}
 	default:
 		var names []string
@@ -62,9 +62,9 @@ func Check(name, value string) error {
 			names = append(names, s.Name)
 		}
 		if near := suggest.Nearest(name, names); near != "" {
-			return fmt.Errorf("no setting %q: did you mean %q?", name, near)
+			return fmt.Errorf("unknown setting %q: did you mean %q?", name, near)
 		}
-		return fmt.Errorf("no setting %q: there are %s", name, strings.Join(names, ", "))
+		return fmt.Errorf("unknown setting %q: valid settings are %s", name, strings.Join(names, ", "))
 	}
 	if err != nil {
 		return fmt.Errorf("%s = %s: %w", name, value, err)
@@ -83,7 +83,7 @@ func ParseSize(s string) (int64, error) {
 	f, err := strconv.ParseFloat(num, 64)
 	scale, ok := sizeUnits[strings.ToUpper(unit)]
 	if err != nil || !ok || f < 0 || f*scale > math.MaxInt64/2 {
-		return 0, fmt.Errorf("%q is not a size: write a number and a unit, such as 64MB", s)
+		return 0, fmt.Errorf("%q is not a valid size: use a number and a unit, such as 64MB", s)
 	}
 	return int64(f * scale), nil
 }
@@ -99,7 +99,7 @@ func ParseDuration(s string) (time.Duration, error) {
 	f, err := strconv.ParseFloat(num, 64)
 	scale, ok := durationUnits[strings.ToLower(unit)]
 	if err != nil || !ok || f < 0 || f*float64(scale) > math.MaxInt64/2 {
-		return 0, fmt.Errorf("%q is not a duration: write a number and a unit, such as 250ms, 10s, 5m, 1h or 7d", s)
+		return 0, fmt.Errorf("%q is not a valid duration: use a number and a unit, such as 250ms, 10s, 5m, 1h or 7d", s)
 	}
 	return time.Duration(f * float64(scale)), nil
 }

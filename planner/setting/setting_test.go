@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestSettingsAtTheirBounds has values at both sides of what each setting takes.
+// TestSettingsAtTheirBounds checks values just inside and outside each setting's valid range.
 func TestSettingsAtTheirBounds(t *testing.T) {
 	for name, values := range map[string]struct{ good, bad string }{
 		"parallelism":         {"1 2 1024", "0 -1 1025 2147483648 x 1.5"},
@@ -31,7 +31,7 @@ func TestSettingsAtTheirBounds(t *testing.T) {
 	}
 }
 
-// TestUnits reads each unit of sizes and durations.
+// TestUnits checks every size and duration unit.
 func TestUnits(t *testing.T) {
 	for text, want := range map[string]int64{
 		"7": 7, "7B": 7, "7K": 7_000, "7KB": 7_000, "7kib": 7 << 10, "7M": 7_000_000, "7MB": 7_000_000, "7MiB": 7 << 20, "7G": 7_000_000_000, "7GB": 7_000_000_000, "7GiB": 7 << 30,

@@ -1,7 +1,7 @@
 // Package decorrelate turns correlated subqueries into joins, following Neumann and Kemper,
-// "Unnesting Arbitrary Queries" (BTW 2015). Instead of running for each outer row, the subquery
-// runs once for D, the distinct values of the outer columns that it uses, and carries those values
-// along. A join on them then finds the result for each outer row.
+// "Unnesting Arbitrary Queries" (BTW 2015). Instead of running once per outer row, the subquery
+// runs once over D, the set of distinct values of the outer columns that it uses, and includes
+// those values in its output. A join on them then finds the result for each outer row.
 package decorrelate
 
 import (
@@ -19,9 +19,9 @@ import (
 type Plan interface {
 	// NewColumn returns a column with an unused ID.
 	NewColumn(name string, t types.Type) logical.Column
-	// NewShared adds a table that can be read in several places.
+	// NewShared adds a shared table, which the plan can read in several places.
 	NewShared(name string, input logical.Node) *logical.Shared
-	// Shared returns a table that was added. Subquery may replace its input.
+	// Shared returns the shared table with the given ID. Subquery may replace its input.
 	Shared(id int) *logical.Shared
 }
 
@@ -29,18 +29,20 @@ type decorrelator struct {
 	plan  Plan
 	outer *logical.Shared
 	used  []logical.Column
-	ids   map[int]bool // of used
-	// carried are the tables shared within the subquery that carry D, and its columns there.
+	ids   map[int]bool // IDs of the columns in used
+	// carried maps each shared table in the subquery that has been rewritten to its copies of D's
+	// columns.
 	carried map[int]map[int]logical.Column
-	known   map[int]bool // the shared tables that were looked at, and whether they are correlated
+	known   map[int]bool // cache of whether each shared table is correlated
 }
 
-// Subquery rewrites a subquery that refers to the columns used of *outer. The result has the rows
-// for every value of D, and values maps the ID of each used column to its column in the result.
-// Because D reads the outer table a second time, *outer is replaced with a scan of a shared table.
-// If the subquery cannot be rewritten, refused names the construct that prevents it.
+// Subquery decorrelates a subquery that refers to the columns of *outer listed in used. The result
+// contains the subquery's rows for every value of D, and values maps the ID of each used column to
+// its copy in the result. Because D reads the outer relation a second time, *outer is replaced with
+// a scan of a shared table. If the subquery cannot be decorrelated, unsupported names the offending
+// construct.
 func Subquery(plan Plan, outer *logical.Node, used []logical.Column, subquery logical.Node) (
-	result logical.Node, values map[int]logical.Column, refused string,
+	result logical.Node, values map[int]logical.Column, unsupported string,
 ) {
 	d := &decorrelator{plan: plan, used: used, ids: map[int]bool{}, carried: map[int]map[int]logical.Column{}, known: map[int]bool{}}
 	for _, c := range used {
@@ -68,7 +70,8 @@ func readsAllRows(s *logical.SharedScan) bool {
 	return true
 }
 
-// outerValues is D under identities of its own, found by those of the outer columns.
+// outerValues returns a plan for D with fresh column IDs, and a map from the outer column IDs to
+// the new columns.
 func (d *decorrelator) outerValues() (logical.Node, map[int]logical.Column) {
 	scan := &logical.SharedScan{ID: d.outer.ID, Name: d.outer.Name, Asks: true}
 	by := map[int]logical.Column{}
@@ -80,8 +83,9 @@ func (d *decorrelator) outerValues() (logical.Node, map[int]logical.Column) {
 	return &logical.Distinct{Input: scan, On: scan.Columns()}, by
 }
 
-// pushOuterValues rewrites n so that it gives its rows for each value of D, with that
-// value's columns, which the map finds. It names the part that it cannot rewrite.
+// pushOuterValues rewrites n to produce its rows for each value of D, extended with D's columns. It
+// returns the new node, a map from outer column IDs to those columns and, on failure, the name of
+// the unsupported construct.
 func (d *decorrelator) pushOuterValues(n logical.Node) (logical.Node, map[int]logical.Column, string) {
 	if !d.isCorrelated(n) {
 		domain, by := d.outerValues()
@@ -104,16 +108,16 @@ func (d *decorrelator) pushOuterValues(n logical.Node) (logical.Node, map[int]lo
 		return nil, nil, "USING EXEC"
 	case *logical.Filter, *logical.Project, *logical.Extend, *logical.Sort, *logical.Unnest, *logical.Assert,
 		*logical.Clock, *logical.Window, *logical.Distinct:
-	default: // another node might mix the rows of different values of D
+	default: // an unknown node might mix rows of different values of D
 		if len(n.Inputs()) == 0 {
 			return nil, nil, "this source"
 		}
 		name, _, _ := strings.Cut(logical.Describe(n), " ")
 		return nil, nil, strings.ToUpper(name)
 	}
-	below, by, refused := d.pushOuterValues(n.Inputs()[0])
-	if refused != "" {
-		return nil, nil, refused
+	below, by, unsupported := d.pushOuterValues(n.Inputs()[0])
+	if unsupported != "" {
+		return nil, nil, unsupported
 	}
 	out := logical.MapExprs(n.With([]logical.Node{below}), d.columnReplacer(by))
 	switch out := out.(type) {
@@ -139,8 +143,8 @@ func (d *decorrelator) pushOuterValues(n logical.Node) (logical.Node, map[int]lo
 	return out, by, ""
 }
 
-// isCorrelated reports whether n or what is below uses a column of the outer
-// table, be it in a table that is shared among subqueries of its own.
+// isCorrelated reports whether n or any node below it uses an outer column, including through
+// shared tables.
 func (d *decorrelator) isCorrelated(n logical.Node) bool {
 	found := false
 	logical.Walk(n, func(n logical.Node) {
@@ -156,7 +160,8 @@ func (d *decorrelator) isCorrelated(n logical.Node) bool {
 	return found
 }
 
-// usesSharedTable is correlated for a shared table, which may be read in many places.
+// usesSharedTable is like isCorrelated, but for a shared table. It caches the result because the
+// table may be read in many places.
 func (d *decorrelator) usesSharedTable(id int) bool {
 	uses, known := d.known[id]
 	if !known && id != d.outer.ID {
@@ -166,15 +171,16 @@ func (d *decorrelator) usesSharedTable(id int) bool {
 	return uses
 }
 
-// pushIntoSharedScan has the shared table carry D, for all its readers: they are all
-// within the subquery, as no other table sees the outer columns.
+// pushIntoSharedScan adds D's columns to a shared table, which affects all its readers. That is
+// safe because they must all be inside the subquery, the only place where the outer columns are
+// visible.
 func (d *decorrelator) pushIntoSharedScan(n *logical.SharedScan) (logical.Node, map[int]logical.Column, string) {
 	by := d.carried[n.ID]
 	if by == nil {
 		sh := d.plan.Shared(n.ID)
-		input, found, refused := d.pushOuterValues(sh.Input)
-		if refused != "" {
-			return nil, nil, refused
+		input, found, unsupported := d.pushOuterValues(sh.Input)
+		if unsupported != "" {
+			return nil, nil, unsupported
 		}
 		sh.Input, by = input, found
 		d.carried[n.ID] = by
@@ -201,12 +207,13 @@ func (d *decorrelator) columnReplacer(by map[int]logical.Column) func(expr.Expr)
 	}
 }
 
-// pushIntoAggregate groups by D too. Without keys there is a group even of no rows: the
-// values of D that have none get it by an outer join.
+// pushIntoAggregate adds D's columns to the grouping keys. An aggregate without keys must produce a
+// row even for empty input, so an outer join adds that row for each value of D that has no input
+// rows.
 func (d *decorrelator) pushIntoAggregate(n *logical.Aggregate) (logical.Node, map[int]logical.Column, string) {
-	below, by, refused := d.pushOuterValues(n.Input)
-	if refused != "" {
-		return nil, nil, refused
+	below, by, unsupported := d.pushOuterValues(n.Input)
+	if unsupported != "" {
+		return nil, nil, unsupported
 	}
 	agg := *logical.MapExprs(n.With([]logical.Node{below}), d.columnReplacer(by)).(*logical.Aggregate)
 	agg.Keys = append([]logical.Item(nil), agg.Keys...)
@@ -238,7 +245,8 @@ func (d *decorrelator) pushIntoAggregate(n *logical.Aggregate) (logical.Node, ma
 	return p, all, ""
 }
 
-// ResultOfNoRows returns the result of an aggregate without rows, or nil if that is NULL.
+// ResultOfNoRows returns the result of an aggregate over empty input, or nil if that result is
+// NULL.
 func ResultOfNoRows(call *expr.AggCall) expr.Expr {
 	acc, err := expr.NewAccumulator(call, memory.DefaultAllocator)
 	if err != nil {
@@ -258,14 +266,14 @@ func ResultOfNoRows(call *expr.AggCall) expr.Expr {
 	return &expr.Literal{Value: v, T: call.T}
 }
 
-// pushIntoSetOp carries D through every part, as columns of their own.
+// pushIntoSetOp adds D's columns to every input of a set operation and to its output.
 func (d *decorrelator) pushIntoSetOp(n *logical.SetOp) (logical.Node, map[int]logical.Column, string) {
 	out := *n
 	out.Parts, out.Cols = nil, nil
 	for i, p := range n.Parts {
-		part, by, refused := d.pushOuterValues(p)
-		if refused != "" {
-			return nil, nil, refused
+		part, by, unsupported := d.pushOuterValues(p)
+		if unsupported != "" {
+			return nil, nil, unsupported
 		}
 		cols := append([]logical.Column(nil), n.Cols[i]...)
 		for _, c := range d.used {
@@ -282,12 +290,13 @@ func (d *decorrelator) pushIntoSetOp(n *logical.SetOp) (logical.Node, map[int]lo
 	return &out, all, ""
 }
 
-// pushIntoJoin carries D through the left side, and through the right where that is correlated too.
+// pushIntoJoin pushes D into the left side of a join, and also into the right side if that is
+// correlated.
 func (d *decorrelator) pushIntoJoin(n *logical.Join) (logical.Node, map[int]logical.Column, string) {
 	switch n.Kind {
 	case logical.FullJoin:
 		return nil, nil, "FULL JOIN"
-	case logical.RightJoin: // a LEFT JOIN with its sides exchanged
+	case logical.RightJoin: // rewrite as a LEFT JOIN with the sides swapped
 		swapped := *n
 		swapped.Kind, swapped.Left, swapped.Right, swapped.Keys = logical.LeftJoin, n.Right, n.Left, nil
 		for _, k := range n.Keys {
@@ -296,16 +305,16 @@ func (d *decorrelator) pushIntoJoin(n *logical.Join) (logical.Node, map[int]logi
 		}
 		n = &swapped
 	}
-	left, by, refused := d.pushOuterValues(n.Left)
-	if refused != "" {
-		return nil, nil, refused
+	left, by, unsupported := d.pushOuterValues(n.Left)
+	if unsupported != "" {
+		return nil, nil, unsupported
 	}
 	out := *n
 	out.Left = left
 	if d.isCorrelated(n.Right) {
-		right, more, refused := d.pushOuterValues(n.Right)
-		if refused != "" {
-			return nil, nil, refused
+		right, more, unsupported := d.pushOuterValues(n.Right)
+		if unsupported != "" {
+			return nil, nil, unsupported
 		}
 		out.Right = right
 		out.Keys = append([]logical.JoinKey(nil), n.Keys...)
@@ -316,10 +325,10 @@ func (d *decorrelator) pushIntoJoin(n *logical.Join) (logical.Node, map[int]logi
 	return logical.MapExprs(&out, d.columnReplacer(by)), by, ""
 }
 
-// pushIntoLimit carries D through LIMIT: the rows of each value of D are numbered, in
-// the order of the SORT below if there is one.
+// pushIntoLimit rewrites LIMIT as a filter on row_number, partitioned by D and ordered by the SORT
+// below it, if any.
 func (d *decorrelator) pushIntoLimit(n *logical.Limit) (logical.Node, map[int]logical.Column, string) {
-	if p, ok := n.Input.(*logical.Project); ok { // row by row: it may as well come after
+	if p, ok := n.Input.(*logical.Project); ok { // a projection commutes with LIMIT
 		return d.pushOuterValues(p.With([]logical.Node{n.With([]logical.Node{p.Input})}))
 	}
 	sort, sorted := n.Input.(*logical.Sort)
@@ -327,9 +336,9 @@ func (d *decorrelator) pushIntoLimit(n *logical.Limit) (logical.Node, map[int]lo
 	if sorted {
 		input = sort.Input
 	}
-	below, by, refused := d.pushOuterValues(input)
-	if refused != "" {
-		return nil, nil, refused
+	below, by, unsupported := d.pushOuterValues(input)
+	if unsupported != "" {
+		return nil, nil, unsupported
 	}
 	number := d.plan.NewColumn("row_number()", types.INT)
 	w := &logical.Window{Input: below, Partition: d.outerColumns(by), Items: []logical.WindowItem{{Column: number, Fn: "row_number"}}}
@@ -353,7 +362,7 @@ func (d *decorrelator) pushIntoLimit(n *logical.Limit) (logical.Node, map[int]lo
 	return node, by, ""
 }
 
-// saturatingAdd is a sum of numbers that are not negative, or the greatest INT.
+// saturatingAdd returns the sum of two non-negative numbers, capped at the maximum int64.
 func saturatingAdd(a, b int64) int64 {
 	if s := a + b; s >= 0 {
 		return s
@@ -361,7 +370,7 @@ func saturatingAdd(a, b int64) int64 {
 	return 1<<63 - 1
 }
 
-// outerColumns are those of D.
+// outerColumns returns the columns of D, in the order of d.used.
 func (d *decorrelator) outerColumns(by map[int]logical.Column) []logical.Column {
 	out := make([]logical.Column, len(d.used))
 	for i, c := range d.used {
