@@ -32,7 +32,7 @@ func callWithJSON(e *functions.Entry, name string, args []Expr) (Expr, error) {
 			args[i] = &Cast{Arg: a, T: types.ListOf(types.JSON)}
 		}
 	}
-	if call, fault := resolveCall(e, name, args); fault == nil {
+	if call, listErr := resolveCall(e, name, args); listErr == nil {
 		return call, nil
 	}
 	return nil, err

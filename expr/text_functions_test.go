@@ -1,7 +1,7 @@
 package expr
 
 import (
-	"crypto/md5" //nolint:gosec // a function is called so
+	"crypto/md5" //nolint:gosec // tests the SQL hash function
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -34,7 +34,7 @@ var textReferences = map[string]func(a, b string, n int) any{
 	"ltrim(a, 'ab')":        func(a, _ string, _ int) any { return strings.TrimLeft(a, "ab") },
 	"rtrim(a, 'ab')":        func(a, _ string, _ int) any { return strings.TrimRight(a, "ab") },
 	"reverse(a)":            func(a, _ string, _ int) any { r := []rune(a); slices.Reverse(r); return string(r) },
-	"md5(a)":                func(a, _ string, _ int) any { return fmt.Sprintf("%x", md5.Sum([]byte(a))) }, //nolint:gosec // the same
+	"md5(a)":                func(a, _ string, _ int) any { return fmt.Sprintf("%x", md5.Sum([]byte(a))) }, //nolint:gosec // tests the SQL hash function
 	"sha256(a)":             func(a, _ string, _ int) any { return fmt.Sprintf("%x", sha256.Sum256([]byte(a))) },
 	"hex(a)":                func(a, _ string, _ int) any { return strings.ToUpper(hex.EncodeToString([]byte(a))) },
 	"decode(unhex(hex(a)))": func(a, _ string, _ int) any { return a },

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Exponential returns the delay before a retry: first for retry 0, doubling with each further one
-// up to limit. Callers that contend with each other should add jitter.
+// Exponential returns the delay before the given retry. The delay starts at first for retry 0 and
+// doubles with each retry, up to limit. Callers that contend with each other should add jitter.
 func Exponential(retry int, first, limit time.Duration) time.Duration {
 	if first > limit>>retry { // also prevents overflow
 		return limit
@@ -15,7 +15,7 @@ func Exponential(retry int, first, limit time.Duration) time.Duration {
 	return first << retry
 }
 
-// Sleep waits for d. It returns the cause of ctx, without waiting further, if ctx has ended.
+// Sleep waits for d or until ctx is done, and returns context.Cause(ctx).
 func Sleep(ctx context.Context, d time.Duration) error {
 	if d > 0 {
 		select {

@@ -1,8 +1,8 @@
-// Package connlimit bounds the connections of a listener, so that strangers can exhaust neither the
-// file descriptors nor the memory of a server, nor lock out its users.
+// Package connlimit limits the connections of a listener, so that unauthenticated clients cannot
+// exhaust a server's file descriptors or memory, or lock out its users.
 //
 // A connection is pending until its client has authenticated. Pending and authenticated connections
-// have separate limits. When the pending ones are at their limit, the oldest is closed to make room,
+// have separate limits. When the pending limit is reached, the oldest pending connection is closed,
 // so health checks and logins still get through.
 package connlimit
 
@@ -17,13 +17,13 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// Limits are the most connections that a listener has open. Both must be positive.
+// Limits specifies the maximum numbers of open connections for a listener. Both must be positive.
 type Limits struct{ Pending, Authenticated int }
 
-// ForProcess returns the limits for one port of this process. They leave most file descriptors to
-// other uses. memory is the limit of the process in bytes, or 0.
+// ForProcess returns the limits for one port of this process, leaving most file descriptors for
+// other uses. memory is the process's memory limit in bytes, or 0 if there is no limit.
 func ForProcess(memory int64) Limits {
-	const bytesPerConnection = 256 << 10 // four times what an idle one holds
+	const bytesPerConnection = 256 << 10 // four times the memory of an idle connection
 	files := maxOpenFiles()
 	l := Limits{Pending: max(4, min(256, files/8)), Authenticated: max(4, min(10_000, files/2))}
 	if memory > 0 {
@@ -32,13 +32,14 @@ func ForProcess(memory int64) Limits {
 	return l
 }
 
-// ErrTooMany is found by errors.Is in the error of MarkAuthenticated.
+// ErrTooMany is wrapped by the error that MarkAuthenticated returns when the limit is reached.
 var ErrTooMany = errkind.TooManyConnections.New("too many connections")
 
 const (
-	// gracePeriod is how long a pending connection is safe from being closed for a newer one.
+	// gracePeriod is the minimum age at which a pending connection may be closed in favor of a
+	// newer one.
 	gracePeriod = 500 * time.Millisecond
-	// retryPause is the wait after a failed Accept, and between two looks for a free slot.
+	// retryPause is the delay after a failed Accept and between checks for a free slot.
 	retryPause = 20 * time.Millisecond
 )
 
@@ -49,12 +50,12 @@ type listener struct {
 	closeOnce sync.Once
 
 	mu            sync.Mutex
-	pending       list.List // of *conn, oldest first
+	pending       list.List // *conn elements, oldest first
 	authenticated int
 }
 
-// Wrap returns a listener that enforces limits. Its Accept, which one goroutine calls, retries after
-// errors such as EMFILE, and fails only when the listener is closed.
+// Wrap returns a listener that enforces limits. Its Accept method must be called from a single
+// goroutine. Accept retries after errors such as EMFILE and fails only when the listener is closed.
 func Wrap(l net.Listener, limits Limits) net.Listener {
 	return &listener{Listener: l, limits: limits, closed: make(chan struct{})}
 }
@@ -92,7 +93,8 @@ func (l *listener) pause() bool {
 	}
 }
 
-// addPending gives c a slot, if there is one or the oldest pending connection can be closed for it.
+// addPending tries to register c as pending, evicting the oldest pending connection if necessary.
+// It reports whether it succeeded.
 func (l *listener) addPending(c *conn) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -102,7 +104,7 @@ func (l *listener) addPending(c *conn) bool {
 			return false
 		}
 		oldest.release()
-		_ = oldest.Conn.Close() // its owner sees the error of its next read
+		_ = oldest.Conn.Close() // the owner sees an error on its next read
 	}
 	c.accepted = time.Now()
 	c.element = l.pending.PushBack(c)
@@ -121,10 +123,10 @@ type conn struct {
 	listener *listener
 	accepted time.Time
 	element  *list.Element // in listener.pending; nil once authenticated or closed
-	counted  bool          // in listener.authenticated
+	counted  bool          // counted in listener.authenticated
 }
 
-// release frees the slot of the connection. The caller holds the listener's mutex.
+// release frees the connection's slot. The listener's mutex must be held.
 func (c *conn) release() {
 	if c.element != nil {
 		c.listener.pending.Remove(c.element)
@@ -144,8 +146,8 @@ func (c *conn) Close() error {
 	return c.Conn.Close()
 }
 
-// localAddr leads back to its connection. The local address is the one thing that TLS, net/http and
-// gRPC all pass through to the code that authenticates a request.
+// localAddr is a local address that refers back to its connection. The local address is the only
+// value that TLS, net/http and gRPC all pass through to the code that authenticates a request.
 type localAddr struct {
 	net.Addr
 	conn *conn
@@ -155,8 +157,9 @@ type localAddr struct {
 func (c *conn) LocalAddr() net.Addr { return localAddr{c.Conn.LocalAddr(), c} }
 
 // MarkAuthenticated records that the client of the connection with this local address has
-// authenticated. If the listener is at its limit, the connection stays pending and the request
-// should be refused. Repeated calls, and addresses of other listeners, have no effect.
+// authenticated. If the listener is at its limit, it returns an error, the connection stays
+// pending, and the request should be rejected. Repeated calls, and calls with addresses from other
+// listeners, have no effect.
 func MarkAuthenticated(local net.Addr) error {
 	addr, ok := local.(localAddr)
 	if !ok {
@@ -177,8 +180,8 @@ func MarkAuthenticated(local net.Addr) error {
 	return nil
 }
 
-// Exempt frees the connection with this local address from all limits. It is for the servers of a
-// cluster, whose connections grow with its size.
+// Exempt removes the connection with this local address from all limits. It is intended for
+// connections between servers, whose number grows with the size of the cluster.
 func Exempt(local net.Addr) {
 	if addr, ok := local.(localAddr); ok {
 		addr.conn.listener.mu.Lock()

@@ -12,12 +12,12 @@ import (
 	"github.com/rainsql/rainsql/test/pipes"
 )
 
-// connect returns both ends of a new connection.
+// connect opens a connection to l and returns both ends.
 func connect(t *testing.T, from *pipes.Listener, l net.Listener) (client, server net.Conn) {
 	t.Helper()
 	dialed := make(chan net.Conn)
 	go func() {
-		c, _ := from.Dial(t.Context(), "") // it cannot fail
+		c, _ := from.Dial(t.Context(), "") // Dial cannot fail here
 		dialed <- c
 	}()
 	server, err := l.Accept()

@@ -16,14 +16,14 @@ import (
 	"github.com/rainsql/rainsql/terminal/render"
 )
 
-// Now is when every script runs.
+// Now is the fixed current time for all scripts.
 var Now = time.Date(2026, 1, 31, 10, 0, 0, 0, time.UTC)
 
-// Run runs a script that messages call file, and returns what would stand on
-// standard output, rows as csv. It fails the test unless every buffer is given back.
+// Run runs the script src and returns its standard output, with rows formatted as CSV. file is the
+// script's name in error messages. Run fails the test if any buffer is leaked.
 func Run(t testing.TB, cfg engine.Config, params map[string]string, file, src string) (string, error) {
 	t.Helper()
-	mem := memory.NewCheckedAllocator(offheap.New(memory.DefaultAllocator, 64<<10)) // so that a use after it is freed ends the test
+	mem := memory.NewCheckedAllocator(offheap.New(memory.DefaultAllocator, 64<<10)) // off-heap memory makes a use after free crash the test
 	cfg.Alloc = mem
 	cfg.Now = func() time.Time { return Now }
 	h := &collector{}

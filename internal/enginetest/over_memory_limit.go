@@ -1,7 +1,7 @@
 package enginetest
 
-// CallsOverMemoryLimit has the functions that can return more than they were given, each called so that memory_limit = 100MB is not enough. value is
-// 1 to 3.
+// CallsOverMemoryLimit maps each function whose output can be larger than its input to a call that
+// exceeds memory_limit = 100MB. The calls read a column named value, which ranges from 1 to 3.
 var CallsOverMemoryLimit = map[string]string{
 	"||":                  "repeat('x', 12000000 + value) || repeat('y', 12000000)",
 	"array_push_front":    "array_push_front(range(1000000 + value), 1)",

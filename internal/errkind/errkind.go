@@ -1,7 +1,7 @@
-// Package errkind classifies errors, so that no code has to look at the text of a message.
+// Package errkind classifies errors, so that no code has to match on the text of a message.
 //
-// The code that creates an error gives it a Kind. The kind survives wrapping, and servers send it to
-// each other by name. Each client protocol maps kinds to its own codes (package server/session).
+// The code that creates an error assigns it a Kind. The kind survives wrapping and is sent between
+// servers by name. Package server/session maps kinds to the error codes of each client protocol.
 package errkind
 
 import (
@@ -12,43 +12,43 @@ import (
 	"syscall"
 )
 
-// Kind is the category of an error. The values travel between servers, so they must not change. A
-// server may receive a kind that only a later release knows.
+// Kind is the category of an error. Its values are sent between servers, so they must not change. A
+// server may receive an unrecognized kind from a later release.
 type Kind string
 
-// Unknown is the kind of nil and of unclassified errors. Clients see it as a failure of their
-// statement, so an error for which the server is at fault must have a kind.
+// Unknown is the kind of nil and of unclassified errors. Clients treat it as an error in their
+// statement, so every error caused by the server must be classified.
 const Unknown Kind = ""
 
-// The statement or request is wrong.
+// Errors in the statement or request.
 const (
-	Usage              Kind = "usage" // of a command and its flags
+	Usage              Kind = "usage" // invalid command or flags
 	Syntax             Kind = "syntax"
 	UndefinedColumn    Kind = "undefined_column"
 	AmbiguousColumn    Kind = "ambiguous_column"
-	UndefinedFunction  Kind = "undefined_function" // also for argument types that no overload takes
+	UndefinedFunction  Kind = "undefined_function" // includes argument types that match no overload
 	UndefinedParameter Kind = "undefined_parameter"
 	TypeMismatch       Kind = "type_mismatch"
 	Unsupported        Kind = "unsupported"
 	InvalidArgument    Kind = "invalid_argument"
-	NotFound           Kind = "not_found" // a table or a file
+	NotFound           Kind = "not_found" // missing table or file
 	AlreadyExists      Kind = "already_exists"
 )
 
-// The statement fails on its data.
+// Errors caused by the data that a statement reads or writes.
 const (
 	InvalidText    Kind = "invalid_text"
 	OutOfRange     Kind = "out_of_range"
 	DivisionByZero Kind = "division_by_zero"
-	TooManyRows    Kind = "too_many_rows" // from a scalar subquery
+	TooManyRows    Kind = "too_many_rows" // a scalar subquery returned more than one row
 	Assertion      Kind = "assertion"
-	BadInput       Kind = "bad_input"   // a source or target cannot be read or written as the query asks
-	FileDenied     Kind = "file_denied" // by the system that holds the file, not by a role
+	BadInput       Kind = "bad_input"   // a source or target cannot be read or written as specified
+	FileDenied     Kind = "file_denied" // denied by the storage system, not by a rainsql role
 	ProgramFailed  Kind = "program_failed"
-	Conflict       Kind = "conflict" // with a concurrent change
+	Conflict       Kind = "conflict" // conflict with a concurrent change
 )
 
-// The caller lacks the right, has given up, or has reached a limit of one query.
+// Authentication and authorization failures, cancellation, and per-query limits.
 const (
 	Unauthenticated Kind = "unauthenticated"
 	Denied          Kind = "denied"
@@ -58,19 +58,20 @@ const (
 	SpillLimit      Kind = "spill_limit"
 )
 
-// The server or cluster is at fault.
+// Errors caused by the server or cluster.
 const (
 	OutOfMemory        Kind = "out_of_memory"
 	TooManyConnections Kind = "too_many_connections"
 	DiskFull           Kind = "disk_full"
 	Unavailable        Kind = "unavailable"
-	Unreachable        Kind = "unreachable"     // no server answered
+	Unreachable        Kind = "unreachable"     // no server responded
 	OutcomeUnknown     Kind = "outcome_unknown" // a change may or may not have taken effect
 	Storage            Kind = "storage"         // a disk error, or damaged data in the store
 	Internal           Kind = "internal"        // a bug
 )
 
-// IsServerFault reports whether errors of this kind say nothing about the request.
+// IsServerFault reports whether errors of this kind are caused by the server or cluster rather than
+// by the request.
 func (k Kind) IsServerFault() bool {
 	switch k {
 	case OutOfMemory, TooManyConnections, DiskFull, Unavailable, Unreachable, OutcomeUnknown, Storage, Internal:
@@ -79,14 +80,15 @@ func (k Kind) IsServerFault() bool {
 	return false
 }
 
-// Classified is an error that knows its kind. An error that returns Unknown has the kind of its cause.
+// Classified is implemented by errors that have a kind. If ErrorKind returns Unknown, the kind of
+// the wrapped error applies.
 type Classified interface {
 	error
 	ErrorKind() Kind
 }
 
-// Of returns the kind of the outermost classified error in the tree of err. If there is none, it
-// recognizes the errors of the standard library.
+// Of returns the kind of the outermost classified error in err's tree. If no error is classified,
+// Of derives the kind from well-known standard library errors.
 func Of(err error) Kind {
 	if k := declared(err); k != Unknown {
 		return k
@@ -113,12 +115,12 @@ func Of(err error) Kind {
 }
 
 func declared(err error) Kind {
-	if c, ok := err.(Classified); ok { //nolint:errorlint // this walks the tree
+	if c, ok := err.(Classified); ok { //nolint:errorlint // walks the error tree explicitly
 		if k := c.ErrorKind(); k != Unknown {
 			return k
 		}
 	}
-	switch wrapper := err.(type) { //nolint:errorlint // this walks the tree
+	switch wrapper := err.(type) { //nolint:errorlint // walks the error tree explicitly
 	case interface{ Unwrap() error }:
 		return declared(wrapper.Unwrap())
 	case interface{ Unwrap() []error }:
@@ -131,15 +133,15 @@ func declared(err error) Kind {
 	return Unknown
 }
 
-// New is errors.New for an error of this kind.
+// New is like errors.New but returns an error of kind k.
 func (k Kind) New(message string) error { return &kindError{k, errors.New(message)} }
 
-// Errorf is fmt.Errorf for an error of this kind.
+// Errorf is like fmt.Errorf but returns an error of kind k.
 func (k Kind) Errorf(format string, args ...any) error {
 	return &kindError{k, fmt.Errorf(format, args...)}
 }
 
-// Wrap returns err as an error of this kind, or nil for nil.
+// Wrap wraps err in an error of kind k. It returns nil if err is nil.
 func (k Kind) Wrap(err error) error {
 	if err == nil {
 		return nil

@@ -5,14 +5,14 @@ import (
 	"sync"
 )
 
-// table is a choice among values with weights. It is drawn from in constant
-// time: every value stands as often in slots as its weight says.
+// A table supports weighted random sampling in constant time. Each value occupies a number of slots
+// proportional to its weight.
 type table[T any] struct{ slots []T }
 
-// slotCount is a power of two, so that a draw is a mask.
+// slotCount is a power of two so that a slot can be chosen with a bit mask.
 const slotCount = 4096
 
-// lazyTable is choice when it is first needed: a query pays nothing for it.
+// lazyTable builds a table on first use, so that it adds no startup cost.
 func lazyTable[T any](values ...weighted[T]) func() *table[T] {
 	return sync.OnceValue(func() *table[T] {
 		t := newTable(values...)
@@ -21,11 +21,11 @@ func lazyTable[T any](values ...weighted[T]) func() *table[T] {
 }
 
 type weighted[T any] struct {
-	weight int // its share, compared with the others'
+	weight int // relative weight
 	value  T
 }
 
-// newTable spreads the slots by weight; each value gets one at least.
+// newTable assigns slots in proportion to the weights. Every value gets at least one slot.
 func newTable[T any](values ...weighted[T]) table[T] {
 	total := 0
 	for _, v := range values {
@@ -39,7 +39,7 @@ func newTable[T any](values ...weighted[T]) table[T] {
 			t.slots = append(t.slots, v.value)
 		}
 	}
-	for len(t.slots) < slotCount { // what rounding left goes to the first
+	for len(t.slots) < slotCount { // slots left over from rounding go to the first value
 		t.slots = append(t.slots, values[0].value)
 	}
 	return t
@@ -47,10 +47,10 @@ func newTable[T any](values ...weighted[T]) table[T] {
 
 func (t *table[T]) pick(r *rand.Rand) T { return t.slots[r.Uint32N(slotCount)] }
 
-// kind is a sign: what depends on one another in a row.
+// A kind holds the correlated columns that describe one type of sign.
 type kind struct{ name, size, category, code string }
 
-// Sizes stand in quotes, with the inch mark doubled, as CSV wants it.
+// Sizes are already quoted for CSV, with the inch mark doubled.
 var kinds = lazyTable(
 	weighted[kind]{300, kind{"Streetname", `"6"" X 30""/ 6"" X 30"""`, "Streetname", "D3-1"}},
 	weighted[kind]{53, kind{"Streetname", `"6"" X 30"""`, "Streetname", "D3-1"}},

@@ -1,5 +1,5 @@
-// Package gen makes data to try things on and to measure with: any amount, the
-// same bytes for the same request on every machine.
+// Package gen generates any amount of data for examples and benchmarks. The output is deterministic
+// and identical on every machine.
 package gen
 
 import (
@@ -9,20 +9,21 @@ import (
 	"strconv"
 )
 
-// SignsHeader is the first line of Signs' output, without its line end.
+// SignsHeader is the header line that Signs writes, without the line ending.
 const SignsHeader = "X,Y,OBJECTID,Sign_Type,Size_,Supplement,Sign_Post,Year_Insta,Category,Notes,MUTCD,Ownership,FACILITYID,Schools,Location_Adjusted,Replacement_Zone,Sign_Text,Set_ID,FieldVerifiedDate,GlobalID"
 
-// flushBytes is how much is gathered before it is written.
+// flushBytes is the number of bytes to buffer before writing.
 const flushBytes = 128 << 10
 
-// Signs writes a CSV file of rows traffic signs, header and CRLF line ends
-// included: twenty columns, some 175 bytes a row, with doubled quotes, lone
-// blanks, empty fields and skewed categories, as city inventories have them.
-// The bytes depend on rows and seed alone, and the rows of a shorter file are
-// the first rows of a longer one. It fails only if w does.
+// Signs writes a CSV file with a header and the given number of traffic signs, using CRLF line
+// endings. Each row has twenty columns and about 175 bytes. Like a real city inventory, the data
+// has escaped quotes, fields with only a space, empty fields and skewed categories.
+//
+// The output depends only on rows and seed, and a shorter file is a prefix of a longer one. Signs
+// fails only if rows is negative or writing fails.
 func Signs(w io.Writer, rows int64, seed uint64) error {
 	if rows < 0 {
-		return fmt.Errorf("cannot generate %d rows: give 0 or more", rows)
+		return fmt.Errorf("cannot generate %d rows: the count must be 0 or more", rows)
 	}
 	s := signs{rnd: rand.New(rand.NewPCG(seed, seed^0x9E3779B97F4A7C15))}
 	buf := make([]byte, 0, flushBytes+4096)
@@ -40,15 +41,15 @@ func Signs(w io.Writer, rows int64, seed uint64) error {
 	return err
 }
 
-// signs is the state from row to row: signs come in sets, which share a post.
+// signs holds the generator's state between rows. Signs are generated in sets that share a post.
 type signs struct {
 	rnd    *rand.Rand
-	left   int   // signs still to come of the set
-	set    int64 // its number
+	left   int   // signs remaining in the current set
+	set    int64 // ID of the current set
 	x, y   uint64
 	post   string
 	zone   byte
-	street int // of the set: an index into the street names
+	street int // index into streets for the current set
 	prefix int
 }
 
@@ -60,7 +61,7 @@ func (s *signs) nextSet() {
 	} else if r < 20 {
 		s.left = 3
 	}
-	// Web Mercator metres around the town, in units of 1e-8 m.
+	// Web Mercator coordinates around the town, in units of 1e-8 m.
 	const unit = 100_000_000
 	s.x = 9_822_000*unit + s.rnd.Uint64N(7_400*unit)
 	s.y = 4_879_200*unit + s.rnd.Uint64N(8_600*unit)
@@ -102,8 +103,8 @@ func (s *signs) row(b []byte, id int64) []byte {
 	return append(b, '\r', '\n')
 }
 
-// streetName prints such as "N Alder St" or "N 600 Alder St", now and then
-// with a blank too many, as people type them.
+// streetName appends a name such as "N Alder St" or "N 600 Alder St". It occasionally adds an extra
+// space to mimic manual data entry.
 func (s *signs) streetName(b []byte) []byte {
 	b = append(b, directions[s.prefix]...)
 	n := s.rnd.Uint32N(16)
@@ -118,7 +119,7 @@ func (s *signs) streetName(b []byte) []byte {
 	return append(append(b, ' '), streetTypes[s.street%len(streetTypes)]...)
 }
 
-// appendMetres prints v, in units of 1e-8, without trailing zeros.
+// appendMetres formats v, which is in units of 1e-8 m, as meters without trailing zeros.
 func appendMetres(b []byte, v uint64) []byte {
 	const unit = 100_000_000
 	b = strconv.AppendUint(b, v/unit, 10)
@@ -134,7 +135,7 @@ func appendMetres(b []byte, v uint64) []byte {
 	return b
 }
 
-// appendGUID prints 128 bits as {XXXXXXXX-XXXX-4XXX-XXXX-XXXXXXXXXXXX}.
+// appendGUID formats 128 bits as {XXXXXXXX-XXXX-4XXX-XXXX-XXXXXXXXXXXX}.
 func appendGUID(b []byte, hi, lo uint64) []byte {
 	const hex = "0123456789ABCDEF"
 	hi = hi&^0xF000 | 0x4000 // version 4

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// found runs a search over text and gives what grep would print.
+// found searches text and formats the results as grep would.
 func found(t *testing.T, p Pattern, o Options, text string) string {
 	t.Helper()
 	r, err := Compile(p)
@@ -66,7 +66,7 @@ func gnu(t *testing.T, args []string, text string) string {
 	return string(out)
 }
 
-// needGNU skips a test without GNU grep.
+// needGNU skips the test if GNU grep is not installed.
 func needGNU(t *testing.T) {
 	t.Helper()
 	if out, err := exec.Command("grep", "--version").Output(); err != nil || !bytes.Contains(out, []byte("GNU")) {
@@ -74,7 +74,7 @@ func needGNU(t *testing.T) {
 	}
 }
 
-// flags are options as grep has them.
+// flags returns the equivalent grep command-line arguments.
 func flags(p Pattern, o Options) []string {
 	args := []string{"-a"}
 	for flag, on := range map[string]bool{"-i": p.IgnoreCase, "-w": p.Words, "-x": p.Lines, "-E": p.Dialect == Extended, "-F": p.Dialect == Fixed,
@@ -91,7 +91,7 @@ func flags(p Pattern, o Options) []string {
 	return append(args, "-e", p.Text)
 }
 
-// TestAgainstGNU compares random patterns, options and texts with GNU grep.
+// TestAgainstGNU compares the results for random patterns, options and inputs with GNU grep.
 func TestAgainstGNU(t *testing.T) {
 	needGNU(t)
 	rnd := rand.New(rand.NewPCG(1, 2))
@@ -112,7 +112,7 @@ func TestAgainstGNU(t *testing.T) {
 		for range 1 + rnd.IntN(4) {
 			atom := pick(atoms)
 			p.Text += atom
-			if !strings.Contains(`\b\B\<\>^$`, atom) { // GNU grep takes repeats of a place for one more thing than the place
+			if !strings.Contains(`\b\B\<\>^$`, atom) { // GNU grep handles repeated assertions differently
 				p.Text += pick(operators[p.Dialect])
 			}
 		}
@@ -125,9 +125,9 @@ func TestAgainstGNU(t *testing.T) {
 		case 2:
 			o.Before, o.After = rnd.IntN(3), rnd.IntN(3)
 		}
-		p.Lines = p.Lines && !o.Only // GNU grep adds the end of the line then
+		p.Lines = p.Lines && !o.Only // with -x and -o, GNU grep includes the line ending
 		if r, err := Compile(p); err == nil && p.Words && r.Matcher().matches(nil) {
-			continue // where nothing is a word is its own affair
+			continue // GNU grep has its own rules for empty matches with -w
 		}
 		args := flags(p, o)
 		got, want := found(t, p, o, text.String()), gnu(t, args, text.String())
@@ -137,7 +137,8 @@ func TestAgainstGNU(t *testing.T) {
 	}
 }
 
-// TestAutomaton: the automaton matches what package regexp does, byte for byte, also where its states are made anew.
+// TestAutomaton checks that the automaton agrees with package regexp, including when its state
+// cache overflows.
 func TestAutomaton(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(3, 4))
 	for _, expr := range []string{"a.*b", "(a|b)*abb", "[a-f]{2,4}[^a]$", "^(x|ab)+", "ä+b", "[^ab]ä", "(a|b).{8}a", "a.{10}b", "(a|b).{13}a"} {
@@ -173,7 +174,7 @@ func TestAutomaton(t *testing.T) {
 	}
 }
 
-// TestLongLines: lines of any length are found and given whole, with a window of memory.
+// TestLongLines checks that lines longer than the window are found and reported in full.
 func TestLongLines(t *testing.T) {
 	long := strings.Repeat("x", 3*window+5)
 	text := "one\n" + long + " needle\ntwo\n" + long + "\nneedle " + long
@@ -193,7 +194,7 @@ func TestLongLines(t *testing.T) {
 	}
 }
 
-// TestRefused: what cannot be searched for is refused with the reason.
+// TestRefused checks the error messages for invalid and unsupported patterns.
 func TestRefused(t *testing.T) {
 	for text, want := range map[string]string{
 		`\(a\)\1`: "refers to a group", `a\(b`: "not closed", `a\)`: "not opened", "[a": "not closed by ]", `a\`: "backslash", `a\{3,2\}`: "less than the first",
@@ -205,7 +206,8 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// FuzzCompile: a pattern is understood or refused, and what the automaton says of a line the slow way says, too.
+// FuzzCompile checks that compiling never panics and that the automaton agrees with the NFA
+// simulation.
 func FuzzCompile(f *testing.F) {
 	for _, seed := range []string{"a", `\(a\|b\)*c\{1,3\}`, "[[:alpha:]-]", `\<x\>`, "(a+)+$", "[]^]", "{", "a{,2}"} {
 		f.Add(seed, "a line\nabc\n", byte(1))

@@ -6,16 +6,17 @@ import (
 	"github.com/rainsql/rainsql/expr/match"
 )
 
-// Matcher finds lines that match. It serves one goroutine.
+// A Matcher finds matching lines. It is not safe for concurrent use.
 type Matcher struct {
 	r     *Regexp
 	lines *match.Automaton
 	spans *spanFinder
 
-	literalHits, scannedBytes int // how often the literal was found, and in how many bytes
+	literalHits, scannedBytes int // occurrences of the literal, and bytes searched for it
 }
 
-// Count returns how many of some lines match. They end as those for Next do.
+// Count returns the number of matching lines in text. As for Next, every line must end with a
+// newline.
 func (m *Matcher) Count(text []byte) int {
 	if m.r.exact && !m.findsLiteralFirst() {
 		return m.lines.Count(text)
@@ -31,28 +32,31 @@ func (m *Matcher) Count(text []byte) int {
 	return n
 }
 
-// findsLiteralFirst tells whether it pays to look for the literal first: it does where it is found once in many bytes, or nothing else is asked for.
+// findsLiteralFirst reports whether it is worth searching for the literal before running the
+// automaton. That is the case if the literal is rare or is the entire pattern.
 func (m *Matcher) findsLiteralFirst() bool {
 	const many = 300
 	return m.r.literal != "" && (m.r.fixed || m.literalHits < 100 || m.scannedBytes/m.literalHits > many)
 }
 
-// maxAutomatonKB bounds the kilobytes of an automaton.
+// maxAutomatonKB is the maximum size of an automaton in kilobytes.
 const maxAutomatonKB = 4096
 
-// Matcher makes one; those of several goroutines share what can be shared.
+// Matcher returns a new Matcher for r. Each goroutine needs its own Matcher, but they all share the
+// compiled pattern.
 func (r *Regexp) Matcher() *Matcher {
 	return &Matcher{r: r, lines: match.New(r.prog, maxAutomatonKB), spans: newSpans(r)}
 }
 
-// Next gives the first of some lines that matches, without its end; from is -1 if none does. text holds whole lines, and the last one ends with LF, too.
+// Next returns the range of the first matching line in text, excluding its newline. from is -1 if
+// no line matches. Every line in text, including the last, must end with a newline.
 func (m *Matcher) Next(text []byte) (from, to int) {
 	for off := 0; off < len(text); {
 		at := m.nextCandidate(text[off:])
 		if at < 0 {
 			return -1, -1
 		}
-		at += off // somewhere in the line, or at its end
+		at += off // an offset within the line or at its newline
 		from = bytes.LastIndexByte(text[off:at], '\n') + 1 + off
 		to = at + bytes.IndexByte(text[at:], '\n')
 		if m.r.exact || m.matches(text[from:to]) {
@@ -63,7 +67,8 @@ func (m *Matcher) Next(text []byte) (from, to int) {
 	return -1, -1
 }
 
-// nextCandidate gives a place in the first line that may match, and does if the pattern is exact.
+// nextCandidate returns an offset in the first line that may match, or -1. If the pattern is exact,
+// that line is a definite match.
 func (m *Matcher) nextCandidate(text []byte) int {
 	if !m.findsLiteralFirst() {
 		_, at := m.lines.Run(m.lines.Start(), text)
@@ -96,7 +101,7 @@ func (m *Matcher) matches(line []byte) bool {
 	return ok
 }
 
-// Spans calls found with each part of a line that matches and is not empty.
+// Spans calls found with the range of each nonempty match in line.
 func (m *Matcher) Spans(line []byte, found func(from, to int)) {
 	for at := 0; at <= len(line); {
 		from, to, ok := m.spans.find(line, at)
@@ -110,17 +115,18 @@ func (m *Matcher) Spans(line []byte, found func(from, to int)) {
 	}
 }
 
-// LongLine searches a line that comes in parts. It ignores a pattern's conditions on words, so it may select a line that does not match.
+// A LongLine searches a single line that is supplied in chunks. It ignores word boundary
+// conditions, so it may report a false match.
 type LongLine struct {
 	m     *Matcher
 	state uint32
 	found bool
 }
 
-// Long begins one.
+// Long starts the search of a long line.
 func (m *Matcher) Long() *LongLine { return &LongLine{m: m, state: m.lines.Start()} }
 
-// Add adds a part, and End tells whether the line matches.
+// Add searches the next chunk of the line.
 func (l *LongLine) Add(part []byte) {
 	if !l.found {
 		state, at := l.m.lines.Run(l.state, part)
@@ -128,7 +134,7 @@ func (l *LongLine) Add(part []byte) {
 	}
 }
 
-// End tells whether the line matches.
+// End finishes the line and reports whether it matches.
 func (l *LongLine) End() bool {
 	l.Add([]byte{'\n'})
 	return l.found

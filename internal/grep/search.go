@@ -1,4 +1,4 @@
-// Package grep finds lines in files, as GNU grep does.
+// Package grep searches files for matching lines, like GNU grep.
 package grep
 
 import (
@@ -8,44 +8,46 @@ import (
 	"io"
 )
 
-// Options say which lines are given, and how.
+// Options specifies which lines Search reports and how.
 type Options struct {
-	Invert        bool  // those that do not match
-	Count         bool  // none: only their number is wanted
-	Only          bool  // only the parts that match
-	Numbers       bool  // with their numbers
-	Before, After int   // with so many lines around them
-	Max           int64 // at most so many that are selected; 0: all
-	// Within reports whether a line is searched at all: the others are passed over as if the file lacked them, but for the numbers of lines. known is
-	// false for a line that goes with the one above it. nil: all are.
+	Invert        bool  // select the lines that do not match
+	Count         bool  // only count the selected lines
+	Only          bool  // report only the matching parts of each line
+	Numbers       bool  // report line numbers
+	Before, After int   // number of context lines before and after a selected line
+	Max           int64 // maximum number of selected lines; 0 means no limit
+	// Within reports whether a line should be searched. Other lines are ignored, except that they
+	// still count toward line numbers. If known is false, the line inherits the result of the
+	// previous line. A nil Within searches all lines.
 	Within func(line []byte) (in, known bool)
 }
 
-// Kind is why a line is given.
+// Kind is the reason that a Line is reported.
 type Kind int
 
-// A line was selected, or stands beside one, or begins a group behind a gap.
+// A Line is a selected line, a context line, or a separator between groups of lines.
 const (
 	Selected Kind = iota
 	Around
 	Gap
 )
 
-// Line is a result of a search. Its text is valid until the call returns.
+// A Line is one result of a search. Its Text is valid only until the callback returns.
 type Line struct {
 	Kind   Kind
-	Number int64 // from 1, if asked for
+	Number int64 // 1-based line number, if requested
 	Text   []byte
-	More   bool // the rest of the line comes with the next call
+	More   bool // the line continues in the next call
 }
 
-// window is how much of a file is in memory. A longer line is read twice, if it is given at all.
+// window is the maximum number of bytes of a file kept in memory. A longer line is read a second
+// time if it must be reported.
 const window = 1 << 20
 
-// Search reports the selected lines of a file and returns how many there are. reopen opens the file from an offset, for lines that are longer than the
-// window.
+// Search reports the selected lines of a file and returns their count. reopen opens the file at an
+// offset and is used for lines that are longer than the window.
 func Search(ctx context.Context, m *Matcher, o Options, in io.Reader, reopen func(off int64) (io.ReadCloser, error), report func(Line) error) (int64, error) {
-	s := &search{ctx: ctx, m: m, o: o, reopen: reopen, give: report, number: 1}
+	s := &search{ctx: ctx, m: m, o: o, reopen: reopen, report: report, number: 1}
 	err := s.run(in)
 	if errors.Is(err, errEnough) {
 		err = nil
@@ -55,31 +57,31 @@ func Search(ctx context.Context, m *Matcher, o Options, in io.Reader, reopen fun
 
 var errEnough = errors.New("enough")
 
-// row is a line, or where a long one lies.
+// A row holds the text of a line, or the location of a line that is longer than the window.
 type row struct {
 	text      []byte
-	off, size int64 // if it is longer than the window
-	number    int64 // of one that is kept
+	off, size int64 // set only if the line is longer than the window
+	number    int64 // line number; set only for buffered context lines
 }
 
 type search struct {
-	ctx    context.Context // of Search
+	ctx    context.Context // the context passed to Search
 	m      *Matcher
 	o      Options
 	reopen func(off int64) (io.ReadCloser, error)
-	give   func(Line) error
+	report func(Line) error
 
-	count   int64
-	off     int64 // of the window in the file
-	number  int64 // of the line at hand, if numbers or lines around others are asked for
-	context []row // the last lines, none of which was given
-	kept    int   // bytes of their texts
-	after   int   // how many of the next lines are given in any case
-	gap     bool  // lines were left out since the last that was given
-	given   bool
+	count    int64
+	off      int64 // file offset of the window
+	number   int64 // current line number; valid only with line numbers or context
+	context  []row // most recent lines that have not been reported
+	kept     int   // total bytes in context
+	after    int   // remaining lines of trailing context to report
+	gap      bool  // lines were skipped since the last reported line
+	reported bool
 
-	in     bool // the last line that was judged is within
-	judged int  // all lines before this place of the window have been judged
+	in      bool // most recent result of Options.Within
+	checked int  // window offset up to which Within has been applied
 }
 
 func (s *search) run(in io.Reader) error {
@@ -106,7 +108,7 @@ func (s *search) run(in io.Reader) error {
 		if err != nil && !end {
 			return err
 		}
-		if end && whole < len(buf) { // the last line has no end
+		if end && whole < len(buf) { // the last line has no newline
 			buf = append(buf, '\n')
 			whole = len(buf)
 		}
@@ -123,18 +125,18 @@ func (s *search) run(in io.Reader) error {
 	}
 }
 
-// lines searches whole lines.
+// lines searches text, which consists of complete lines.
 func (s *search) lines(text []byte) error {
 	if s.o.Within == nil {
 		return s.searchMatching(text)
 	}
-	s.judged = 0
+	s.checked = 0
 	if !s.needsEveryLine() {
 		err := s.searchMatching(text)
-		s.within(text, bytes.LastIndexByte(text[:len(text)-1], '\n')+1) // for the lines of the next window
+		s.within(text, bytes.LastIndexByte(text[:len(text)-1], '\n')+1) // the next window may inherit this result
 		return err
 	}
-	for from, at := 0, 0; at < len(text); { // lines from are within, as far as they were judged
+	for from, at := 0, 0; at < len(text); { // text[from:at] is a run of lines that are within
 		end := at + bytes.IndexByte(text[at:], '\n') + 1
 		if !s.within(text, at) {
 			if err := s.searchMatching(text[from:at]); err != nil {
@@ -150,13 +152,14 @@ func (s *search) lines(text []byte) error {
 	return nil
 }
 
-// needsEveryLine reports whether all lines are looked at, not only those that match.
+// needsEveryLine reports whether the search must process nonmatching lines too.
 func (s *search) needsEveryLine() bool { return s.o.Invert || s.o.Before+s.o.After > 0 }
 
-// within reports whether the line at a place of a window is within. It judges few others: only those above it that leave it open.
+// within reports whether the line at offset at should be searched. It calls Options.Within on
+// preceding lines only as far back as needed to get a known result.
 func (s *search) within(text []byte, at int) bool {
 	next := at + bytes.IndexByte(text[at:], '\n') + 1
-	for from, to := at, next; from >= s.judged; {
+	for from, to := at, next; from >= s.checked; {
 		if in, known := s.o.Within(text[from : to-1]); known {
 			s.in = in
 			break
@@ -166,11 +169,12 @@ func (s *search) within(text []byte, at int) bool {
 		}
 		from, to = bytes.LastIndexByte(text[:from-1], '\n')+1, from
 	}
-	s.judged = max(s.judged, next)
+	s.checked = max(s.checked, next)
 	return s.in
 }
 
-// searchMatching searches lines, of which only those that match need yet be judged.
+// searchMatching searches the lines in text. Unless the search needs every line, it applies
+// Options.Within only to the lines that match.
 func (s *search) searchMatching(text []byte) error {
 	if s.o.Count && s.o.Max == 0 && (s.o.Within == nil || s.needsEveryLine()) {
 		n := int64(s.m.Count(text))
@@ -181,7 +185,7 @@ func (s *search) searchMatching(text []byte) error {
 		return nil
 	}
 	each := s.needsEveryLine()
-	at := 0 // before it all lines have been dealt with
+	at := 0 // all lines before this offset have been processed
 	for at < len(text) {
 		from, to := s.m.Next(text[at:])
 		if from < 0 {
@@ -218,14 +222,14 @@ func (s *search) searchMatching(text []byte) error {
 	return nil
 }
 
-// countSkipped counts lines that are left out.
+// countSkipped advances the line number past the lines in text.
 func (s *search) countSkipped(text []byte) {
 	if s.o.Numbers {
 		s.number += int64(bytes.Count(text, []byte{'\n'}))
 	}
 }
 
-// selectAll goes over lines one by one: all of them are selected, or none.
+// selectAll processes each line in text as selected or as not selected.
 func (s *search) selectAll(text []byte, selected bool) error {
 	for len(text) > 0 {
 		end := bytes.IndexByte(text, '\n')
@@ -253,10 +257,10 @@ func (s *search) line(r row, selected bool) error {
 	return nil
 }
 
-// maxContextBytes bounds the lines that are kept before a selected one.
+// maxContextBytes limits the size of the leading context that is buffered.
 const maxContextBytes = 16 << 20
 
-// keepContext remembers a line that may have to be given before the next that is selected.
+// keepContext buffers a line as possible leading context for the next selected line.
 func (s *search) keepContext(r row) {
 	r.text, r.number = bytes.Clone(r.text), s.number
 	s.context = append(s.context, r)
@@ -268,12 +272,12 @@ func (s *search) keepContext(r row) {
 	}
 }
 
-// emitSelected gives a line, and the context lines before it.
+// emitSelected reports a selected line, preceded by its leading context.
 func (s *search) emitSelected(r row) error {
 	s.count++
 	if !s.o.Count {
-		if s.gap && s.given && s.o.Before+s.o.After > 0 {
-			if err := s.give(Line{Kind: Gap}); err != nil {
+		if s.gap && s.reported && s.o.Before+s.o.After > 0 {
+			if err := s.report(Line{Kind: Gap}); err != nil {
 				return err
 			}
 		}
@@ -294,9 +298,9 @@ func (s *search) emitSelected(r row) error {
 	return nil
 }
 
-// emit gives a line.
+// emit reports a line. A line longer than the window is reread and reported in chunks.
 func (s *search) emit(kind Kind, number int64, r row) error {
-	s.given, s.gap = true, false
+	s.reported, s.gap = true, false
 	if r.size == 0 {
 		return s.emitPart(Line{Kind: kind, Number: number, Text: r.text})
 	}
@@ -304,7 +308,7 @@ func (s *search) emit(kind Kind, number int64, r row) error {
 	if err != nil {
 		return err
 	}
-	defer in.Close() //nolint:errcheck // only read
+	defer in.Close() //nolint:errcheck // read-only
 	buf := make([]byte, 64<<10)
 	for left := r.size; left > 0; {
 		n, err := io.ReadFull(in, buf[:min(left, int64(len(buf)))])
@@ -319,10 +323,11 @@ func (s *search) emit(kind Kind, number int64, r row) error {
 	return nil
 }
 
-// emitPart gives a line or a part of one, or the matches in it. A match that reaches from one part of a long line into the next is not found there.
+// emitPart reports a line or a chunk of a line, or only the matches in it if Options.Only is set.
+// In that mode, matches that span two chunks are missed.
 func (s *search) emitPart(l Line) error {
 	if !s.o.Only {
-		return s.give(l)
+		return s.report(l)
 	}
 	if l.Kind != Selected || s.o.Invert {
 		return nil
@@ -330,13 +335,14 @@ func (s *search) emitPart(l Line) error {
 	var err error
 	s.m.Spans(l.Text, func(from, to int) {
 		if err == nil {
-			err = s.give(Line{Kind: Selected, Number: l.Number, Text: l.Text[from:to]})
+			err = s.report(Line{Kind: Selected, Number: l.Number, Text: l.Text[from:to]})
 		}
 	})
 	return err
 }
 
-// searchLong handles a line of which buf has the beginning, and returns the part of buf after it. The line is read to its end first.
+// searchLong reads to the end of a long line that starts in buf and processes it. It returns the
+// data in buf that follows the line.
 func (s *search) searchLong(buf []byte, in io.Reader) (rest []byte, err error) {
 	l := s.m.Long()
 	r := row{off: s.off}

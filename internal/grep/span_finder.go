@@ -6,16 +6,18 @@ import (
 	"unicode/utf8"
 )
 
-// spanFinder finds the places in a line that a program matches, with regard to words. It takes some fifty times as long as an automaton.
+// A spanFinder finds the positions of matches in a line by simulating the NFA, including word
+// boundary conditions. It is about fifty times slower than the automaton.
 type spanFinder struct {
 	r         *Regexp
 	now, then threads
 }
 
-// threads are the instructions that have been reached, each with the earliest beginning that leads there; those that begin earlier come first.
+// threads is the set of active instructions, each with the earliest match start that reaches it.
+// The list is ordered by match start.
 type threads struct {
 	list  []thread
-	round []uint32 // when each instruction was reached last
+	round []uint32 // per instruction, the last round in which it was added
 	at    uint32
 }
 
@@ -29,13 +31,14 @@ func newSpans(r *Regexp) *spanFinder {
 	return &spanFinder{r: r, now: threads{round: make([]uint32, n)}, then: threads{round: make([]uint32, n)}}
 }
 
-// isWord tells whether a character belongs to a word.
+// isWord reports whether r is a word character.
 func isWord(r rune) bool {
 	return r == '_' || r >= '0' && r <= '9' || unicode.IsLetter(r) || r > 0x7F && unicode.IsDigit(r)
 }
 
-// wordBefore and wordAt tell whether a character of a word is before, or at, a place of a line. GNU grep takes a byte that is no UTF-8 for one where the
-// pattern asks, and not where -w does: broken says which.
+// wordBefore reports whether the character before offset at is a word character. broken specifies
+// whether an invalid UTF-8 byte counts as one. GNU grep counts it for word assertions in the
+// pattern, but not for -w.
 func wordBefore(line []byte, at int, broken bool) bool {
 	r, size := utf8.DecodeLastRune(line[:at])
 	return isWord(r) || broken && r == utf8.RuneError && size == 1
@@ -46,7 +49,7 @@ func wordAt(line []byte, at int, broken bool) bool {
 	return isWord(r) || broken && r == utf8.RuneError && size == 1
 }
 
-// find gives the first match from a place on, and of those that begin there the longest.
+// find returns the leftmost-longest match that starts at or after from.
 func (s *spanFinder) find(line []byte, from int) (begin, end int, ok bool) {
 	s.now.reset()
 	for at := from; ; {
@@ -91,7 +94,7 @@ func (t *threads) reset() {
 	t.at++
 }
 
-// add adds an instruction, and those that follow it without a character.
+// add adds instruction pc and its epsilon closure to the thread list.
 func (s *spanFinder) add(to *threads, pc uint32, begin int, line []byte, at int) {
 	if to.round[pc] == to.at {
 		return
@@ -114,7 +117,7 @@ func (s *spanFinder) add(to *threads, pc uint32, begin int, line []byte, at int)
 	}
 }
 
-// isConditionMet reports whether the condition of an instruction holds at a place.
+// isConditionMet reports whether the zero-width assertion op holds at offset at.
 func isConditionMet(op syntax.EmptyOp, line []byte, at int) bool {
 	if op&syntax.EmptyBeginText != 0 && at > 0 || op&syntax.EmptyEndText != 0 && at < len(line) {
 		return false
@@ -122,7 +125,7 @@ func isConditionMet(op syntax.EmptyOp, line []byte, at int) bool {
 	if op&^(syntax.EmptyBeginText|syntax.EmptyEndText) == 0 {
 		return true
 	}
-	before, behind := wordBefore(line, at, true), wordAt(line, at, true)
-	return !(op&wordStart != 0 && (before || !behind) || op&wordEnd != 0 && (!before || behind) ||
-		op&syntax.EmptyWordBoundary != 0 && before == behind || op&syntax.EmptyNoWordBoundary != 0 && before != behind)
+	before, after := wordBefore(line, at, true), wordAt(line, at, true)
+	return !(op&wordStart != 0 && (before || !after) || op&wordEnd != 0 && (!before || after) ||
+		op&syntax.EmptyWordBoundary != 0 && before == after || op&syntax.EmptyNoWordBoundary != 0 && before != after)
 }

@@ -9,46 +9,47 @@ import (
 	"github.com/rainsql/rainsql/expr/match"
 )
 
-// Dialect is how a pattern is written.
+// Dialect is the syntax of a pattern.
 type Dialect int
 
-// The dialects of grep: basic and extended regular expressions of POSIX with GNU's additions, and text as it stands.
+// The grep dialects: POSIX basic and extended regular expressions with GNU extensions, and fixed
+// strings.
 const (
 	Basic Dialect = iota
 	Extended
 	Fixed
 )
 
-// Pattern selects lines. Lines of Text are alternatives.
+// A Pattern specifies which lines match. Each line of Text is a separate alternative.
 type Pattern struct {
 	Text       string
 	Dialect    Dialect
 	IgnoreCase bool
-	Words      bool // only matches without a letter, digit or _ beside them
-	Lines      bool // only whole lines
+	Words      bool // match only whole words, like grep -w
+	Lines      bool // match only whole lines, like grep -x
 }
 
-// Regexp is a pattern that has been understood.
+// A Regexp is a compiled Pattern.
 type Regexp struct {
 	prog    *syntax.Prog
 	words   bool
-	exact   bool   // nothing depends on words
-	literal string // occurs in each line that matches, as it stands
-	fixed   bool   // and each line with the literal matches
+	exact   bool   // the pattern has no word boundary conditions
+	literal string // substring that every matching line contains
+	fixed   bool   // every line that contains literal matches
 }
 
-// Compile reads a pattern. Errors name its fault.
+// Compile compiles a pattern.
 func Compile(p Pattern) (*Regexp, error) {
 	var alternatives []string
 	for text := range strings.SplitSeq(p.Text, "\n") {
 		if !utf8.ValidString(text) {
-			return nil, fmt.Errorf("the pattern %q is not UTF-8", text)
+			return nil, fmt.Errorf("pattern %q is not valid UTF-8", text)
 		}
 		t := translator{in: text, extended: p.Dialect == Extended}
 		if p.Dialect == Fixed {
 			t.out = quoteLiteral(text)
 		} else if err := t.translate(); err != nil {
-			return nil, fmt.Errorf("the pattern %q: %w", text, err)
+			return nil, fmt.Errorf("invalid pattern %q: %w", text, err)
 		}
 		alternatives = append(alternatives, t.out)
 	}
@@ -62,27 +63,28 @@ func Compile(p Pattern) (*Regexp, error) {
 	}
 	tree, err := syntax.Parse(expr, flags)
 	if err != nil {
-		return nil, fmt.Errorf("the pattern %q: %s", p.Text, strings.TrimPrefix(err.Error(), "error parsing regexp: ")) //nolint:errortext // the prefix of package regexp
+		return nil, fmt.Errorf("invalid pattern %q: %s", p.Text, strings.TrimPrefix(err.Error(), "error parsing regexp: ")) //nolint:errortext // strips the prefix that package regexp adds
 	}
 	tree = tree.Simplify()
 	r := &Regexp{words: p.Words, exact: !p.Words}
 	sought := match.NeedleOf(tree)
 	r.literal, r.fixed = sought.Text, sought.All
 	if r.prog, err = syntax.Compile(tree); err != nil {
-		return nil, fmt.Errorf("the pattern %q: %w", p.Text, err)
+		return nil, fmt.Errorf("invalid pattern %q: %w", p.Text, err)
 	}
 	r.exact = r.exact && match.IsExact(r.prog)
 	r.fixed = r.fixed && r.exact
 	return r, nil
 }
 
-// As a text is one line, the beginning and end of lines stand for those of words: package syntax has no others.
+// Package regexp/syntax has no assertions for the start and end of a word. The input is always a
+// single line, so the line assertions are repurposed for them.
 const (
 	wordStart = syntax.EmptyBeginLine
 	wordEnd   = syntax.EmptyEndLine
 )
 
-// quoteLiteral is a text as a regular expression of package syntax that matches it.
+// quoteLiteral returns a regular expression in Go syntax that matches text literally.
 func quoteLiteral(text string) string {
 	var out strings.Builder
 	for _, r := range text {
@@ -98,26 +100,26 @@ func literal(r rune) string {
 	return string(r)
 }
 
-// Sets of characters by their POSIX names, within brackets.
+// classes maps POSIX character class names to their Go syntax within brackets.
 var classes = map[string]string{
 	"alpha": `\pL`, "digit": `0-9`, "alnum": `\pL\p{Nd}`, "upper": `\p{Lu}`, "lower": `\p{Ll}`, "space": ` \t\n\r\f\v\x{2028}\x{2029}\p{Zs}`, "blank": ` \t\p{Zs}`,
 	"punct": `\pP\pS`, "cntrl": `\p{Cc}`, "xdigit": `0-9A-Fa-f`, "print": `\pL\pM\pN\pP\pS\p{Zs}`, "graph": `\pL\pM\pN\pP\pS`,
 }
 
-// escapes are those with a letter that both dialects have.
+// escapes maps the backslash escapes that both dialects support to Go syntax.
 var escapes = map[byte]string{
 	'w': `[\pL\p{Nd}_]`, 'W': `[^\pL\p{Nd}_]`, 's': `[` + classes["space"] + `]`, 'S': `[^` + classes["space"] + `]`,
 	'b': `\b`, 'B': `\B`, '<': `(?m:^)`, '>': `(?m:$)`, '`': `\A`, '\'': `\z`,
 }
 
-// translator writes a regular expression of POSIX as one of package syntax.
+// A translator converts a POSIX regular expression to Go syntax.
 type translator struct {
 	in       string
 	at       int
 	extended bool
 	out      string
-	atom     int   // where in out the last atom begins, or -1: there is none to repeat
-	open     []int // where in out the groups begin that are open
+	atom     int   // offset in out of the last atom, or -1 if there is nothing to repeat
+	open     []int // offsets in out of the open groups
 }
 
 func (t *translator) translate() error {
@@ -128,19 +130,19 @@ func (t *translator) translate() error {
 		}
 	}
 	if len(t.open) > 0 {
-		return fmt.Errorf("a group is not closed")
+		return fmt.Errorf("unclosed group")
 	}
 	return nil
 }
 
-// translateNext translates one thing.
+// translateNext translates the next token.
 func (t *translator) translateNext() error {
 	c := t.in[t.at]
 	escaped := c == '\\'
 	if escaped {
 		t.at++
 		if t.at == len(t.in) {
-			return fmt.Errorf(`a backslash at the end means nothing; write \\ for one`)
+			return fmt.Errorf(`trailing backslash; write \\ to match a backslash`)
 		}
 		c = t.in[t.at]
 	}
@@ -154,7 +156,7 @@ func (t *translator) translateNext() error {
 			return nil
 		}
 		if c >= '1' && c <= '9' {
-			return fmt.Errorf(`\%c refers to a group, which is not supported`, c)
+			return fmt.Errorf(`backreference \%c is not supported`, c)
 		}
 		return t.translateLiteral()
 	}
@@ -189,13 +191,13 @@ func (t *translator) translateNext() error {
 	return nil
 }
 
-// add writes an atom.
+// add appends an atom to the output.
 func (t *translator) add(atom string) {
 	t.atom = len(t.out)
 	t.out += atom
 }
 
-// translateLiteral is one that stands for itself.
+// translateLiteral translates the next character as a literal.
 func (t *translator) translateLiteral() error {
 	r, size := utf8.DecodeRuneInString(t.in[t.at:])
 	t.at += size
@@ -203,7 +205,8 @@ func (t *translator) translateLiteral() error {
 	return nil
 }
 
-// isAtStart reports whether an expression begins here, and isAtEnd whether one ends behind the next character: there ^ and $ have their meanings.
+// isAtStart reports whether the current position is the start of an expression or subexpression. In
+// a basic regular expression, ^ is an anchor only there.
 func (t *translator) isAtStart() bool {
 	return t.at == 0 || strings.HasSuffix(t.in[:t.at], `\(`) || strings.HasSuffix(t.in[:t.at], `\|`)
 }
@@ -213,7 +216,8 @@ func (t *translator) isAtEnd() bool {
 	return rest == "" || strings.HasPrefix(rest, `\)`) || strings.HasPrefix(rest, `\|`)
 }
 
-// translateOperator translates characters with another meaning in each dialect.
+// translateOperator translates an operator that is escaped in the basic dialect and unescaped in
+// the extended dialect.
 func (t *translator) translateOperator(c byte) error {
 	t.at++
 	switch c {
@@ -223,7 +227,7 @@ func (t *translator) translateOperator(c byte) error {
 		t.atom = -1
 	case ')':
 		if len(t.open) == 0 {
-			return fmt.Errorf("a group is closed that was not opened")
+			return fmt.Errorf("unmatched closing parenthesis")
 		}
 		t.out += ")"
 		t.atom = t.open[len(t.open)-1]
@@ -243,18 +247,19 @@ func (t *translator) translateOperator(c byte) error {
 	return nil
 }
 
-// repeat writes how often the last atom is repeated; an atom with its repetition is one again.
+// repeat applies a repetition operator to the last atom. The result can itself be repeated.
 func (t *translator) repeat(how string) {
-	if t.atom < 0 { // nothing, however often
+	if t.atom < 0 { // nothing to repeat
 		return
 	}
 	t.out = t.out[:t.atom] + "(?:" + t.out[t.atom:] + ")" + how
 }
 
-// maxRepeats is how often package syntax repeats something.
+// maxRepeats is the largest repetition count that package regexp/syntax supports.
 const maxRepeats = 1000
 
-// translateInterval translates {n}, {n,}, {,m} and {n,m}. In extended expressions a brace that begins none of them is one.
+// translateInterval translates {n}, {n,}, {,m} and {n,m}. In the extended dialect, any other
+// opening brace is a literal.
 func (t *translator) translateInterval() error {
 	end := "}"
 	if !t.extended {
@@ -268,20 +273,20 @@ func (t *translator) translateInterval() error {
 			t.add(`\{`)
 			return nil
 		}
-		return fmt.Errorf(`\{ begins no number of repeats`)
+		return fmt.Errorf(`invalid repetition count after \{`)
 	}
 	t.at += len(body) + len(end)
 	least, most := 0, -1
 	if len(from) > 5 || len(to) > 5 {
-		return fmt.Errorf("{%s}: nothing is repeated more than %d times", body, maxRepeats)
+		return fmt.Errorf("{%s}: the repetition count cannot be more than %d", body, maxRepeats)
 	}
-	_, _ = fmt.Sscan(from, &least) // nothing is 0
+	_, _ = fmt.Sscan(from, &least) // an omitted minimum is 0
 	if _, err := fmt.Sscan(to, &most); err != nil && !several {
 		most = least
 	}
 	switch {
 	case least > maxRepeats || most > maxRepeats:
-		return fmt.Errorf("{%s}: nothing is repeated more than %d times", body, maxRepeats)
+		return fmt.Errorf("{%s}: the repetition count cannot be more than %d", body, maxRepeats)
 	case most >= 0 && most < least:
 		return fmt.Errorf("{%s}: the second number is less than the first", body)
 	case most < 0:
@@ -292,9 +297,10 @@ func (t *translator) translateInterval() error {
 	return nil
 }
 
-// translateSet translates a set of characters. A backslash is one of them, as POSIX has it.
+// translateSet translates a bracket expression. As POSIX specifies, a backslash inside it is a
+// literal.
 func (t *translator) translateSet() error {
-	unclosed := fmt.Errorf("[ is not closed by ]; for the character write \\[")
+	unclosed := fmt.Errorf("missing closing ]; write \\[ to match a bracket")
 	rest := t.in[t.at+1:]
 	set := "["
 	if strings.HasPrefix(rest, "^") {
@@ -310,7 +316,7 @@ func (t *translator) translateSet() error {
 		if name, after, ok := strings.Cut(strings.TrimPrefix(rest, "[:"), ":]"); strings.HasPrefix(rest, "[:") && ok {
 			class, known := classes[name]
 			if !known {
-				return fmt.Errorf("there is no class [:%s:]", name)
+				return fmt.Errorf("unknown character class [:%s:]", name)
 			}
 			set, rest = set+class, after
 			continue
@@ -326,7 +332,7 @@ func (t *translator) translateSet() error {
 			}
 		}
 		if high < low {
-			return fmt.Errorf("[%c-%c] has its ends in the wrong order", low, high)
+			return fmt.Errorf("invalid range [%c-%c]: the endpoints are in the wrong order", low, high)
 		}
 		set += fmt.Sprintf(`\x{%x}-\x{%x}`, low, high)
 		rest = after
@@ -336,7 +342,7 @@ func (t *translator) translateSet() error {
 	return nil
 }
 
-// element is a character within brackets: itself, [.c.] or [=c=].
+// element parses one character in a bracket expression: a literal, [.c.] or [=c=].
 func element(s string) (r rune, rest string, err error) {
 	for _, mark := range []string{".", "="} {
 		if inner, ok := strings.CutPrefix(s, "["+mark); ok {
@@ -344,7 +350,7 @@ func element(s string) (r rune, rest string, err error) {
 			if r, size := utf8.DecodeRuneInString(name); closed && size == len(name) && size > 0 {
 				return r, after, nil
 			}
-			return 0, "", fmt.Errorf("[%s is followed by one character and %s]", mark, mark)
+			return 0, "", fmt.Errorf("[%s must be followed by one character and %s]", mark, mark)
 		}
 	}
 	r, size := utf8.DecodeRuneInString(s)

@@ -10,8 +10,9 @@ import (
 	"testing"
 )
 
-// TestWithin: a search of some lines gives what one of a file with only those gives, but for their numbers. Lines that begin with + are within, those with - are not, and others go
-// with the line above.
+// TestWithin checks that searching with Options.Within is equivalent to searching a file that
+// contains only those lines, apart from line numbers. Lines that start with + are included, lines
+// that start with - are excluded, and other lines follow the previous line.
 func TestWithin(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 2))
 	words := []string{"error", "all is well", "", "error again", strings.Repeat("long ", 100)}

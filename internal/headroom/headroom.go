@@ -1,15 +1,17 @@
-// Package headroom lets code that has no query budget at hand, such as the sampling of a file during
-// planning, ask whether the process can afford a large allocation. Memory belongs to the process, so
-// the answer comes from one process-wide Monitor. Without one, everything is affordable.
+// Package headroom checks whether the process has enough memory for a large allocation. It is for
+// code that has no query budget, such as file sampling during planning. The checks use a single
+// process-wide Monitor, and always succeed if no Monitor is installed.
 package headroom
 
 import "sync/atomic"
 
-// Monitor knows the memory usage and limit of the process. It is safe for concurrent use.
+// A Monitor tracks the memory usage and limit of the process. It is safe for concurrent use.
 type Monitor interface {
-	// Claim returns an error if there is no room for bytes more. It may block briefly.
+	// Claim returns an error if the given number of additional bytes is not available. It may block
+	// briefly.
 	Claim(purpose string, bytes int64) error
-	// Hold sets bytes aside until release is called, or returns an error if there is no room.
+	// Hold reserves bytes until release is called, or returns an error if the memory is not
+	// available.
 	Hold(purpose string, bytes int64) (release func(), err error)
 	// IsUnderPressure reports whether buffers should be flushed early.
 	IsUnderPressure() bool
@@ -17,7 +19,7 @@ type Monitor interface {
 
 var monitor atomic.Pointer[Monitor]
 
-// SetMonitor installs the monitor of the process; nil removes it.
+// SetMonitor installs the process-wide monitor. Passing nil removes it.
 func SetMonitor(m Monitor) {
 	if m == nil {
 		monitor.Store(nil)
@@ -26,11 +28,12 @@ func SetMonitor(m Monitor) {
 	monitor.Store(&m)
 }
 
-// minClaim is the size below which an allocation is not worth asking about.
+// minClaim is the size below which allocations are not checked.
 const minClaim = 4 << 20
 
-// Claim is called before allocating about that many bytes on the Go heap. purpose names them in the
-// error. A claim is not released: the monitor measures the heap and so notices when they are freed.
+// Claim checks that about the given number of bytes can be allocated on the Go heap. purpose
+// describes the allocation in the error message. A claim does not need to be released, because the
+// monitor measures the heap and notices when the memory is freed.
 func Claim(purpose string, bytes int64) error {
 	if m := monitor.Load(); m != nil && bytes >= minClaim {
 		return (*m).Claim(purpose, bytes)
@@ -38,8 +41,8 @@ func Claim(purpose string, bytes int64) error {
 	return nil
 }
 
-// Hold is Claim for work that allocates gradually, such as parsing: the room stays reserved until
-// release is called. Unless Hold fails, release must follow.
+// Hold is like Claim for work that allocates gradually, such as parsing. The memory stays reserved
+// until release is called, which the caller must do unless Hold fails.
 func Hold(purpose string, bytes int64) (release func(), err error) {
 	if m := monitor.Load(); m != nil && bytes >= minClaim {
 		return (*m).Hold(purpose, bytes)
@@ -47,7 +50,7 @@ func Hold(purpose string, bytes int64) (release func(), err error) {
 	return func() {}, nil
 }
 
-// IsLow reports whether the process is short of memory.
+// IsLow reports whether the process is low on memory.
 func IsLow() bool {
 	m := monitor.Load()
 	return m != nil && (*m).IsUnderPressure()

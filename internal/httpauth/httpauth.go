@@ -1,4 +1,4 @@
-// Package httpauth extracts from an HTTP request what is needed to authenticate it.
+// Package httpauth extracts credentials and connection details from HTTP requests.
 package httpauth
 
 import (
@@ -7,10 +7,11 @@ import (
 	"strings"
 )
 
-// Challenge is the WWW-Authenticate header of a response with status 401.
+// Challenge is the value of the WWW-Authenticate header in a 401 response.
 const Challenge = `Bearer realm="rainsql"`
 
-// Token returns the bearer token of a request, or the password of basic authentication, or "".
+// Token returns the request's bearer token or basic authentication password, or "" if it has
+// neither.
 func Token(r *http.Request) string {
 	if _, password, ok := r.BasicAuth(); ok {
 		return password
@@ -22,7 +23,7 @@ func Token(r *http.Request) string {
 	return strings.TrimSpace(token)
 }
 
-// LocalAddr returns the server's end of the request's connection; nil if there is none.
+// LocalAddr returns the server-side address of the request's connection, or nil if it is unknown.
 func LocalAddr(r *http.Request) net.Addr {
 	addr, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
 	return addr

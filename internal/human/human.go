@@ -1,4 +1,4 @@
-// Package human prints numbers for people.
+// Package human formats numbers in human-readable form.
 package human
 
 import (
@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Bytes prints a size in decimal units, such as 1.5GB.
+// Bytes formats a size in decimal units, such as 1.5GB.
 func Bytes(n int64) string {
 	units := []string{"B", "KB", "MB", "GB", "TB"}
 	f := float64(n)
@@ -22,7 +22,7 @@ func Bytes(n int64) string {
 	return fmt.Sprintf("%.1f%s", f, units[i])
 }
 
-// Thousands prints 1234567 as 1,234,567.
+// Thousands formats n with thousands separators, as in 1,234,567.
 func Thousands(n int64) string {
 	s := fmt.Sprint(n)
 	var parts []string
@@ -33,7 +33,8 @@ func Thousands(n int64) string {
 	return strings.Join(append([]string{s}, parts...), ",")
 }
 
-// Count prints a number of things: 1 row, 2,000 rows, 3 copies, 2 keys.
+// Count formats n followed by a noun, which it pluralizes as needed: 1 row, 2,000 rows, 3 copies, 2
+// keys.
 func Count(n int64, what string) string {
 	if n == 1 {
 		return "1 " + what
@@ -44,12 +45,12 @@ func Count(n int64, what string) string {
 	return Thousands(n) + " " + what + "s"
 }
 
-// ShortNumber prints a number in at most three digits and a letter, such as 1.2M.
+// ShortNumber formats n compactly with a unit suffix, such as 1.2M.
 func ShortNumber(n int64) string {
 	return strings.TrimSuffix(strings.NewReplacer("KB", "K", "MB", "M", "GB", "G", "TB", "T").Replace(Bytes(n)), "B")
 }
 
-// Duration prints a time that something took: 12 ms, 1.23 s, 2m05s.
+// Duration formats an elapsed time, such as 12 ms, 1.23 s or 2m05s.
 func Duration(d time.Duration) string {
 	switch {
 	case d < time.Millisecond:

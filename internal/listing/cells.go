@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Cells are the rows of a table as texts, nil for NULL: so they can travel.
+// Cells returns the rows as strings, for serialization. NULL cells are nil.
 func (t *Table) Cells() [][]*string {
 	out := make([][]*string, len(t.rows))
 	for i, r := range t.rows {
@@ -30,7 +30,8 @@ func (t *Table) Cells() [][]*string {
 	return out
 }
 
-// Columns makes chosen columns of cells. A cell that is not of its column's type is NULL.
+// Columns converts the chosen columns of cells to Arrow arrays. A cell that cannot be converted to
+// its column's type becomes NULL.
 func Columns(mem memory.Allocator, schema types.Schema, cells [][]*string, chosen []int) []arrow.Array {
 	out := make([]arrow.Array, len(chosen))
 	for i, c := range chosen {
@@ -39,7 +40,7 @@ func Columns(mem memory.Allocator, schema types.Schema, cells [][]*string, chose
 		texts, isText := b.(*array.StringViewBuilder)
 		for _, r := range cells {
 			switch {
-			case r[c] != nil && isText: // avoids the conversions of add: a recursion has up to a million rows
+			case r[c] != nil && isText: // fast path that bypasses add, because a recursive query can have a million rows
 				texts.AppendString(*r[c])
 			case r[c] == nil || !add(b, *r[c]):
 				b.AppendNull()

@@ -1,5 +1,5 @@
-// Package listing is results that no query makes: tables of a few rows, such as
-// SHOW FILES, which are shown in the same formats as those of queries.
+// Package listing builds small result tables that do not come from a query, such as the output of
+// SHOW FILES, so that they can be displayed in the same formats as query results.
 package listing
 
 import (
@@ -16,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Table is rows of named columns. The zero Table has neither.
+// A Table holds rows with named columns. The zero value is an empty table with no columns.
 type Table struct {
 	Schema types.Schema
 	rows   [][]any
@@ -31,16 +31,17 @@ func NewTextTable(names ...string) Table {
 	return t
 }
 
-// Column adds a column, before any row. A list comes as its text in JSON.
+// Column adds a column. It must be called before any rows are added. The cells of a list column are
+// given as JSON strings.
 func (t *Table) Column(name string, typ types.Type) {
 	t.Schema = append(t.Schema, types.Field{Name: name, Type: typ})
 }
 
-// Add adds a row. A nil cell is NULL, as is one that is not of its column's
-// type; numbers may come as their text, a TIMESTAMP is a time.Time.
+// Add adds a row. A cell that is nil or does not match its column's type becomes NULL. Numbers may
+// be given as strings, and a TIMESTAMP must be a time.Time.
 func (t *Table) Add(cells ...any) { t.rows = append(t.rows, cells) }
 
-// WriteTo gives the rows to a sink and commits it, or aborts it if it does not take them.
+// WriteTo writes the rows to out and commits it. If the write fails, it aborts out instead.
 func (t *Table) WriteTo(out connect.Sink) error {
 	cols := make([]arrow.Array, len(t.Schema))
 	for i, f := range t.Schema {

@@ -7,24 +7,25 @@ import (
 	"time"
 )
 
-// Access is what a line says about a request that a server has answered. Parts that it does not say are nil, or -1.
+// Access holds the details of one request from an access log. Missing fields are nil or -1.
 type Access struct {
 	Address, Method, Path []byte
 	Status, Bytes         int64
 	Seconds               float64
 }
 
-// noAccess is an Access without any part.
+// noAccess is an Access with all fields missing.
 var noAccess = Access{Status: -1, Bytes: -1, Seconds: -1}
 
-// ParseAccess reads a line of an access log: the common and the combined format of Apache and nginx, the HTTP format of HAProxy, and JSON or logfmt with the usual names. The result may point into
-// the arguments.
+// ParseAccess parses a line of an access log. It supports the common and combined formats of Apache
+// and nginx, the HAProxy HTTP format, and JSON or logfmt with common field names. The result may
+// alias the arguments.
 func ParseAccess(message, fields []byte) Access {
 	if len(fields) > 0 {
 		return accessOfFields(fields)
 	}
 	open := accessTimeStart(message)
-	if open <= 0 { // most lines are of no access log
+	if open <= 0 { // fast path: most lines are not from an access log
 		return noAccess
 	}
 	end := bytes.IndexByte(message[open:], ']')
@@ -36,13 +37,13 @@ func ParseAccess(message, fields []byte) Access {
 		a := noAccess
 		var more []byte
 		a.Address, more, _ = bytes.Cut(before, []byte{' '})
-		if next, _, _ := bytes.Cut(more, []byte{' '}); len(next) > 1 && isAddress(next) { // the name of the host is first
+		if next, _, _ := bytes.Cut(more, []byte{' '}); len(next) > 1 && isAddress(next) { // the line starts with the virtual host name
 			a.Address = next
 		}
 		rest = a.parseRequest(rest[len(`] "`):])
 		a.Status, rest = leadingNumber(rest)
 		if a.Bytes, rest = leadingNumber(rest); a.Bytes < 0 {
-			rest = bytes.TrimPrefix(rest, []byte("- ")) // an answer without content
+			rest = bytes.TrimPrefix(rest, []byte("- ")) // a response without a body
 		}
 		a.Seconds = a.parseDuration(rest)
 		return a.orNoAccess()
@@ -53,7 +54,8 @@ func ParseAccess(message, fields []byte) Access {
 	return noAccess
 }
 
-// accessTimeStart is where the time of an access log begins, as in [22/Dec/2026:01:02:03; -1: there is none.
+// accessTimeStart returns the offset of an access log timestamp such as [22/Dec/2026:01:02:03, or
+// -1 if the line has none.
 func accessTimeStart(line []byte) int {
 	line = line[:min(len(line), searchedBytes)]
 	for at := 0; ; at++ {
@@ -67,7 +69,7 @@ func accessTimeStart(line []byte) int {
 	}
 }
 
-// isAddress reports whether a text can be an IP address.
+// isAddress reports whether text looks like an IP address.
 func isAddress(text []byte) bool {
 	for _, c := range text {
 		if !isDigit(c) && c != '.' && c != ':' && (c|0x20 < 'a' || c|0x20 > 'f') {
@@ -77,7 +79,7 @@ func isAddress(text []byte) bool {
 	return bytes.IndexByte(text, '.') > 0 || bytes.IndexByte(text, ':') >= 0
 }
 
-// parseRequest reads METHOD PATH PROTOCOL" and returns what is behind it.
+// parseRequest parses METHOD PATH PROTOCOL and the closing quote, and returns the rest of text.
 func (a *Access) parseRequest(text []byte) (rest []byte) {
 	end := 0
 	for end < len(text) && text[end] != '"' {
@@ -90,7 +92,7 @@ func (a *Access) parseRequest(text []byte) (rest []byte) {
 	line := text[:end]
 	method, path, ok := bytes.Cut(line, []byte{' '})
 	if !ok || len(bytes.TrimRight(method, "ABCDEFGHIJKLMNOPQRSTUVWXYZ-")) > 0 {
-		a.Path = line // nothing that one could call a request
+		a.Path = line // not a valid request line
 	} else {
 		a.Method = method
 		a.Path, _, _ = bytes.Cut(path, []byte{' '})
@@ -98,7 +100,8 @@ func (a *Access) parseRequest(text []byte) (rest []byte) {
 	return bytes.TrimLeft(text[min(end+1, len(text)):], " ")
 }
 
-// leadingNumber reads a whole number and the blank behind it; -1: there is none.
+// leadingNumber parses an integer and the space after it. It returns -1 if text does not start with
+// an integer.
 func leadingNumber(text []byte) (n int64, rest []byte) {
 	word, rest, _ := bytes.Cut(text, []byte{' '})
 	if len(word) == 0 || len(word) > 18 {
@@ -110,7 +113,8 @@ func leadingNumber(text []byte) (n int64, rest []byte) {
 	return n, rest
 }
 
-// parseDuration finds how long an answer took behind the referer and the agent: seconds with a fraction as nginx has them, or whole microseconds as Apache has.
+// parseDuration finds the response time after the referer and user agent, and returns it in
+// seconds. nginx logs seconds with a fraction, and Apache logs integer microseconds.
 func (a *Access) parseDuration(text []byte) float64 {
 	for len(text) > 0 {
 		if text[0] == '"' {
@@ -133,7 +137,9 @@ func (a *Access) parseDuration(text []byte) float64 {
 	return -1
 }
 
-// parseSeconds reads a duration: with a unit, with a fraction, which is of seconds, or a whole number of a unit. -1: it is none.
+// parseSeconds parses a duration and returns it in seconds, or -1 if it is invalid. A number
+// without a suffix is in the given unit, except that a number with a fraction is in seconds if the
+// unit is µs.
 func parseSeconds(text, unit string) float64 {
 	if text == "" || !isDigit(text[0]) {
 		return -1
@@ -149,7 +155,7 @@ func parseSeconds(text, unit string) float64 {
 	if err != nil {
 		return -1
 	}
-	if strings.Contains(text, ".") && unit == "µs" { // nginx
+	if strings.Contains(text, ".") && unit == "µs" { // nginx logs fractional seconds
 		return f
 	}
 	switch unit {
@@ -163,7 +169,8 @@ func parseSeconds(text, unit string) float64 {
 	return f
 }
 
-// parseHAProxy reads what HAProxy writes behind the time: FRONTEND BACKEND/SERVER 10/0/30/69/109 200 2750 … "GET / HTTP/1.1".
+// parseHAProxy parses the part of an HAProxy line after the timestamp: FRONTEND BACKEND/SERVER
+// 10/0/30/69/109 200 2750 … "GET / HTTP/1.1".
 func parseHAProxy(client, text []byte) Access {
 	parts := bytes.Fields(text)
 	quote := bytes.IndexByte(text, '"')
@@ -182,7 +189,7 @@ func parseHAProxy(client, text []byte) Access {
 	return a.orNoAccess()
 }
 
-// orNoAccess is nothing if the line cannot be one of an access log.
+// orNoAccess returns a if it has a plausible HTTP status, and noAccess otherwise.
 func (a Access) orNoAccess() Access {
 	if a.Status < 100 || a.Status > 999 {
 		return noAccess
@@ -190,7 +197,7 @@ func (a Access) orNoAccess() Access {
 	return a
 }
 
-// Parts of an access.
+// The fields of an Access, used as indexes into accessNames.
 const (
 	address = iota
 	method
@@ -201,7 +208,7 @@ const (
 	parts
 )
 
-// accessNames are the names of fields with the parts of an access, the best first.
+// accessNames lists the log field names for each field of an Access, in order of preference.
 var accessNames = [parts][]string{
 	address: {"remote_addr", "client_ip", "clientip", "client.ip", "remote_ip", "client_addr", "remote_address", "client", "clienthost", "remote_host", "source_ip", "ip", "addr", "address", "remote"},
 	method:  {"method", "request_method", "http_method", "http.request.method", "requestmethod", "requestverb"},
@@ -211,10 +218,10 @@ var accessNames = [parts][]string{
 	elapsed: {"duration", "request_time", "duration_ms", "latency", "elapsed", "took", "response_time", "responsetime", "latency_ms", "elapsed_ms", "took_ms", "time_taken", "duration_us", "duration_ns", "ms"},
 }
 
-// A place is where a name stands in accessNames.
+// A namePosition is the location of a name in accessNames.
 type namePosition struct{ part, rank int }
 
-var accessPlaces = func() map[string]namePosition {
+var accessPositions = func() map[string]namePosition {
 	places := map[string]namePosition{}
 	for part, names := range accessNames {
 		for rank, name := range names {
@@ -224,13 +231,14 @@ var accessPlaces = func() map[string]namePosition {
 	return places
 }()
 
-// accessOfFields finds the parts of an access in an object. A status that is a word, such as {"status":"ok"}, is none.
+// accessOfFields extracts an Access from a JSON object. It ignores a non-numeric status, as in
+// {"status":"ok"}.
 func accessOfFields(fields []byte) Access {
-	if !bytes.Contains(fields, []byte("tatus")) && !bytes.Contains(fields, []byte("ethod")) && !bytes.Contains(fields, []byte("code")) { // most are of no access
+	if !bytes.Contains(fields, []byte("tatus")) && !bytes.Contains(fields, []byte("ethod")) && !bytes.Contains(fields, []byte("code")) { // fast path: most lines are not from an access log
 		return noAccess
 	}
 	a := noAccess
-	var best [parts]int // one more than the rank of what was found; 0: nothing
+	var best [parts]int // rank of the best name found so far, plus 1; 0 if not found
 	eachPlain(fields, func(key, value []byte) {
 		var lower [len("http.response.status_code")]byte
 		if len(key) > len(lower) {
@@ -242,7 +250,7 @@ func accessOfFields(fields []byte) Access {
 			}
 			lower[i] = c
 		}
-		at, ok := accessPlaces[string(lower[:len(key)])]
+		at, ok := accessPositions[string(lower[:len(key)])]
 		if !ok || best[at.part] > 0 && at.rank+1 >= best[at.part] {
 			return
 		}
@@ -267,16 +275,17 @@ func accessOfFields(fields []byte) Access {
 	if a.Status < 100 || a.Status > 999 {
 		a.Status = -1
 	}
-	if a.Status < 0 && (a.Method == nil || a.Path == nil) { // an address or a duration alone may be of anything
+	if a.Status < 0 && (a.Method == nil || a.Path == nil) { // an address or duration alone does not imply a request
 		return noAccess
 	}
 	return a
 }
 
-// eachPlain calls take with the fields of an object that are texts or numbers, texts without their quotes. It stops at what is no JSON.
+// eachPlain calls take for each string or number field of a JSON object, with strings unquoted. It
+// stops at the first syntax error.
 func eachPlain(object []byte, take func(key, value []byte)) {
 	for rest := object; len(rest) > 0; {
-		rest = bytes.TrimLeft(rest[1:], " ") // behind { or a comma
+		rest = bytes.TrimLeft(rest[1:], " ") // skip the { or comma
 		if len(rest) == 0 || rest[0] != '"' {
 			return
 		}
@@ -315,7 +324,8 @@ func eachPlain(object []byte, take func(key, value []byte)) {
 	}
 }
 
-// valueLength is how long the object or list is that a text begins with; -1: it has no end.
+// valueLength returns the length of the JSON object or array at the start of text, or -1 if it is
+// unterminated.
 func valueLength(text []byte) int {
 	depth := 0
 	for i := 0; i < len(text); i++ {
@@ -337,7 +347,7 @@ func valueLength(text []byte) int {
 	return -1
 }
 
-// unitOf is the unit of a duration that is a number.
+// unitOf infers the unit of a numeric duration from its field name.
 func unitOf(name string) string {
 	switch {
 	case name == "ms" || name == "responsetime" || strings.HasSuffix(name, "_ms"):

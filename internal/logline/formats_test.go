@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/internal/grep"
 )
 
-// TestFormats reads lines as programs write them by default.
+// TestFormats parses lines in the default log formats of common programs.
 func TestFormats(t *testing.T) {
 	severe, err := grep.Compile(grep.Pattern{Text: SeverePattern, Dialect: grep.Extended, IgnoreCase: true})
 	if err != nil {

@@ -1,6 +1,6 @@
 package logline
 
-// AppendText adds a text to JSON, in quotes. It must be UTF-8.
+// AppendText appends text as a quoted JSON string. text must be valid UTF-8.
 func AppendText[T string | []byte](to []byte, text T) []byte {
 	const hex = "0123456789abcdef"
 	to = append(to, '"')

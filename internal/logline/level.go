@@ -2,7 +2,7 @@ package logline
 
 import "bytes"
 
-// Level returns the level of a line, as Parse does.
+// Level returns the same log level as Parse, but faster.
 func Level(line []byte) string {
 	if len(line) == 0 {
 		return ""
@@ -10,11 +10,11 @@ func Level(line []byte) string {
 	if level, ok := levelOfObject(line); ok {
 		return level
 	}
-	if at := bytes.IndexByte(line[:min(len(line), levelDistance)], '='); at >= 0 && bytes.IndexByte(line[:at], ' ') < 0 { // it may be logfmt
+	if at := bytes.IndexByte(line[:min(len(line), levelDistance)], '='); at >= 0 && bytes.IndexByte(line[:at], ' ') < 0 { // the line may be logfmt
 		return Parse(line, defaultTime).Level
 	}
 	at, _ := findStamp(line, defaultTime)
-	if at.from == 0 && at.to > 0 && at.to+3 < len(line) && line[at.to] == ' ' { // TIME LEVEL text, the most usual form
+	if at.from == 0 && at.to > 0 && at.to+3 < len(line) && line[at.to] == ' ' { // TIME LEVEL message, the most common format
 		rest := line[at.to+1:]
 		end := 0
 		for end < len(rest) && isCapital(rest[end]) {
@@ -33,7 +33,8 @@ func Level(line []byte) string {
 	return h.level.level
 }
 
-// levelOfObject returns the level of a line of JSON whose key for it is one of the first; ok is false if the line must be read whole.
+// levelOfObject returns the level of a JSON line. It avoids a full parse if the level has a common
+// key that precedes any nested object. ok is false if the line does not start with a brace.
 func levelOfObject(line []byte) (level string, ok bool) {
 	if line[0] != '{' {
 		return "", false
@@ -53,12 +54,13 @@ func levelOfObject(line []byte) (level string, ok bool) {
 	return Parse(line, defaultTime).Level, true
 }
 
-// SeverePattern is an extended regular expression that matches, whatever the case of letters, all lines whose level is warn or worse, and few others. To search for it is much quicker than to
-// read the levels.
+// SeverePattern is an extended regular expression that, when matched case-insensitively, finds all
+// lines with level warn or higher and few other lines. Searching for it is much faster than parsing
+// the level of each line.
 const SeverePattern = `warn|wrn|err|ero|fail|fat|ftl|crit|sever|alert|emerg|pan|pnc|deprec|` +
 	`(^|[ [])[wefc]([ ,]|[0-9]{4} )|"[wefc]"| # |^<[0-9]+>|(level|severity|priority|lvl|levelno|severity_text)"?[:=] *"?[0-9wefc]`
 
-// levels are the words of loggers for how bad something is, and the numbers of those that write JSON.
+// levels maps common severity names, and the numeric levels of JSON loggers, to normalized levels.
 var levels = map[string]string{
 	"trace": "trace", "debug": "debug", "info": "info", "information": "info", "informational": "info", "notice": "info",
 	"warn": "warn", "warning": "warn", "error": "error", "err": "error", "severe": "error",
@@ -66,7 +68,8 @@ var levels = map[string]string{
 	"10": "trace", "20": "debug", "30": "info", "40": "warn", "50": "error", "60": "fatal",
 }
 
-// shortLevels are further words, which often mean something else: they count only where a level stands.
+// shortLevels maps abbreviations and ambiguous words to levels. They are recognized only in
+// positions where a level is expected.
 var shortLevels = map[string]string{
 	"fine": "debug", "finer": "debug", "finest": "trace", "config": "debug", // Java
 	"log": "info", "note": "info", "system": "info", "verbose": "debug", "default": "info", "deprecated": "warn", "success": "info", "failure": "error", "fail": "error",
@@ -74,22 +77,24 @@ var shortLevels = map[string]string{
 	"ftl": "fatal", "fata": "fatal", "pnc": "fatal", "pani": "fatal", "noti": "info",
 }
 
-// priorities are the levels of syslog's severities.
+// priorities maps syslog severities to levels.
 var priorities = [...]string{"fatal", "fatal", "fatal", "error", "warn", "info", "info", "debug"}
 
-// letters are the levels that some loggers write as one letter.
+// letters maps single-letter levels to normalized levels.
 var letters = map[byte]string{'T': "trace", 'V': "trace", 'D': "debug", 'I': "info", 'N': "info", 'W': "warn", 'E': "error", 'F': "fatal", 'C': "fatal"}
 
-// A word is a level in a line, and its place.
+// A levelWord is a level and its byte range in a line.
 type levelWord struct {
 	level    string
 	from, to int
 }
 
-// levelDistance is how far behind its time, or its beginning, the level of a line stands at most.
+// levelDistance is the maximum distance in bytes from the timestamp, or the start of the line, to
+// the level.
 const levelDistance = 128
 
-// findLevel finds the level of a line that is text: the first word near its beginning that is one, in capitals, in brackets, before a colon, or between the separators of fields.
+// findLevel finds the level of a plain text line. This is the first level name near the start of
+// the line that is in uppercase, in brackets, before a colon, or between field separators.
 func findLevel(line []byte, at timestamp) levelWord {
 	if w := findLetterLevel(line, at); w.level != "" {
 		return w
@@ -120,7 +125,8 @@ func findLevel(line []byte, at timestamp) levelWord {
 	return levelWord{}
 }
 
-// isLevel reports whether a word that may be a level stands where levels do.
+// isLevel reports whether the level name at line[from:to] is in a position where levels usually
+// appear.
 func isLevel(line []byte, from, to int, at timestamp, usual, capitals bool) bool {
 	if to < len(line) && isDigit(line[to]) && (to+1 == len(line) || !isDigit(line[to+1])) { // DEBUG1, trace8
 		to++
@@ -138,26 +144,27 @@ func isLevel(line []byte, from, to int, at timestamp, usual, capitals bool) bool
 	open := before == '[' || before == '<' || before == '(' || before == '{' || before == '|' || before == '\t'
 	closed := after == ']' || after == '>' || after == ')' || after == '}' || after == '|' || after == '\t'
 	switch {
-	case before == ':' && closed: // [core:error] of Apache
+	case before == ':' && closed: // Apache: [core:error]
 		return true
 	case open && (closed || usual && before == '['), after == '[' && capitals: // ERRO[0001]
 		return true
 	case after == ':':
 		return usual || capitals || from == 0 || bytes.HasPrefix(line[:from], []byte("PHP ")) || bytes.HasSuffix(line[:from], []byte("PHP "))
-	case closed && isDigit(lastNonBlank(line[:from])): // [01:02:03 ERR]
+	case closed && isDigit(lastNonSpace(line[:from])): // [01:02:03 ERR]
 		return capitals
 	case usual && capitals:
 		return true
 	}
 	between := bytes.HasSuffix(line[:from], []byte("- ")) && bytes.HasPrefix(line[to:], []byte(" -")) || bytes.HasSuffix(line[:from], []byte("| ")) && bytes.Contains(line[to:min(len(line), to+8)], []byte(" |"))
-	first := at.to > 0 && at.to <= from && len(bytes.Trim(line[at.to:from], " ]\t-|")) == 0 // the first word behind the time
+	first := at.to > 0 && at.to <= from && len(bytes.Trim(line[at.to:from], " ]\t-|")) == 0 // the first word after the timestamp
 	return between || first && after == ' ' && (capitals || usual && levelWords[string(bytes.ToLower(line[from:to]))])
 }
 
-// levelWords are those that stand in small letters behind the time, where a text hardly begins with them.
+// levelWords lists the levels that are recognized in lowercase directly after the timestamp,
+// because messages rarely start with these words.
 var levelWords = map[string]bool{"trace": true, "debug": true, "info": true, "warn": true, "warning": true, "error": true, "err": true, "fatal": true, "critical": true, "crit": true}
 
-func lastNonBlank(text []byte) byte {
+func lastNonSpace(text []byte) byte {
 	text = bytes.TrimRight(text, " ")
 	if len(text) == 0 {
 		return 0
@@ -165,7 +172,9 @@ func lastNonBlank(text []byte) byte {
 	return text[len(text)-1]
 }
 
-// findLetterLevel finds a level of one letter or sign: E1222 01:02:03 of klog, E, [ of Ruby, [E 261222 of Tornado, and behind the time those of MongoDB, Android and Redis.
+// findLetterLevel finds a single-character level. It supports klog ("E1222 01:02:03"), Ruby ("E,
+// ["), Tornado ("[E 261222"), and the levels that MongoDB, Android and Redis write after the
+// timestamp.
 func findLetterLevel(line []byte, at timestamp) levelWord {
 	if at.to == 0 || len(line) < 3 {
 		return levelWord{}
@@ -183,7 +192,7 @@ func findLetterLevel(line []byte, at timestamp) levelWord {
 		return levelWord{}
 	}
 	rest := line[at.to:]
-	i := len(rest) - len(bytes.TrimLeft(rest, " 0123456789")) // Android has numbers of processes before it
+	i := len(rest) - len(bytes.TrimLeft(rest, " 0123456789")) // Android writes process IDs before the level
 	if i == 0 || i+2 >= len(rest) || rest[i+1] != ' ' {
 		return levelWord{}
 	}
@@ -191,7 +200,7 @@ func findLetterLevel(line []byte, at timestamp) levelWord {
 	if level := letters[rest[i]]; level != "" && (isCapital(rest[i+2]) && isCapital(rest[min(i+3, len(rest)-1)]) || rest[i+2] == '-' || i > 6) {
 		return levelWord{level, from, from + 1}
 	}
-	if colon := bytes.IndexByte(line[:at.from], ':'); colon > 0 && isDigit(line[0]) || at.from > 0 && line[0] == '[' && isDigit(line[1]) { // 7:M 22 Dec 2026 01:02:03.123 # of Redis
+	if colon := bytes.IndexByte(line[:at.from], ':'); colon > 0 && isDigit(line[0]) || at.from > 0 && line[0] == '[' && isDigit(line[1]) { // Redis: 7:M 22 Dec 2026 01:02:03.123 #
 		if level := signs[rest[i]]; level != "" {
 			return levelWord{level, from, from + 1}
 		}
@@ -199,10 +208,10 @@ func findLetterLevel(line []byte, at timestamp) levelWord {
 	return levelWord{}
 }
 
-// signs are the levels of Redis.
+// signs maps the level symbols of Redis to levels.
 var signs = map[byte]string{'.': "debug", '-': "debug", '*': "info", '#': "warn"}
 
-// levelOf is the level that a word is, or "". usual is false for those of short.
+// levelOf returns the level that word names, or "". usual is false if the word is from shortLevels.
 func levelOf(word []byte) (level string, usual, capitals bool) {
 	var lower [len("informational")]byte
 	if len(word) < len("err") || len(word) > len(lower) {

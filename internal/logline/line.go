@@ -1,5 +1,6 @@
-// Package logline reads a line of a log: its time, severity, message, and the fields of JSON and logfmt. It guesses, as logs have no one
-// form; text that it does not recognise stays in the message.
+// Package logline parses log lines into a time, a level, a message, and JSON or logfmt fields. Logs
+// have no standard format, so it relies on heuristics. Any text that it does not recognize stays in
+// the message.
 package logline
 
 import (
@@ -11,15 +12,16 @@ import (
 	"unicode/utf8"
 )
 
-// Line has the parts of a line.
+// A Line is a parsed log line.
 type Line struct {
-	Time    time.Time // zero: it says none
-	Level   string    // trace, debug, info, warn, error or fatal; "": it says none
-	Message []byte    // all of a line that is neither JSON nor logfmt
-	Fields  []byte    // what else a line of JSON or logfmt has, as a JSON object; nil: nothing
+	Time    time.Time // zero if the line has no timestamp
+	Level   string    // trace, debug, info, warn, error or fatal; "" if unknown
+	Message []byte    // the whole line, unless it is JSON or logfmt
+	Fields  []byte    // remaining JSON or logfmt fields as a JSON object, or nil
 }
 
-// Parse reads a line without its end. reference gives the year if the line has none. The result may point into the line.
+// Parse parses a line without its line ending. reference supplies the year if the timestamp has
+// none. The result may alias line.
 func Parse(line []byte, reference time.Time) Line {
 	if !utf8.Valid(line) {
 		line = bytes.ToValidUTF8(line, []byte("\uFFFD"))
@@ -27,7 +29,7 @@ func Parse(line []byte, reference time.Time) Line {
 	var l Line
 	switch {
 	case len(line) > 0 && line[0] == '{' && l.parseObject(line, reference), l.parsePairs(line, reference):
-		if l.Time.IsZero() { // it has a name of its own
+		if l.Time.IsZero() { // the timestamp may be under an unrecognized key
 			s, _ := findStamp(line, reference)
 			l.Time = s.at
 		}
@@ -41,14 +43,14 @@ func Parse(line []byte, reference time.Time) Line {
 	return l
 }
 
-// The three things that each line has.
+// The kinds of well-known keys.
 const (
 	timeKey = 1 + iota
 	levelKey
 	textKey
 )
 
-// keyKinds are the names that loggers give to them.
+// keyKinds maps the key names that common loggers use to their kinds.
 var keyKinds = map[string]int{
 	"time": timeKey, "ts": timeKey, "timestamp": timeKey, "@timestamp": timeKey, "t": timeKey, "datetime": timeKey,
 	"level": levelKey, "lvl": levelKey, "severity": levelKey, "loglevel": levelKey, "log.level": levelKey,
@@ -58,12 +60,14 @@ var keyKinds = map[string]int{
 	"levelname": levelKey, "level_name": levelKey, "log_level": levelKey, "severity_text": levelKey, "severitytext": levelKey, "priority": levelKey, "s": levelKey, "@l": levelKey,
 }
 
-// columnKeys are those of known that are not among the fields, as they have a column.
+// columnKeys lists the keys in keyKinds that are omitted from Fields, because they have their own
+// column.
 var columnKeys = map[string]bool{
 	"time": true, "ts": true, "timestamp": true, "@timestamp": true, "t": true, "datetime": true, "level": true, "lvl": true, "severity": true, "loglevel": true, "log.level": true, "msg": true, "message": true,
 }
 
-// addField takes a field whose value is JSON, and text if that is one. Each of the three is taken once.
+// addField adds a field to l. value is its JSON encoding and text is its unquoted form. Only the
+// first valid time, level and message are extracted.
 func (l *Line) addField(key string, value []byte, text string, isText bool, reference time.Time) {
 	lower := strings.ToLower(key)
 	taken := false
@@ -84,7 +88,7 @@ func (l *Line) addField(key string, value []byte, text string, isText bool, refe
 	if taken && columnKeys[lower] {
 		return
 	}
-	if lower == "log" && isText && l.Level == "" { // what a container wrote, as Docker stores it
+	if lower == "log" && isText && l.Level == "" { // Docker stores a container's output under "log"
 		l.Level = Parse([]byte(strings.TrimSuffix(text, "\n")), reference).Level
 	}
 	if l.Fields == nil {
@@ -95,14 +99,14 @@ func (l *Line) addField(key string, value []byte, text string, isText bool, refe
 	l.Fields = append(append(AppendText(l.Fields, key), ':'), value...)
 }
 
-// levelNamed returns the level that the value of a field names, or "". key is in small letters.
+// levelNamed returns the level for a field's value, or "". key must be lowercase.
 func levelNamed(key, text string) string {
 	switch key {
-	case "priority": // of syslog, as journald writes it
+	case "priority": // syslog priority, as written by journald
 		if len(text) == 1 && text[0] >= '0' && text[0] <= '7' {
 			return priorities[text[0]-'0']
 		}
-	case "s": // of MongoDB: E, D2
+	case "s": // MongoDB: E, D2
 		if len(text) > 2 || len(text) == 2 && !isDigit(text[1]) {
 			return ""
 		}
@@ -110,7 +114,7 @@ func levelNamed(key, text string) string {
 	if len(text) > 0 && len(text) <= 2 && isCapital(text[0]) {
 		return letters[text[0]]
 	}
-	if i := strings.IndexAny(text, "+-"); i > 0 { // ERROR+4 of Go
+	if i := strings.IndexAny(text, "+-"); i > 0 { // Go's log/slog: ERROR+4
 		text = text[:i]
 	}
 	text = strings.ToLower(text)
@@ -130,10 +134,10 @@ func (l *Line) finish() bool {
 	return true
 }
 
-// maxNesting is how far the values of a line may be nested: beyond it, it is taken as text.
+// maxNesting is the maximum nesting depth of a JSON line. Deeper lines are treated as plain text.
 const maxNesting = 100
 
-// parseObject reads a line of JSON, and reports whether it is one.
+// parseObject parses line as a JSON object and reports whether it succeeded.
 func (l *Line) parseObject(line []byte, reference time.Time) bool {
 	if !json.Valid(line) {
 		return false
@@ -148,7 +152,7 @@ func (l *Line) parseObject(line []byte, reference time.Time) bool {
 		case l.Level != "":
 		case gelf && key == "level" && len(value) == 1 && value[0] >= '0' && value[0] <= '7':
 			l.Level = priorities[value[0]-'0']
-		case key == "log" && value[0] == '{': // as Elastic's loggers nest it
+		case key == "log" && value[0] == '{': // Elastic's loggers nest the level in "log"
 			_, level := firstNamedField(value, []string{"level"})
 			l.Level = levelNamed("level", string(level))
 		}
@@ -156,21 +160,22 @@ func (l *Line) parseObject(line []byte, reference time.Time) bool {
 	}) && l.finish()
 }
 
-// EachField calls take with the fields of an object, which must be valid JSON. It returns false at one that is nested too deeply.
+// EachField calls take for each field of object, which must be valid JSON. It stops and returns
+// false if a value is nested too deeply.
 func EachField(object []byte, take func(key string, value []byte)) bool {
-	for i := 1; ; i++ { // this only finds the ends of keys and values
-		i += leadingBlanks(object[i:])
+	for i := 1; ; i++ { // the input is valid, so only the ends of keys and values are needed
+		i += leadingSpace(object[i:])
 		if object[i] == '}' {
 			return true
 		}
 		if object[i] == ',' {
-			i += 1 + leadingBlanks(object[i+1:])
+			i += 1 + leadingSpace(object[i+1:])
 		}
 		key, ok := valueSize(object[i:])
 		name := TextOfValue(object[i : i+key])
 		i += key
-		i += leadingBlanks(object[i:]) + 1 // the colon
-		i += leadingBlanks(object[i:])
+		i += leadingSpace(object[i:]) + 1 // skip the colon
+		i += leadingSpace(object[i:])
 		size, fits := valueSize(object[i:])
 		if !ok || !fits {
 			return false
@@ -180,9 +185,10 @@ func EachField(object []byte, take func(key string, value []byte)) bool {
 	}
 }
 
-func leadingBlanks(text []byte) int { return len(text) - len(bytes.TrimLeft(text, " \t\r\n")) }
+func leadingSpace(text []byte) int { return len(text) - len(bytes.TrimLeft(text, " \t\r\n")) }
 
-// valueSize is how long the JSON value is that a valid text begins with; ok is false if it is nested too deeply.
+// valueSize returns the length of the JSON value at the start of text, which must be valid. ok is
+// false if the value is nested too deeply.
 func valueSize(text []byte) (size int, ok bool) {
 	depth, most := 0, 0
 	for i := 0; i < len(text); i++ {
@@ -200,7 +206,7 @@ func valueSize(text []byte) (size int, ok bool) {
 			depth++
 			most = max(most, depth)
 		case '}', ']':
-			if depth == 0 { // of the object around it
+			if depth == 0 { // end of the enclosing object
 				return i, true
 			}
 			if depth--; depth == 0 {
@@ -215,20 +221,22 @@ func valueSize(text []byte) (size int, ok bool) {
 	return len(text), true
 }
 
-// TextOfValue returns the text of a JSON string, which must be valid.
+// TextOfValue decodes a quoted JSON string, which must be valid.
 func TextOfValue(quoted []byte) string {
 	if inner := quoted[1 : len(quoted)-1]; bytes.IndexByte(inner, '\\') < 0 {
 		return string(inner)
 	}
 	var s string
-	_ = json.Unmarshal(quoted, &s) // it is a valid string
+	_ = json.Unmarshal(quoted, &s) // cannot fail for a valid string
 	return s
 }
 
-// minPairs is how many pairs make a line one of logfmt: some texts consist of one by chance.
+// minPairs is the minimum number of pairs in a logfmt line, because plain text can look like a
+// single pair by accident.
 const minPairs = 2
 
-// parsePairs reads a line of logfmt, in which all is key=value or key="value", and reports whether it is one.
+// parsePairs parses line as logfmt, which consists only of key=value and key="value" pairs, and
+// reports whether it succeeded.
 func (l *Line) parsePairs(line []byte, reference time.Time) bool {
 	type pair struct{ key, value string }
 	var list []pair
@@ -266,7 +274,8 @@ func (l *Line) parsePairs(line []byte, reference time.Time) bool {
 	return l.finish()
 }
 
-// quotedLength is how long the text in quotes is that a line begins with; -1: it has no end.
+// quotedLength returns the length of the quoted string at the start of line, including the quotes,
+// or -1 if it is unterminated.
 func quotedLength(line []byte) int {
 	for i := 1; i < len(line); i++ {
 		switch line[i] {
@@ -283,5 +292,5 @@ func unquoted(quoted []byte) string {
 	if json.Valid(quoted) {
 		return TextOfValue(quoted)
 	}
-	return string(quoted[1 : len(quoted)-1]) // with characters that JSON does not escape
+	return string(quoted[1 : len(quoted)-1]) // not valid JSON, so only strip the quotes
 }

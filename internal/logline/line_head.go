@@ -5,21 +5,22 @@ import (
 	"time"
 )
 
-// A head is what stands before the text of a line: its time, level and process.
+// A lineHead is the prefix of a line before its message, which holds the timestamp, level and
+// program name.
 type lineHead struct {
 	at      timestamp
 	level   levelWord
-	program []byte // of syslog, or nil
-	text    int    // where the text begins
+	program []byte // syslog program name, or nil
+	text    int    // offset of the message
 }
 
-// parseHead takes the beginning of a line apart that is neither JSON nor logfmt.
+// parseHead parses the prefix of a line that is neither JSON nor logfmt.
 func parseHead(line []byte, reference time.Time) lineHead {
 	at, _ := findStamp(line, reference)
 	return parseHeadAt(line, at, reference)
 }
 
-// parseHeadAt is parseHead for a line whose time has been found.
+// parseHeadAt is like parseHead for a line whose timestamp has already been found.
 func parseHeadAt(line []byte, at timestamp, reference time.Time) (h lineHead) {
 	from, priority := priorityOf(line)
 	defer func() { h.level.level = chooseLevel(h.level.level, priority) }()
@@ -34,7 +35,7 @@ func parseHeadAt(line []byte, at timestamp, reference time.Time) (h lineHead) {
 		h.text = textStart(line, from, h.level)
 		return h
 	}
-	first := h.at.from <= from+len("[Tue ") || h.at.from < 16 && len(bytes.TrimLeft(line[:h.at.from], "0123456789:XCSM ")) == 0 // but for Redis' process
+	first := h.at.from <= from+len("[Tue ") || h.at.from < 16 && len(bytes.TrimLeft(line[:h.at.from], "0123456789:XCSM ")) == 0 // allow for the process prefix of Redis
 	if !first {
 		if isAccess(line, h.at) {
 			h.text = h.at.to + len("] ")
@@ -63,7 +64,8 @@ func parseHeadAt(line []byte, at timestamp, reference time.Time) (h lineHead) {
 	return h
 }
 
-// AfterTime returns the part of a line behind the time that it begins with, or all of it.
+// AfterTime returns the part of line after its leading timestamp, or the whole line if it does not
+// start with one.
 func AfterTime(line []byte) []byte {
 	if len(line) == 0 || line[0] != '[' && !isDigit(line[0]) && !isCapital(line[0]) {
 		return line
@@ -80,7 +82,9 @@ func AfterTime(line []byte) []byte {
 	return bytes.TrimLeft(line[at.to:], " \t")
 }
 
-// afterBracket is where the brackets end that a time may stand in, with other things: [2026-12-22T01:02:03Z ERROR my_app].
+// afterBracket returns the offset after the brackets that enclose the timestamp, as in
+// [2026-12-22T01:02:03Z ERROR my_app]. If there are no such brackets, it returns the end of the
+// timestamp.
 func afterBracket(line []byte, at timestamp) int {
 	if line[0] != '[' && (at.from == 0 || line[at.from-1] != '[') {
 		return at.to
@@ -93,12 +97,13 @@ func afterBracket(line []byte, at timestamp) int {
 	return at.to + end + 1
 }
 
-// isAccess reports whether a line is one of an access log of a web server: ADDRESS - USER [TIME] "GET /path HTTP/1.1" 200 512.
+// isAccess reports whether line is from a web server's access log: ADDRESS - USER [TIME] "GET /path
+// HTTP/1.1" 200 512.
 func isAccess(line []byte, at timestamp) bool {
 	return at.from > 0 && line[at.from-1] == '[' && bytes.HasPrefix(line[at.to:], []byte(`] "`))
 }
 
-// shifted is a word of a text that begins at a place of a line.
+// shifted returns w with its range moved by the given offset.
 func (w levelWord) shifted(by int) levelWord {
 	if w.level != "" {
 		w.from, w.to = w.from+by, w.to+by
@@ -106,7 +111,7 @@ func (w levelWord) shifted(by int) levelWord {
 	return w
 }
 
-// priorityOf reads the priority before a line of syslog, such as <3>: its size and level.
+// priorityOf parses a leading syslog priority such as <3> and returns its length and level.
 func priorityOf(line []byte) (size int, level string) {
 	if len(line) < 3 || line[0] != '<' {
 		return 0, ""
@@ -122,7 +127,8 @@ func priorityOf(line []byte) (size int, level string) {
 	return end + 1, priorities[n%8]
 }
 
-// chooseLevel chooses between the level in a line and that of its priority, which is info where a program sets none.
+// chooseLevel chooses between the level in the message and the level from the syslog priority. The
+// priority wins unless it is info, which is the default for programs that do not set one.
 func chooseLevel(written, priority string) string {
 	if priority == "" || priority == "info" && written != "" {
 		return written
@@ -130,7 +136,8 @@ func chooseLevel(written, priority string) string {
 	return priority
 }
 
-// syslogHead reads a line of RFC 5424 from its time on: TIME HOST PROGRAM PROCESS KIND DATA TEXT.
+// syslogHead parses an RFC 5424 line starting at its timestamp: TIMESTAMP HOSTNAME APP-NAME PROCID
+// MSGID STRUCTURED-DATA MSG.
 func syslogHead(line []byte, from int, reference time.Time) (h lineHead, ok bool) {
 	end := from + max(bytes.IndexByte(line[from:], ' '), 0)
 	h.at, _ = findStamp(line[:end], reference)
@@ -164,7 +171,8 @@ func syslogHead(line []byte, from int, reference time.Time) (h lineHead, ok bool
 	return h, true
 }
 
-// closingBracket is how long the group in brackets is that a text begins with; texts in quotes may have any character. -1: it has no end.
+// closingBracket returns the length of the bracketed group at the start of text, or -1 if it is
+// unterminated. Brackets inside quotes are ignored.
 func closingBracket(text []byte) int {
 	quoted := false
 	for i := 1; i < len(text); i++ {
@@ -182,7 +190,8 @@ func closingBracket(text []byte) int {
 	return -1
 }
 
-// containerTextStart returns where the text begins in a line that a container wrote, behind TIME stdout F; 0: it is no such line.
+// containerTextStart returns the offset of the message in a container runtime log line, which
+// follows "TIME stdout F". It returns 0 for other lines.
 func containerTextStart(line []byte, at timestamp) int {
 	const mark = " stdout F "
 	if at.from != 0 || len(line) < at.to+len(mark) {
@@ -195,7 +204,9 @@ func containerTextStart(line []byte, at timestamp) int {
 	return 0
 }
 
-// findProgram reads HOST PROGRAM[7]: behind a time. Behind one that is not syslog's own, it takes a number of the process to tell it from other texts. text is 0 if there is none.
+// findProgram parses "HOST PROGRAM[7]:" after the timestamp and returns the program name and the
+// offset of the message. text is 0 if there is no match. To avoid false matches, the process ID is
+// usually required unless the timestamp is in the traditional syslog format.
 func findProgram(line []byte, at timestamp) (program []byte, text int) {
 	if at.to >= len(line) || line[at.to] != ' ' {
 		return nil, 0
@@ -224,17 +235,18 @@ func findProgram(line []byte, at timestamp) (program []byte, text int) {
 	return nil, 0
 }
 
-// maxHeaderParts is how many parts there may be before the text of a line.
+// maxHeaderParts is the maximum number of prefix fields before the message.
 const maxHeaderParts = 12
 
-// textStart is where the text of a line begins: behind a place, its level, and numbers of processes, threads, loggers and places in code. level may be absent.
+// textStart returns the offset of the message. Starting at from, it skips the level, if any, as
+// well as process IDs, thread names, logger names and source locations.
 func textStart(line []byte, from int, level levelWord) int {
 	if level.level != "" && level.from >= from && isHeader(line[from:level.from]) {
 		from = level.to
 		if from < len(line) && isDigit(line[from]) { // DEBUG1
 			from++
 		}
-		if from < len(line) && line[from] == ':' && from+1 < len(line) && line[from+1] != ' ' { // WARNING:root:text of Python
+		if from < len(line) && line[from] == ':' && from+1 < len(line) && line[from+1] != ' ' { // Python: WARNING:root:message
 			if end := bytes.IndexAny(line[from+1:], ": "); end > 0 && line[from+1+end] == ':' {
 				return from + 1 + end + 1
 			}
@@ -252,7 +264,9 @@ func textStart(line []byte, from int, level levelWord) int {
 	return from
 }
 
-// isHeader reports whether what stands between a time and a level can be no text: at most one word that is not in brackets, between dashes, or a name with signs.
+// isHeader reports whether the text between a timestamp and a level looks like prefix fields rather
+// than a message. It allows at most one plain word, not counting words that are in brackets,
+// precede a dash, or contain punctuation or digits.
 func isHeader(text []byte) bool {
 	words := 0
 	for range maxHeaderParts {
@@ -283,10 +297,11 @@ func isHeader(text []byte) bool {
 	return false
 }
 
-// maxLoggerName is how long the name of a thread or logger is at most.
+// maxLoggerName is the maximum length of a thread or logger name.
 const maxLoggerName = 100
 
-// headerPartLength is how long the part is that a text begins with and that is none of it; 0: it is text.
+// headerPartLength returns the length of the prefix field or separator at the start of text, or 0
+// if the message starts there.
 func headerPartLength(text []byte) int {
 	if len(text) == 0 {
 		return 0
@@ -301,7 +316,7 @@ func headerPartLength(text []byte) int {
 		if bytes.HasPrefix(text, []byte("-- ")) || bytes.HasPrefix(text, []byte("--- ")) {
 			return 3
 		}
-		if digits := len(text[1:]) - len(bytes.TrimLeft(text[1:], "0123456789")); text[0] == '*' && digits > 0 { // *1 of nginx
+		if digits := len(text[1:]) - len(bytes.TrimLeft(text[1:], "0123456789")); text[0] == '*' && digits > 0 { // nginx connection number: *1
 			return 1 + digits
 		}
 		return 0
@@ -316,24 +331,25 @@ func headerPartLength(text []byte) int {
 		return 0
 	}
 	name, rest := text[:end], text[end+1:]
-	behind := bytes.TrimLeft(rest, " ")
+	after := bytes.TrimLeft(rest, " ")
 	isLogger := isCapital(name[0]) || bytes.IndexAny(name, ".:$") > 0
 	switch {
-	case isLogger && (bytes.HasPrefix(behind, []byte("- ")) || bytes.HasPrefix(behind, []byte("-- ")) || bytes.HasPrefix(behind, []byte(": "))), // com.example.App - text
-		len(behind) > 0 && behind[0] == '[' && bytes.Equal(name, bytes.ToUpper(name)) && isCapital(name[0]): // NETWORK  [conn1] text of MongoDB
-		return len(text) - len(behind)
-	case name[end-1] == ']' && bytes.IndexByte(name, ':') > 0 && bytes.IndexByte(name, '[') < 0: // reflector.go:138] text of klog
+	case isLogger && (bytes.HasPrefix(after, []byte("- ")) || bytes.HasPrefix(after, []byte("-- ")) || bytes.HasPrefix(after, []byte(": "))), // com.example.App - message
+		len(after) > 0 && after[0] == '[' && bytes.Equal(name, bytes.ToUpper(name)) && isCapital(name[0]): // MongoDB: NETWORK  [conn1] message
+		return len(text) - len(after)
+	case name[end-1] == ']' && bytes.IndexByte(name, ':') > 0 && bytes.IndexByte(name, '[') < 0: // klog: reflector.go:138] message
 		return end + 1
-	case name[end-1] == ':' && bytes.IndexAny(name[:end-1], ".#[") > 0 && parseNumber(name[:1]) <= 9 && bytes.IndexByte(name, '/') < 0 && bytes.IndexByte(name, '(') < 0: // com.example.App: text, 7#7: text of nginx
+	case name[end-1] == ':' && bytes.IndexAny(name[:end-1], ".#[") > 0 && parseNumber(name[:1]) <= 9 && bytes.IndexByte(name, '/') < 0 && bytes.IndexByte(name, '(') < 0: // "com.example.App: message", or "7#7: message" in nginx
 		return end + 1
-	case parseNumber(name) >= 0 && (bytes.HasPrefix(rest, []byte("--- ")) || rest[0] == '[' || isPlace(rest)): // 1 --- [main], 0 [ERROR], 12 reflector.go:138]
+	case parseNumber(name) >= 0 && (bytes.HasPrefix(rest, []byte("--- ")) || rest[0] == '[' || isSourceLocation(rest)): // 1 --- [main], 0 [ERROR], 12 reflector.go:138]
 		return end + 1
 	}
 	return 0
 }
 
-// isPlace reports whether a text begins with a place in code, as klog writes it: reflector.go:138].
-func isPlace(text []byte) bool {
+// isSourceLocation reports whether text starts with a klog source location such as
+// "reflector.go:138]".
+func isSourceLocation(text []byte) bool {
 	end := bytes.IndexByte(text, ' ')
 	return end > 2 && text[end-1] == ']' && bytes.IndexByte(text[:end], ':') > 0
 }

@@ -41,7 +41,8 @@ func TestParse(t *testing.T) {
 	}
 }
 
-// FuzzParse: whatever a line holds, what becomes of it is JSON that says the same.
+// FuzzParse checks that no input causes a panic, that Fields is valid JSON, and that the message
+// round-trips through JSON.
 func FuzzParse(f *testing.F) {
 	for _, s := range []string{
 		`<3>1 2026-12-22T01:02:03Z host app 7 - [x a="]"] no`, `[Tue Dec 22 01:02:03.1 2026] [core:error] [pid 7] x`, `E1222 01:02:03.123456 12 a.go:1] x`,
@@ -52,7 +53,7 @@ func FuzzParse(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, line string) {
 		l := Parse([]byte(line), time.Unix(0, 0))
-		for _, fields := range [][]byte{l.Fields, []byte(line)} { // stored ones may be damaged
+		for _, fields := range [][]byte{l.Fields, []byte(line)} { // stored fields may be corrupt
 			MessageText(l.Message, fields)
 			ServiceName(l.Message, fields)
 			ParseAccess(l.Message, fields)

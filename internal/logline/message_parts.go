@@ -5,18 +5,20 @@ import (
 	"time"
 )
 
-// These functions take the message and the fields of a Line apart further. Both may be stored for years before that.
+// The functions in this file extract further details from the message and fields of a Line, which
+// may have been stored years earlier.
 
-// Names that loggers give to the text of a line, and to what has written it, the best first.
+// Common field names for the message and for the service that wrote it, in order of preference.
 var (
 	textNames    = []string{"msg", "message", "@message", "log", "event", "@m", "@mt", "short_message", "text", "body", "error", "err"}
 	serviceNames = []string{"service", "service.name", "app", "application", "app_name", "logger", "unit", "container", "container_name", "syslog_identifier", "_systemd_unit", "logger_name", "program", "component", "module", "name", "c"}
 )
 
-// defaultTime completes times that nothing depends on.
+// defaultTime is the reference time used when the value of the timestamp does not matter.
 var defaultTime = time.Date(2000, 6, 1, 12, 0, 0, 0, time.UTC)
 
-// MessageText returns what a line says besides its time, level, process and fields. The result may point into the arguments.
+// MessageText returns the text of a log message without its timestamp, level, process and fields.
+// The result may alias the arguments.
 func MessageText(message, fields []byte) []byte {
 	if len(fields) > 0 {
 		if len(message) > 0 {
@@ -41,7 +43,8 @@ func MessageText(message, fields []byte) []byte {
 	return message[h.text:]
 }
 
-// ServiceName returns what has written a line, as far as the line says, or nil.
+// ServiceName returns the name of the service that wrote a line, or nil if the line does not
+// identify it.
 func ServiceName(message, fields []byte) []byte {
 	if len(fields) > 0 {
 		if _, value := firstNamedField(fields, serviceNames); len(value) > 0 {
@@ -62,7 +65,8 @@ func ServiceName(message, fields []byte) []byte {
 	return nil
 }
 
-// mayHaveProgram reports whether a line may be one of syslog, or have one of JSON or logfmt within: most are neither, which this finds quickly.
+// mayHaveProgram is a fast check for whether line could be from syslog or contain embedded JSON or
+// logfmt. Most lines fail this check.
 func mayHaveProgram(line []byte) bool {
 	if len(line) == 0 || line[0] == '<' || isCapital(line[0]) {
 		return len(line) > 0
@@ -72,7 +76,8 @@ func mayHaveProgram(line []byte) bool {
 		bytes.IndexByte(line, '{') >= 0 || bytes.Contains(line, []byte("level="))
 }
 
-// parseInner reads the line of JSON or logfmt that may be the text of another, as containers and syslog have them.
+// parseInner parses JSON or logfmt that is embedded as the message of another line, as in container
+// logs and syslog.
 func parseInner(line []byte, h lineHead) (inner Line, ok bool) {
 	if h.at.to == 0 || h.text >= len(line) {
 		return inner, false
@@ -81,7 +86,8 @@ func parseInner(line []byte, h lineHead) (inner Line, ok bool) {
 	return inner, rest[0] == '{' && inner.parseObject(rest, defaultTime) || bytes.Contains(rest, []byte("level=")) && inner.parsePairs(rest, defaultTime)
 }
 
-// firstNamedField returns the value of the field that is first in a list of names, and its place there; -1: the object has none of them.
+// firstNamedField finds the field of object whose name is earliest in names. It returns that name's
+// index and the field's value, or -1 if no name matches.
 func firstNamedField(object []byte, names []string) (place int, found []byte) {
 	place = -1
 	eachPlain(object, func(key, value []byte) {

@@ -5,17 +5,18 @@ import (
 	"time"
 )
 
-// searchedBytes is how much of a line is searched for its time.
+// searchedBytes is the length of the line prefix that is searched for a timestamp.
 const searchedBytes = 256
 
-// A stamp is a time in a line, and the place of its text, with its zone.
+// A timestamp is a parsed time and its byte range in a line, including the zone.
 type timestamp struct {
 	at       time.Time
 	from, to int
 }
 
-// Time returns the time of a line: that of its time key if it is JSON, else the first thing in it that looks like one. Times without a zone are of this
-// machine's. reference completes times without a year or a day: it is when the line may have been written.
+// Time returns the timestamp of a line. For JSON, this is the value of a time key. Otherwise it is
+// the first text that looks like a timestamp. Times without a zone are in the local zone. reference
+// is the approximate time at which the line was written, and supplies a missing year or date.
 func Time(line []byte, reference time.Time) (time.Time, bool) {
 	if end := bytes.IndexByte(line, '\n'); end >= 0 {
 		line = line[:end]
@@ -29,7 +30,7 @@ func Time(line []byte, reference time.Time) (time.Time, bool) {
 	return s.at, ok
 }
 
-// timeOfObject returns the time that a line of JSON has under a key for it.
+// timeOfObject returns the value of the top-level time key of a JSON line.
 func timeOfObject(line []byte, reference time.Time) (time.Time, bool) {
 	depth := 0
 	for i := 0; i < len(line); i++ {
@@ -53,7 +54,7 @@ func timeOfObject(line []byte, reference time.Time) (time.Time, bool) {
 				continue
 			}
 			rest = bytes.TrimLeft(rest[1:], ` "`)
-			if s, ok := findStamp(rest[:min(len(rest), 64)], reference); ok { // {"$date":"2026-…"} of MongoDB, too
+			if s, ok := findStamp(rest[:min(len(rest), 64)], reference); ok { // also matches MongoDB's {"$date":"2026-…"}
 				return s.at, true
 			}
 		}
@@ -61,7 +62,7 @@ func timeOfObject(line []byte, reference time.Time) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-// isTimeKey reports whether a field with this name has the time of a line.
+// isTimeKey reports whether key is a common name for the timestamp field.
 func isTimeKey(key []byte) bool {
 	const longest = len("__realtime_timestamp")
 	if len(key) == 0 || len(key) > longest {
@@ -77,13 +78,14 @@ func isTimeKey(key []byte) bool {
 	return keyKinds[string(lower[:len(key)])] == timeKey
 }
 
-// findStamp returns the first time in a line. One that a pair has whose key is not for times, as in since=2026-01-31T10:00:00Z, counts only if there is no other.
+// findStamp returns the first timestamp in line. A value whose key is not a time key, as in
+// since=2026-01-31T10:00:00Z, is used only if the line has no other timestamp.
 func findStamp(line []byte, reference time.Time) (timestamp, bool) {
 	line = line[:min(len(line), searchedBytes)]
 	var other timestamp
 	for i := 0; i < len(line); i++ {
 		c := line[i]
-		if !isDigit(c) && (c < 'A' || c > 'S') || i > 0 && isDigit(line[i-1]) { // Apr to Sep
+		if !isDigit(c) && (c < 'A' || c > 'S') || i > 0 && isDigit(line[i-1]) { // month names start with A through S
 			continue
 		}
 		at, size := parseTimestamp(line, i, reference)
@@ -102,7 +104,7 @@ func findStamp(line []byte, reference time.Time) (timestamp, bool) {
 	return other, other.to > 0
 }
 
-// keyBefore returns the key of a value that begins behind a text: key= or key=".
+// keyBefore returns the key at the end of text, which ends in key= or key=".
 func keyBefore(text []byte) []byte {
 	text = bytes.TrimSuffix(bytes.TrimSuffix(text, []byte{'"'}), []byte{'='})
 	return text[bytes.LastIndexAny(text, " \t,;{")+1:]
@@ -110,7 +112,7 @@ func keyBefore(text []byte) []byte {
 
 func isDigit(c byte) bool { return c >= '0' && c <= '9' }
 
-// parseTimestamp reads a time at a place of a line. size is 0 if there is none.
+// parseTimestamp parses a timestamp at offset i of line. size is 0 if there is none.
 func parseTimestamp(line []byte, i int, reference time.Time) (t time.Time, size int) {
 	text := line[i:]
 	if !isDigit(text[0]) {
@@ -125,13 +127,13 @@ func parseTimestamp(line []byte, i int, reference time.Time) (t time.Time, size 
 	}
 	first := i == 0 || i == 1 && (line[0] == '[' || line[0] == '(' || line[0] == '<')
 	switch {
-	case digits == 4 && i > 0 && isKlogLevel(line[i-1]) && (i == 1 || line[i-2] == ' ') && len(text) > 5 && text[4] == ' ': // E1222 01:02:03.123456
+	case digits == 4 && i > 0 && isKlogLevel(line[i-1]) && (i == 1 || line[i-2] == ' ') && len(text) > 5 && text[4] == ' ': // klog: E1222 01:02:03.123456
 		return timeOnDay(day{month: parseNumber(text[:2]), day: parseNumber(text[2:4])}, text, 4, reference)
 	case digits == 4 && len(text) > 11 && text[7] == text[4] && (text[4] == '-' || text[4] == '/' || text[4] == '.'):
 		return timeOnDay(day{parseNumber(text[:4]), parseNumber(text[5:7]), parseNumber(text[8:10])}, text, 10, reference)
 	case digits == 8 && len(text) > 9:
 		return timeOnDay(day{parseNumber(text[:4]), parseNumber(text[4:6]), parseNumber(text[6:8])}, text, 8, reference)
-	case digits == 6 && (first || i > 2 && line[0] == '[' && line[2] == ' ') && len(text) > 6 && text[6] == ' ': // 261222  1:02:03 of MySQL 5, [E 261222 01:02:03 of Tornado
+	case digits == 6 && (first || i > 2 && line[0] == '[' && line[2] == ' ') && len(text) > 6 && text[6] == ' ': // MySQL 5: "261222  1:02:03"; Tornado: "[E 261222 01:02:03"
 		return timeOnDay(day{2000 + parseNumber(text[:2]), parseNumber(text[2:4]), parseNumber(text[4:6])}, text, 6, reference)
 	case digits <= 2 && len(text) > digits+4 && (i == 0 || bytes.IndexByte([]byte("-/.:"), line[i-1]) < 0):
 		return shortDate(text, digits, first, reference)
@@ -145,7 +147,8 @@ func parseTimestamp(line []byte, i int, reference time.Time) (t time.Time, size 
 
 func isKlogLevel(c byte) bool { return c == 'I' || c == 'W' || c == 'E' || c == 'F' }
 
-// sinceEpoch reads seconds, with a fraction, or milli-, micro- or nanoseconds since 1970.
+// sinceEpoch parses a Unix time in seconds (with an optional fraction), milliseconds, microseconds
+// or nanoseconds.
 func sinceEpoch(text []byte, digits int) (t time.Time, size int) {
 	n := int64(0)
 	for _, c := range text[:digits] {
@@ -169,10 +172,11 @@ func sinceEpoch(text []byte, digits int) (t time.Time, size int) {
 	return t, size
 }
 
-// A day is a date of which parts may be missing: they are 0.
+// A day is a date in which missing parts are 0.
 type day struct{ year, month, day int }
 
-// timeOnDay reads the time of a day that stands behind its date, at a place of a text. size is from the beginning of the text.
+// timeOnDay parses the time of day that follows date d at offset at. size is measured from the
+// start of text.
 func timeOnDay(d day, text []byte, at int, reference time.Time) (t time.Time, size int) {
 	if at >= len(text) || text[at] != ' ' && text[at] != 'T' && text[at] != 't' && text[at] != ':' && text[at] != '_' && text[at] != '|' && text[at] != ',' && text[at] != '-' {
 		return t, 0
@@ -202,11 +206,11 @@ func btoi(b bool) int {
 	return 0
 }
 
-// valid reports whether there is such a day.
+// valid reports whether d is a valid date.
 func (d day) valid(reference time.Time) bool {
 	year := d.year
 	if year == 0 {
-		year = 2000 // has each day
+		year = 2000 // a leap year, so that February 29 is valid
 	}
 	if d.month == 0 && d.day == 0 {
 		return !reference.IsZero()
@@ -214,10 +218,12 @@ func (d day) valid(reference time.Time) bool {
 	return year > 0 && d.month >= 1 && d.month <= 12 && d.day >= 1 && (d.day <= 28 || time.Date(year, time.Month(d.month), d.day, 0, 0, 0, 0, time.UTC).Day() == d.day)
 }
 
-// halfYear is how far a time without a year may be from when its line was written.
+// halfYear is the maximum distance between a timestamp without a year and the reference time.
 const halfYear = 183 * 24 * time.Hour
 
-// time returns the moment. Without a year it is the one nearest to reference, without a day the last one that was not an hour after it.
+// time combines d with a time of day. If the year is missing, it picks the year nearest to
+// reference. If the whole date is missing, it picks the latest time that is at most an hour after
+// reference.
 func (d day) time(c clock, loc *time.Location, reference time.Time) time.Time {
 	on := func(year, month, day int) time.Time {
 		return time.Date(year, time.Month(month), day, c.hour, c.minute, c.second, c.nanos, loc)
@@ -243,7 +249,7 @@ func (d day) time(c clock, loc *time.Location, reference time.Time) time.Time {
 	return t
 }
 
-// monthOf returns the month whose short English name a text begins with, or 0.
+// monthOf returns the number of the month whose abbreviated English name starts text, or 0.
 func monthOf(text []byte) int {
 	if len(text) < 4 {
 		return 0
@@ -277,7 +283,8 @@ func monthOf(text []byte) int {
 	return 0
 }
 
-// namedMonth reads Dec 22 01:02:03, also with the year behind the day or the time: Dec 22, 2026 1:02:03 AM.
+// namedMonth parses a timestamp such as Dec 22 01:02:03. A year may follow the day or the time, as
+// in Dec 22, 2026 1:02:03 AM.
 func namedMonth(text []byte, month int, reference time.Time) (t time.Time, size int) {
 	at := 3
 	for at < len(text) && text[at] == ' ' {
@@ -292,16 +299,17 @@ func namedMonth(text []byte, month int, reference time.Time) (t time.Time, size 
 	if digits == 0 || at == 3 {
 		return t, 0
 	}
-	behind := bytes.TrimLeft(text[at:], ", ")
-	if len(behind) > 5 && parseNumber(behind[:4]) > 1970 && (behind[4] == ' ' || behind[4] == ',') {
-		d.year = parseNumber(behind[:4])
-		at = len(text) - len(behind) + 4
+	after := bytes.TrimLeft(text[at:], ", ")
+	if len(after) > 5 && parseNumber(after[:4]) > 1970 && (after[4] == ' ' || after[4] == ',') {
+		d.year = parseNumber(after[:4])
+		at = len(text) - len(after) + 4
 	}
 	return timeOnDay(d, text, at, reference)
 }
 
-// shortDate reads what begins with one or two digits: 31/Jan/2026:10:00:00, 31-Jan-2026 10:00:00, 31 Jan 10:00:00, 31.01.2026 10:00:00, 01-31 10:00:00, and at the beginning of a
-// line 10:00:00.
+// shortDate parses timestamps that start with one or two digits: 31/Jan/2026:10:00:00, 31-Jan-2026
+// 10:00:00, 31 Jan 10:00:00, 31.01.2026 10:00:00 and 01-31 10:00:00. At the start of a line it also
+// accepts 10:00:00.
 func shortDate(text []byte, digits int, first bool, reference time.Time) (t time.Time, size int) {
 	one, sep, rest := parseNumber(text[:digits]), text[digits], text[digits+1:]
 	if sep == ':' {
@@ -345,12 +353,12 @@ func shortDate(text []byte, digits int, first bool, reference time.Time) (t time
 	return timeOnDay(d, text, digits+8, reference)
 }
 
-// isNearer reports whether a day is nearer to a time than another.
+// isNearer reports whether a is closer to reference than b is.
 func isNearer(a, b day, reference time.Time) bool {
 	return reference.Sub(a.time(clock{}, time.UTC, reference)).Abs() < reference.Sub(b.time(clock{}, time.UTC, reference)).Abs()
 }
 
-// parseNumber reads digits; -1: there is something else.
+// parseNumber parses decimal digits. It returns -1 if text contains anything else.
 func parseNumber(text []byte) int {
 	n := 0
 	for _, c := range text {
@@ -362,13 +370,14 @@ func parseNumber(text []byte) int {
 	return n
 }
 
-// A clock is a time of a day.
+// A clock is a parsed time of day.
 type clock struct {
 	hour, minute, second, nanos int
-	size                        int // of its text
+	size                        int // length of the parsed text
 }
 
-// parseClock reads 10:00:00, 10:00:00.123, 1:02:03 PM, 10:00 and, if it may be that short, 100000 at the beginning of a text.
+// parseClock parses a time such as 10:00:00, 10:00:00.123, 1:02:03 PM or 10:00 at the start of
+// text. If short is set, it also accepts 100000.
 func parseClock(text []byte, short bool) (c clock, ok bool) {
 	digits := 0
 	for digits < len(text) && digits < 7 && isDigit(text[digits]) {
@@ -389,7 +398,7 @@ func parseClock(text []byte, short bool) (c clock, ok bool) {
 	nanos, more := parseFraction(text[c.size:])
 	c.nanos, c.size = int(nanos), c.size+more
 	rest := text[c.size:]
-	trimmed := bytes.TrimPrefix(bytes.TrimPrefix(rest, []byte{' '}), []byte("\u202f")) // as Java writes it
+	trimmed := bytes.TrimPrefix(bytes.TrimPrefix(rest, []byte{' '}), []byte("\u202f")) // Java writes a narrow no-break space before AM or PM
 	if c.hour <= 12 && len(trimmed) >= 2 && trimmed[1] == 'M' && (trimmed[0] == 'A' || trimmed[0] == 'P') && (len(trimmed) == 2 || !isLetterOrDigit(trimmed[2])) {
 		c.size += len(rest) - len(trimmed) + 2
 		c.hour %= 12
@@ -400,7 +409,7 @@ func parseClock(text []byte, short bool) (c clock, ok bool) {
 	return c, c.hour >= 0 && c.hour < 24 && c.minute >= 0 && c.minute < 60 && c.second >= 0 && c.second <= 60
 }
 
-// parseFraction reads what may be behind seconds.
+// parseFraction parses optional fractional seconds.
 func parseFraction(text []byte) (nanos int64, size int) {
 	if len(text) < 2 || text[0] != '.' && text[0] != ',' || !isDigit(text[1]) {
 		return 0, 0
@@ -413,7 +422,9 @@ func parseFraction(text []byte) (nanos int64, size int) {
 	return nanos, size
 }
 
-// ParseUserTime reads a time that a person wrote: 14:30, which is the last one until now, 2026-12-22, 2026-12-22 14:30 and what Time finds in lines, each also with a zone.
+// ParseUserTime parses a time entered by a user. It accepts a time of day such as 14:30, which
+// means its most recent occurrence, a date such as 2026-12-22, and any timestamp that Time
+// recognizes, such as 2026-12-22 14:30. A time may include a zone.
 func ParseUserTime(text string, now time.Time) (time.Time, bool) {
 	b := []byte(text)
 	if len(b) == 0 {

@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// abbreviations are what loggers write for zones, with their hours and minutes east of UTC. Where several zones share one, it is that of the most people who log in English; the
-// zone of this machine goes before.
+// abbreviations maps time zone abbreviations to their offsets east of UTC, written as hhmm. An
+// ambiguous abbreviation maps to the zone most likely in English-language logs, but the local zone
+// takes precedence if it uses that abbreviation.
 var abbreviations = map[string]int{
 	"UTC": 0, "GMT": 0, "UCT": 0, "WET": 0, "WEST": 100, "BST": 100, "CET": 100, "CEST": 200, "MEZ": 100, "MESZ": 200, "EET": 200, "EEST": 300, "MSK": 300, "TRT": 300,
 	"SAST": 200, "WAT": 100, "CAT": 200, "IDT": 300, "GST": 400, "PKT": 500, "IST": 530, "NPT": 545, "WIB": 700, "ICT": 700, "HKT": 800, "SGT": 800, "AWST": 800, "PHT": 800, "JST": 900, "KST": 900,
@@ -17,7 +18,8 @@ var abbreviations = map[string]int{
 	"AKST": -900, "AKDT": -800, "HST": -1000,
 }
 
-// quarterZones are the zones by their distance from UTC, in quarters of an hour from furthest on: times then need no zone of their own.
+// quarterZones holds a fixed zone for every quarter-hour offset, from west to east, so that parsing
+// does not allocate a zone for each timestamp.
 var quarterZones = func() (list [4*2*maxZoneHours + 1]*time.Location) {
 	for i := range list {
 		list[i] = time.FixedZone("", (i-4*maxZoneHours)*15*60)
@@ -26,9 +28,9 @@ var quarterZones = func() (list [4*2*maxZoneHours + 1]*time.Location) {
 	return list
 }()
 
-const maxZoneHours = 14 // hours from UTC
+const maxZoneHours = 14 // largest offset from UTC
 
-// fixedZone returns the zone for hours and minutes, such as 530 for 05:30; nil: there is none.
+// fixedZone returns the zone with the given UTC offset, or nil if the offset is invalid.
 func fixedZone(sign, hours, minutes int) *time.Location {
 	if hours < 0 || minutes < 0 || minutes >= 60 || hours*60+minutes > maxZoneHours*60 || minutes%15 != 0 {
 		return nil
@@ -36,7 +38,8 @@ func fixedZone(sign, hours, minutes int) *time.Location {
 	return quarterZones[4*maxZoneHours+sign*(hours*4+minutes/15)]
 }
 
-// parseZone reads a zone behind a time, also behind a blank: Z, +02:00, +0200, +02, UTC, CEST, GMT+02:00 or Europe/Berlin. Without any, times are of this machine's, and size is 0.
+// parseZone parses a zone after a timestamp, optionally preceded by a space: Z, +02:00, +0200, +02,
+// UTC, CEST, GMT+02:00 or Europe/Berlin. If there is no zone, it returns the local zone and size 0.
 func parseZone(text []byte) (loc *time.Location, size int) {
 	rest := bytes.TrimPrefix(text, []byte{' '})
 	blank := len(text) - len(rest)
@@ -58,7 +61,7 @@ func parseZone(text []byte) (loc *time.Location, size int) {
 	return time.Local, 0
 }
 
-// numericZone reads +02:00, +0200 and +02.
+// numericZone parses an offset such as +02:00, +0200 or +02.
 func numericZone(text []byte) (loc *time.Location, size int) {
 	sign := 1
 	if text[0] == '-' {
@@ -78,7 +81,7 @@ func numericZone(text []byte) (loc *time.Location, size int) {
 	return fixedZone(sign, hours, minutes), size
 }
 
-// maxZoneName is how long the name of a zone is at most.
+// maxZoneName is the maximum length of a zone name.
 const maxZoneName = 40
 
 func namedZone(text []byte) (*time.Location, int) {
@@ -113,7 +116,8 @@ func namedZone(text []byte) (*time.Location, int) {
 	return fixedZone(1, hours/100, hours%100), size
 }
 
-// localZone returns the zone of this machine, by its distance from UTC, if one of its two times has such a name.
+// localZone returns a fixed zone for name if it is the abbreviation of the local zone's standard or
+// daylight saving time, and nil otherwise.
 func localZone(name string) *time.Location {
 	for _, month := range []time.Month{time.January, time.July} {
 		if own, seconds := time.Date(2026, month, 1, 0, 0, 0, 0, time.Local).Zone(); own == name {
@@ -123,16 +127,16 @@ func localZone(name string) *time.Location {
 	return nil
 }
 
-// zones are those that logs have named, loaded; nil: there is none of that name.
+// zones caches the zones named in logs. Unknown names map to nil.
 var zones struct {
 	sync.RWMutex
 	loaded map[string]*time.Location
 }
 
-// maxZones bounds the names that are remembered: a log may have any text.
+// maxZones limits the size of the zone cache, because logs can contain arbitrary text.
 const maxZones = 1000
 
-// zoneNamed returns a zone of the IANA database, or nil.
+// zoneNamed returns the IANA time zone with the given name, or nil if it does not exist.
 func zoneNamed(name string) *time.Location {
 	zones.RLock()
 	loc, known := zones.loaded[name]

@@ -9,7 +9,8 @@ import (
 	"github.com/hashicorp/golang-lru/v2/simplelru"
 )
 
-// Cache is safe for concurrent use. It does not copy or protect the values.
+// A Cache is an LRU cache that is safe for concurrent use. It does not copy values or synchronize
+// access to them.
 type Cache[K comparable, V any] struct {
 	capacity int64
 
@@ -47,8 +48,8 @@ func (c *Cache[K, V]) Peek(key K) (V, bool) {
 	return e.value, ok
 }
 
-// Add stores or replaces a value and evicts the least recently used entries to make room. A value
-// that costs more than the capacity only removes the previous one.
+// Add stores or replaces a value, evicting the least recently used entries as needed. A value that
+// costs more than the capacity is not stored, but any previous value for the key is removed.
 func (c *Cache[K, V]) Add(key K, value V, cost int64) {
 	if cost > c.capacity {
 		c.Remove(key)
@@ -57,7 +58,7 @@ func (c *Cache[K, V]) Add(key K, value V, cost int64) {
 	c.ForceAdd(key, value, cost)
 }
 
-// ForceAdd is like Add, but keeps a value that costs more than the capacity, as the only entry.
+// ForceAdd is like Add, but a value that costs more than the capacity is stored as the only entry.
 func (c *Cache[K, V]) ForceAdd(key K, value V, cost int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -82,5 +83,5 @@ func (c *Cache[K, V]) Cost() int64 {
 	return c.cost
 }
 
-// Capacity returns the bound on Cost.
+// Capacity returns the maximum total cost.
 func (c *Cache[K, V]) Capacity() int64 { return c.capacity }

@@ -1,6 +1,6 @@
-// Package paragraphs compares what scripts mean with readable files. A file has a paragraph for each script, and behind it,
-// indented by two blanks, its meaning. A first line that begins with @ has the setting of the test; a paragraph that begins
-// with # is a comment.
+// Package paragraphs runs golden tests on scripts. A test file has one paragraph per script, in
+// which the script is followed by its expected output, indented by two spaces. A first line that
+// starts with @ holds a setting for the test, and a paragraph that starts with # is a comment.
 package paragraphs
 
 import (
@@ -10,8 +10,8 @@ import (
 	"testing"
 )
 
-// Compare compares all files testdata/*.txt with what meaning returns for a script and its setting.
-// With rewrite it writes down the meanings that there are now: read the difference before you keep it.
+// Compare calls meaning for each script in testdata/*.txt and compares the result with the expected
+// output. If rewrite is set, it updates the files instead. Review the diff before committing it.
 func Compare(t *testing.T, rewrite bool, meaning func(t *testing.T, setting, script string) string) {
 	t.Helper()
 	paths, err := filepath.Glob("testdata/*.txt")
@@ -45,7 +45,7 @@ func Compare(t *testing.T, rewrite bool, meaning func(t *testing.T, setting, scr
 	}
 }
 
-// paragraph returns a paragraph with the meaning that its script has now.
+// paragraph returns text with its expected output replaced by the script's current output.
 func paragraph(t *testing.T, text string, meaning func(t *testing.T, setting, script string) string) string {
 	t.Helper()
 	var setting string

@@ -15,13 +15,13 @@ import (
 
 var errNotFound = errors.New("no process has the socket open")
 
-// socketOwner returns the user id of the TCP socket with these ends.
+// socketOwner returns the user ID that owns the TCP socket with the given endpoints.
 //
-// A socket that its process has closed lingers with user id 0 and inode 0. It must not count as
-// root's, or anyone could send a request, close the socket, and pass for root.
+// A socket that its process has closed lingers with user ID 0 and inode 0. It must not be
+// attributed to root, or anyone could impersonate root by sending a request and closing the socket.
 func socketOwner(local, remote netip.AddrPort) (uint32, error) {
 	uid, err := ownerByNetlink(local, remote)
-	if err != nil { // sandboxes may forbid netlink, and ENOENT also means that the kernel lacks tcp_diag
+	if err != nil { // sandboxes may forbid netlink, and ENOENT can also mean that the kernel lacks tcp_diag
 		return ownerByProc(local, remote)
 	}
 	return uid, nil
@@ -51,7 +51,7 @@ type diagResponse struct {
 	Expires, ReceiveQueue, SendQueue, User, Inode uint32
 }
 
-// ownerByNetlink looks up one socket, in constant time.
+// ownerByNetlink looks up the socket's owner through netlink, in constant time.
 func ownerByNetlink(local, remote netip.AddrPort) (uint32, error) {
 	const noCookie = ^uint32(0)
 	request := diagRequest{Family: unix.AF_INET6, Protocol: unix.IPPROTO_TCP, States: ^uint32(0)}
@@ -84,7 +84,8 @@ func ownerByNetlink(local, remote netip.AddrPort) (uint32, error) {
 	}
 	var response diagResponse
 	_, err = binary.Decode(buffer[:n], binary.NativeEndian, &response)
-	// Without a connected socket, the kernel returns one that listens on the local port.
+	// If no connected socket matches, the kernel returns a socket that is listening on the local
+	// port.
 	isExact := response.ID.RemotePort == request.ID.RemotePort
 	if err != nil || response.Header.Type != unix.SOCK_DIAG_BY_FAMILY || !isExact || response.Inode == 0 {
 		return 0, errNotFound
@@ -92,7 +93,7 @@ func ownerByNetlink(local, remote netip.AddrPort) (uint32, error) {
 	return response.User, nil
 }
 
-// ownerByProc scans the table of all sockets.
+// ownerByProc finds the socket's owner by scanning the socket tables in /proc.
 func ownerByProc(local, remote netip.AddrPort) (uint32, error) {
 	if local.Addr().Is4() {
 		if uid, err := scanTable("/proc/net/tcp", local, remote); !errors.Is(err, errNotFound) {
@@ -112,7 +113,7 @@ func scanTable(path string, local, remote netip.AddrPort) (uint32, error) {
 	if err != nil {
 		return 0, err
 	}
-	defer f.Close() //nolint:errcheck // it was only read
+	defer f.Close() //nolint:errcheck // read-only
 	wantLocal, wantRemote := tableAddress(local), tableAddress(remote)
 	for lines := bufio.NewScanner(f); lines.Scan(); {
 		row := strings.Fields(lines.Text())

@@ -10,10 +10,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// dialAs connects with a socket that belongs to another user, which needs root.
+// dialAs connects using a socket owned by the given user. Using another user's ID requires root.
 func dialAs(t *testing.T, uid int, addr string) net.Conn {
 	t.Helper()
-	runtime.LockOSThread() // the file system user id is a property of the thread
+	runtime.LockOSThread() // the file system user ID is per thread
 	defer runtime.UnlockOSThread()
 	if err := unix.Setfsuid(uid); err != nil {
 		t.Fatal(err)
@@ -34,7 +34,7 @@ func TestSocketOwner(t *testing.T) {
 	for _, host := range []string{"127.0.0.1", "[::1]"} {
 		l, err := net.Listen("tcp", host+":0")
 		if err != nil {
-			t.Log(err) // IPv6 may be switched off
+			t.Log(err) // IPv6 may be disabled
 			continue
 		}
 		server := netip.MustParseAddrPort(l.Addr().String())

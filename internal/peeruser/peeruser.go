@@ -1,4 +1,5 @@
-// Package peeruser finds the user at the other end of a loopback TCP connection.
+// Package peeruser identifies the operating system user at the other end of a loopback TCP
+// connection.
 package peeruser
 
 import (
@@ -10,7 +11,8 @@ import (
 // ErrUnsupported means that the operating system does not reveal the owners of sockets.
 var ErrUnsupported = errors.New("this system cannot identify the user of a connection")
 
-// Check returns ErrUnsupported unless the owner of a listening socket of this process can be found.
+// Check returns ErrUnsupported if it cannot determine the owner of the given listening socket,
+// which must belong to this process.
 func Check(listening netip.AddrPort) error {
 	anywhere := netip.IPv6Unspecified()
 	if listening.Addr().Unmap().Is4() {
@@ -22,8 +24,8 @@ func Check(listening netip.AddrPort) error {
 	return nil
 }
 
-// IsSelf reports whether the socket at client that is connected to server belongs to the user of this
-// process. It is false whenever that cannot be established.
+// IsSelf reports whether the client end of the connection between client and server belongs to the
+// same user as this process. It returns false if the owner cannot be determined.
 func IsSelf(client, server netip.AddrPort) bool {
 	uid, err := socketOwner(unmap(client), unmap(server))
 	return err == nil && int(uid) == os.Geteuid()

@@ -1,28 +1,29 @@
-// Package persistent is an immutable sorted map: a change gives a new map, which shares the unchanged parts with the old one.
+// Package persistent implements an immutable sorted map. Each change returns a new map that shares
+// its unchanged parts with the old one.
 package persistent
 
 import "iter"
 
-// Map has values by keys, which are sorted by their bytes. It is immutable, and may be read concurrently. Two maps that are == have the same content.
-// The zero value is empty.
+// A Map is an immutable map whose keys are sorted bytewise. It is safe for concurrent use. Two maps
+// that compare equal with == have the same contents. The zero value is an empty map.
 type Map[V any] struct{ t *tree }
 
-// Len is the number of keys.
+// Len returns the number of keys.
 func (m Map[V]) Len() int { return m.t.length() }
 
-// Get finds a value.
+// Get returns the value for key and reports whether it exists.
 func (m Map[V]) Get(key []byte) (V, bool) { return as[V](m.t.get(key)) }
 
-// With is the map in which key has the value v.
+// With returns a copy of m in which key is set to v.
 func (m Map[V]) With(key []byte, v V) Map[V] { return Map[V]{m.t.with(key, v)} }
 
-// Without is the map that lacks key.
+// Without returns a copy of m without key.
 func (m Map[V]) Without(key []byte) Map[V] { return Map[V]{m.t.without(key)} }
 
-// All yields the keys, to be read only, and the values.
+// All yields all keys and values in key order. The keys must not be modified.
 func (m Map[V]) All() iter.Seq2[[]byte, V] { return m.Prefix(nil) }
 
-// Prefix yields those whose keys begin with prefix.
+// Prefix yields the entries whose keys start with prefix.
 func (m Map[V]) Prefix(prefix []byte) iter.Seq2[[]byte, V] {
 	return func(yield func([]byte, V) bool) {
 		m.t.walk(prefix, func(key []byte, v any) bool { return !yield(key, v.(V)) })
@@ -36,22 +37,23 @@ func (m Map[V]) Values() iter.Seq[V] {
 	}
 }
 
-// Edit begins several changes, which cost less together. The map stays as it is.
+// Edit starts a batch of changes, which is cheaper than making them one at a time. It does not
+// modify m.
 func (m Map[V]) Edit() Edit[V] { return Edit[V]{m.t.edit()} }
 
-// Edit is a map that is being changed, by one goroutine.
+// An Edit is a batch of changes to a Map. It is not safe for concurrent use.
 type Edit[V any] struct{ e *edit }
 
-// Get finds a value as it is now.
+// Get returns the value for key, including changes made in this edit.
 func (e Edit[V]) Get(key []byte) (V, bool) { return as[V](e.e.get(key)) }
 
-// Set gives key the value v.
+// Set sets key to v.
 func (e Edit[V]) Set(key []byte, v V) { e.e.set(key, v) }
 
-// Delete removes key, if it is there.
+// Delete removes key if it exists.
 func (e Edit[V]) Delete(key []byte) { e.e.delete(key) }
 
-// Map is the result. It ends the changes.
+// Map finishes the edit and returns the resulting map.
 func (e Edit[V]) Map() Map[V] { return Map[V]{e.e.done()} }
 
 func as[V any](v any, ok bool) (V, bool) {

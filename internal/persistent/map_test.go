@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// TestVersions compares maps with Go's own after random changes: each version stays as it was, whatever follows.
+// TestVersions applies random changes and compares each version with a built-in map. Later changes
+// must not affect earlier versions.
 func TestVersions(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	type version struct {
@@ -70,7 +71,8 @@ func check(t *testing.T, m Map[int], want map[string]int) {
 	}
 }
 
-// TestSame: a map is == to itself after a change that changes nothing, which callers take for a sign that there is nothing to do.
+// TestSame checks that a no-op change returns a map that is == to the original. Callers rely on
+// this to skip work.
 func TestSame(t *testing.T) {
 	var none Map[string]
 	one := none.With([]byte("a"), "x")

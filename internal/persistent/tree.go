@@ -2,8 +2,9 @@ package persistent
 
 import iradix "github.com/hashicorp/go-immutable-radix/v2"
 
-// tree is the radix tree below a Map; nil is an empty one. Its type has no parameters and its methods are not inlined: so the generic code of
-// the radix tree is compiled here, and not again in each package that has a Map somewhere below its types.
+// tree is the radix tree that backs a Map. A nil tree is empty. The type is not generic and its
+// methods are not inlined, so the generic radix tree code is compiled only here rather than in
+// every package whose types contain a Map.
 type tree struct{ of any }
 
 var empty = iradix.New[any]()

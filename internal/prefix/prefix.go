@@ -1,11 +1,11 @@
-// Package prefix lets slices that extend one another share their memory.
+// Package prefix shares memory between slices that are prefixes of one another.
 package prefix
 
 import "slices"
 
-// Buffer builds slices of which each is the previous one plus a few elements, such as the columns
-// along a chain of joins. They share their memory, which would otherwise be quadratic in their number.
-// The zero value is ready to use.
+// A Buffer builds a series of slices in which each extends the previous one, such as the columns
+// along a chain of joins. The slices share memory, which avoids quadratic growth. The zero value is
+// ready to use.
 type Buffer[T any] struct{ last []T }
 
 // Extend returns prefix followed by more. The caller must not change the elements of the result.
@@ -17,7 +17,7 @@ func (b *Buffer[T]) Extend(prefix []T, more ...T) []T {
 	return slices.Clip(b.last)
 }
 
-// IsShared reports whether prefix is not empty and is the start of s in memory.
+// IsShared reports whether prefix is nonempty and shares its memory with the start of s.
 func IsShared[T any](s, prefix []T) bool {
 	return len(prefix) > 0 && len(prefix) <= len(s) && &s[0] == &prefix[0]
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/rainsql/rainsql/internal/prefix"
 )
 
-// Extending one slice twice, or appending to a result, must not change an earlier result.
+// TestResultsStayUnchanged checks that extending a slice twice, or appending to a result, does not
+// change earlier results.
 func TestResultsStayUnchanged(t *testing.T) {
 	var b prefix.Buffer[int]
 	base := b.Extend(b.Extend([]int{1, 2}, 3))

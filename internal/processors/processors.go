@@ -1,4 +1,4 @@
-// Package processors tells how many processors this process may use for long work.
+// Package processors reports how many CPUs this process may use for long-running work.
 package processors
 
 import (
@@ -7,15 +7,16 @@ import (
 	"sync"
 )
 
-// count is read before AddThreads changes it.
+// count caches the value of GOMAXPROCS from before AddThreads changes it.
 var count = sync.OnceValue(func() int { return runtime.GOMAXPROCS(0) })
 
-// Count returns how many processors the machine, or the limit of its container, gives this process.
+// Count returns the number of CPUs available to this process, taking container limits into account.
 func Count() int { return count() }
 
-// AddThreads lets Go run three times as many threads as there are processors. As many long tasks run at a time as there are processors, and as many short ones
-// (package turns), so a thread is free for each request that comes: the system, not Go, then shares the processors, and prefers the short work. A GOMAXPROCS of the
-// user stays.
+// AddThreads raises GOMAXPROCS to three times the number of CPUs, unless the user has set
+// GOMAXPROCS. Package turns allows one long task and one short task per CPU, so the remaining
+// threads are free for incoming requests. The operating system rather than the Go scheduler then
+// shares the CPUs, and it favors short work.
 func AddThreads() {
 	if os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(3 * Count())

@@ -1,7 +1,8 @@
 //go:build !race
 
-// Package race reports whether the race detector is on, for tests that are not worth running under it.
+// Package race reports whether the race detector is enabled, so that tests that are not worth
+// running under it can be skipped.
 package race
 
-// Enabled tells whether this program was built with the race detector.
+// Enabled reports whether the race detector is enabled.
 const Enabled = false

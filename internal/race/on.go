@@ -2,5 +2,5 @@
 
 package race
 
-// Enabled tells whether this program was built with the race detector.
+// Enabled reports whether the race detector is enabled.
 const Enabled = true

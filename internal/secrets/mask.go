@@ -1,4 +1,4 @@
-// Package secrets keeps passwords and signatures out of what others may see.
+// Package secrets redacts passwords and signatures from text that other users may see.
 package secrets
 
 import (
@@ -7,7 +7,8 @@ import (
 	"sync"
 )
 
-// minTokenBytes is the length from which on a user without a password is taken for a token, as services have them.
+// minTokenBytes is the minimum length at which a URL's user name without a password is assumed to
+// be an access token.
 const minTokenBytes = 20
 
 var (
@@ -17,8 +18,8 @@ var (
 	})
 )
 
-// Mask puts stars in place of the passwords and signatures of all addresses in a text. Each secret keeps its length, so that places in the text stay
-// where they are.
+// Mask replaces the passwords and signatures in all URLs in text with asterisks. Each secret keeps
+// its length, so offsets in the text remain valid.
 func Mask(text string) string {
 	if !strings.Contains(text, "://") {
 		return text

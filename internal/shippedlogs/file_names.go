@@ -1,5 +1,5 @@
-// Package shippedlogs defines how the log lines that servers ship are stored in the file store: in which files, and as which rows. The code that
-// writes them and the code that reads them both use it.
+// Package shippedlogs defines the file names and row format for the log lines that servers ship to
+// the file store. It is shared by the code that writes the logs and the code that reads them.
 package shippedlogs
 
 import (
@@ -11,26 +11,26 @@ import (
 	"unicode/utf8"
 )
 
-// The folders of the store for shipped lines, and for how far each server has come.
+// The directories in the store for shipped log lines and for each server's read positions.
 const (
 	Folder    = "system/logs/"
 	Positions = "system/shipping/"
 )
 
-// Pattern is all files with lines.
+// Pattern is a glob that matches all shipped log files.
 const Pattern = Folder + "**/*.jsonl"
 
-// A Span is a time by which lines are filed: a day, an hour of it or ten minutes of that, in UTC.
+// A Span is the period of time that one file covers: a day, an hour or ten minutes, aligned to UTC.
 type Span int
 
-// The spans, the longest first.
+// The spans, from longest to shortest.
 const (
 	Day Span = iota
 	Hour
 	Minutes
 )
 
-// Spans lists them.
+// Spans lists all spans, from longest to shortest.
 var Spans = []Span{Day, Hour, Minutes}
 
 var spans = [...]struct {
@@ -38,20 +38,20 @@ var spans = [...]struct {
 	length time.Duration
 }{{"2006-01-02", 24 * time.Hour}, {"2006-01-02T15", time.Hour}, {"2006-01-02T15.04", 10 * time.Minute}}
 
-// File names a file with lines of one log of one server, whose times are in a span.
+// A File identifies the stored lines of one log on one server within one span of time.
 type File struct {
 	Node string
-	Log  string // its path on the server, with slashes, the first at its beginning
+	Log  string // path on the server, with forward slashes and a leading slash
 	From time.Time
 	Span Span
 }
 
-// NewFile is the file for a line of a time.
+// NewFile returns the file for a line with the given timestamp.
 func NewFile(node, log string, at time.Time, s Span) File {
 	return File{Node: node, Log: log, From: at.UTC().Truncate(spans[s].length), Span: s}
 }
 
-// End is the end of the file's span: its lines are older.
+// End returns the exclusive end of the file's span.
 func (f File) End() time.Time { return f.From.Add(spans[f.Span].length) }
 
 // Name returns the file's name in the store.
@@ -59,19 +59,19 @@ func (f File) Name() string {
 	return LogFolder(f.Node, f.Log) + f.From.Format(spans[f.Span].layout) + ".jsonl"
 }
 
-// LogFolder is the folder with the files of a log.
+// LogFolder returns the directory that holds the files of one log.
 func LogFolder(node, log string) string { return Folder + node + escape(log) + "/" }
 
-// LogPath is the path of a log as File has it.
+// LogPath converts a local path to the form used in File.Log.
 func LogPath(path string) string {
 	path = filepath.ToSlash(path)
-	if !strings.HasPrefix(path, "/") { // C:/logs
+	if !strings.HasPrefix(path, "/") { // a Windows path such as C:/logs
 		path = "/" + path
 	}
 	return path
 }
 
-// Parse reads a name of the store; ok is false if it is none of a File.
+// Parse is the inverse of File.Name. ok is false if name is not the name of a shipped log file.
 func Parse(name string) (f File, ok bool) {
 	rest, ok := strings.CutPrefix(name, Folder)
 	if !ok {
@@ -95,10 +95,11 @@ func Parse(name string) (f File, ok bool) {
 	return f, false
 }
 
-// Position returns the name of the file with the read positions in the files of a pattern.
+// Position returns the name of the file that stores a server's read positions for the logs that
+// match a glob.
 func Position(node, pattern string) string { return Positions + node + escape(LogPath(pattern)) }
 
-// escape replaces characters that a name of the store must not have by % and two digits.
+// escape percent-encodes the characters that are not allowed in a file name in the store.
 func escape(path string) string {
 	var b strings.Builder
 	for i, r := range path {

@@ -58,7 +58,8 @@ type text struct{ *strings.Reader }
 func (text) Close() error { return nil }
 func (text) Forget(int64) {}
 
-// TestRowsAreRead: whatever a log has, its rows do not stand in the way of the others.
+// TestRowsAreRead checks that no log content produces a row that prevents other rows from being
+// read.
 func TestRowsAreRead(t *testing.T) {
 	lines := []string{
 		"plain", "", "\x00\x7f\t\\ \" \u2028", "\xff", `{"msg":"\ud800 \u0000","a":"\ud800","b":1e999,"c":12345678901234567890123}`, `{"":1,"":2}`,
@@ -75,7 +76,7 @@ func TestRowsAreRead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer src.Close() //nolint:errcheck // only read
+	defer src.Close() //nolint:errcheck // read-only
 	splits, err := src.Splits(0)
 	if err != nil {
 		t.Fatal(err)

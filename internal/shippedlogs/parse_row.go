@@ -5,15 +5,16 @@ import (
 	"encoding/json"
 )
 
-// ParsedRow is what a row says of a line. Its parts may point into the row.
+// A ParsedRow is a stored log line. Its fields may alias the row that it was parsed from.
 type ParsedRow struct {
 	Time, Level, Message []byte
-	Fields               json.RawMessage // nil: the line had none
+	Fields               json.RawMessage // nil if the line had no fields
 }
 
 const timeLength = len("2006-01-02T15:04:05.000000Z")
 
-// ParseRow reads a row; ok is false for text that is none. Rows are as Append writes them, which is read ten times as fast as any JSON.
+// ParseRow parses a stored row. ok is false if the row is invalid. Rows in the exact format that
+// Append writes take a fast path that is ten times faster than general JSON parsing.
 func ParseRow(row []byte) (w ParsedRow, ok bool) {
 	if w, ok = readWritten(bytes.TrimSuffix(row, []byte{'\n'})); ok {
 		return w, true
@@ -34,8 +35,8 @@ func readWritten(row []byte) (w ParsedRow, ok bool) {
 		return w, false
 	}
 	w.Time, rest = rest[:timeLength], rest[timeLength+1:]
-	if behind, has := bytes.CutPrefix(rest, []byte(`,"level":"`)); has {
-		if w.Level, rest, ok = quotedText(behind); !ok {
+	if after, has := bytes.CutPrefix(rest, []byte(`,"level":"`)); has {
+		if w.Level, rest, ok = quotedText(after); !ok {
 			return w, false
 		}
 	}
@@ -59,7 +60,7 @@ func readWritten(row []byte) (w ParsedRow, ok bool) {
 	return w, string(rest) == "}"
 }
 
-// quotedText reads a string of JSON behind its first quote.
+// quotedText parses a JSON string whose opening quote has already been consumed.
 func quotedText(row []byte) (text, rest []byte, ok bool) {
 	end := bytes.IndexByte(row, '"')
 	if end < 0 {

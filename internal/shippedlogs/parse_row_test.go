@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/internal/logline"
 )
 
-// TestRead: rows are read as encoding/json reads them, whatever a line holds.
+// TestRead checks that ParseRow agrees with encoding/json for any line content.
 func TestRead(t *testing.T) {
 	at := time.Date(2026, 12, 22, 14, 30, 0, 5000, time.UTC)
 	for _, line := range []string{

@@ -8,8 +8,9 @@ import (
 	"github.com/rainsql/rainsql/internal/logline"
 )
 
-// Schema is the columns of system.logs. They are the keys of the rows, but for node and file, which the name of a File tells, and those from text to duration, which are made from message and
-// fields when they are read.
+// Schema lists the columns of system.logs. Most of them are keys in the stored rows. The node and
+// file columns come from the file name, and the columns from text to duration are derived from
+// message and fields at read time.
 var Schema = types.Schema{
 	{Name: "time", Type: types.TIMESTAMP},
 	{Name: "level", Type: types.STRING},
@@ -29,14 +30,14 @@ var Schema = types.Schema{
 	{Name: "arrived", Type: types.TIMESTAMP},
 }
 
-// A Row is a line as it is shipped.
+// A Row is a log line in the form in which it is shipped.
 type Row struct {
-	Number  int64     // of the line, from 1
-	Arrived time.Time // when it was shipped; zero: that is not said
+	Number  int64     // 1-based line number
+	Arrived time.Time // time at which the line was shipped; zero if unknown
 	logline.Line
 }
 
-// Append adds a row to the text of a file.
+// Append appends r as one line of JSON.
 func (r Row) Append(to []byte) []byte {
 	to = append(to, `{"time":"`...)
 	to = appendTime(to, r.Time.UTC())
@@ -55,10 +56,11 @@ func (r Row) Append(to []byte) []byte {
 	return append(to, '}', '\n')
 }
 
-// TruncateTime is a time as a row has it.
+// TruncateTime converts t to UTC and truncates it to microseconds, the precision of a stored row.
 func TruncateTime(t time.Time) time.Time { return time.UnixMicro(t.UnixMicro()).UTC() }
 
-// appendTime writes a time of UTC as 2006-01-02T15:04:05.000000Z. Time.AppendFormat would take a fourth of all the time of shipping.
+// appendTime formats the UTC time t as 2006-01-02T15:04:05.000000Z. It avoids Time.AppendFormat,
+// which would take a quarter of the total shipping time.
 func appendTime(to []byte, t time.Time) []byte {
 	year, month, day := t.Date()
 	hour, minute, second := t.Clock()

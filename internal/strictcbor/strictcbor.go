@@ -1,13 +1,14 @@
-// Package strictcbor is a strict CBOR for logs and snapshots. Decoding gives the value that was
-// encoded, or an error. Lengths are bounded; tags, repeated keys and unknown fields are errors.
+// Package strictcbor provides strict CBOR encoding for logs and snapshots. Decoding either returns
+// exactly the encoded value or fails. Lengths are limited, and tags, duplicate keys and unknown
+// fields are errors.
 package strictcbor
 
 import "github.com/fxamacker/cbor/v2"
 
-// MaxList is the most elements of an array.
+// MaxList is the maximum number of elements in an array.
 const MaxList = 1 << 16
 
-// Enc writes and Dec reads. Both may be used concurrently.
+// Enc and Dec are the encoding and decoding modes. Both are safe for concurrent use.
 var (
 	Enc = must(cbor.EncOptions{}.EncMode())
 	Dec = must(cbor.DecOptions{
@@ -24,7 +25,7 @@ var (
 
 func must[T any](v T, err error) T {
 	if err != nil {
-		panic(err) // only wrong options, which any test finds
+		panic(err) // fails only for invalid options, which any test detects
 	}
 	return v
 }

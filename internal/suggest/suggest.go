@@ -1,12 +1,12 @@
-// Package suggest finds the word a user may have meant.
+// Package suggest finds the word that a user probably meant, for "did you mean" hints.
 package suggest
 
 import "strings"
 
-// Nearest returns the candidate closest to word by edit distance (insertions,
-// deletions, substitutions and swaps of neighbours, case ignored), or "" where
-// none is near: a third of the word's letters may differ, of two letters one.
-// The first of several equally near wins.
+// Nearest returns the candidate with the smallest case-insensitive edit distance to word, counting
+// insertions, deletions, substitutions and adjacent transpositions. Ties go to the first candidate.
+// It returns "" if no candidate is within a third of the word's length, rounded to the nearest
+// integer.
 func Nearest(word string, candidates []string) string {
 	best, bestAt := "", (len([]rune(word))+1)/3+1
 	low := []rune(strings.ToLower(word))
@@ -18,7 +18,7 @@ func Nearest(word string, candidates []string) string {
 	return best
 }
 
-// distance is the optimal string alignment distance, or limit where it is no less.
+// distance returns the optimal string alignment distance between a and b, capped at limit.
 func distance(a, b []rune, limit int) int {
 	if len(a)-len(b) >= limit || len(b)-len(a) >= limit {
 		return limit

@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// IsBrokenPipe reports a write to a pipe whose reader has left.
+// IsBrokenPipe reports whether err is from writing to a pipe whose reader has closed it.
 func IsBrokenPipe(err error) bool { return errors.Is(err, syscall.EPIPE) }
 
-// IsRefused reports a connection to a port at which nobody listens.
+// IsRefused reports whether err is a "connection refused" error.
 func IsRefused(err error) bool { return errors.Is(err, syscall.ECONNREFUSED) }

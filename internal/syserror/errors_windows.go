@@ -7,12 +7,12 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// IsBrokenPipe reports a write to a pipe whose reader has left.
+// IsBrokenPipe reports whether err is from writing to a pipe whose reader has closed it.
 func IsBrokenPipe(err error) bool {
 	return errors.Is(err, windows.ERROR_BROKEN_PIPE) || errors.Is(err, windows.ERROR_NO_DATA) || errors.Is(err, syscall.EPIPE)
 }
 
-// IsRefused reports a connection to a port at which nobody listens.
+// IsRefused reports whether err is a "connection refused" error.
 func IsRefused(err error) bool {
 	return errors.Is(err, windows.WSAECONNREFUSED) || errors.Is(err, syscall.ECONNREFUSED)
 }

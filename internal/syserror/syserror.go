@@ -1,2 +1,3 @@
-// Package syserror recognizes errors that systems number differently: on Windows package syscall has the names of Unix, but other errors come.
+// Package syserror recognizes system errors whose codes differ between operating systems. On
+// Windows, package syscall defines the Unix error names, but system calls return other codes.
 package syserror

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Runs every fuzz target of the module for FUZZTIME, one after another. Inputs are made smaller for a moment only, not for a minute each.
+# Runs each fuzz target in the module for FUZZTIME, one at a time. Input minimization is limited to
+# 1000 iterations instead of the default of one minute.
 set -eu
 go=${GO:-go}
 time=${FUZZTIME:-30s}

@@ -1,8 +1,8 @@
 // Package tree draws trees as text, such as the plans of EXPLAIN.
 package tree
 
-// Walk visits a tree, a node before its inputs, with the text before the
-// node's own on its line: nothing for the root, then branches.
+// Walk visits the nodes of a tree in preorder. It passes visit the prefix for each node's line,
+// which is empty for the root and draws the branches for other nodes.
 //
 //	join
 //	├─ scan 'a.csv'

@@ -1,2 +1,3 @@
-// Package unprivileged runs tests about permissions, which root does not need, as a user who does.
+// Package unprivileged runs permission tests as an unprivileged user, because root bypasses
+// permission checks.
 package unprivileged

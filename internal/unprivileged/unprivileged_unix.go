@@ -13,25 +13,26 @@ import (
 	"testing"
 )
 
-// nobody is a user id without rights.
+// nobody is the ID of an unprivileged user.
 const nobody = 65534
 
-// RunUnprivileged reports whether the test runs as a user who needs permissions. As root it runs the test in a process of such a user instead, and returns false.
+// RunUnprivileged returns true if the test is already running as a non-root user. Otherwise it
+// reruns the test in a subprocess as an unprivileged user and returns false.
 func RunUnprivileged(t *testing.T) bool {
 	t.Helper()
 	if os.Geteuid() != 0 {
 		return true
 	}
-	folder, err := os.MkdirTemp("", "unprivileged") // that of t is open to root alone
+	dir, err := os.MkdirTemp("", "unprivileged") // t.TempDir is accessible only to root
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer os.RemoveAll(folder) //nolint:errcheck // what is left does no harm
-	program := filepath.Join(folder, "test")
+	defer os.RemoveAll(dir) //nolint:errcheck // best-effort cleanup
+	program := filepath.Join(dir, "test")
 	if err := copyProgram(program); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Chmod(folder, 0o777); err != nil { //nolint:gosec // the other user writes there
+	if err := os.Chmod(dir, 0o777); err != nil { //nolint:gosec // must be writable by the unprivileged user
 		t.Fatal(err)
 	}
 	names := strings.Split(t.Name(), "/")
@@ -39,11 +40,11 @@ func RunUnprivileged(t *testing.T) bool {
 		names[i] = "^" + regexp.QuoteMeta(name) + "$"
 	}
 	cmd := exec.CommandContext(t.Context(), program, "-test.run="+strings.Join(names, "/"), "-test.count=1")
-	cmd.Dir, cmd.Env = folder, append(os.Environ(), "TMPDIR="+folder, "HOME="+folder)
+	cmd.Dir, cmd.Env = dir, append(os.Environ(), "TMPDIR="+dir, "HOME="+dir)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
 	out, err := cmd.CombinedOutput()
 	if err != nil || strings.Contains(string(out), "no tests to run") {
-		t.Errorf("as another user: %v\n%s", err, out)
+		t.Errorf("test failed as an unprivileged user: %v\n%s", err, out)
 	}
 	return false
 }
@@ -57,8 +58,8 @@ func copyProgram(to string) error {
 	if err != nil {
 		return err
 	}
-	defer from.Close()                                                    //nolint:errcheck // only read
-	out, err := os.OpenFile(to, os.O_CREATE|os.O_WRONLY|os.O_EXCL, 0o755) //nolint:gosec // the other user runs it
+	defer from.Close()                                                    //nolint:errcheck // read-only
+	out, err := os.OpenFile(to, os.O_CREATE|os.O_WRONLY|os.O_EXCL, 0o755) //nolint:gosec // must be executable by the unprivileged user
 	if err != nil {
 		return err
 	}

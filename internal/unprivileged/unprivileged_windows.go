@@ -2,9 +2,9 @@ package unprivileged
 
 import "testing"
 
-// RunUnprivileged skips the test: Windows has no permissions like those of Unix.
+// RunUnprivileged skips the test, because Windows does not have Unix permissions.
 func RunUnprivileged(t *testing.T) bool {
 	t.Helper()
-	t.Skip("it is about the permissions of Unix")
+	t.Skip("test requires Unix permissions")
 	return false
 }

@@ -11,7 +11,7 @@ import (
 	"syscall"
 )
 
-// OS is the folder root of this machine's disk. root need not exist yet; see Mkdir.
+// OS returns an FS for the local directory root, which need not exist yet. See FS.Mkdir.
 func OS(root string) FS { return osFS{root: root} }
 
 type osFS struct{ root string }
@@ -26,7 +26,7 @@ func (d osFS) open(name string, flag int) (File, error) {
 	return osFile{f}, nil
 }
 
-// markDiskFull makes a system's error for a full disk, or a quota used up, match syscall.ENOSPC.
+// markDiskFull wraps a disk-full or quota error so that it matches syscall.ENOSPC.
 func markDiskFull(err error) error {
 	if IsNoSpace(err) && !errors.Is(err, syscall.ENOSPC) {
 		return fmt.Errorf("%w: %w", syscall.ENOSPC, err)
@@ -61,8 +61,8 @@ func (d osFS) Mkdir(name string) error {
 	return err
 }
 
-// makeRoot makes the root. While it is empty, the process that made it may have died before its name was durable, and that of
-// its parents; or it was made by hand.
+// makeRoot creates the root directory. If the root is empty, makeRoot also syncs all its ancestors,
+// because it may have been created manually or by a process that crashed before syncing them.
 func (d osFS) makeRoot() error {
 	root, err := filepath.Abs(d.root)
 	if err != nil {
@@ -75,7 +75,7 @@ func (d osFS) makeRoot() error {
 		return err
 	}
 	for dir := filepath.Dir(root); ; dir = filepath.Dir(dir) {
-		// Folders that this user may not open were there before.
+		// A directory that this user cannot open must have existed already.
 		if err := SyncFolder(dir); err != nil && !errors.Is(err, fs.ErrPermission) {
 			return err
 		}
@@ -85,13 +85,13 @@ func (d osFS) makeRoot() error {
 	}
 }
 
-// mkdirDurably makes a folder and its parents, and syncs each folder it added to:
-// nothing else will sync those above the root.
+// mkdirDurably creates a directory and its parents, and syncs each directory that gained an entry.
+// Nothing else syncs the directories above the root.
 func mkdirDurably(dir string) error {
 	st, err := os.Stat(dir)
 	if err == nil {
 		if !st.IsDir() {
-			return fmt.Errorf("%s is not a folder", dir)
+			return fmt.Errorf("%s is not a directory", dir)
 		}
 		return nil
 	}
@@ -145,7 +145,7 @@ func (d osFS) Stat(name string) (Entry, error) {
 
 func (d osFS) SyncDir(dir string) error { return SyncFolder(d.Path(dir)) }
 
-// maxHolderBytes bounds the text that is read from another process's lock file.
+// maxHolderBytes is the maximum number of bytes read from another process's lock file.
 const maxHolderBytes = 512
 
 func (d osFS) Lock(name, holder string) (io.Closer, error) {
@@ -155,7 +155,7 @@ func (d osFS) Lock(name, holder string) (io.Closer, error) {
 	}
 	free, err := TryLock(f, false)
 	if err == nil && !free {
-		text, _ := io.ReadAll(io.LimitReader(f, maxHolderBytes)) // unreadable: the error does without
+		text, _ := io.ReadAll(io.LimitReader(f, maxHolderBytes)) // if the read fails, the error omits the holder
 		err = &LockedError{Path: d.root, Holder: strings.TrimSpace(string(text))}
 	}
 	if err == nil {
@@ -163,7 +163,7 @@ func (d osFS) Lock(name, holder string) (io.Closer, error) {
 			_, err = f.WriteAt([]byte(holder+"\n"), 0)
 		}
 		if IsNoSpace(err) {
-			err = nil // the lock holds without its text; a full disk must not keep a store from being opened
+			err = nil // the lock works without the holder text, and a full disk must not prevent opening a store
 		}
 	}
 	if err != nil {
@@ -173,7 +173,7 @@ func (d osFS) Lock(name, holder string) (io.Closer, error) {
 	return f, nil
 }
 
-// osFile adds to os.File what File has beyond it.
+// osFile adapts os.File to the File interface.
 type osFile struct{ *os.File }
 
 func (f osFile) Size() (int64, error) {

@@ -6,7 +6,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// syncData also empties the cache of the disk, by F_FULLFSYNC.
+// syncData flushes f, including the disk's write cache, using F_FULLFSYNC.
 func syncData(f *os.File) error { return f.Sync() }
 
 func freeBytes(dir string) (int64, error) {

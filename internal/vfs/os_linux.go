@@ -7,7 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// syncData leaves out times and other metadata that reading back does not need.
+// syncData flushes f with fdatasync, which skips timestamps and other metadata that is not needed
+// to read the data back.
 func syncData(f *os.File) error {
 	for {
 		err := unix.Fdatasync(int(f.Fd()))
@@ -25,7 +26,7 @@ func freeBytes(dir string) (int64, error) {
 	if err := unix.Statfs(dir, &st); err != nil {
 		return 0, &os.PathError{Op: "statfs", Path: dir, Err: err}
 	}
-	unit := st.Frsize // in which blocks are counted; Bsize is what is best read at once
+	unit := st.Frsize // block counts are in units of Frsize; Bsize is the preferred I/O size
 	if unit == 0 {
 		unit = st.Bsize
 	}

@@ -65,7 +65,7 @@ func TestLock(t *testing.T) {
 	held.Close()
 }
 
-// TestRenameOpen: a file that is open can be renamed, and replaced by another, on every system.
+// TestRenameOpen checks that an open file can be renamed and replaced on every platform.
 func TestRenameOpen(t *testing.T) {
 	dir := t.TempDir()
 	var open []*os.File

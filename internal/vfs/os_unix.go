@@ -11,8 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TryLock takes the lock of an open file, alone or shared with others, or reports that it is taken. Closing the file frees it. An error means that
-// the file system has no locks.
+// TryLock tries to acquire an exclusive or shared lock on f without blocking, and reports whether
+// it succeeded. Closing the file releases the lock. An error means that the file system does not
+// support locks.
 func TryLock(f *os.File, shared bool) (bool, error) {
 	how := unix.LOCK_EX
 	if shared {
@@ -30,12 +31,14 @@ func TryLock(f *os.File, shared bool) (bool, error) {
 	}
 }
 
-// OpenFile is os.OpenFile. Others may rename, replace and remove the file meanwhile, also on Windows.
+// OpenFile is like os.OpenFile. On every platform, including Windows, the file can be renamed,
+// replaced or removed while it is open.
 func OpenFile(path string, flag int, perm fs.FileMode) (*os.File, error) {
 	return os.OpenFile(path, flag, perm)
 }
 
-// CreateUnnamed makes a file in the folder for temporary files, which $TMPDIR names. It has no name, so that nothing stays behind.
+// CreateUnnamed creates a temporary file in $TMPDIR and unlinks it immediately, so that it is never
+// left behind.
 func CreateUnnamed(prefix string) (*os.File, error) {
 	f, err := os.CreateTemp("", prefix)
 	if err != nil {
@@ -47,15 +50,16 @@ func CreateUnnamed(prefix string) (*os.File, error) {
 	return f, nil
 }
 
-// Rename renames a file of a folder; both names are relative to it. Either file may be open.
+// Rename renames a file. Both names are relative to dir, and either file may be open.
 func Rename(dir, from, to string) error {
 	return os.Rename(filepath.Join(dir, from), filepath.Join(dir, to))
 }
 
-// IsNoSpace reports an error of a full disk, or of a quota used up.
+// IsNoSpace reports whether err indicates a full disk or an exceeded quota.
 func IsNoSpace(err error) bool { return errors.Is(err, unix.ENOSPC) || errors.Is(err, unix.EDQUOT) }
 
-// SyncFolder makes the names in a folder durable. Some network and FUSE file systems refuse that: there they are as durable as they get.
+// SyncFolder makes the entries of a directory durable. It ignores the errors of network and FUSE
+// file systems that do not support syncing directories.
 func SyncFolder(dir string) error {
 	f, err := os.Open(dir)
 	if err != nil {

@@ -12,8 +12,9 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// TryLock takes the lock of an open file, alone or shared with others, or reports that it is taken. Closing the file frees it. Windows keeps others
-// from the locked bytes, so this is one that no file has.
+// TryLock tries to acquire an exclusive or shared lock on f without blocking, and reports whether
+// it succeeded. Closing the file releases the lock. Windows locks are mandatory, so TryLock locks a
+// byte far beyond the end of any file.
 func TryLock(f *os.File, shared bool) (bool, error) {
 	flags := uint32(windows.LOCKFILE_FAIL_IMMEDIATELY)
 	if !shared {
@@ -26,8 +27,9 @@ func TryLock(f *os.File, shared bool) (bool, error) {
 	return err == nil, err
 }
 
-// OpenFile is os.OpenFile, but others may rename, replace and remove the file meanwhile, which package os does not let them. It knows the flags
-// O_CREATE and O_EXCL. A new file has the permissions that its folder hands down.
+// OpenFile is like os.OpenFile but allows the file to be renamed, replaced or removed while it is
+// open. Besides the access mode, it supports only the flags O_CREATE and O_EXCL. A new file
+// inherits the permissions of its directory.
 func OpenFile(path string, flag int, _ fs.FileMode) (*os.File, error) {
 	name, err := windows.UTF16PtrFromString(path)
 	if err != nil {
@@ -41,7 +43,7 @@ func OpenFile(path string, flag int, _ fs.FileMode) (*os.File, error) {
 	case os.O_RDWR:
 		access |= windows.GENERIC_WRITE
 	default:
-		attributes |= windows.FILE_FLAG_BACKUP_SEMANTICS // without it folders cannot be opened, and told apart
+		attributes |= windows.FILE_FLAG_BACKUP_SEMANTICS // required to open a directory and detect that it is one
 	}
 	how := uint32(windows.OPEN_EXISTING)
 	switch {
@@ -57,10 +59,11 @@ func OpenFile(path string, flag int, _ fs.FileMode) (*os.File, error) {
 	return os.NewFile(uintptr(h), path), nil
 }
 
-// shareAll lets others read, write, rename and remove an open file.
+// shareAll allows other handles to read, write, rename and remove an open file.
 const shareAll = windows.FILE_SHARE_READ | windows.FILE_SHARE_WRITE | windows.FILE_SHARE_DELETE
 
-// CreateUnnamed makes a file in the folder for temporary files, which %TMP% names. The system removes it when it is closed, or the process ends.
+// CreateUnnamed creates a temporary file in %TMP%. Windows deletes it when it is closed or the
+// process exits.
 func CreateUnnamed(prefix string) (*os.File, error) {
 	path := filepath.Join(os.TempDir(), fmt.Sprintf("%s%016x", prefix, rand.Uint64()))
 	name, err := windows.UTF16PtrFromString(path)
@@ -75,25 +78,26 @@ func CreateUnnamed(prefix string) (*os.File, error) {
 	return os.NewFile(uintptr(h), path), nil
 }
 
-// Rename renames a file of a folder; both names are relative to it. Either file may be open: os.Root asks for the rules of POSIX, and os.Rename does not.
+// Rename renames a file. Both names are relative to dir, and either file may be open. It uses
+// os.Root, which requests POSIX rename semantics, unlike os.Rename.
 func Rename(dir, from, to string) error {
 	root, err := os.OpenRoot(dir)
 	if err == nil {
 		err = errors.Join(root.Rename(from, to), root.Close())
 	}
-	if err != nil { // the folder may have links that lead out of it
+	if err != nil { // os.Root rejects links that point outside dir
 		err = os.Rename(filepath.Join(dir, from), filepath.Join(dir, to))
 	}
 	return err
 }
 
-// IsNoSpace reports an error of a full disk, or of a quota used up.
+// IsNoSpace reports whether err indicates a full disk or an exceeded quota.
 func IsNoSpace(err error) bool {
 	return errors.Is(err, windows.ERROR_DISK_FULL) || errors.Is(err, windows.ERROR_HANDLE_DISK_FULL) || errors.Is(err, windows.ERROR_DISK_QUOTA_EXCEEDED) ||
-		errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) // by markDiskFull
+		errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) // added by markDiskFull
 }
 
-// SyncFolder does nothing: NTFS journals changes of folders, and offers no more.
+// SyncFolder does nothing. NTFS journals directory changes and offers no way to sync a directory.
 func SyncFolder(string) error { return nil }
 
 func syncData(f *os.File) error { return f.Sync() }
@@ -103,7 +107,7 @@ func freeBytes(dir string) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	var free uint64 // for this user, who may have a quota
+	var free uint64 // bytes available to this user, taking quotas into account
 	if err := windows.GetDiskFreeSpaceEx(name, &free, nil, nil); err != nil {
 		return 0, &fs.PathError{Op: "GetDiskFreeSpaceEx", Path: dir, Err: err}
 	}

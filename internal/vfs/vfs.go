@@ -1,10 +1,9 @@
-// Package vfs is an interface to the disk: the few operations that the file
-// store needs, so that its tests can stop a process, tear a write or run out
-// of space at any of them (package test/disks). OS is the real disk.
+// Package vfs abstracts the few disk operations that the file store needs, so that tests can
+// simulate a crash, a torn write or a full disk at any operation (see package test/disks). OS
+// returns the implementation for the real disk.
 //
-// Names are relative to the root of an FS, with '/' between their parts.
-// Errors satisfy errors.Is for fs.ErrNotExist, fs.ErrExist and, where the disk
-// is full, syscall.ENOSPC.
+// Names are slash-separated and relative to the root of an FS. Errors can be tested with errors.Is
+// against fs.ErrNotExist, fs.ErrExist and, for a full disk, syscall.ENOSPC.
 package vfs
 
 import (
@@ -12,64 +11,64 @@ import (
 	"io"
 )
 
-// FS is a folder of a disk. All methods may be called concurrently.
+// An FS is a directory tree on a disk. All methods are safe for concurrent use.
 //
-// Create, Rename, Remove and Mkdir change a folder; the change outlives a loss
-// of power only after SyncDir of that folder (of both, for a Rename between two).
+// A change made by Create, Rename, Remove or Mkdir survives a power loss only after SyncDir is
+// called on the containing directory. A Rename between two directories requires syncing both.
 type FS interface {
-	// Create makes a file that must not exist yet, to read and write.
+	// Create creates a file for reading and writing. The file must not already exist.
 	Create(name string) (File, error)
-	// Open opens an existing file to read.
+	// Open opens an existing file for reading.
 	Open(name string) (File, error)
-	// OpenWrite opens an existing file to read and write.
+	// OpenWrite opens an existing file for reading and writing.
 	OpenWrite(name string) (File, error)
-	// Rename moves a file, replacing one of the new name. It is atomic.
+	// Rename atomically moves a file, replacing any existing file with the new name.
 	Rename(from, to string) error
-	// Remove removes a file. Open Files of it stay readable.
+	// Remove removes a file. Handles that are already open remain readable.
 	Remove(name string) error
-	// Mkdir makes a folder whose parent exists; one that is there is no error.
-	// The name "" stands for the root itself, which is made with its parents.
+	// Mkdir creates a directory whose parent exists. It is not an error if the directory already
+	// exists. The name "" means the root, which is created along with its parents.
 	Mkdir(name string) error
-	// List gives the entries of a folder in the order of their names.
+	// List returns the entries of a directory, sorted by name.
 	List(dir string) ([]Entry, error)
-	// Stat describes a file or a folder.
+	// Stat describes a file or directory.
 	Stat(name string) (Entry, error)
-	// SyncDir makes the changes of a folder durable.
+	// SyncDir makes the changes to a directory durable.
 	SyncDir(dir string) error
-	// Lock takes the lock that a file stands for, making the file if need be, and writes
-	// holder into it. It is held until Close or the end of the process. If another holds it,
-	// the error is a *LockedError.
+	// Lock locks the named file, creating it if necessary, and writes holder to it. The lock is
+	// held until Close or until the process exits. If the lock is already held, the error is a
+	// *LockedError.
 	Lock(name, holder string) (io.Closer, error)
-	// Path returns the name of a file for messages to a user.
+	// Path returns the full path of a file, for use in messages.
 	Path(name string) string
 }
 
-// File is an open file. Reads may run concurrently with everything but Close;
-// writes to ranges that do not overlap may run concurrently.
+// A File is an open file. Reads may run concurrently with any method except Close. Writes may run
+// concurrently if their ranges do not overlap.
 type File interface {
 	io.ReaderAt
 	// WriteAt writes all of p or fails, in which case any part of p may have
 	// been written. A gap before off reads as zeros.
 	io.WriterAt
-	// Sync makes the content and the size durable. After a failed Sync the writes since the
-	// one before it are in an unknown state: never retry.
+	// Sync makes the contents and size durable. If it fails, the state of all writes since the last
+	// successful Sync is unknown, so it must not be retried.
 	Sync() error
 	Truncate(size int64) error
 	Size() (int64, error)
 	Close() error
 }
 
-// Entry is one name in a folder.
+// An Entry describes a file or subdirectory.
 type Entry struct {
-	Name string // the last part
-	Size int64  // bytes; 0 for a folder
+	Name string // base name
+	Size int64  // size in bytes; 0 for a directory
 	Dir  bool
 }
 
-// LockedError means that another process holds a lock.
+// A LockedError indicates that another process holds a lock.
 type LockedError struct {
 	Path   string
-	Holder string // the holder's text, empty if it cannot be read
+	Holder string // description of the holder; empty if it cannot be read
 }
 
 func (e *LockedError) Error() string {
@@ -80,13 +79,14 @@ func (e *LockedError) Error() string {
 	return fmt.Sprintf("%s is held by %s", e.Path, holder)
 }
 
-// FreeSpaceFS is an FS that knows how much room there is.
+// FreeSpaceFS is implemented by an FS that can report its free space.
 type FreeSpaceFS interface {
-	// Free is how many bytes could still be written; errors.ErrUnsupported where the system does not tell.
+	// Free returns the number of bytes available, or errors.ErrUnsupported if the system does not
+	// report it.
 	Free() (int64, error)
 }
 
-// Free is how many bytes can still be written to a disk, -1 if that is not known.
+// Free returns the number of bytes available on disk, or -1 if it is unknown.
 func Free(disk FS) int64 {
 	if s, ok := disk.(FreeSpaceFS); ok {
 		if n, err := s.Free(); err == nil {

@@ -7,11 +7,11 @@ import (
 	"io/fs"
 )
 
-// TmpSuffix ends the name that WriteFile gives a file before it is whole.
+// TmpSuffix is the suffix of the temporary file that WriteFile writes before renaming it.
 const TmpSuffix = ".tmp"
 
-// WriteFile makes a file, or replaces one, so that it never has its name without its whole content. The name is
-// durable after a SyncDir.
+// WriteFile atomically creates or replaces a file, so that it is never visible with partial
+// contents. The new name is durable only after SyncDir.
 func WriteFile(disk FS, name string, data []byte) error {
 	return writeAndRename(disk, name, func(f File) error {
 		_, err := f.WriteAt(data, 0)
@@ -19,7 +19,7 @@ func WriteFile(disk FS, name string, data []byte) error {
 	})
 }
 
-// WriteFrom is WriteFile for content that need not be in memory at once: the first size bytes of from.
+// WriteFrom is like WriteFile but streams the first size bytes of from.
 func WriteFrom(disk FS, name string, from io.Reader, size int64) error {
 	return writeAndRename(disk, name, func(f File) error {
 		n, err := io.CopyBuffer(struct{ io.Writer }{io.NewOffsetWriter(f, 0)}, io.LimitReader(from, size), make([]byte, 256<<10))
@@ -46,18 +46,18 @@ func writeAndRename(disk FS, name string, write func(File) error) error {
 		err = disk.Rename(tmp, name)
 	}
 	if err != nil {
-		_ = disk.Remove(tmp) // a stray is no harm
+		_ = disk.Remove(tmp) // a leftover temporary file is harmless
 	}
 	return err
 }
 
-// ReadFile reads a small file; one of more than maxBytes is an error.
+// ReadFile reads a small file. It returns an error if the file is larger than maxBytes.
 func ReadFile(disk FS, name string, maxBytes int) ([]byte, error) {
 	f, err := disk.Open(name)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // the file was only read
 	info, err := disk.Stat(name)
 	if err != nil {
 		return nil, err

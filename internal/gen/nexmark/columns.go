@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Columns makes the chosen columns of n rows from row number from on. The
-// caller releases them.
+// Columns generates the chosen columns for n rows, starting at row from. The caller must release
+// them.
 func (t Table) Columns(mem memory.Allocator, chosen []int, from int64, n int) []arrow.Array {
 	g := New(t.Rate, t.Seed)
 	if k, ok := t.kind(); ok {
@@ -38,7 +38,7 @@ func kinds(mem memory.Allocator, from int64, n int) arrow.Array {
 	return f.Finish()
 }
 
-// objects makes the column of a kind, which is NULL where the event is of another.
+// objects generates the struct column for events of kind k. It is NULL for events of other kinds.
 func objects(mem memory.Allocator, g *Generator, k Kind, from int64, n int) arrow.Array {
 	all := make([]int, len(schemas[k]))
 	for i := range all {
@@ -63,19 +63,19 @@ func objects(mem memory.Allocator, g *Generator, k Kind, from int64, n int) arro
 	return vec.NewStruct(types.Type{Kind: types.Struct, Fields: schemas[k]}.Arrow().(*arrow.StructType), n, fields, &nulls)
 }
 
-// builder makes the chosen columns of events of one kind, row after row.
+// A builder builds the chosen columns for events of one kind, one row at a time.
 type builder struct {
 	g       *Generator
 	kind    Kind
 	chosen  []int
-	columns []column // as in the schema; empty where not chosen
+	columns []column // indexed like the schema; zero for columns that are not chosen
 
 	person  PersonEvent
 	auction AuctionEvent
 	bid     BidEvent
 }
 
-// column has numbers, times among them, or texts.
+// A column builds either integers (including timestamps) or strings.
 type column struct {
 	numbers *vec.FixedBuilder[int64]
 	texts   *vec.ViewBuilder
@@ -95,7 +95,7 @@ func newBuilder(mem memory.Allocator, g *Generator, k Kind, chosen []int, n int)
 	return b
 }
 
-// set makes row i event n.
+// set fills row i with event n.
 func (b *builder) set(i int, n int64) {
 	switch b.kind {
 	case Person:
@@ -135,7 +135,7 @@ func (b *builder) set(i int, n int64) {
 	}
 }
 
-// skip leaves row i without values.
+// skip sets row i to NULL in all chosen columns.
 func (b *builder) skip(i int) {
 	for _, c := range b.chosen {
 		if col := b.columns[c]; col.texts != nil {

@@ -1,6 +1,6 @@
-// Package nexmark makes the events of the NEXMark benchmark: persons who open
-// auctions and bid on them. Rules and numbers are those of the crate nexmark
-// 0.2.0 with its defaults, event for event.
+// Package nexmark generates the events of the NEXMark benchmark, in which people open auctions and
+// bid on them. The events are identical to those of the Rust crate nexmark 0.2.0 with its default
+// settings.
 package nexmark
 
 import (
@@ -11,7 +11,7 @@ import (
 	"sync"
 )
 
-// Kind is the kind of an event. Its numbers are the event_type of other generators.
+// Kind is the kind of an event. Its values match event_type in other NEXMark generators.
 type Kind int
 
 // The kinds of events.
@@ -21,14 +21,15 @@ const (
 	Bid
 )
 
-// Of each round of events the first is a person, the next three are auctions, the rest bids.
+// Each round of events consists of one person, followed by three auctions, followed by bids.
 const (
 	round    = 50
 	auctions = 3
 	bids     = round - 1 - auctions
 )
 
-// Ids begin here, so that queries for an id find one also among few events.
+// IDs start at these values, so that queries for a specific ID find a match even in a small data
+// set.
 const (
 	firstID       = 1000
 	firstCategory = 10
@@ -36,26 +37,27 @@ const (
 
 const (
 	categories   = 5
-	activePeople = 1000 // the latest persons, which still sell and bid
-	openAuctions = 100  // those that came last, and still get bids
-	lead         = 10   // ids that are named before they exist: events come out of order in life
-	hotBatch     = 100  // one person and one auction of so many get most of it
+	activePeople = 1000 // number of recent people who can sell and bid
+	openAuctions = 100  // number of recent auctions that can receive bids
+	lead         = 10   // number of future IDs that can be referenced, to mimic out-of-order events
+	hotBatch     = 100  // one in this many people and auctions gets most of the activity
 )
 
-// First is the time of the first event unless told otherwise, in ms since 1970: five seconds before a day ends.
+// First is the time of the first event in Unix milliseconds. It is five seconds before midnight.
 const First = 1_773_532_795_000
 
-// Rate is how many events happen in a second unless told otherwise.
+// Rate is the default number of events per second.
 const Rate = 10_000
 
-// Generator makes any event by its number. Its zero value is not ready: see New.
+// A Generator generates any event from its sequence number. Use New to create one.
 type Generator struct {
 	rate uint64
 	salt uint64
-	bare bool // Extra, which takes the most time, is left out
+	bare bool // omit Extra, the most expensive field
 }
 
-// New returns the generator for events at the given rate a second. Seed 1 gives the events of the crate.
+// New returns a generator for rate events per second. Seed 1 reproduces the events of the Rust
+// crate.
 func New(rate int64, seed uint64) *Generator {
 	return &Generator{rate: uint64(rate), salt: (seed - 1) * 0xD1342543DE82EF95}
 }
@@ -71,7 +73,7 @@ func KindOf(n int64) Kind {
 	return Bid
 }
 
-// Count returns how many of the first n events are of a kind.
+// Count returns how many of the first n events are of kind k.
 func Count(k Kind, n int64) int64 {
 	whole, rest := n/round, n%round
 	switch k {
@@ -83,7 +85,7 @@ func Count(k Kind, n int64) int64 {
 	return whole*bids + max(rest-1-auctions, 0)
 }
 
-// Number returns the number of the event that is the i-th of its kind, from 0.
+// Number returns the sequence number of the i-th event of kind k, counting from 0.
 func Number(k Kind, i int64) int64 {
 	switch k {
 	case Person:
@@ -94,14 +96,14 @@ func Number(k Kind, i int64) int64 {
 	return i/bids*round + 1 + auctions + i%bids
 }
 
-// At returns when event n happens, in ms since 1970.
+// At returns the time of event n in Unix milliseconds.
 func (g *Generator) At(n int64) int64 {
 	return First + int64((uint64(n)*2000+g.rate)/(2*g.rate))
 }
 
 func (g *Generator) random(n int64) random { return seeded(uint64(n) + g.salt) }
 
-// PersonEvent is a person, who sells and bids.
+// A PersonEvent registers a person who can sell and bid.
 type PersonEvent struct {
 	ID          int64
 	Name        []byte
@@ -120,7 +122,7 @@ var (
 
 func choose(r *random, list []string) string { return list[r.pick(uint32(len(list)))] }
 
-// Person fills p with event n, and reuses its memory.
+// Person fills p with event n, reusing its buffers.
 func (g *Generator) Person(n int64, p *PersonEvent) {
 	r := g.random(n)
 	p.ID = n/round + firstID
@@ -140,11 +142,11 @@ func (g *Generator) Person(n int64, p *PersonEvent) {
 	p.Extra = g.extra(&r, p.Extra[:0], 200, 8+len(p.Name)+len(p.Email)+len(p.Card)+len(p.City)+len(p.State))
 }
 
-// AuctionEvent is an item that is sold to the highest bidder.
+// An AuctionEvent opens an auction for an item.
 type AuctionEvent struct {
 	ID                int64
 	Item, Description []byte
-	InitialBid        int64 // in cents, as all prices
+	InitialBid        int64 // in cents, like all prices
 	Reserve           int64
 	At, Expires       int64
 	Seller            int64
@@ -152,7 +154,7 @@ type AuctionEvent struct {
 	Extra             []byte
 }
 
-// Auction fills a with event n, and reuses its memory.
+// Auction fills a with event n, reusing its buffers.
 func (g *Generator) Auction(n int64, a *AuctionEvent) {
 	r := g.random(n)
 	a.ID = lastAuction(n) + firstID
@@ -161,7 +163,7 @@ func (g *Generator) Auction(n int64, a *AuctionEvent) {
 	a.InitialBid = r.price()
 	a.Reserve = a.InitialBid + r.price()
 	a.At = g.At(n)
-	// As long as it takes until so many others have opened, on average.
+	// On average, an auction stays open until openAuctions more auctions have opened.
 	horizon := g.At(n+openAuctions*round/auctions) - a.At
 	a.Expires = a.At + 1 + int64(r.below(uint64(max(2*horizon, 1))))
 	if r.below(4) > 0 {
@@ -174,7 +176,7 @@ func (g *Generator) Auction(n int64, a *AuctionEvent) {
 	a.Extra = g.extra(&r, a.Extra[:0], 500, 8+len(a.Item)+len(a.Description)+5*8)
 }
 
-// BidEvent is an offer for an item.
+// A BidEvent is a bid in an auction.
 type BidEvent struct {
 	Auction, Bidder int64
 	Price           int64
@@ -183,7 +185,7 @@ type BidEvent struct {
 	Extra []byte
 }
 
-// Bid fills b with event n, and reuses its memory.
+// Bid fills b with event n, reusing its buffers.
 func (g *Generator) Bid(n int64, b *BidEvent) {
 	r := g.random(n)
 	newest := lastAuction(n)
@@ -194,7 +196,7 @@ func (g *Generator) Bid(n int64, b *BidEvent) {
 		b.Auction = oldest + int64(r.below(uint64(newest-oldest+1+lead)))
 	}
 	if r.below(4) > 0 {
-		b.Bidder = n/round/hotBatch*hotBatch + 1 // not the busiest seller
+		b.Bidder = n/round/hotBatch*hotBatch + 1 // the hot bidder is distinct from the hot seller
 	} else {
 		b.Bidder = randomPerson(&r, n)
 	}
@@ -209,24 +211,26 @@ func (g *Generator) Bid(n int64, b *BidEvent) {
 	b.Extra = g.extra(&r, b.Extra[:0], 100, 4*8)
 }
 
-// lastAuction is the auction that event n is, or the last one before it.
+// lastAuction returns the index of the most recent auction at or before event n.
 func lastAuction(n int64) int64 {
 	return Count(Auction, n+1) - 1
 }
 
-// randomPerson draws one of the persons that came last, or one that is about to come.
+// randomPerson returns the index of a random person who registered recently or is about to
+// register.
 func randomPerson(r *random, n int64) int64 {
 	people := n/round + 1
 	active := min(people, activePeople)
 	return people - active + int64(r.below(uint64(active+lead)))
 }
 
-// price draws from 1 to a million, each power of ten as likely, in cents.
+// price returns a log-uniform random price between 1 and 1,000,000 dollars, in cents.
 func (r *random) price() int64 {
 	return int64(math.Round(float64(powerOfTen(r.fraction()*6) * 100)))
 }
 
-// extra appends letters that bring an event's size to about the wanted one, a fifth more or less.
+// extra appends random letters that pad an event of the given size to about want bytes. The amount
+// of padding varies by ±20%.
 func (g *Generator) extra(r *random, b []byte, want, size int) []byte {
 	if size > want || g.bare {
 		return b
@@ -245,7 +249,7 @@ type channel struct{ Channel, URL string }
 
 const coldChannels = 10_000
 
-// channels returns the channels that get few bids each.
+// channels returns the cold channels, each of which receives few bids.
 var channels = sync.OnceValue(func() []channel {
 	all := make([]channel, coldChannels)
 	for i := range all {
@@ -259,7 +263,7 @@ var channels = sync.OnceValue(func() []channel {
 	return all
 })
 
-// hotChannels get half of all bids.
+// hotChannels returns the four channels that receive half of all bids.
 var hotChannels = sync.OnceValue(func() []channel {
 	var all []channel
 	for i, name := range []string{"Google", "Facebook", "Baidu", "Apple"} {

@@ -7,15 +7,15 @@ import (
 	"time"
 )
 
-// flushBytes is how much is gathered before it is written.
+// flushBytes is the number of bytes to buffer before writing.
 const flushBytes = 128 << 10
 
-// Lines writes the first events as JSON lines, all kinds in one stream as a
-// broker brings them: event_type tells which of the three objects is there.
-// It fails only if w does.
+// Lines writes the given number of events as JSON Lines. All kinds are mixed in one stream, as a
+// message broker would deliver them, and event_type indicates which of the three objects is
+// present. Lines fails only if events is negative or writing fails.
 func Lines(w io.Writer, events int64, seed uint64) error {
 	if events < 0 {
-		return fmt.Errorf("cannot generate %d events: give 0 or more", events)
+		return fmt.Errorf("cannot generate %d events: the count must be 0 or more", events)
 	}
 	g := New(Rate, seed)
 	l := lines{b: make([]byte, 0, flushBytes+4096)}
@@ -45,7 +45,7 @@ func Lines(w io.Writer, events int64, seed uint64) error {
 	return err
 }
 
-// lines gathers text. No value has a character that JSON escapes.
+// lines is a buffer of JSON output. The generated values never need escaping.
 type lines struct{ b []byte }
 
 func (l *lines) person(p *PersonEvent) {

@@ -18,8 +18,8 @@ func lines(t *testing.T, events int64, seed uint64) []byte {
 	return b.Bytes()
 }
 
-// TestAsTheCrate: the first events are those of the crate nexmark 0.2.0 with
-// its defaults, of whose lines the sum was taken. The queries compare 100,000.
+// TestAsTheCrate compares the first events with a checksum of the output of the Rust crate nexmark
+// 0.2.0 with default settings. The query tests compare 100,000 events.
 func TestAsTheCrate(t *testing.T) {
 	const want = "ca93c42992f9acaa2e34a53ddc2e05e83346a1a53c3ca4b23b656f393b657326"
 	got := lines(t, 2000, 1)
@@ -37,7 +37,7 @@ func TestSeeds(t *testing.T) {
 	}
 }
 
-// TestNumbers: Count and Number agree with the kinds of all events.
+// TestNumbers checks that Count and Number are consistent with KindOf.
 func TestNumbers(t *testing.T) {
 	var seen [3]int64
 	for n := range int64(1000) {

@@ -2,9 +2,9 @@ package nexmark
 
 import "math/bits"
 
-// random is xoshiro256++ by Blackman and Vigna, seeded by PCG32. It is seeded
-// and drawn from as SmallRng of rand 0.8 is, which the crate nexmark uses: then
-// the same seed gives the same events.
+// random is the xoshiro256++ generator by Blackman and Vigna, seeded by PCG32. Seeding and sampling
+// match SmallRng in the Rust crate rand 0.8, which the nexmark crate uses, so the same seed
+// produces the same events.
 type random struct{ s [4]uint64 }
 
 func seeded(seed uint64) random {
@@ -30,7 +30,7 @@ func (r *random) next() uint64 {
 	return out
 }
 
-// below draws a number from 0 up to but without n, from 64 bits.
+// below returns a random number in [0, n), using 64 random bits.
 func (r *random) below(n uint64) uint64 {
 	zone := n<<bits.LeadingZeros64(n) - 1
 	for {
@@ -40,7 +40,7 @@ func (r *random) below(n uint64) uint64 {
 	}
 }
 
-// pick draws a number from 0 up to but without n, from 32 bits.
+// pick returns a random number in [0, n), using 32 random bits.
 func (r *random) pick(n uint32) uint32 {
 	zone := n<<bits.LeadingZeros32(n) - 1
 	for {
@@ -50,7 +50,7 @@ func (r *random) pick(n uint32) uint32 {
 	}
 }
 
-// letters appends n letters from a to z.
+// letters appends n random lowercase letters.
 func (r *random) letters(b []byte, n int) []byte {
 	const zone = 1<<32 - 1 - 1<<32%26
 	for ; n > 0; n-- {
@@ -63,7 +63,7 @@ func (r *random) letters(b []byte, n int) []byte {
 	return b
 }
 
-// fraction draws a number from 0 up to but without 1, in steps of 2^-24.
+// fraction returns a random multiple of 2^-24 in [0, 1).
 func (r *random) fraction() float32 {
 	return float32(r.next()>>40) / (1 << 24)
 }

@@ -7,38 +7,38 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Table is a table of events, as a plan holds it.
+// A Table describes a table of generated events in a query plan.
 type Table struct {
-	Events int64  `json:"events"`         // how many, of all kinds
-	Rate   int64  `json:"rate"`           // how many happen in a second
+	Events int64  `json:"events"`         // total number of events of all kinds
+	Rate   int64  `json:"rate"`           // events per second
 	Seed   uint64 `json:"seed"`           // see New
-	Kind   string `json:"kind,omitempty"` // one of Kinds, whose columns it then has; empty: all, as Lines writes them
+	Kind   string `json:"kind,omitempty"` // one of Kinds, or empty for all kinds in the format of Lines
 }
 
-// Kinds are the kinds of events by name, in the order of their numbers.
+// Kinds holds the name of each Kind, indexed by its value.
 var Kinds = []string{"person", "auction", "bid"}
 
-// MaxEvents and MaxRate bound a table: times must fit 64 bits.
+// MaxEvents and MaxRate limit a table so that its timestamps fit in 64 bits.
 const (
 	MaxEvents = 1_000_000_000_000
 	MaxRate   = 1_000_000_000
 )
 
-// Check returns the fault of a table, or nil.
+// Check returns an error if the table's parameters are invalid.
 func (t Table) Check() error {
 	switch {
 	case t.Events < 0 || t.Events > MaxEvents:
-		return fmt.Errorf("events = %d: from 0 to %d are possible", t.Events, int64(MaxEvents))
+		return fmt.Errorf("events = %d: must be from 0 to %d", t.Events, int64(MaxEvents))
 	case t.Rate < 1 || t.Rate > MaxRate:
-		return fmt.Errorf("rate = %d: from 1 to %d events a second are possible", t.Rate, MaxRate)
+		return fmt.Errorf("rate = %d: must be from 1 to %d events per second", t.Rate, MaxRate)
 	}
 	if _, ok := t.kind(); !ok && t.Kind != "" {
-		return fmt.Errorf("kind = '%s': there are %s", t.Kind, strings.Join(Kinds, ", "))
+		return fmt.Errorf("kind = '%s': must be one of %s", t.Kind, strings.Join(Kinds, ", "))
 	}
 	return nil
 }
 
-// String writes a table as a query asks for it.
+// String formats the table's parameters.
 func (t Table) String() string {
 	s := fmt.Sprintf("events=%d rate=%d seed=%d", t.Events, t.Rate, t.Seed)
 	if t.Kind != "" {
@@ -56,7 +56,7 @@ func (t Table) kind() (Kind, bool) {
 	return 0, false
 }
 
-// Rows is how many rows the table has.
+// Rows returns the number of rows in the table.
 func (t Table) Rows() int64 {
 	if k, ok := t.kind(); ok {
 		return Count(k, t.Events)
@@ -79,7 +79,7 @@ var schemas = [3]types.Schema{
 	},
 }
 
-// Schema is the columns of the table.
+// Schema returns the columns of the table.
 func (t Table) Schema() types.Schema {
 	if k, ok := t.kind(); ok {
 		return schemas[k]

@@ -1,8 +1,8 @@
 // Command apidiff checks that the public Go packages are compatible with earlier releases.
 //
-// It runs in the root of the repository. The API of each release is stored in the releases
-// directory as compressed export data, so the check needs neither the git history nor the
-// dependencies of old commits.
+// Run it from the repository root. The API of each release is stored in the releases directory as
+// compressed export data, so the check needs neither the git history nor the dependencies of old
+// commits.
 //
 //	apidiff                 compare the working tree with every stored release
 //	apidiff -record COMMIT  store the API of a commit as a release
@@ -34,7 +34,7 @@ const (
 	extension      = ".zip"
 )
 
-// publicPackages are the packages whose exported names must keep working.
+// publicPackages lists the packages whose exported API must stay compatible.
 var publicPackages = []string{"./connect", "./engine", "./expr/types", "./parser", "./sdfs"}
 
 func main() {
@@ -79,8 +79,7 @@ func check() error {
 		return err
 	}
 	if problems := applyExceptions(changes, string(exceptions)); len(problems) > 0 {
-		return fmt.Errorf("the Go API is not compatible with its releases:\n%s\n"+
-			"keep each old name in its package's deprecated.go, as an alias or a wrapper",
+		return fmt.Errorf("the Go API is not compatible with earlier releases:\n%s\nkeep each old name in its package's deprecated.go, as an alias or a wrapper",
 			strings.Join(problems, "\n"))
 	}
 	return nil
@@ -104,7 +103,7 @@ func incompatibleChanges(release string, released, current []*types.Package) (li
 	return lines
 }
 
-// applyExceptions returns the changes that are not excepted, and the exceptions that are stale or
+// applyExceptions returns the changes that have no exception, and the exceptions that are stale or
 // have no reason. An exception's reason is the comment at the start of its paragraph.
 func applyExceptions(changes []string, exceptions string) (problems []string) {
 	var excepted []string

@@ -1,5 +1,6 @@
-// Command archives packs folders for a release: each into an archive of its name, a .zip for Windows and a .tar.gz for others, and writes the
-// SHA256SUMS of all. The same files give the same bytes, whatever machine packs them.
+// Command archives creates release archives. It packages each directory in an archive of the same
+// name, .zip for Windows and .tar.gz otherwise, and writes a SHA256SUMS file. The output is
+// reproducible on any machine.
 package main
 
 import (
@@ -19,8 +20,8 @@ import (
 )
 
 func main() {
-	out := flag.String("o", "dist", "folder of the archives")
-	seconds := flag.Int64("time", 0, "time of all files, in seconds since 1970")
+	out := flag.String("o", "dist", "output directory for the archives")
+	seconds := flag.Int64("time", 0, "modification time for all files, in Unix seconds")
 	flag.Parse()
 	if err := packAll(*out, time.Unix(*seconds, 0).UTC(), flag.Args()); err != nil {
 		fmt.Fprintln(os.Stderr, "archives:", err)
@@ -28,9 +29,9 @@ func main() {
 	}
 }
 
-func packAll(out string, at time.Time, folders []string) error {
+func packAll(out string, at time.Time, dirs []string) error {
 	var sums strings.Builder
-	for _, dir := range folders {
+	for _, dir := range dirs {
 		name, write := filepath.Base(dir)+".tar.gz", writeTar
 		if strings.Contains(name, "-windows-") {
 			name, write = filepath.Base(dir)+".zip", writeZip
@@ -49,17 +50,18 @@ func packAll(out string, at time.Time, folders []string) error {
 		}
 		fmt.Fprintf(&sums, "%x  %s\n", sum.Sum(nil), name)
 	}
-	return os.WriteFile(filepath.Join(out, "SHA256SUMS"), []byte(sums.String()), 0o644) //nolint:gosec // for all to read
+	return os.WriteFile(filepath.Join(out, "SHA256SUMS"), []byte(sums.String()), 0o644) //nolint:gosec // release files are world-readable
 }
 
-// packedFile is a file of an archive.
+// A packedFile is a file to add to an archive.
 type packedFile struct {
 	path, name string
 	mode       fs.FileMode
 	size       int64
 }
 
-// listFiles lists the files below a folder, in the order of their names, which begin with that of the folder. Only who may run them is kept of their modes.
+// listFiles lists the files under dir in lexical order. Their archive names start with the name of
+// dir, and only the execute bits of their modes are preserved.
 func listFiles(dir string) (list []packedFile, err error) {
 	err = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {

@@ -13,26 +13,27 @@ import (
 	"time"
 )
 
-// TestPackAll: archives have the files and their modes, and are the same bytes when the files were made at another time by another umask.
+// TestPackAll checks that archives contain the files with the right modes, and that their bytes do
+// not depend on modification times or the umask.
 func TestPackAll(t *testing.T) {
 	at := time.Unix(1_700_000_000, 0)
 	var first map[string][]byte
 	for _, mode := range []os.FileMode{0o755, 0o711} {
 		dir := t.TempDir()
-		var folders []string
+		var sources []string
 		for _, name := range []string{"p-1-linux-amd64", "p-1-windows-amd64"} {
-			folder := filepath.Join(dir, name)
-			if err := os.MkdirAll(filepath.Join(folder, "completions"), 0o755); err != nil {
+			source := filepath.Join(dir, name)
+			if err := os.MkdirAll(filepath.Join(source, "completions"), 0o755); err != nil {
 				t.Fatal(err)
 			}
 			for file, mode := range map[string]os.FileMode{"p": mode, "completions/p.bash": mode &^ 0o111} {
-				if err := os.WriteFile(filepath.Join(folder, file), []byte(file), mode); err != nil {
+				if err := os.WriteFile(filepath.Join(source, file), []byte(file), mode); err != nil {
 					t.Fatal(err)
 				}
 			}
-			folders = append(folders, folder)
+			sources = append(sources, source)
 		}
-		if err := packAll(dir, at, folders); err != nil {
+		if err := packAll(dir, at, sources); err != nil {
 			t.Fatal(err)
 		}
 		made := map[string][]byte{}

@@ -1,5 +1,5 @@
-// Command docgen prints the function reference, docs/FUNCTIONS.md, from the
-// function table. Functions that differ only in what their names say share a row.
+// Command docgen generates the function reference, docs/FUNCTIONS.md, from the function table.
+// Functions that differ only in a part of their name, such as to_days and to_hours, share a row.
 package main
 
 import (
@@ -13,17 +13,30 @@ import (
 	"github.com/rainsql/rainsql/terminal/manual"
 )
 
+const introduction = "# Functions\n\n" +
+	"Run `rainsql help NAME` to see the argument types of a function and whether it can fail. Most `list_…` functions are also\n" +
+	"available as `array_…`. The language reference describes [operators](LANGUAGE.md#expressions),\n" +
+	"[window functions](LANGUAGE.md#window-functions) and [time windows](LANGUAGE.md#time-windows).\n"
+
+// procTimeNote follows the date functions. The planner implements proc_time, so it is not in the
+// function table.
+const procTimeNote = "\n" +
+	"In a [stream](STREAMS.md), `proc_time()` is the processing time: the start of the epoch that reads the row. It is valid\n" +
+	"only as the time argument of a time window, as in `tumble(proc_time(), 1m)`. Elsewhere, use `now()`.\n"
+
 func main() {
 	w := bufio.NewWriter(os.Stdout)
-	fmt.Fprint(w, "# Functions\n\n`rainsql help NAME` also tells the types that a function takes, and whether it can fail. A function `list_…` is also\n"+
-		"called `array_…`. [Operators](LANGUAGE.md#expressions) and [functions over windows](LANGUAGE.md#functions-over-windows)\nare in LANGUAGE.\n")
+	fmt.Fprint(w, introduction)
 	for _, t := range manual.Categories() {
 		if t.Name == "operator" {
-			continue // the reference of the language has them
+			continue // operators are documented in the language reference
 		}
-		fmt.Fprintf(w, "\n## %s\n\nfunction | does | example | gives\n--- | --- | --- | ---\n", t.Title)
+		fmt.Fprintf(w, "\n## %s\n\nfunction | description | example | result\n--- | --- | --- | ---\n", t.Title)
 		for _, r := range rows(t.Name) {
-			fmt.Fprintf(w, "%s | %s | %s | %s\n", strings.Join(r.names, ", "), escape(r.does), code(r.example), code(r.result))
+			fmt.Fprintf(w, "%s | %s | %s | %s\n", strings.Join(r.names, ", "), escape(r.description), code(r.example), code(r.result))
+		}
+		if t.Name == "date" {
+			fmt.Fprint(w, procTimeNote)
 		}
 	}
 	if err := w.Flush(); err != nil {
@@ -32,14 +45,14 @@ func main() {
 	}
 }
 
-// row is a line of a table: one function, or a family.
+// A row is a table row that describes one function or a family of functions.
 type row struct {
-	names                 []string
-	does, example, result string
-	family                string // what the functions of a family have in common; "": it is one function
+	names                        []string
+	description, example, result string
+	family                       string // key shared by a family; "" for a single function
 }
 
-// rows are those of a category.
+// rows returns the table rows for a category.
 func rows(category string) []*row {
 	functions := expr.Functions()
 	aggregates := map[string]bool{}
@@ -53,15 +66,15 @@ func rows(category string) []*row {
 		if f.Category != category {
 			continue
 		}
-		r := &row{names: []string{code(f.Name)}, does: f.Description, example: f.Example, result: f.Result}
+		r := &row{names: []string{code(f.Name)}, description: f.Description, example: f.Example, result: f.Result}
 		part := strings.TrimPrefix(f.Name, "to_")
 		switch after, isList := strings.CutPrefix(f.Name, "list_"); {
 		case isList && aggregates[after]:
-			r.family, r.does = "list", "the aggregate function of that name, of the elements"
-		case f.Description == "the "+part+" of a moment":
-			r.family, r.does = "moment", "that part of a moment"
-		case f.Description == "so many "+part+" as an interval":
-			r.family, r.does = "interval", "so many of them as an interval"
+			r.family, r.description = "list", "applies the corresponding [aggregate function](#aggregates) to the elements of a list"
+		case f.Description == "extracts the "+part+" from a date or timestamp":
+			r.family, r.description = "part", "extracts the named part from a date or timestamp"
+		case f.Description == "converts a number of "+part+" to an interval":
+			r.family, r.description = "interval", "converts a number of the named units to an interval"
 		}
 		if also := aliases(f); len(also) > 0 {
 			r.names[0] += ", also " + code(strings.Join(also, ", "))
@@ -75,7 +88,7 @@ func rows(category string) []*row {
 	return list
 }
 
-// aliases are the other names of a function, but for array_… of list_…
+// aliases returns the aliases of f, except for the array_… alias of a list_… function.
 func aliases(f expr.Function) []string {
 	return slices.DeleteFunc(slices.Clone(f.Aliases), func(name string) bool {
 		after, ok := strings.CutPrefix(name, "array_")

@@ -13,10 +13,12 @@ import (
 	"golang.org/x/tools/go/types/typeutil"
 )
 
-// errorText reports code that inspects the message of an error, which breaks when the message is reworded.
+// errorText reports code that inspects the message of an error, which breaks when the message is
+// reworded.
 //
-// Two things have no alternative. The errors of other people's libraries take a nolint comment, and
-// texts that are part of a released protocol are matched in files named released_messages.go.
+// There are two exceptions. Matching an error from a third-party library requires a nolint comment,
+// and messages that are part of a released protocol are matched in files named
+// released_messages.go.
 var errorText = &analysis.Analyzer{
 	Name: "errortext", Doc: "report matching on the text of errors",
 	Run: func(pass *analysis.Pass) (any, error) {
@@ -32,7 +34,7 @@ var errorText = &analysis.Analyzer{
 
 type errorTextFinder struct {
 	pass  *analysis.Pass
-	holds map[types.Object]bool // the variables that were assigned a message
+	holds map[types.Object]bool // variables that were assigned an error message
 }
 
 func (f *errorTextFinder) visit(n ast.Node) bool {
@@ -53,7 +55,7 @@ func (f *errorTextFinder) visit(n ast.Node) bool {
 		matches = n.Tag != nil && f.isMessage(n.Tag)
 	}
 	if matches {
-		f.pass.Reportf(n.Pos(), "this depends on the text of an error: use errors.Is, a field or errkind.Of")
+		f.pass.Reportf(n.Pos(), "code depends on the text of an error: use errors.Is, a field or errkind.Of")
 	}
 	return true
 }
@@ -77,7 +79,7 @@ func (f *errorTextFinder) isMessage(e ast.Expr) bool {
 	return false
 }
 
-// isSearch reports whether a call looks for something in a string.
+// isSearch reports whether call searches a string.
 func (f *errorTextFinder) isSearch(call *ast.CallExpr) bool {
 	fn := typeutil.StaticCallee(f.pass.TypesInfo, call)
 	if fn == nil || fn.Pkg() == nil || fn.Pkg().Path() != "strings" && fn.Pkg().Path() != "regexp" {
@@ -87,13 +89,14 @@ func (f *errorTextFinder) isSearch(call *ast.CallExpr) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(fn.Name(), prefix) })
 }
 
-// isBlank reports whether e is a constant without words, as is used to take the first line of a message.
+// isBlank reports whether e is a string constant that contains only whitespace, such as the
+// separator used to take the first line of a message.
 func (f *errorTextFinder) isBlank(e ast.Expr) bool {
 	v := f.pass.TypesInfo.Types[e].Value
 	return v != nil && v.Kind() == constant.String && strings.TrimSpace(constant.StringVal(v)) == ""
 }
 
-// isWording reports whether e is a fixed text or another message.
+// isWording reports whether e is a nonblank constant or another error message.
 func (f *errorTextFinder) isWording(e ast.Expr) bool {
 	return f.pass.TypesInfo.Types[e].Value != nil && !f.isBlank(e) || f.isMessage(e)
 }

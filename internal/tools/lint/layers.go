@@ -5,8 +5,9 @@ import (
 	"golang.org/x/tools/go/analysis"
 )
 
-// layers makes the analyzer that holds the layering of docs/ARCHITECTURE.md: imports point downward only. Where a rule permits and
-// denies an import, the longer prefix counts.
+// layers returns the analyzer that enforces the layering in docs/ARCHITECTURE.md, in which packages
+// import only from lower layers. If a rule both allows and denies an import, the longer prefix
+// wins.
 func layers() (*analysis.Analyzer, error) {
 	return depguard.NewAnalyzer(&depguard.LinterSettings{
 		"parser": {
@@ -14,7 +15,7 @@ func layers() (*analysis.Analyzer, error) {
 			Files:    []string{"**/parser/**", "!$test"},
 			Allow:    []string{module + "/parser", module + "/internal/errkind", module + "/internal/secrets", module + "/internal/suggest"},
 			Deny: map[string]string{
-				module: "the parser knows only its ast",
+				module: "the parser must not depend on other layers",
 			},
 		},
 		"types": {
@@ -22,7 +23,7 @@ func layers() (*analysis.Analyzer, error) {
 			Files:    []string{"**/expr/types/**", "**/expr/text/**", "**/expr/vec/**", "**/expr/match/**", "!$test"},
 			Allow:    []string{module + "/expr/types", module + "/expr/text"},
 			Deny: map[string]string{
-				module: "types, text and vec are at the bottom",
+				module: "types, text, vec and match are the lowest layer",
 			},
 		},
 		"aggregates": {
@@ -30,7 +31,7 @@ func layers() (*analysis.Analyzer, error) {
 			Files:    []string{"**/expr/aggregates/**", "!$test"},
 			Allow:    []string{module + "/expr/types", module + "/expr/text", module + "/expr/vec", module + "/internal/errkind"},
 			Deny: map[string]string{
-				module: "aggregates know types and columns, not expressions",
+				module: "aggregates may depend on types and columns, but not on expressions",
 			},
 		},
 		"functions": {
@@ -38,7 +39,7 @@ func layers() (*analysis.Analyzer, error) {
 			Files:    []string{"**/expr/functions/**", "!$test"},
 			Allow:    []string{module + "/expr/", module + "/internal/errkind", module + "/internal/suggest"},
 			Deny: map[string]string{
-				module: "functions know types and columns, not expressions",
+				module: "functions may depend on types and columns, but not on expressions",
 			},
 		},
 		"expr": {
@@ -46,7 +47,7 @@ func layers() (*analysis.Analyzer, error) {
 			Files:    []string{"**/expr/*.go", "!$test"},
 			Allow:    []string{module + "/expr", module + "/internal/errkind", module + "/internal/headroom", module + "/internal/suggest"},
 			Deny: map[string]string{
-				module: "expr knows types, text and vec only",
+				module: "expr must not depend on other layers",
 			},
 		},
 		"connect": {
@@ -54,15 +55,15 @@ func layers() (*analysis.Analyzer, error) {
 			Files:    []string{"**/connect/**", "!$test"},
 			Allow:    []string{module + "/connect", module + "/expr/types", module + "/expr/text", module + "/expr/vec", module + "/internal/errkind", module + "/internal/headroom", module + "/internal/human", module + "/internal/secrets", module + "/internal/syserror", module + "/internal/vfs", module + "/internal/suggest", module + "/internal/lru", module + "/internal/backoff"},
 			Deny: map[string]string{
-				module: "connect knows values and bytes, not queries",
+				module: "connect must not depend on query planning or execution",
 			},
 		},
 		"connectors": {
 			ListMode: "lax",
 			Files:    []string{"**/engine/places/**", "**/engine/tails/**", "!$test"},
 			Deny: map[string]string{
-				module + "/planner":       "a connector knows tables and splits, not plans",
-				module + "/engine/stream": "imports point downward",
+				module + "/planner":       "connectors must not depend on the planner",
+				module + "/engine/stream": "a package must not import a higher layer",
 			},
 		},
 		"sdfs": {
@@ -70,24 +71,24 @@ func layers() (*analysis.Analyzer, error) {
 			Files:    []string{"**/sdfs/**", "**/internal/vfs/**", "!$test"},
 			Allow:    []string{module + "/sdfs", module + "/internal/errkind", module + "/internal/persistent", module + "/internal/vfs", module + "/internal/strictcbor", module + "/internal/lru"},
 			Deny: map[string]string{
-				module: "the store knows bytes and disks, not queries",
+				module: "the file store must not depend on the query engine",
 			},
 		},
 		"planner": {
 			ListMode: "lax",
 			Files:    []string{"**/planner/**", "!$test"},
 			Deny: map[string]string{
-				module + "/exec":   "a plan does not know what runs it",
-				module + "/engine": "imports point downward",
+				module + "/exec":   "the planner must not depend on the executor",
+				module + "/engine": "a package must not import a higher layer",
 			},
 		},
 		"dag": {
 			ListMode: "lax",
 			Files:    []string{"**/planner/dag/**", "!**/planner/dag/build*.go", "!**/planner/dag/operators.go", "!$test"},
 			Deny: map[string]string{
-				module + "/parser":          "a graph is plain data",
-				module + "/planner/logical": "a graph is plain data; only its builder knows the logical plan",
-				module + "/planner/analyze": "a graph is plain data",
+				module + "/parser":          "the stage graph must remain plain data",
+				module + "/planner/logical": "the stage graph must remain plain data; only its builder may use the logical plan",
+				module + "/planner/analyze": "the stage graph must remain plain data",
 			},
 		},
 		"exec": {
@@ -95,68 +96,68 @@ func layers() (*analysis.Analyzer, error) {
 			Files:    []string{"**/exec/**", "!$test"},
 			Allow:    []string{module + "/planner/dag"},
 			Deny: map[string]string{
-				module + "/planner": "executors know the stage graph, not the insides of the planner",
-				module + "/parser":  "executors know the stage graph only",
-				module + "/engine":  "imports point downward",
-				module + "/sdfs":    "executors read and write through the Opener",
+				module + "/planner": "the executor may use the stage graph, but not the rest of the planner",
+				module + "/parser":  "the executor must not depend on the parser",
+				module + "/engine":  "a package must not import a higher layer",
+				module + "/sdfs":    "the executor must read and write through the Opener",
 			},
 		},
 		"cluster": {
 			ListMode: "lax",
 			Files:    []string{"**/cluster/**", "!$test"},
 			Deny: map[string]string{
-				module + "/engine":          "imports point downward",
-				module + "/server":          "imports point downward",
-				module + "/parser":          "a cluster runs graphs, not texts",
-				module + "/planner/logical": "a cluster runs graphs",
-				module + "/planner/analyze": "a cluster runs graphs",
+				module + "/engine":          "a package must not import a higher layer",
+				module + "/server":          "a package must not import a higher layer",
+				module + "/parser":          "the cluster runs stage graphs and must not parse queries",
+				module + "/planner/logical": "the cluster runs stage graphs and must not plan queries",
+				module + "/planner/analyze": "the cluster runs stage graphs and must not plan queries",
 			},
 		},
 		"machine": {
 			ListMode: "lax",
 			Files:    []string{"**/cluster/state/**", "**/cluster/supervise/**", "**/cluster/schedule/**", "!$test"},
 			Deny: map[string]string{
-				"net":                       "a state machine knows no network",
-				"os":                        "a state machine knows no disk",
-				"github.com/hashicorp/raft": "nor what replicates it",
-				"github.com/hashicorp/serf": "nor what sees the members",
+				"net":                       "a state machine must not use the network",
+				"os":                        "a state machine must not use the disk",
+				"github.com/hashicorp/raft": "a state machine must not depend on Raft",
+				"github.com/hashicorp/serf": "a state machine must not depend on the membership protocol",
 			},
 		},
 		"docs": {
 			ListMode: "lax",
 			Files:    []string{"**/docs/*.go", "!$test"},
 			Deny: map[string]string{
-				module: "docs is text; its tests know the program",
+				module: "docs must contain only text; only its tests may import other packages",
 			},
 		},
 		"terminal": {
 			ListMode: "lax",
 			Files:    []string{"!**/cmd/**", "!**/terminal/**", "!**/server/commands/**", "!**/test/**", "!**/internal/**", "!$test"},
 			Deny: map[string]string{
-				module + "/terminal": "only the program itself talks to a person",
+				module + "/terminal": "only commands may interact with the terminal",
 			},
 		},
 		"testing": {
 			ListMode: "lax",
 			Files:    []string{"!**/test/**", "!**/internal/tools/pictures/**", "!$test"},
 			Deny: map[string]string{
-				module + "/test/": "for tests only",
+				module + "/test/": "only tests may import test packages",
 			},
 		},
 		"start": {
 			ListMode: "lax",
 			Files:    []string{"!$test"},
 			Deny: map[string]string{
-				"github.com/yuin/goldmark": "works when it is loaded, which every query pays for; terminal/manual reads our pages",
-				"github.com/prometheus":    "works when it is loaded, which every query pays for; cluster/exposition writes metrics",
+				"github.com/yuin/goldmark": "its package initialization would slow down every query; use terminal/manual to render the manual",
+				"github.com/prometheus":    "its package initialization would slow down every query; use cluster/exposition to write metrics",
 			},
 		},
 		"flags": {
 			ListMode: "lax",
 			Files:    []string{"!**/cmd/**", "!**/server/commands/**", "!$test", "!**/bench/**", "!**/difftest/**", "!**/internal/tools/**"},
 			Deny: map[string]string{
-				"flag":             "only cmd reads flags",
-				"github.com/spf13": "only cmd reads flags",
+				"flag":             "only commands may parse flags",
+				"github.com/spf13": "only commands may parse flags",
 			},
 		},
 	})

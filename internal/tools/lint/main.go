@@ -1,5 +1,5 @@
-// Command lint checks packages for go vet -vettool. All analyzers are libraries; this command only selects them
-// and silences findings. The go command remembers the findings of packages that did not change.
+// Command lint runs the project's analyzers as a go vet -vettool. It selects the analyzers and
+// suppresses permitted findings. The go command caches the results for unchanged packages.
 package main
 
 import (
@@ -27,15 +27,15 @@ import (
 
 const module = "github.com/rainsql/rainsql"
 
-// leftOut are checks whose advice is not wanted here.
-var leftOut = []string{
+// disabledChecks lists the staticcheck checks that this project does not use.
+var disabledChecks = []string{
 	"ST1003",           // initialisms in names
 	"QF1001", "QF1008", // De Morgan's laws, embedded fields in selectors: the longer form is often clearer
 }
 
 func main() {
 	skipForeign()
-	debug.SetGCPercent(-1) // a package takes a second and a few hundred megabytes; a third of its time was spent on garbage
+	debug.SetGCPercent(-1) // a package needs only a second and a few hundred MB, and GC took a third of that time
 	debug.SetMemoryLimit(1 << 30)
 	errcheck.DefaultExcludedSymbols = append(errcheck.DefaultExcludedSymbols, "fmt.Fprint", "fmt.Fprintf", "fmt.Fprintln")
 	layers, err := layers()
@@ -45,7 +45,7 @@ func main() {
 	inTests := []*analysis.Analyzer{errorlint.NewAnalyzer(), ineffassign.Analyzer, nilerr.Analyzer, bodyclose.Analyzer, layers, unused, spelling, conversions, documented, questions}
 	for _, of := range [][]*lint.Analyzer{staticcheck.Analyzers, simple.Analyzers, stylecheck.Analyzers, quickfix.Analyzers} {
 		for _, a := range of {
-			if !slices.Contains(leftOut, a.Analyzer.Name) {
+			if !slices.Contains(disabledChecks, a.Analyzer.Name) {
 				inTests = append(inTests, a.Analyzer)
 			}
 		}
@@ -59,8 +59,9 @@ func main() {
 	unitchecker.Main(slices.Concat(vet.Suite, inTests, []*analysis.Analyzer{errcheck.Analyzer, storageKind, errorText})...)
 }
 
-// skipForeign ends the program if it was asked for facts about a package from elsewhere. Analyzers do without them, as they know those of the standard
-// library that matter, and finding them takes longer than everything else.
+// skipForeign exits early if go vet is requesting facts about a package outside this module.
+// Computing those facts would take longer than everything else, and the analyzers already know the
+// relevant facts about the standard library.
 func skipForeign() {
 	if len(os.Args) != 2 || !strings.HasSuffix(os.Args[1], ".cfg") {
 		return

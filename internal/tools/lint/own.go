@@ -11,9 +11,9 @@ import (
 	checkunused "honnef.co/go/tools/unused"
 )
 
-// unused reports what nothing uses.
+// unused reports unused code.
 var unused = &analysis.Analyzer{
-	Name: "unused", Doc: "report what nothing uses", Requires: []*analysis.Analyzer{checkunused.Analyzer.Analyzer},
+	Name: "unused", Doc: "report unused code", Requires: []*analysis.Analyzer{checkunused.Analyzer.Analyzer},
 	Run: func(pass *analysis.Pass) (any, error) {
 		files := map[string]*token.File{}
 		for _, f := range pass.Files {
@@ -46,14 +46,14 @@ var spelling = &analysis.Analyzer{
 	},
 }
 
-// conversions reports those to the type that a value has.
+// conversions reports conversions of a value to its own type.
 var conversions = &analysis.Analyzer{
-	Name: "unconvert", Doc: "report needless conversions",
+	Name: "unconvert", Doc: "report unnecessary conversions",
 	Run: func(pass *analysis.Pass) (any, error) {
 		for _, at := range unconvert.Run(pass) {
 			for _, f := range pass.Files {
 				if file := pass.Fset.File(f.FileStart); file.Name() == at.Filename {
-					pass.Reportf(file.LineStart(at.Line)+token.Pos(at.Column-1), "needless conversion")
+					pass.Reportf(file.LineStart(at.Line)+token.Pos(at.Column-1), "unnecessary conversion")
 				}
 			}
 		}
@@ -61,7 +61,7 @@ var conversions = &analysis.Analyzer{
 	},
 }
 
-// documented wants a comment at everything exported.
+// documented reports exported declarations that have no doc comment.
 var documented = &analysis.Analyzer{
 	Name: "documented", Doc: "report exported names without a comment",
 	Run: func(pass *analysis.Pass) (any, error) {

@@ -7,12 +7,12 @@ import (
 	"golang.org/x/tools/go/analysis"
 )
 
-// questionName is the name of a method that only answers.
+// questionName matches the names of predicate methods, which should have no side effects.
 var questionName = regexp.MustCompile(`^(is|has|can|Is|Has|Can)\p{Lu}`)
 
-// questions reports methods with the name of a question that assign to a field of their receiver.
+// questions reports predicate methods that assign to a field of their receiver.
 var questions = &analysis.Analyzer{
-	Name: "questions", Doc: "report methods with the name of a question that change their receiver",
+	Name: "questions", Doc: "report predicate methods that modify their receiver",
 	Run: func(pass *analysis.Pass) (any, error) {
 		for _, f := range pass.Files {
 			for _, d := range f.Decls {
@@ -23,7 +23,7 @@ var questions = &analysis.Analyzer{
 				receiver := m.Recv.List[0].Names[0].Name
 				check := func(target ast.Expr) {
 					if isPartOf(target, receiver) {
-						pass.Reportf(m.Name.Pos(), "%s has the name of a question and changes %s: a name that begins with the verb of the change says so", m.Name.Name, receiver)
+						pass.Reportf(m.Name.Pos(), "%s is named like a predicate but modifies %s: rename it to start with a verb that describes the change", m.Name.Name, receiver)
 					}
 				}
 				ast.Inspect(m.Body, func(n ast.Node) bool {
@@ -43,7 +43,7 @@ var questions = &analysis.Analyzer{
 	},
 }
 
-// isPartOf reports a field or an element of a variable.
+// isPartOf reports whether e is a field or element of the named variable.
 func isPartOf(e ast.Expr, variable string) bool {
 	for part := false; ; part = true {
 		switch x := e.(type) {

@@ -8,13 +8,14 @@ import (
 	"golang.org/x/tools/go/analysis"
 )
 
-// quiet is the comment that silences an analyzer on its line: //nolint:errcheck // and why.
+// quiet matches a comment that silences an analyzer on its line: //nolint:errcheck // reason.
 var quiet = regexp.MustCompile(`^//nolint:([a-z0-9,]+) // \S`)
 
-// ofTests are files that only tests use.
-var ofTests = regexp.MustCompile(`_test\.go$|/conntest/`)
+// testFiles matches the files that only tests use.
+var testFiles = regexp.MustCompile(`_test\.go$|/conntest/`)
 
-// silence keeps an analyzer from reporting faults that a comment permits, that are in generated files, or, if it is to leave them alone, in tests.
+// silence suppresses an analyzer's findings on lines with a nolint comment and in generated files.
+// Unless inTests is set, it also suppresses findings in tests.
 func silence(a *analysis.Analyzer, inTests bool) {
 	run, name := a.Run, a.Name
 	if strings.HasPrefix(a.URL, "https://staticcheck.dev") {
@@ -41,7 +42,7 @@ func silence(a *analysis.Analyzer, inTests bool) {
 		own := *pass
 		own.Report = func(d analysis.Diagnostic) {
 			at := pass.Fset.Position(d.Pos)
-			if permitted[line{at.Filename, at.Line}] || generated[at.Filename] || !inTests && ofTests.MatchString(at.Filename) {
+			if permitted[line{at.Filename, at.Line}] || generated[at.Filename] || !inTests && testFiles.MatchString(at.Filename) {
 				return
 			}
 			d.Message += " (" + name + ")"

@@ -10,13 +10,15 @@ import (
 	"golang.org/x/tools/go/analysis"
 )
 
-// connectorPackages, and the packages below them, may know what kind of storage a path is.
+// connectorPackages lists the packages that, along with their subpackages, may depend on the kind
+// of storage that a path refers to.
 var connectorPackages = []string{"connect", "engine/places", "engine/tails"}
 
-// pathSyntaxPackages are below the connectors, and must recognize a URL to mask it, quote it or refuse it.
+// pathSyntaxPackages lists packages in layers below the connectors that must recognize a URL in
+// order to mask, quote or reject it.
 var pathSyntaxPackages = []string{"internal/secrets", "parser", "sdfs/namespace"}
 
-// storageKinds are the names that identify a kind of storage, by package.
+// storageKinds lists, by package, the identifiers that refer to a specific kind of storage.
 var storageKinds = map[string][]string{
 	"connect":           {"IsLocal", "IsStored", "IsExternal"},
 	"connect/registry":  {"Disk", "Store"},
@@ -25,10 +27,10 @@ var storageKinds = map[string][]string{
 	"engine/tails":      {"LocalTail", "StoreTail", "ExternalTail", "PipeTail"},
 }
 
-// storageKind reports code outside the connectors that asks what kind of storage a path is. Each
-// such question would have to be revisited for every new connector.
+// storageKind reports code outside the connectors that depends on a path's kind of storage. Such
+// code would have to be revisited for every new connector.
 var storageKind = &analysis.Analyzer{
-	Name: "storagekind", Doc: "report code outside the connectors that asks what kind of storage a path is",
+	Name: "storagekind", Doc: "report code outside the connectors that depends on a path's kind of storage",
 	Run: func(pass *analysis.Pass) (any, error) {
 		if isWithin(pass.Pkg, connectorPackages) {
 			return nil, nil
@@ -36,7 +38,7 @@ var storageKind = &analysis.Analyzer{
 		for _, f := range pass.Files {
 			for n := range ast.Preorder(f) {
 				if namesStorageKind(pass.TypesInfo, n) || searchesForScheme(pass.TypesInfo, n) && !isWithin(pass.Pkg, pathSyntaxPackages) {
-					pass.Reportf(n.Pos(), "this depends on the kind of storage: use a capability of registry.Lookup, or a method of the connector")
+					pass.Reportf(n.Pos(), "code depends on the kind of storage: use a capability from registry.Lookup or a method of the connector")
 				}
 			}
 		}
@@ -62,5 +64,5 @@ func searchesForScheme(info *types.Info, n ast.Node) bool {
 		return false
 	}
 	text := info.Types[call.Args[1]].Value
-	return text != nil && text.Kind() == constant.String && strings.HasSuffix(constant.StringVal(text), "://") //nolint:storagekind // this is the rule
+	return text != nil && text.Kind() == constant.String && strings.HasSuffix(constant.StringVal(text), "://") //nolint:storagekind // this code implements the check
 }

@@ -10,7 +10,8 @@ import (
 	"golang.org/x/tools/go/analysis"
 )
 
-// stubPackages type-checks one-file packages from their source, by import path.
+// stubPackages maps import paths to the source of single-file packages, which it type-checks on
+// demand.
 type stubPackages map[string]string
 
 func (s stubPackages) Import(path string) (*types.Package, error) {

@@ -8,10 +8,10 @@ import (
 	"sync"
 )
 
-// findings has the failure of a test for each fault that was found. Its methods may run at the same time.
+// findings records the test failure that killed each mutant. It is safe for concurrent use.
 type findings struct {
 	mu       sync.Mutex
-	failures map[int]string // by the number of the fault
+	failures map[int]string // keyed by mutant ID
 }
 
 func (f *findings) add(id int, failure string) {
@@ -23,19 +23,20 @@ func (f *findings) add(id int, failure string) {
 	f.failures[id] = failure
 }
 
-// missed returns those of some faults that no test has found.
-func (f *findings) missed(faults []fault) []fault {
+// missed returns the given mutants that no test has killed.
+func (f *findings) missed(mutants []mutant) []mutant {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(faults), func(x fault) bool { return f.failures[x.id] != "" })
+	return slices.DeleteFunc(slices.Clone(mutants), func(x mutant) bool { return f.failures[x.id] != "" })
 }
 
-// write lists the faults that were found, each with its failure. A reader can so tell whether a flaky test or a busy machine has raised the count.
-func (f *findings) write(path string, faults []fault) error {
+// write lists the killed mutants with their test failures, so that a reader can check whether a
+// flaky test or a busy machine inflated the count.
+func (f *findings) write(path string, mutants []mutant) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var list strings.Builder
-	for _, x := range faults {
+	for _, x := range mutants {
 		if failure := f.failures[x.id]; failure != "" {
 			fmt.Fprintf(&list, "%s\n\t%s\n", x, failure)
 		}

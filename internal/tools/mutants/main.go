@@ -1,15 +1,21 @@
-// Command mutants finds out whether the tests notice faults. It plants many small ones in the code, each behind a switch, compiles the tests once, and
-// runs for each fault the tests that reach it: the quick ones for each by itself, the others once for all faults that are left.
+// Command mutants measures the quality of the tests by mutation testing. It inserts many small bugs
+// (mutants) into the code, each controlled by a runtime switch, and compiles the tests once. It
+// then runs the tests that reach each mutant. Fast tests run separately for each mutant, and slow
+// tests run once with all surviving mutants enabled.
 //
 //	mutants -n 300 -seed 1 ./exec/... ./expr/...
 //
-// The folder .cache/mutants keeps which tests reach which faults: a second run, with the same code and more tests, begins sooner. It serves one run at a time.
-// Its file overlay/faults.txt lists all faults with their numbers, and found.txt the test that found each fault of the last run.
+// The directory .cache/mutants caches which tests reach which mutants, so a later run on the same
+// code starts sooner. Only one run can use it at a time. In that directory, overlay/faults.txt
+// lists all mutants with their IDs, and found.txt lists the test that killed each mutant in the
+// last run.
 //
-// It prints the faults that no test found, each with the line and the change. Faults that change no behaviour are among them.
+// The command prints the line and the change for each surviving mutant. These include equivalent
+// mutants, which do not change behavior.
 //
-// A test reaches a fault if it runs the line with values for which the fault makes a difference: for a < that becomes <=, with equal ones. With -unreached
-// the command tries no fault, and lists all that no test reaches. That is a map of the missing tests, for the time of one run of them.
+// A test reaches a mutant if it executes the line with values for which the mutation changes the
+// result, such as equal operands when < becomes <=. With -unreached, the command runs the tests
+// only once and lists the mutants that no test reaches, which shows where tests are missing.
 package main
 
 import (
@@ -29,18 +35,18 @@ import (
 
 func main() {
 	log.SetFlags(0)
-	count := flag.Int("n", 300, "how many `faults` to try")
-	seed := flag.Uint64("seed", 1, "chooses the faults")
-	tests := flag.String("tests", "./...", "`packages` whose tests run, separated by blanks")
+	count := flag.Int("n", 300, "`number` of mutants to test")
+	seed := flag.Uint64("seed", 1, "random seed for choosing mutants")
+	tests := flag.String("tests", "./...", "space-separated `packages` whose tests to run")
 	tags := flag.String("tags", "", "build tags")
-	unreached := flag.Bool("unreached", false, "list the faults that no test reaches, and try none")
-	only := flag.String("only", "", "try just the faults of these `numbers`, separated by commas; for a single one, show what its tests print")
-	where := flag.String("where", "", "choose among the faults whose file matches this `pattern`")
-	limit := flag.Duration("limit", 10*time.Second, "run `this much` of the tests for each fault by itself, the quick ones first, and then the others with all faults that are left")
-	quick := flag.Bool("quick", false, "leave out those others")
-	folder := flag.String("folder", ".cache/mutants", "keeps the programs of the tests, and what they reach")
+	unreached := flag.Bool("unreached", false, "list the mutants that no test reaches instead of testing any")
+	only := flag.String("only", "", "test only the mutants with these comma-separated `IDs`; for a single mutant, also show the test output")
+	where := flag.String("where", "", "choose only mutants whose file name matches this `regexp`")
+	limit := flag.Duration("limit", 10*time.Second, "maximum `duration` of tests to run for each mutant, fastest first; the remaining tests run once with all surviving mutants")
+	quick := flag.Bool("quick", false, "skip the tests that exceed -limit")
+	dir := flag.String("folder", ".cache/mutants", "directory for the test binaries and cached coverage")
 	flag.Parse()
-	work, err := filepath.Abs(*folder)
+	work, err := filepath.Abs(*dir)
 	if err == nil {
 		err = os.MkdirAll(work, 0o755)
 	}
@@ -53,7 +59,7 @@ func main() {
 	}
 }
 
-// options are the flags of the same names.
+// options holds the values of the command-line flags.
 type options struct {
 	n           int
 	seed        uint64
@@ -66,12 +72,12 @@ type options struct {
 
 func run(work string, o options, in []string) error {
 	begun := time.Now()
-	faults, err := plant(filepath.Join(work, "overlay"), o.tags, in)
+	mutants, err := plant(filepath.Join(work, "overlay"), o.tags, in)
 	if err != nil {
 		return err
 	}
-	log.Printf("%d faults can be planted", len(faults))
-	chosen, err := o.choose(faults)
+	log.Printf("generated %d mutants", len(mutants))
+	chosen, err := o.choose(mutants)
 	if err != nil {
 		return err
 	}
@@ -79,12 +85,12 @@ func run(work string, o options, in []string) error {
 	if err != nil {
 		return err
 	}
-	log.Printf("%d packages have tests, compiled after %v", len(packages), time.Since(begun).Round(time.Second))
-	suite, err := observe(packages, len(faults), reached{work})
+	log.Printf("compiled the tests of %d packages after %v", len(packages), time.Since(begun).Round(time.Second))
+	suite, err := observe(packages, len(mutants), reached{work})
 	if err != nil {
 		return err
 	}
-	log.Printf("all tests have run once, after %v", time.Since(begun).Round(time.Second))
+	log.Printf("finished the baseline test run after %v", time.Since(begun).Round(time.Second))
 	if o.unreached {
 		for _, f := range chosen {
 			if len(suite.reaching(f.id)) == 0 {
@@ -95,7 +101,7 @@ func run(work string, o options, in []string) error {
 	}
 	if o.only != "" && len(chosen) == 1 && len(suite.reaching(chosen[0].id)) > 0 {
 		failure, out := suite.try(chosen[0].id, 0)
-		fmt.Printf("%s\n%s\nfound by: %s\n", chosen[0], out, cmp.Or(failure, "no test"))
+		fmt.Printf("%s\n%s\nkilled by: %s\n", chosen[0], out, cmp.Or(failure, "no test"))
 		return nil
 	}
 	unreached := 0
@@ -107,27 +113,27 @@ func run(work string, o options, in []string) error {
 	var found findings
 	suite.tryEach(chosen, o.limit, &found)
 	if !o.quick {
-		log.Printf("%d are left for the longer tests, after %v", len(found.missed(chosen)), time.Since(begun).Round(time.Second))
+		log.Printf("%d mutants remain for the slow tests after %v", len(found.missed(chosen)), time.Since(begun).Round(time.Second))
 		suite.tryTogether(chosen, &found)
 	}
 	left := found.missed(chosen)
 	for _, f := range left {
 		fmt.Println(f)
 	}
-	fmt.Printf("%d of %d faults were found; no test reaches %d of the others\n", len(chosen)-len(left), len(chosen), unreached)
+	fmt.Printf("%d of %d mutants were killed; %d of the survivors are not reached by any test\n", len(chosen)-len(left), len(chosen), unreached)
 	return found.write(filepath.Join(work, "found.txt"), chosen)
 }
 
-// choose returns the faults to try, or with unreached those to look at.
-func (o options) choose(faults []fault) ([]fault, error) {
+// choose returns the mutants to test or, with -unreached, to check for coverage.
+func (o options) choose(mutants []mutant) ([]mutant, error) {
 	if o.only != "" {
-		var chosen []fault
+		var chosen []mutant
 		for number := range strings.SplitSeq(o.only, ",") {
 			id, err := strconv.Atoi(number)
-			if err != nil || id < 1 || id > len(faults) {
-				return nil, fmt.Errorf("there is no fault with the number %q", number)
+			if err != nil || id < 1 || id > len(mutants) {
+				return nil, fmt.Errorf("mutant %q does not exist", number)
 			}
-			chosen = append(chosen, faults[id-1])
+			chosen = append(chosen, mutants[id-1])
 		}
 		return chosen, nil
 	}
@@ -135,7 +141,7 @@ func (o options) choose(faults []fault) ([]fault, error) {
 	if err != nil {
 		return nil, err
 	}
-	chosen := slices.DeleteFunc(slices.Clone(faults), func(f fault) bool { return !pattern.MatchString(f.where.Filename) })
+	chosen := slices.DeleteFunc(slices.Clone(mutants), func(f mutant) bool { return !pattern.MatchString(f.where.Filename) })
 	if !o.unreached {
 		rand.New(rand.NewPCG(o.seed, 0)).Shuffle(len(chosen), func(i, j int) { chosen[i], chosen[j] = chosen[j], chosen[i] })
 		chosen = chosen[:min(o.n, len(chosen))]
@@ -143,16 +149,17 @@ func (o options) choose(faults []fault) ([]fault, error) {
 	return chosen, nil
 }
 
-// tryEach records the faults that a test within the limit finds, and logs the others: the longer tests take a while.
-func (s suite) tryEach(faults []fault, limit time.Duration, found *findings) {
-	inParallel(len(faults), func(i int) {
-		if failure, _ := s.try(faults[i].id, limit); failure != "" {
-			found.add(faults[i].id, failure)
+// tryEach tests each mutant within the time limit and records those that are killed. It logs
+// survivors immediately, because the slow tests that follow take a long time.
+func (s suite) tryEach(mutants []mutant, limit time.Duration, found *findings) {
+	inParallel(len(mutants), func(i int) {
+		if failure, _ := s.try(mutants[i].id, limit); failure != "" {
+			found.add(mutants[i].id, failure)
 		} else {
-			log.Print(faults[i])
+			log.Print(mutants[i])
 		}
 		if (i+1)%50 == 0 {
-			log.Printf("%d of %d tried", i+1, len(faults))
+			log.Printf("tested %d of %d mutants", i+1, len(mutants))
 		}
 	})
 }

@@ -17,15 +17,15 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// fault is a change of one place in the code. Its switch has the same number.
-type fault struct {
+// A mutant is a single change to the code. Its ID is also the number of its switch.
+type mutant struct {
 	id    int
 	where token.Position
-	what  string // the code before and after it
+	what  string // the original and the mutated code
 }
 
-// String tells the place and the change.
-func (f fault) String() string {
+// String describes the mutant's location and change.
+func (f mutant) String() string {
 	return fmt.Sprintf("%s:%d: %s (number %d)", f.where.Filename, f.where.Line, f.what, f.id)
 }
 
@@ -34,9 +34,10 @@ var switches []byte
 
 const switchesPath = "internal/mutant"
 
-// plant writes the sources of some packages with all faults in them, a list for the option -overlay of the go command, and the faults for readers.
-func plant(folder, tags string, patterns []string) (faults []fault, err error) {
-	if err := os.MkdirAll(folder, 0o755); err != nil {
+// plant writes the sources of the matching packages with all mutants inserted, an overlay file for
+// the go command's -overlay flag, and a readable list of the mutants.
+func plant(dir, tags string, patterns []string) (mutants []mutant, err error) {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, err
 	}
 	loaded, err := packages.Load(&packages.Config{
@@ -52,7 +53,7 @@ func plant(folder, tags string, patterns []string) (faults []fault, err error) {
 	}
 	replace := map[string]string{}
 	write := func(path string, text []byte) error {
-		name := filepath.Join(folder, fmt.Sprintf("%d.go", len(replace)))
+		name := filepath.Join(dir, fmt.Sprintf("%d.go", len(replace)))
 		replace[path] = name
 		return os.WriteFile(name, text, 0o600)
 	}
@@ -69,16 +70,16 @@ func plant(folder, tags string, patterns []string) (faults []fault, err error) {
 			if ast.IsGenerated(file) {
 				continue
 			}
-			e := &editor{info: p.TypesInfo, fset: p.Fset, text: text, loops: map[ast.Expr]bool{}, capacities: map[ast.Node]bool{}, next: len(faults)}
+			e := &editor{info: p.TypesInfo, fset: p.Fset, text: text, loops: map[ast.Expr]bool{}, capacities: map[ast.Node]bool{}, next: len(mutants)}
 			ast.Inspect(file, e.visit)
-			if len(e.faults) == 0 {
+			if len(e.mutants) == 0 {
 				continue
 			}
 			name, _ := filepath.Rel(root, path)
-			for k := range e.faults {
-				e.faults[k].where.Filename = name
+			for k := range e.mutants {
+				e.mutants[k].where.Filename = name
 			}
-			faults = append(faults, e.faults...)
+			mutants = append(mutants, e.mutants...)
 			if err := write(path, e.apply(file, p.Module.Path)); err != nil {
 				return nil, err
 			}
@@ -92,30 +93,31 @@ func plant(folder, tags string, patterns []string) (faults []fault, err error) {
 		return nil, err
 	}
 	var all strings.Builder
-	for _, f := range faults {
+	for _, f := range mutants {
 		fmt.Fprintln(&all, f)
 	}
-	return faults, errors.Join(os.WriteFile(filepath.Join(folder, "overlay.json"), list, 0o600), os.WriteFile(filepath.Join(folder, "faults.txt"), []byte(all.String()), 0o600))
+	return mutants, errors.Join(os.WriteFile(filepath.Join(dir, "overlay.json"), list, 0o600), os.WriteFile(filepath.Join(dir, "faults.txt"), []byte(all.String()), 0o600))
 }
 
-// edit puts a text in the place of some bytes.
+// An edit replaces a range of bytes with text.
 type edit struct {
 	from, to int
 	text     string
-	order    int // among edits at one place
+	order    int // order among edits at the same offset
 }
 
-// editor plants faults in one file. What it inserts stands around whole expressions, so faults within each other do not meet.
+// An editor inserts mutants into one file. Its insertions wrap whole expressions, so nested mutants
+// do not conflict.
 type editor struct {
-	info   *types.Info
-	fset   *token.FileSet
-	text   []byte
-	loops  map[ast.Expr]bool // conditions of loops, which would run on
-	next   int
-	faults []fault
-	edits  []edit
+	info    *types.Info
+	fset    *token.FileSet
+	text    []byte
+	loops   map[ast.Expr]bool // loop conditions, where a mutant could cause an infinite loop
+	next    int
+	mutants []mutant
+	edits   []edit
 
-	capacities map[ast.Node]bool // of slices that are made: another one changes no behaviour
+	capacities map[ast.Node]bool // capacity arguments of make, which do not affect behavior
 }
 
 func (e *editor) offset(p token.Pos) int { return e.fset.Position(p).Offset }
@@ -124,25 +126,26 @@ func (e *editor) source(n ast.Node) string {
 	return string(e.text[e.offset(n.Pos()):e.offset(n.End())])
 }
 
-// fault counts a fault, and returns the number of its switch.
-func (e *editor) fault(n ast.Node, into string) int {
+// addMutant registers a mutant and returns its ID.
+func (e *editor) addMutant(n ast.Node, into string) int {
 	e.next++
 	was := e.source(n)
 	if at := strings.IndexByte(was, '\n'); at >= 0 {
 		was = was[:at] + "…"
 	}
-	e.faults = append(e.faults, fault{id: e.next, where: e.fset.Position(n.Pos()), what: was + "  →  " + into})
+	e.mutants = append(e.mutants, mutant{id: e.next, where: e.fset.Position(n.Pos()), what: was + "  →  " + into})
 	return e.next
 }
 
-// wrap puts texts before and behind an expression.
-func (e *editor) wrap(n ast.Node, before, behind string) {
+// wrap inserts text before and after an expression.
+func (e *editor) wrap(n ast.Node, before, after string) {
 	depth := len(e.edits)
 	from, to := e.offset(n.Pos()), e.offset(n.End())
-	e.edits = append(e.edits, edit{from, from, before, depth}, edit{to, to, behind, -depth})
+	e.edits = append(e.edits, edit{from, from, before, depth}, edit{to, to, after, -depth})
 }
 
-// apply returns the file with all edits, and the import that they need on the line of the package clause.
+// apply returns the source with all edits applied. It adds the required import on the line of the
+// package clause, which preserves line numbers.
 func (e *editor) apply(file *ast.File, module string) []byte {
 	at := e.offset(file.Name.End())
 	e.edits = append(e.edits, edit{at, at, "; import mutant " + fmt.Sprintf("%q", module+"/"+switchesPath), 0})

@@ -13,10 +13,11 @@ import (
 	"time"
 )
 
-// reached keeps which faults the tests of each package reach, so that a later run with the same programs begins at once.
-type reached struct{ folder string }
+// reached caches which mutants the tests of each package reach, so that a later run with the same
+// test binaries can skip the baseline run.
+type reached struct{ dir string }
 
-// keptGroup is a group as it is kept.
+// keptGroup is the serialized form of a group.
 type keptGroup struct {
 	Parent string
 	Tests  []keptTest
@@ -28,10 +29,11 @@ type keptTest struct {
 	Seen []byte
 }
 
-// file names the file for a package, which is another one when the program or the test data have changed, and a pattern for all of the package.
+// file returns the name of the cache file for p, which depends on a hash of its test binary and
+// test data. It also returns a glob that matches all cache files for p.
 func (r reached) file(p *testPackage) (name, all string, err error) {
 	sum := sha256.New()
-	sum.Write(switches) // they decide the form of the record, also for a program that has none of them
+	sum.Write(switches) // the switches define the record format, even for a binary without mutants
 	add := func(path string) error {
 		f, err := os.Open(path)
 		if err != nil {
@@ -40,7 +42,7 @@ func (r reached) file(p *testPackage) (name, all string, err error) {
 		_, err = io.Copy(sum, f)
 		return errors.Join(err, f.Close())
 	}
-	err = filepath.WalkDir(filepath.Join(p.folder, "testdata"), func(path string, e fs.DirEntry, err error) error {
+	err = filepath.WalkDir(filepath.Join(p.dir, "testdata"), func(path string, e fs.DirEntry, err error) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
@@ -49,13 +51,13 @@ func (r reached) file(p *testPackage) (name, all string, err error) {
 		}
 		return add(path)
 	})
-	base := filepath.Join(r.folder, strings.ReplaceAll(p.path, "/", "_"))
+	base := filepath.Join(r.dir, strings.ReplaceAll(p.path, "/", "_"))
 	err = errors.Join(err, add(p.program))
 	return base + "." + hex.EncodeToString(sum.Sum(nil)[:8]), base + ".????????????????", err
 }
 
-// load returns nothing where nothing is known.
-func (r reached) load(p *testPackage, faults int) (suite, error) {
+// load returns the cached groups for p, or nil if there are none.
+func (r reached) load(p *testPackage, mutants int) (suite, error) {
 	name, _, err := r.file(p)
 	if err != nil {
 		return nil, err
@@ -67,7 +69,7 @@ func (r reached) load(p *testPackage, faults int) (suite, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close() //nolint:errcheck // only read
+	defer f.Close() //nolint:errcheck // read-only
 	var kept []keptGroup
 	if err := gob.NewDecoder(f).Decode(&kept); err != nil {
 		return nil, err
@@ -76,7 +78,7 @@ func (r reached) load(p *testPackage, faults int) (suite, error) {
 	for _, k := range kept {
 		g := &group{testPackage: p, parent: k.Parent}
 		for _, t := range k.Tests {
-			seen := make([]byte, faults+1) // packages that the program does not have may have more faults now
+			seen := make([]byte, mutants+1) // packages outside this binary may have gained mutants
 			copy(seen, t.Seen)
 			g.tests = append(g.tests, &test{t.Name, t.Took, seen})
 		}
@@ -85,13 +87,13 @@ func (r reached) load(p *testPackage, faults int) (suite, error) {
 	return s, nil
 }
 
-// save replaces what was kept of the package before.
+// save replaces the cached groups for p.
 func (r reached) save(p *testPackage, s suite) error {
 	name, all, err := r.file(p)
 	if err != nil {
 		return err
 	}
-	old, _ := filepath.Glob(all) // the pattern is right
+	old, _ := filepath.Glob(all) // the pattern is always valid
 	for _, path := range old {
 		err = errors.Join(err, os.Remove(path))
 	}

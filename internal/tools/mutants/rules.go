@@ -7,7 +7,7 @@ import (
 	"go/types"
 )
 
-// visit plants the faults that a node can have.
+// visit inserts the mutants that apply to n.
 func (e *editor) visit(n ast.Node) bool {
 	if e.capacities[n] {
 		return false
@@ -32,7 +32,8 @@ func (e *editor) visit(n ast.Node) bool {
 	return true
 }
 
-// variable reports an expression that the compiler does not know, of a type that has a name everywhere.
+// variable reports whether x is a non-constant expression of a predeclared type, and returns that
+// type.
 func (e *editor) variable(x ast.Expr) (basic *types.Basic, ok bool) {
 	t, known := e.info.Types[x]
 	if !known || t.Value != nil || t.Type == nil {
@@ -42,7 +43,7 @@ func (e *editor) variable(x ast.Expr) (basic *types.Basic, ok bool) {
 	return basic, ok && basic.Info()&types.IsUntyped == 0
 }
 
-// pure reports an expression that can be computed once more.
+// pure reports whether x can safely be evaluated twice.
 func pure(x ast.Expr) bool {
 	switch x := x.(type) {
 	case *ast.Ident, *ast.BasicLit:
@@ -60,8 +61,10 @@ func pure(x ast.Expr) bool {
 	return false
 }
 
-// binary turns comparisons, moves their bounds by one, leaves out conditions, and is off by one. The planted code calls mutant.On only with values
-// for which the fault gives another result, so a test that never has such values does not count as reaching it.
+// binary mutates a binary expression. It negates equality tests, changes comparison boundaries,
+// removes conditions, and introduces off-by-one errors. The inserted code calls mutant.On only for
+// values where the mutation changes the result, so a test without such values does not count as
+// reaching the mutant.
 func (e *editor) binary(n *ast.BinaryExpr) {
 	if t := e.info.Types[n]; t.Value != nil || t.Type == nil {
 		return
@@ -69,23 +72,23 @@ func (e *editor) binary(n *ast.BinaryExpr) {
 	switch n.Op {
 	case token.EQL, token.NEQ:
 		if !e.loops[n] && !isNil(n.Y) {
-			e.wrap(n, fmt.Sprintf("(mutant.On(%d) != (", e.fault(n, "the opposite")), "))")
+			e.wrap(n, fmt.Sprintf("(mutant.On(%d) != (", e.addMutant(n, "negated")), "))")
 		}
 	case token.LSS, token.GTR:
-		if pure(n.X) && pure(n.Y) && !(n.Op == token.GTR && e.isLength(n.X) && e.source(n.Y) == "0") { // always true is no bound moved by one
-			id := e.fault(n, n.Op.String()+"=")
+		if pure(n.X) && pure(n.Y) && !(n.Op == token.GTR && e.isLength(n.X) && e.source(n.Y) == "0") { // len(x) >= 0 is always true, so it is not a boundary mutation
+			id := e.addMutant(n, n.Op.String()+"=")
 			e.wrap(n, "(", fmt.Sprintf(" || %s == %s && mutant.On(%d))", e.source(n.X), e.source(n.Y), id))
 		}
 	case token.LEQ, token.GEQ:
 		if pure(n.X) && pure(n.Y) {
-			id := e.fault(n, n.Op.String()[:1])
+			id := e.addMutant(n, n.Op.String()[:1])
 			e.wrap(n, "(", fmt.Sprintf(" && !(%s == %s && mutant.On(%d)))", e.source(n.X), e.source(n.Y), id))
 		}
 	case token.LAND, token.LOR:
 		if e.loops[n] {
 			return
 		}
-		id := e.fault(n, "without "+e.source(n.Y))
+		id := e.addMutant(n, "without "+e.source(n.Y))
 		if n.Op == token.LAND {
 			e.wrap(n.Y, fmt.Sprintf("(mutant.IsOn(%d) || ", id), fmt.Sprintf(" || mutant.On(%d))", id))
 		} else {
@@ -94,7 +97,7 @@ func (e *editor) binary(n *ast.BinaryExpr) {
 	case token.ADD, token.SUB:
 		lit, ok := n.Y.(*ast.BasicLit)
 		if t, known := e.variable(n); known && t.Info()&types.IsInteger != 0 && ok && lit.Kind == token.INT {
-			e.wrap(n.Y, "(", fmt.Sprintf(" - mutant.One[%s](%d))", t.Name(), e.fault(n, "off by one")))
+			e.wrap(n.Y, "(", fmt.Sprintf(" - mutant.One[%s](%d))", t.Name(), e.addMutant(n, "off by one")))
 		}
 	}
 }
@@ -109,15 +112,15 @@ func isNil(x ast.Expr) bool {
 	return ok && name.Name == "nil"
 }
 
-// dropError passes over an error.
+// dropError inserts a mutant that ignores an error.
 func (e *editor) dropError(n *ast.IfStmt) {
 	c, ok := n.Cond.(*ast.BinaryExpr)
 	if ok && c.Op == token.NEQ && isNil(c.Y) && types.TypeString(e.info.TypeOf(c.X), nil) == "error" {
-		e.wrap(c, "(", fmt.Sprintf(" && !mutant.On(%d))", e.fault(c, "the error is passed over")))
+		e.wrap(c, "(", fmt.Sprintf(" && !mutant.On(%d))", e.addMutant(c, "error ignored")))
 	}
 }
 
-// overwrite has x += y forget what x was.
+// overwrite inserts a mutant that turns x += y or x |= y into x = y.
 func (e *editor) overwrite(n *ast.AssignStmt) {
 	if len(n.Lhs) != 1 || !pure(n.Lhs[0]) {
 		return
@@ -129,12 +132,12 @@ func (e *editor) overwrite(n *ast.AssignStmt) {
 	if _, ok := e.variable(n.Lhs[0]); !ok {
 		return
 	}
-	id, at := e.fault(n, "="), e.offset(n.TokPos)
+	id, at := e.addMutant(n, "="), e.offset(n.TokPos)
 	e.edits = append(e.edits, edit{at, at + len(op), fmt.Sprintf("= mutant.Keep(%d, %s) %s", id, e.source(n.Lhs[0]), op[:1]), 0})
 	e.wrap(n.Rhs[0], "(", ")")
 }
 
-// swap exchanges two arguments of one type.
+// swap inserts a mutant that swaps two adjacent arguments of the same type.
 func (e *editor) swap(n *ast.CallExpr) {
 	if e.info.Types[n.Fun].IsType() || e.info.Types[n.Fun].IsBuiltin() || n.Ellipsis.IsValid() {
 		return
@@ -150,7 +153,7 @@ func (e *editor) swap(n *ast.CallExpr) {
 		if !ok || !both || t != u || !pure(a) || !pure(b) || e.source(a) == e.source(b) {
 			continue
 		}
-		id := e.fault(n, e.source(a)+" and "+e.source(b)+" are exchanged")
+		id := e.addMutant(n, e.source(a)+" and "+e.source(b)+" swapped")
 		x, y := e.source(a), e.source(b)
 		e.wrap(a, fmt.Sprintf("mutant.Pick(%d, %s, ", id, y), ")")
 		e.wrap(b, fmt.Sprintf("mutant.Pick(%d, %s, ", id, x), ")")

@@ -18,38 +18,39 @@ import (
 	"time"
 )
 
-// testPackage is a package with its compiled tests.
+// A testPackage is a package with its compiled test binary.
 type testPackage struct {
-	path, folder string
-	program      string
+	path, dir string
+	program   string
 }
 
-// test is a test of a package, or a subtest.
+// A test is a top-level test or a subtest.
 type test struct {
 	name string
 	took time.Duration
-	seen []byte // by the number of a fault: 0, evaluated or differs
+	seen []byte // indexed by mutant ID: 0, evaluated or differs
 }
 
-// The ways in which a test comes to a fault.
+// The ways in which a test can exercise a mutant.
 const (
-	evaluated = 1 // a condition that the fault leaves out never decides, but a call in it may have an effect
-	differs   = 2 // the fault gives another value: the test reaches it
+	evaluated = 1 // the removed condition never changes the result, but may have side effects
+	differs   = 2 // the mutation changes a value, so the test reaches it
 )
 
-// group is tests that one process can run: those of a package, or the subtests of a long one.
+// A group is a set of tests that one process can run: the tests of a package, or the subtests of a
+// slow test.
 type group struct {
 	*testPackage
-	parent string // the long test, or ""
+	parent string // name of the slow parent test, or ""
 	tests  []*test
 }
 
 type suite []*group
 
-// longTest is how long a test takes whose subtests are a group.
+// longTest is the duration above which a test's subtests form their own group.
 const longTest = 3 * time.Second
 
-// compile makes the test programs, with all faults in them.
+// compile builds the test binaries with all mutants inserted.
 func compile(work, patterns, tags string) (list []*testPackage, err error) {
 	args := []string{"list", "-tags=" + tags, "-f", "{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}} {{.Dir}}{{end}}"}
 	lines, err := exec.Command("go", append(args, strings.Fields(patterns)...)...).Output()
@@ -61,15 +62,16 @@ func compile(work, patterns, tags string) (list []*testPackage, err error) {
 		return nil, err
 	}
 	for line := range strings.Lines(string(lines)) {
-		path, folder, ok := strings.Cut(strings.TrimSpace(line), " ")
+		path, dir, ok := strings.Cut(strings.TrimSpace(line), " ")
 		if !ok {
 			continue
 		}
-		list = append(list, &testPackage{path: path, folder: folder, program: filepath.Join(programs, strings.ReplaceAll(path, "/", "_"))})
+		list = append(list, &testPackage{path: path, dir: dir, program: filepath.Join(programs, strings.ReplaceAll(path, "/", "_"))})
 	}
 	overlay := "-overlay=" + filepath.Join(work, "overlay", "overlay.json")
 	errs := make([]error, len(list))
-	// This compiles the packages first: two go commands at once would both compile those that they share.
+	// Compile the packages first, because concurrent go commands would each compile their shared
+	// dependencies.
 	if out, err := exec.Command("go", append([]string{"list", "-export", "-tags=" + tags, overlay}, strings.Fields(patterns)...)...).CombinedOutput(); err != nil {
 		return nil, fmt.Errorf("%w\n%s", err, out)
 	}
@@ -82,7 +84,7 @@ func compile(work, patterns, tags string) (list []*testPackage, err error) {
 	return list, errors.Join(errs...)
 }
 
-// inParallel calls f for each number below n, on all processors, and waits for the calls.
+// inParallel calls f(i) for each i in [0, n), using all CPUs, and waits for the calls to finish.
 func inParallel(n int, f func(i int)) {
 	turns := make(chan struct{}, runtime.NumCPU())
 	var all sync.WaitGroup
@@ -103,10 +105,11 @@ func explained(err error) error {
 	return err
 }
 
-// observe runs each test once by itself and without a fault, and notes how long it takes and which faults it reaches. What is known of a package stays.
-func observe(packages []*testPackage, faults int, known reached) (s suite, err error) {
+// observe runs each test once on its own with no mutant enabled, and records its duration and the
+// mutants that it reaches. It uses cached results where available.
+func observe(packages []*testPackage, mutants int, known reached) (s suite, err error) {
 	for _, p := range packages {
-		if groups, err := known.load(p, faults); err != nil {
+		if groups, err := known.load(p, mutants); err != nil {
 			return nil, err
 		} else if groups != nil {
 			s = append(s, groups...)
@@ -117,7 +120,7 @@ func observe(packages []*testPackage, faults int, known reached) (s suite, err e
 			return nil, explained(err)
 		}
 		names := slices.DeleteFunc(strings.Fields(string(list)), func(name string) bool { return strings.HasPrefix(name, "Benchmark") })
-		groups, err := p.observe("", names, faults)
+		groups, err := p.observe("", names, mutants)
 		if err != nil {
 			return nil, err
 		}
@@ -129,17 +132,18 @@ func observe(packages []*testPackage, faults int, known reached) (s suite, err e
 	return s, nil
 }
 
-// observe returns a group of the tests with some names, and those of the long ones among them.
-func (p *testPackage) observe(parent string, names []string, faults int) (s suite, err error) {
+// observe runs the named tests and returns their group, plus a group for the subtests of each slow
+// test.
+func (p *testPackage) observe(parent string, names []string, mutants int) (s suite, err error) {
 	tests, subtests, errs := make([]*test, len(names)), make([][]string, len(names)), make([]error, len(names))
-	inParallel(len(names), func(i int) { tests[i], subtests[i], errs[i] = p.observeTest(parent, names[i], faults) })
+	inParallel(len(names), func(i int) { tests[i], subtests[i], errs[i] = p.observeTest(parent, names[i], mutants) })
 	g := &group{testPackage: p, parent: parent}
 	s = suite{g}
 	for i, t := range tests {
 		switch {
 		case t == nil:
 		case parent == "" && t.took > longTest && len(subtests[i]) > 1:
-			long, err := p.observe(t.name, subtests[i], faults)
+			long, err := p.observe(t.name, subtests[i], mutants)
 			if err != nil {
 				return nil, err
 			}
@@ -151,21 +155,21 @@ func (p *testPackage) observe(parent string, names []string, faults int) (s suit
 	return s, errors.Join(errs...)
 }
 
-// observeTest returns nil for a test that fails without a fault.
-func (p *testPackage) observeTest(parent, name string, faults int) (t *test, subtests []string, err error) {
+// observeTest runs one test with no mutant enabled. It returns nil if the test fails.
+func (p *testPackage) observeTest(parent, name string, mutants int) (t *test, subtests []string, err error) {
 	file, err := os.CreateTemp("", "mutants-seen")
 	if err != nil {
 		return nil, nil, err
 	}
-	defer os.Remove(file.Name()) //nolint:errcheck // what is left does no harm
-	// Tests of permissions run as another user, and write the file, too.
-	if err := errors.Join(file.Chmod(0o666), file.Truncate(int64(faults)+1), file.Close()); err != nil {
+	defer os.Remove(file.Name()) //nolint:errcheck // best-effort cleanup
+	// Permission tests run as another user and must also be able to write the file.
+	if err := errors.Join(file.Chmod(0o666), file.Truncate(int64(mutants)+1), file.Close()); err != nil {
 		return nil, nil, err
 	}
 	begun := time.Now()
 	out, err := p.run(10*time.Minute, parent, []*test{{name: name}}, "RAINSQL_MUTANTS_SEEN="+file.Name())
 	if err != nil {
-		log.Printf("%s of %s is left out, as it fails without a fault: %v\n%s", name, p.path, err, out)
+		log.Printf("skipping %s in %s because it fails without any mutant: %v\n%s", name, p.path, err, out)
 		return nil, nil, nil
 	}
 	t = &test{name: name, took: time.Since(begun)}
@@ -182,7 +186,7 @@ func (p *testPackage) observeTest(parent, name string, faults int) (t *test, sub
 	return t, subtests, nil
 }
 
-// reaching returns the groups with those tests only that reach a fault, the quick ones first.
+// reaching returns the tests that reach a mutant, in groups ordered from fastest to slowest.
 func (s suite) reaching(id int) suite {
 	var found suite
 	for _, g := range s {
@@ -195,8 +199,8 @@ func (s suite) reaching(id int) suite {
 	return found
 }
 
-// try runs the tests that reach a fault until one fails, the quick ones first, and describes that failure. A test that does not end has failed, too.
-// With a limit, tests that would take longer in all are left.
+// try runs the tests that reach a mutant, fastest first, and describes the first failure. A timeout
+// counts as a failure. If limit is positive, try skips the tests that would exceed it in total.
 func (s suite) try(id int, limit time.Duration) (failure string, out []byte) {
 	var sum time.Duration
 	for _, g := range s.reaching(id) {
@@ -211,11 +215,11 @@ func (s suite) try(id int, limit time.Duration) (failure string, out []byte) {
 		if len(tests) == 0 {
 			break
 		}
-		if out, err := g.run(patience(tests), g.parent, tests, switchesOn([]int{id}), "-test.failfast"); err != nil {
+		if out, err := g.run(testTimeout(tests), g.parent, tests, switchesOn([]int{id}), "-test.failfast"); err != nil {
 			return g.describeFailure(out, err), out
 		}
 		for _, t := range tests {
-			t.seen[id] = 0 // it need not run with this fault again
+			t.seen[id] = 0 // do not run this test with this mutant again
 		}
 	}
 	return "", nil
@@ -223,7 +227,7 @@ func (s suite) try(id int, limit time.Duration) (failure string, out []byte) {
 
 var failedTest = regexp.MustCompile(`--- FAIL: (\S+)`)
 
-// describeFailure names the package and the test that failed, or says how the process ended.
+// describeFailure returns the package and the name of the failed test, or how the process exited.
 func (p *testPackage) describeFailure(out []byte, err error) string {
 	if name := failedTest.FindSubmatch(out); name != nil {
 		return p.path + " " + string(name[1])
@@ -240,19 +244,19 @@ func took(tests []*test) (sum time.Duration) {
 	return sum
 }
 
-// patience is how long tests may take that a fault slows down.
-func patience(tests []*test) time.Duration { return 3*took(tests) + 10*time.Second }
+// testTimeout returns the time limit for tests, allowing for a mutant that slows them down.
+func testTimeout(tests []*test) time.Duration { return 3*took(tests) + 10*time.Second }
 
-// run runs some tests, or some subtests of a parent.
+// run runs the given tests, or the given subtests of parent.
 func (p *testPackage) run(most time.Duration, parent string, tests []*test, env string, flags ...string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), most)
 	defer cancel()
-	folder, err := os.MkdirTemp("", "mutant")
+	dir, err := os.MkdirTemp("", "mutant")
 	if err != nil {
 		return nil, err
 	}
-	defer removeLeftovers(folder)
-	if err := os.Chmod(folder, 0o755); err != nil { //nolint:gosec // as the usual one: some tests are about who may read a file
+	defer removeLeftovers(dir)
+	if err := os.Chmod(dir, 0o755); err != nil { //nolint:gosec // permission tests need a world-readable temporary directory
 		return nil, err
 	}
 	var names []string
@@ -264,24 +268,25 @@ func (p *testPackage) run(most time.Duration, parent string, tests []*test, env 
 		pattern = "^" + parent + "$/" + pattern
 	}
 	cmd := exec.CommandContext(ctx, p.program, append(flags, "-test.short", "-test.v", "-test.run="+pattern)...)
-	cmd.Dir, cmd.Env, cmd.WaitDelay = p.folder, append(os.Environ(), env, "TMPDIR="+folder), time.Second
+	cmd.Dir, cmd.Env, cmd.WaitDelay = p.dir, append(os.Environ(), env, "TMPDIR="+dir), time.Second
 	var out bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &out
 	if err = cmd.Run(); err != nil && ctx.Err() != nil {
-		err = fmt.Errorf("no end after %v", most.Round(time.Second))
+		err = fmt.Errorf("timed out after %v", most.Round(time.Second))
 	}
 	return out.Bytes(), err
 }
 
-// removeLeftovers removes what tests have left in a folder, and first what they have mounted there: a test that a fault stops cleans up nothing.
-func removeLeftovers(folder string) {
-	mounts, _ := os.ReadFile("/proc/self/mounts") // there is none on other systems
+// removeLeftovers removes a temporary directory after unmounting anything that tests mounted in it.
+// A test that a mutant crashes does not clean up.
+func removeLeftovers(dir string) {
+	mounts, _ := os.ReadFile("/proc/self/mounts") // exists only on Linux
 	for line := range strings.Lines(string(mounts)) {
-		if at := strings.Fields(line)[1]; strings.HasPrefix(at, folder+"/") {
+		if at := strings.Fields(line)[1]; strings.HasPrefix(at, dir+"/") {
 			_ = exec.Command("umount", at).Run()
 		}
 	}
-	if err := os.RemoveAll(folder); err != nil {
+	if err := os.RemoveAll(dir); err != nil {
 		log.Print(err)
 	}
 }

@@ -7,39 +7,39 @@ import (
 	"strings"
 )
 
-// tryTogether runs the tests that were too long for each fault by itself, with all faults at once, and records those that they find.
-// Tests that only evaluate a condition are among them.
-// Most faults that are left are never found, so one run serves for nearly all of them.
-func (s suite) tryTogether(faults []fault, found *findings) {
+// tryTogether runs the tests that were too slow to run for each mutant, with all surviving mutants
+// enabled, and records the mutants that they kill. This includes tests that only evaluate a removed
+// condition. Most survivors are never killed, so a single run covers nearly all of them.
+func (s suite) tryTogether(mutants []mutant, found *findings) {
 	inParallel(len(s), func(i int) {
 		var left []int
-		for _, f := range found.missed(faults) {
+		for _, f := range found.missed(mutants) {
 			left = append(left, f.id)
 		}
 		s[i].search(left, found)
 	})
 }
 
-// search records those of some faults that the tests of a group find.
-func (g *group) search(faults []int, all *findings) {
+// search records which of the given mutants the group's tests kill.
+func (g *group) search(mutants []int, all *findings) {
 	var found []int
 	tests := g.tests
 	for len(tests) > 0 {
 		var on []int
 		var reaching []*test
 		for _, t := range tests {
-			if reached := t.reached(faults); len(reached) > 0 {
+			if reached := t.reached(mutants); len(reached) > 0 {
 				on, reaching = append(on, reached...), append(reaching, t)
 			}
 		}
 		if len(reaching) == 0 {
 			break
 		}
-		out, err := g.run(patience(reaching), g.parent, reaching, switchesOn(on))
+		out, err := g.run(testTimeout(reaching), g.parent, reaching, switchesOn(on))
 		if err == nil {
 			break
 		}
-		tests = nil // a test that ends the process leaves those after it to the next run
+		tests = nil // if a test crashes the process, the tests after it run in the next iteration
 		for _, t := range reaching {
 			name := t.name
 			if g.parent != "" {
@@ -48,8 +48,8 @@ func (g *group) search(faults []int, all *findings) {
 			switch {
 			case bytes.Contains(out, []byte("--- PASS: "+name+" (")), bytes.Contains(out, []byte("--- SKIP: "+name+" (")):
 			case bytes.Contains(out, []byte("=== RUN   "+name+"\n")):
-				left := slices.DeleteFunc(t.reached(faults), func(id int) bool { return slices.Contains(found, id) })
-				if g.failsWith(t, left) { // the test may have passed, or not begun, when another one ended the process
+				left := slices.DeleteFunc(t.reached(mutants), func(id int) bool { return slices.Contains(found, id) })
+				if g.failsWith(t, left) { // another test may have crashed the process, so confirm the failure
 					for _, id := range g.split(t, left) {
 						found = append(found, id)
 						all.add(id, g.path+" "+name)
@@ -65,13 +65,14 @@ func (g *group) search(faults []int, all *findings) {
 	}
 }
 
-// split returns those of some faults, with which a test fails, that make it fail without the others.
-func (g *group) split(t *test, faults []int) (found []int) {
-	if len(faults) < 2 {
-		return faults
+// split bisects a set of mutants with which t fails, and returns those that make it fail on their
+// own.
+func (g *group) split(t *test, mutants []int) (found []int) {
+	if len(mutants) < 2 {
+		return mutants
 	}
-	half := len(faults) / 2
-	for _, part := range [][]int{faults[:half], faults[half:]} {
+	half := len(mutants) / 2
+	for _, part := range [][]int{mutants[:half], mutants[half:]} {
 		if g.failsWith(t, part) {
 			found = append(found, g.split(t, part)...)
 		}
@@ -79,16 +80,16 @@ func (g *group) split(t *test, faults []int) (found []int) {
 	return found
 }
 
-func (g *group) failsWith(t *test, faults []int) bool {
-	if len(faults) == 0 {
+func (g *group) failsWith(t *test, mutants []int) bool {
+	if len(mutants) == 0 {
 		return false
 	}
-	_, err := g.run(patience([]*test{t}), g.parent, []*test{t}, switchesOn(faults))
+	_, err := g.run(testTimeout([]*test{t}), g.parent, []*test{t}, switchesOn(mutants))
 	return err != nil
 }
 
-func (t *test) reached(faults []int) (list []int) {
-	for _, id := range faults {
+func (t *test) reached(mutants []int) (list []int) {
+	for _, id := range mutants {
 		if t.seen[id] != 0 {
 			list = append(list, id)
 		}
@@ -96,7 +97,7 @@ func (t *test) reached(faults []int) (list []int) {
 	return list
 }
 
-// switchesOn is the variable that turns some faults on.
-func switchesOn(faults []int) string {
-	return "RAINSQL_MUTANT=" + strings.Trim(strings.ReplaceAll(fmt.Sprint(faults), " ", ","), "[]")
+// switchesOn returns the environment variable setting that enables the given mutants.
+func switchesOn(mutants []int) string {
+	return "RAINSQL_MUTANT=" + strings.Trim(strings.ReplaceAll(fmt.Sprint(mutants), " ", ","), "[]")
 }

@@ -1,7 +1,7 @@
 //go:build unix
 
-// Command pictures draws the pictures of the README: it types on a terminal, and
-// writes its screen as SVG. `make pictures` runs it.
+// Command pictures generates the screenshots in the README by typing into an emulated terminal and
+// saving the screen as SVG. Run it with `make pictures`.
 package main
 
 import (
@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/test/terminals"
 )
 
-// visits is the file that the pictures are about, that of the README.
+// visits is the sample file that the screenshots and the README use.
 const visits = `day,page,visitor,ms
 2026-01-01,/home,anna,120
 2026-01-01,/shop,anna,310
@@ -24,7 +24,7 @@ const visits = `day,page,visitor,ms
 2026-01-02,/shop,carl,480
 `
 
-// busiest is the query whose plan is shown, over generated traffic signs.
+// busiest is the query in the plan screenshot. It reads the generated traffic sign data.
 const busiest = `FROM './signs.csv'
 FILTER Category = 'Warning'
 AGGREGATE count(*) AS signs BY MUTCD
@@ -32,21 +32,21 @@ SORT signs DESC
 LIMIT 3;
 `
 
-// picture is a session to draw.
+// A picture describes a terminal session to capture.
 type picture struct {
 	name, title    string
 	columns, lines int
 	command        []string
-	ready          string // text on the screen when the program takes input
+	ready          string // text that appears when the program is ready for input
 	steps          []step
 }
 
-// step is input to type, and the text on the screen when it has been done.
+// A step is input to type and the text that appears once it has been processed.
 type step struct{ keys, shows string }
 
 var pictures = []picture{
 	{
-		name: "session", title: "A session at the prompt of rainsql", columns: 92, lines: 34,
+		name: "session", title: "A session at the rainsql prompt", columns: 92, lines: 34,
 		command: []string{"rainsql"}, ready: "rainsql>",
 		steps: []step{
 			{"FROM './visits.csv' LIMIT 2;\r", "2 rows"},
@@ -56,7 +56,7 @@ var pictures = []picture{
 		},
 	},
 	{
-		name: "plan", title: "What the parts of a query did", columns: 118, lines: 34,
+		name: "plan", title: "A query plan with runtime statistics", columns: 118, lines: 34,
 		command: []string{"sh"}, ready: "$",
 		steps: []step{
 			{"cat busiest.rql\r", "LIMIT 3;"},
@@ -67,7 +67,7 @@ var pictures = []picture{
 
 func main() {
 	if len(os.Args) != 3 {
-		fmt.Fprintln(os.Stderr, "usage: pictures RAINSQL FOLDER")
+		fmt.Fprintln(os.Stderr, "usage: pictures RAINSQL DIR")
 		os.Exit(2)
 	}
 	for _, p := range pictures {
@@ -78,8 +78,8 @@ func main() {
 	}
 }
 
-// draw runs the session in an empty folder, and writes the last screen.
-func (p picture) draw(program, folder string) (err error) {
+// draw runs the session in a temporary directory and saves the final screen.
+func (p picture) draw(program, outDir string) (err error) {
 	program, err = filepath.Abs(program)
 	if err != nil {
 		return err
@@ -88,7 +88,7 @@ func (p picture) draw(program, folder string) (err error) {
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(home) //nolint:errcheck // below the folder for temporary files
+	defer os.RemoveAll(home) //nolint:errcheck // best-effort cleanup
 	for name, text := range map[string]string{"visits.csv": visits, "busiest.rql": busiest} {
 		if err := os.WriteFile(filepath.Join(home, name), []byte(text), 0o600); err != nil {
 			return err
@@ -123,10 +123,10 @@ func (p picture) draw(program, folder string) (err error) {
 		}
 		waitUntilQuiet(t)
 	}
-	return os.WriteFile(filepath.Join(folder, p.name+".svg"), []byte(svg(p.title, t.Emulator())), 0o644)
+	return os.WriteFile(filepath.Join(outDir, p.name+".svg"), []byte(svg(p.title, t.Emulator())), 0o644)
 }
 
-// waitUntilQuiet waits until the program has been quiet for a while.
+// waitUntilQuiet waits until the program stops producing output.
 func waitUntilQuiet(t *terminals.Terminal) {
 	const quiet = 300 * time.Millisecond
 	for before := int64(-1); before != t.Written(); {

@@ -10,16 +10,17 @@ import (
 	"github.com/hinshun/vt10x"
 )
 
-// Sizes of a picture, in its units.
+// Dimensions in SVG units.
 const (
 	cellWidth  = 8.4
 	cellHeight = 18
 	fontSize   = 14
 	margin     = 16
-	bar        = 30 // of the window's title
+	bar        = 30 // height of the title bar
 )
 
-// The colours of a picture: the ground, text, what is faint, and the sixteen of ANSI.
+// Colors for the background, title bar, normal text and faint text. The 16 ANSI colors are in
+// palette.
 const (
 	ground = "#1b1f27"
 	frame  = "#2a303b"
@@ -39,7 +40,7 @@ const (
 	emboldened = 1 << 2
 )
 
-// svg draws the lines of a screen that hold something as a window.
+// svg renders the screen as a terminal window, omitting trailing blank lines.
 func svg(title string, screen vt10x.Terminal) string {
 	screen.Lock()
 	defer screen.Unlock()
@@ -61,8 +62,8 @@ func svg(title string, screen vt10x.Terminal) string {
 	fmt.Fprintf(&sb, "<title>%s</title>\n", html.EscapeString(title))
 	fmt.Fprintf(&sb, `<rect width="%.0f" height="%.0f" rx="8" fill="%s"/>`+"\n", width, height, ground)
 	fmt.Fprintf(&sb, `<path d="M0 %d V8 a8 8 0 0 1 8 -8 H%.0f a8 8 0 0 1 8 8 V%d Z" fill="%s"/>`+"\n", bar, width-8, bar, frame)
-	for i, colour := range []string{palette[1], palette[3], palette[2]} {
-		fmt.Fprintf(&sb, `<circle cx="%d" cy="%d" r="5" fill="%s"/>`+"\n", margin+5+i*18, bar/2, colour)
+	for i, color := range []string{palette[1], palette[3], palette[2]} {
+		fmt.Fprintf(&sb, `<circle cx="%d" cy="%d" r="5" fill="%s"/>`+"\n", margin+5+i*18, bar/2, color)
 	}
 	for y, row := range rows {
 		top := float64(bar + margin + y*cellHeight)
@@ -95,16 +96,16 @@ func char(g vt10x.Glyph) rune {
 	return g.Char
 }
 
-// style is the common style of cells in one piece of text.
+// A style is the appearance shared by a run of cells.
 type style struct {
 	text, back       string
 	bold, underlined bool
 }
 
-// styleOf is how a cell looks. Lines of boxes and trees are faint, for the
-// emulator does not keep that a program made them so, and bars have a colour.
+// styleOf returns the style of a cell. Box-drawing characters are drawn faint, because the emulator
+// does not record the faint attribute, and bar characters are drawn in color.
 func styleOf(g vt10x.Glyph) style {
-	s := style{text: colour(g.FG, plain), back: colour(g.BG, ""), bold: g.Mode&emboldened != 0, underlined: g.Mode&underlined != 0}
+	s := style{text: cssColor(g.FG, plain), back: cssColor(g.BG, ""), bold: g.Mode&emboldened != 0, underlined: g.Mode&underlined != 0}
 	if g.Mode&reversed != 0 && s.back == "" {
 		s.text, s.back = ground, plain
 	}
@@ -119,8 +120,8 @@ func styleOf(g vt10x.Glyph) style {
 	return s
 }
 
-// colour is one of the palette, of the 256 of xterm, or of all.
-func colour(c vt10x.Color, otherwise string) string {
+// cssColor converts a palette, xterm 256-color or 24-bit color to CSS syntax.
+func cssColor(c vt10x.Color, otherwise string) string {
 	switch {
 	case c == vt10x.DefaultFG || c == vt10x.DefaultBG:
 		return otherwise
@@ -142,7 +143,8 @@ func colour(c vt10x.Color, otherwise string) string {
 	return fmt.Sprintf("#%06x", uint32(c)&0xffffff)
 }
 
-// drawCells draws cells of one look, stretched to the grid whatever the font.
+// drawCells draws a run of cells with the same style, stretched to fit the grid regardless of the
+// font.
 func drawCells(sb *strings.Builder, cells []vt10x.Glyph, x, top float64) {
 	s := styleOf(cells[0])
 	width := float64(len(cells)) * cellWidth

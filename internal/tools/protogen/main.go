@@ -1,6 +1,6 @@
-// Command protogen writes the Go code of the .proto files of a folder, without a protoc: the
-// files are compiled by protocompile and given to the plugins protoc-gen-go and
-// protoc-gen-go-grpc, whose binaries are the arguments after the folder.
+// Command protogen generates Go code for the .proto files in a directory without protoc. It
+// compiles the files with protocompile and passes them to the plugins protoc-gen-go and
+// protoc-gen-go-grpc, whose paths are the remaining arguments.
 package main
 
 import (
@@ -19,7 +19,7 @@ import (
 
 func main() {
 	if len(os.Args) < 3 {
-		fmt.Fprintln(os.Stderr, "usage: protogen FOLDER PLUGIN…")
+		fmt.Fprintln(os.Stderr, "usage: protogen DIR PLUGIN…")
 		os.Exit(2)
 	}
 	if err := generate(os.Args[1], os.Args[2:]); err != nil {
