@@ -173,7 +173,7 @@ var (
 
 func refuses(reason error) answer {
 	return func(context.Context, int, state.Entry) (*api.ProposeResponse, error) {
-		return &api.ProposeResponse{Refusal: &api.Refusal{Reason: reason.Error()}}, nil
+		return &api.ProposeResponse{Refusal: EncodeRefusal(reason)}, nil
 	}
 }
 
@@ -204,7 +204,7 @@ func (m *machine) apply(_ context.Context, _ int, e state.Entry) (*api.ProposeRe
 	resp := &api.ProposeResponse{Index: next.Index(), Repeated: res.Repeated}
 	var refusal *state.Refusal
 	if errors.As(res.Err, &refusal) {
-		resp.Refusal = &api.Refusal{Reason: refusal.Reason.Error()}
+		resp.Refusal = EncodeRefusal(refusal.Reason)
 	}
 	return resp, nil
 }

@@ -37,16 +37,60 @@ func isLeaderUnreachable(err error) bool {
 	})
 }
 
+// refusalReasons maps each reason for a refusal to the string that identifies it on the wire, so that
+// the error messages can change without breaking other versions.
+var refusalReasons = map[error]string{
+	namespace.ErrNotFound:   "no such file in the store",
+	namespace.ErrExists:     "the file exists already",
+	namespace.ErrConflict:   "the file was changed meanwhile",
+	namespace.ErrLeaseEnded: "the lease has ended",
+	namespace.ErrStale:      "the request is too old to be repeated",
+	namespace.ErrName:       "not a valid file name",
+	namespace.ErrEntry:      "not a valid entry",
+	namespace.ErrHolders:    "too few of the nodes that have the blocks are active any more",
+	state.ErrNoNode:         "no such node in the cluster",
+	state.ErrNameUsed:       "another node has this name",
+	state.ErrEvicted:        "the node has left the cluster for good: a new data directory makes it a new node",
+	state.ErrOutdated:       "the node has been started anew since",
+	state.ErrStatus:         "not while the node is what it is",
+	state.ErrCluster:        "it belongs to another cluster",
+	state.ErrNoToken:        "no such token",
+	state.ErrToken:          "there is a token of this name",
+	state.ErrNoJob:          "no such job in the cluster",
+	state.ErrJobOver:        "the job has ended",
+	state.ErrAttempt:        "another attempt of the job has taken its place",
+	state.ErrJobs:           "too many jobs wait or run",
+	state.ErrJobName:        "there is a continuous job of this name",
+	state.ErrJobSpec:        "this cannot be a continuous job",
+	state.ErrStreams:        "too many continuous jobs",
+}
+
+// EncodeRefusal returns err as the refusal in a response. It returns nil if err is nil.
+func EncodeRefusal(err error) *api.Refusal {
+	if err == nil {
+		return nil
+	}
+	refusal := &state.Refusal{Reason: err}
+	errors.As(err, &refusal)
+	encoded := &api.Refusal{Reason: refusal.Reason.Error(), Name: refusal.Name, Detail: refusal.Detail}
+	for reason, text := range refusalReasons {
+		if errors.Is(refusal.Reason, reason) {
+			encoded.Reason = text
+		}
+	}
+	return encoded
+}
+
 // DecodeRefusal returns the refusal in a response, or nil.
 func DecodeRefusal(r *api.Refusal) error {
 	if r == nil {
 		return nil
 	}
-	reason := errors.New(r.GetReason())
-	for _, known := range slices.Concat(state.Reasons(), namespace.Reasons()) {
-		if known.Error() == r.GetReason() {
-			reason = known
+	refusal := &state.Refusal{Reason: errors.New(r.GetReason()), Name: r.GetName(), Detail: r.GetDetail()}
+	for reason, text := range refusalReasons {
+		if text == r.GetReason() {
+			refusal.Reason = reason
 		}
 	}
-	return &state.Refusal{Reason: reason, Name: r.GetName(), Detail: r.GetDetail()}
+	return refusal
 }

@@ -14,6 +14,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/rainsql/rainsql/cluster/api"
+	"github.com/rainsql/rainsql/cluster/client"
 	"github.com/rainsql/rainsql/cluster/identity"
 	"github.com/rainsql/rainsql/cluster/queryjobs"
 	"github.com/rainsql/rainsql/cluster/state"
@@ -44,7 +45,7 @@ func (s *Service) Create(ctx context.Context, req *api.CreateStreamRequest) (*ap
 		return nil, status.Error(codes.InvalidArgument, "the key of a request has 16 bytes")
 	}
 	if err := state.CheckContinuousJob(spec); err != nil {
-		return &api.CreateStreamResponse{Refusal: encodeRefusal(err)}, nil
+		return &api.CreateStreamResponse{Refusal: client.EncodeRefusal(err)}, nil
 	}
 	if err := s.checkCreatorMayRun(spec); err != nil {
 		return nil, err
@@ -62,7 +63,7 @@ func (s *Service) Create(ctx context.Context, req *api.CreateStreamRequest) (*ap
 		same := known && job.Spec.Text == spec.Text && maps.Equal(job.Spec.Params, spec.Params) && maps.Equal(job.Spec.Settings, spec.Settings)
 		resp.Existed = errors.Is(refused, state.ErrJobName)
 		if !(resp.Existed && req.GetSame() && same) {
-			resp.Refusal = encodeRefusal(refused)
+			resp.Refusal = client.EncodeRefusal(refused)
 		}
 		return resp, nil
 	}
@@ -162,7 +163,7 @@ func (s *Service) Control(ctx context.Context, req *api.ControlStreamRequest) (*
 	}
 	job, ok := now.ContinuousJob(req.GetId())
 	if !ok {
-		return &api.ControlStreamResponse{Refusal: &api.Refusal{Reason: state.ErrNoJob.Error(), Name: fmt.Sprint(req.GetId())}}, nil
+		return &api.ControlStreamResponse{Refusal: client.EncodeRefusal(&state.Refusal{Reason: state.ErrNoJob, Name: fmt.Sprint(req.GetId())})}, nil
 	}
 	e := state.Entry{Kind: state.StreamWant, Stream: job.ID}
 	switch req.GetAction() {
@@ -185,9 +186,9 @@ func (s *Service) Control(ctx context.Context, req *api.ControlStreamRequest) (*
 		s.Audit(ctx, strings.ToLower(req.GetAction().String())+" job", zap.String("name", job.Spec.Name))
 	}
 	if job, ok := after.ContinuousJob(job.ID); ok {
-		return &api.ControlStreamResponse{Refusal: encodeRefusal(refused), Job: fullJobInfo(after, job)}, nil
+		return &api.ControlStreamResponse{Refusal: client.EncodeRefusal(refused), Job: fullJobInfo(after, job)}, nil
 	}
-	return &api.ControlStreamResponse{Refusal: encodeRefusal(refused), Job: fullJobInfo(now, job)}, nil
+	return &api.ControlStreamResponse{Refusal: client.EncodeRefusal(refused), Job: fullJobInfo(now, job)}, nil
 }
 
 // propose puts an entry into the log, and returns the state with it, or the refusal.
@@ -200,15 +201,4 @@ func (s *Service) propose(ctx context.Context, e state.Entry) (now *state.State,
 		return nil, nil, status.Error(codes.Aborted, err.Error()) // asked again it does no harm
 	}
 	return now, o.Err, nil
-}
-
-func encodeRefusal(err error) *api.Refusal {
-	var r *state.Refusal
-	switch {
-	case err == nil:
-		return nil
-	case errors.As(err, &r):
-		return &api.Refusal{Reason: r.Reason.Error(), Name: r.Name, Detail: r.Detail}
-	}
-	return &api.Refusal{Reason: err.Error()}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/blocks"
+	"github.com/rainsql/rainsql/cluster/client"
 	"github.com/rainsql/rainsql/cluster/identity"
 	"github.com/rainsql/rainsql/cluster/state"
 	"github.com/rainsql/rainsql/sdfs/namespace"
@@ -47,7 +48,7 @@ func (*answers) MayReadPrivate() bool                                           
 // not waited for in vain.
 func TestAppender(t *testing.T) {
 	refused := func(cause error) *api.ProposeResponse {
-		return &api.ProposeResponse{Refusal: &api.Refusal{Reason: cause.Error()}}
+		return &api.ProposeResponse{Refusal: client.EncodeRefusal(cause)}
 	}
 	batch := func(parts ...*api.ProposeResponse) *api.ProposeResponse {
 		return &api.ProposeResponse{Index: 9, Batch: parts}

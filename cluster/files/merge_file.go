@@ -9,6 +9,7 @@ import (
 
 	"github.com/rainsql/rainsql/cluster/api"
 	"github.com/rainsql/rainsql/cluster/blocks"
+	"github.com/rainsql/rainsql/cluster/client"
 	"github.com/rainsql/rainsql/cluster/identity"
 	"github.com/rainsql/rainsql/sdfs"
 	"github.com/rainsql/rainsql/sdfs/namespace"
@@ -33,7 +34,7 @@ func (s *Service) Merge(ctx context.Context, req *api.MergeRequest) (*api.MergeR
 	var refused *namespace.Refusal
 	switch {
 	case errors.As(err, &refused):
-		return &api.MergeResponse{Refusal: &api.Refusal{Reason: refused.Reason.Error(), Name: refused.Name, Detail: refused.Detail}}, nil
+		return &api.MergeResponse{Refusal: client.EncodeRefusal(refused)}, nil
 	case errors.Is(err, sdfs.ErrClosed):
 		return nil, status.Error(codes.Aborted, "the server is stopping")
 	case err != nil:

@@ -92,22 +92,11 @@ func decodeOutcome(r *api.ProposeResponse) entryOutcome {
 }
 
 func (o entryOutcome) response() *api.ProposeResponse {
-	resp := &api.ProposeResponse{Index: o.index, Repeated: o.repeated, Refusal: encodeRefusal(o.refusal), File: o.file}
+	resp := &api.ProposeResponse{Index: o.index, Repeated: o.repeated, Refusal: client.EncodeRefusal(o.refusal), File: o.file}
 	for _, part := range o.batch {
 		resp.Batch = append(resp.Batch, part.response())
 	}
 	return resp
-}
-
-func encodeRefusal(err error) *api.Refusal {
-	var r *state.Refusal
-	switch {
-	case err == nil:
-		return nil
-	case errors.As(err, &r):
-		return &api.Refusal{Reason: r.Reason.Error(), Name: r.Name, Detail: r.Detail}
-	}
-	return &api.Refusal{Reason: err.Error()}
 }
 
 // decodeRefusal is the refusal that a status of Join carries, or nil.
@@ -278,7 +267,7 @@ func (s *coordinatorService) Join(ctx context.Context, req *api.JoinRequest) (*a
 	resp, err := s.n.admitNode(ctx, req)
 	var refusal *state.Refusal
 	if errors.As(err, &refusal) {
-		st, detailErr := status.New(codes.FailedPrecondition, err.Error()).WithDetails(encodeRefusal(err))
+		st, detailErr := status.New(codes.FailedPrecondition, err.Error()).WithDetails(client.EncodeRefusal(err))
 		if detailErr != nil {
 			return nil, status.Error(codes.Internal, detailErr.Error())
 		}

@@ -52,9 +52,9 @@ func (s leaderService) Propose(ctx context.Context, req *api.ProposeRequest) (*a
 	o, err := s.log.propose(ctx, e)
 	resp := &api.ProposeResponse{Index: o.Index}
 	if refused := (*state.Refusal)(nil); errors.As(o.Err, &refused) {
-		resp.Refusal = &api.Refusal{Reason: refused.Reason.Error(), Name: refused.Name}
+		resp.Refusal = client.EncodeRefusal(refused)
 	} else if o.Err != nil {
-		resp.Refusal = &api.Refusal{Reason: o.Err.Error()}
+		resp.Refusal = client.EncodeRefusal(o.Err)
 	}
 	return resp, err
 }

@@ -129,7 +129,7 @@ func (s *State) applyContinuousJob(e Entry) error {
 			return refuse(ErrEntry, fmt.Sprintf("%d is nothing that a job can do", e.Wanted))
 		}
 		if e.Wanted == Pause || e.Wanted == Run && old.Wanted != Run {
-			s.releaseDriver(&st, "what is wanted of its job has changed") // a loop that drains goes no further: another one begins
+			s.releaseDriver(&st, jobStateChangedReason) // a loop that drains goes no further: another one begins
 		}
 		if e.Wanted != Pause { // a job that was asked for runs at once
 			st.Failures, st.Lost, st.Retry = 0, 0, 0
@@ -139,7 +139,7 @@ func (s *State) applyContinuousJob(e Entry) error {
 		if err := s.admitSpec(e.Spec, old); err != nil {
 			return err
 		}
-		s.releaseDriver(&st, "its job has another text")
+		s.releaseDriver(&st, jobReplacedReason)
 		st.Spec, st.Failures, st.Lost, st.Retry = e.Spec, 0, 0, 0
 	case StreamDrop:
 		s.dropContinuousJob(old)
@@ -151,11 +151,11 @@ func (s *State) applyContinuousJob(e Entry) error {
 		case e.Attempt != old.Changed || !old.NeedsDriver():
 			return refuse(ErrAttempt, "the job has changed since")
 		}
-		s.releaseDriver(&st, "another server drives it now")
+		s.releaseDriver(&st, driverChangedReason)
 		st.Driver, st.Term, st.Since = e.Servers[0], s.index, s.logTime
 	case StreamFail, StreamEnd:
 		if old.Driver == (Holder{}) || e.Attempt != old.Term {
-			return refuse(ErrAttempt, "another server drives it now")
+			return refuse(ErrAttempt, driverChangedReason)
 		}
 		if e.Kind == StreamEnd && old.Wanted != Drain {
 			return refuse(ErrAttempt, "it is not to end any more")
@@ -169,7 +169,7 @@ func (s *State) applyContinuousJob(e Entry) error {
 		}
 		st.Failures++
 		st.Failed, st.Retry, st.Last, st.Reason = s.logTime, s.logTime+retryDelay(st.Failures), old.Driver, Truncate(e.Value)
-		s.releaseDriver(&st, "its driver has failed")
+		s.releaseDriver(&st, driverFailedReason)
 	}
 	s.putContinuousJob(&st)
 	return nil
@@ -312,10 +312,10 @@ func (s *State) releaseLostDrivers() {
 		st.Lost++
 		if st.Lost > toleratedLosses {
 			st.Retry = s.logTime + retryDelay(st.Lost-toleratedLosses)
-			st.Failed, st.Last, st.Reason = s.logTime, Holder{}, fmt.Sprintf("the servers that drove it were lost soon after, %d in a row", st.Lost)
+			st.Failed, st.Last, st.Reason = s.logTime, Holder{}, fmt.Sprintf(driversLostFormat, st.Lost)
 		}
 		st.Changed = s.index
-		s.releaseDriver(&st, "its driver was lost")
+		s.releaseDriver(&st, driverLostReason)
 		s.putContinuousJob(&st)
 	}
 }

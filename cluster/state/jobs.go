@@ -132,12 +132,12 @@ func (s *State) applyJob(e Entry) error {
 		if n := len(j.Failed); n >= maxRecentFailures {
 			j.Failed = j.Failed[n-maxRecentFailures:]
 			if s.logTime-j.Failed[0] < failedSpan {
-				s.endJob(&j, Failed, fmt.Sprintf("%d attempts failed within a minute, the last of them: %s", maxRecentFailures, e.Value), 0)
+				s.endJob(&j, Failed, fmt.Sprintf(recentFailuresFormat, maxRecentFailures, e.Value), 0)
 				return nil
 			}
 		}
 		if j.Attempts >= maxAttempts {
-			s.endJob(&j, Failed, fmt.Sprintf("%d attempts failed, the last of them: %s", j.Attempts, e.Value), 0)
+			s.endJob(&j, Failed, fmt.Sprintf(tooManyAttemptsFormat, j.Attempts, e.Value), 0)
 			return nil
 		}
 	case JobEnd:
@@ -199,7 +199,7 @@ func (s *State) submitJob(e Entry) error {
 		return refuse(ErrAttempt, "another server drives the continuous job whose epoch it is")
 	case known && old.Attempts >= maxAttempts:
 		j := *old
-		s.endJob(&j, Failed, fmt.Sprintf("%d attempts failed, by the last of them its gateway was lost", j.Attempts), 0)
+		s.endJob(&j, Failed, fmt.Sprintf(gatewayLostFormat, j.Attempts), 0)
 		return nil
 	case known:
 		j := *old

@@ -11,13 +11,13 @@ import (
 // The reasons for which an entry is refused. A refusal changes nothing.
 var (
 	ErrNotFound   = errkind.NotFound.New("no such file in the store")
-	ErrExists     = errkind.AlreadyExists.New("the file exists already")
-	ErrConflict   = errkind.Conflict.New("the file was changed meanwhile")
-	ErrLeaseEnded = errkind.Unavailable.New("the lease has ended")
-	ErrStale      = errors.New("the request is too old to be repeated")
-	ErrName       = errkind.InvalidArgument.New("not a valid file name")
-	ErrEntry      = errors.New("not a valid entry")
-	ErrHolders    = errkind.Unavailable.New("too few of the nodes that have the blocks are active any more")
+	ErrExists     = errkind.AlreadyExists.New("the file already exists")
+	ErrConflict   = errkind.Conflict.New("the file was changed concurrently")
+	ErrLeaseEnded = errkind.Unavailable.New("the lease has expired")
+	ErrStale      = errors.New("the request is too old to be retried")
+	ErrName       = errkind.InvalidArgument.New("invalid file name")
+	ErrEntry      = errors.New("invalid request")
+	ErrHolders    = errkind.Unavailable.New("too few of the nodes that store the blocks are still active")
 )
 
 // Refusal is the error of a refused entry; errors.Is finds its reason.
