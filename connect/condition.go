@@ -1,30 +1,30 @@
 package connect
 
-// Condition is a fact that every row a query wants fulfils: column op value.
-// A reader may leave out rows that do not fulfil it, which saves reading whole
-// row groups whose statistics tell so, and need not. NULL fulfils none but
-// IsNull. Several conditions hold together.
+// A Condition is a predicate of the form "column op value" that every row needed by the query
+// satisfies. A reader may omit rows that fail it, for example by skipping row groups based on their
+// statistics, but is not required to. NULL satisfies only IsNull. Multiple conditions are combined
+// with AND.
 type Condition struct {
-	Index int // of the column, in Source.Schema
+	Index int // column index in Source.Schema
 	Op    Comparison
-	// Value has the type of the column, as int64 (INT of any width; DATE in
-	// days; TIMESTAMP in microseconds), float64 (FLOAT, FLOAT32), bool, string
-	// (STRING, BYTES) or decimal128.Num (of the column's scale). It is nil for
-	// IsNull and NotNull, and never NaN. It may also be a *Bound.
+	// Value is the constant to compare with. Its Go type depends on the column: int64 (INT of any
+	// width, DATE in days, TIMESTAMP in microseconds), float64 (FLOAT, FLOAT32), bool, string
+	// (STRING, BYTES) or decimal128.Num (at the column's scale). It is nil for IsNull and NotNull,
+	// and is never NaN. It may also be a *Bound.
 	Value any
 }
 
-// OneOf is the condition that a text column has one of some values.
+// OneOf is a condition that requires a string column to equal one of the given values.
 type OneOf struct {
-	Index  int // of the column, in Source.Schema
+	Index  int // column index in Source.Schema
 	Values []string
 }
 
 // Comparison is the operator of a condition.
 type Comparison uint8
 
-// The operators. Floats compare as the language does: NaN is the greatest
-// number and equals itself, -0.0 equals 0.0; strings by bytes.
+// The comparison operators. Floats compare as they do in queries: NaN is greater than every other
+// number and equal to itself, and -0.0 equals 0.0. Strings compare bytewise.
 const (
 	Equal Comparison = iota
 	Less
@@ -33,5 +33,5 @@ const (
 	GreaterEqual
 	IsNull
 	NotNull
-	Contains // the text, a string, is somewhere in the value
+	Contains // the column value contains Value as a substring
 )

@@ -11,14 +11,15 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Pseudo names a column that every row has without the file storing it.
+// Pseudo is the name of a pseudo-column, which is available for every row but is not stored in the
+// file.
 type Pseudo string
 
-// The pseudo-columns, produced only where a scan asks for them.
+// The pseudo-columns. They are produced only when a scan requests them.
 const (
-	PseudoFile   Pseudo = "_file"   // STRING: the path the row came from, as the query names it
-	PseudoLine   Pseudo = "_line"   // INT: the number of the line the row starts on, from 1, header included
-	PseudoOffset Pseudo = "_offset" // INT: the byte the row starts at, from 0
+	PseudoFile   Pseudo = "_file"   // STRING: the row's file path, as written in the query
+	PseudoLine   Pseudo = "_line"   // INT: 1-based line on which the row starts, counting the header
+	PseudoOffset Pseudo = "_offset" // INT: 0-based byte offset of the row
 )
 
 // Pseudos lists the pseudo-columns with their types, in a fixed order.
@@ -32,55 +33,57 @@ func Pseudos() types.Schema {
 
 // Source is a set of files read as one table. It is safe for concurrent use.
 type Source interface {
-	// Schema is the stored columns in file order, pseudo-columns not among them.
+	// Schema returns the stored columns in file order. It does not include pseudo-columns.
 	Schema() types.Schema
-	// Size is the total of bytes to read, or -1 where it cannot be known.
+	// Size returns the total number of bytes to read, or -1 if it is unknown.
 	Size() int64
-	// Splits cuts the source into ranges of about target bytes (0: the
-	// format's own choice), in file order: the rows of split i come before
-	// those of split i+1. Splits of one source are opened in order, though not
-	// one after another: a reader may wait for what an earlier split learns
-	// (the quotes open at its end), never for one that was not opened yet.
+	// Splits divides the source into ranges of about target bytes, or of a format-specific size if
+	// target is 0. The splits are in file order: the rows of split i precede those of split i+1.
+	//
+	// The splits of a source must be opened in order, but may be read concurrently. A reader may
+	// wait for information from an earlier split, such as whether it ends inside quotes, but never
+	// waits for a split that has not been opened yet.
 	Splits(target int64) ([]Split, error)
-	// Open starts to read one split. ctx bounds the whole life of the reader.
+	// Open returns a reader for one split. ctx applies to the entire lifetime of the reader.
 	Open(ctx context.Context, s Split, scan Scan) (Reader, error)
-	// Close frees the source's resources; its readers are closed by then.
+	// Close releases the source's resources. All of its readers must already be closed.
 	Close() error
 }
 
-// Split is a range of one file that a single reader reads. It is plain data.
+// A Split is a range of one file that is read by a single reader. It is plain data.
 type Split struct {
-	Ordinal int    // position among the splits of the source
-	File    string // as the query names it
-	Offset  int64  // first byte
-	Length  int64  // bytes; -1 to the end, where the size is not known
-	Packed  int64  // size of the compressed file of which this is all; 0: it is not compressed, or its size is not known
-	First   int    // position of the first split of the same file
+	Ordinal int    // index among the splits of the source
+	File    string // path as written in the query
+	Offset  int64  // offset of the first byte
+	Length  int64  // in bytes; -1 means to the end of a file of unknown size
+	Packed  int64  // compressed size of the whole file; 0 if uncompressed or unknown
+	First   int    // ordinal of the first split of the same file
 }
 
-// Column asks a scan for one column: a stored one by its position in
-// Source.Schema, or a pseudo-column (Index is then -1).
+// A Column selects one column for a scan: either a stored column, by its index in Source.Schema, or
+// a pseudo-column, in which case Index is -1.
 //
-// Path, Type and AsWritten are for sources that implement Nested.
+// Path, Type and AsWritten apply only to sources that implement NestedSource.
 type Column struct {
 	Index  int    `json:"index"`
 	Pseudo Pseudo `json:"pseudo,omitempty"`
 
-	Path      []string    `json:"path,omitempty"`       // the fields that lead from the stored column, a STRUCT, to the one that is wanted
-	Type      *types.Type `json:"type,omitempty"`       // what to make of it: JSON, or its own type with fewer fields; nil: its own type
-	AsWritten bool        `json:"as_written,omitempty"` // a JSON column has the value null where the file has it, and NULL only where there is none
+	Path      []string    `json:"path,omitempty"`       // path of a nested field within the stored STRUCT column
+	Type      *types.Type `json:"type,omitempty"`       // type to read: JSON, or the stored type with fewer fields; nil for the stored type
+	AsWritten bool        `json:"as_written,omitempty"` // keep JSON null as a value; only missing values become NULL
 }
 
-// NestedSource is a Source that can make parts of its nested columns.
+// NestedSource is a Source that can read individual fields of its nested columns.
 type NestedSource interface{ CanReadFields() bool }
 
-// Equal reports whether both ask for the same.
+// Equal reports whether c and d select the same data.
 func (c Column) Equal(d Column) bool {
 	return c.Index == d.Index && c.Pseudo == d.Pseudo && c.AsWritten == d.AsWritten && slices.Equal(c.Path, d.Path) &&
 		(c.Type == nil) == (d.Type == nil) && (c.Type == nil || c.Type.Equal(*d.Type))
 }
 
-// TypeIn returns the type of the column in a source of this schema. ok is false if the source has no such column, or cannot make that of it.
+// TypeIn returns the type that the column has in a source with the given schema. ok is false if the
+// source has no such column or cannot read it as the requested type.
 func (c Column) TypeIn(stored types.Schema) (t types.Type, ok bool) {
 	if c.Index < 0 || c.Index >= len(stored) {
 		return t, false
@@ -99,7 +102,7 @@ func (c Column) TypeIn(stored types.Schema) (t types.Type, ok bool) {
 	return t, true
 }
 
-// isPart reports whether t is JSON, or u with fewer fields, or with JSON in the place of some of them.
+// isPart reports whether t is JSON, or is u with some fields removed or replaced by JSON.
 func isPart(t, u types.Type) bool {
 	switch {
 	case t.Kind == types.Json:
@@ -115,37 +118,38 @@ func isPart(t, u types.Type) bool {
 	})
 }
 
-// Scan selects the data to read. Columns may be empty: batches then only count rows.
+// Scan selects the data to read. If Columns is empty, batches contain only a row count.
 type Scan struct {
 	Columns   []Column
-	All       bool             // a column that the source has and its Schema has not is an error that matches ErrGuess
-	Where     []Condition      // conditions of the rows that matter; others may be left out
-	OneOf     []OneOf          // as Where, which they join
-	BatchRows int              // most rows a batch; 0: the default, 8192
-	Count     bool             // how many rows there are is all that matters: without columns a batch may have any number of them
-	Alloc     memory.Allocator // whence the columns' buffers come
-	Counts    Counts           // where readers in several processes share the counts of their splits; nil: all are read in this one
+	All       bool             // a column that is missing from Schema causes an error that matches ErrGuess
+	Where     []Condition      // the reader may omit rows that fail these conditions
+	OneOf     []OneOf          // more conditions, combined with Where
+	BatchRows int              // maximum rows per batch; 0 means the default of 8192
+	Count     bool             // only the row count is needed, so a batch without columns may be of any size
+	Alloc     memory.Allocator // allocates the column buffers
+	Counts    Counts           // shares split counts between processes; nil if this process reads all splits
 }
 
 // Reader yields the rows of one split. It is used by one goroutine at a time.
 type Reader interface {
-	// Next returns the next batch, which the caller releases, or io.EOF. Its
-	// strings may point into the reader's chunk, which lives as long as they do.
+	// Next returns the next batch, or io.EOF. The caller must release the batch. Its strings may
+	// point into the reader's chunk, which stays alive as long as they do.
 	Next() (*Batch, error)
-	// Stats reports the reader's work so far.
+	// Stats returns the reader's statistics so far.
 	Stats() Stats
-	// Close frees the reader. It is idempotent, and batches outlive it.
+	// Close releases the reader. It is idempotent, and batches remain valid afterward.
 	Close() error
 }
 
-// Batch is the rows of one Next, column by column as Scan.Columns asked.
+// A Batch holds the rows returned by one call to Next, with the columns in the order of
+// Scan.Columns.
 type Batch struct {
 	Columns []arrow.Array
 	Rows    int
-	Origin  Origin // finds a row again, for errors; nil where it makes no sense
+	Origin  Origin // locates a row for error messages; may be nil
 }
 
-// Release gives the columns back.
+// Release releases the batch's columns.
 func (b *Batch) Release() {
 	for _, c := range b.Columns {
 		c.Release()
@@ -153,38 +157,38 @@ func (b *Batch) Release() {
 	b.Columns = nil
 }
 
-// Origin finds where in the files a row of a batch came from. Locate may read
-// the file again: it is for error messages. Safe for concurrent use.
+// An Origin maps a row of a batch to its file and line. Locate may reread the file, so it should be
+// used only for error messages. An Origin is safe for concurrent use.
 type Origin interface {
 	Locate(row int) (file string, line int64)
 }
 
-// Stats counts the work of a reader.
+// Stats holds the statistics of a reader.
 type Stats struct {
-	Bytes   int64 // taken from the file
-	Rows    int64 // given out
-	Skipped int64 // rows left out by on_error = 'skip'
+	Bytes   int64 // bytes read from the file
+	Rows    int64 // rows returned
+	Skipped int64 // rows skipped by on_error = 'skip'
 	Nulled  int64 // rows in which on_error = 'null' replaced a value
-	Pruned  int64 // row groups passed over because no row of them fulfils Scan.Where
-	Packed  int64 // of Split.Packed, bytes that have been unpacked or are about to be
+	Pruned  int64 // row groups skipped because no row satisfies Scan.Where
+	Packed  int64 // bytes of Split.Packed that are decompressed or about to be
 }
 
-// ErrEmpty is the cause of an error about a file that has no rows yet, and so no columns.
+// ErrEmpty indicates that a file has no rows yet, and therefore no columns.
 var ErrEmpty = errors.New("the file is empty")
 
-// ErrEnough is returned by a sink's Write, wrapped or not, when it wants no
-// more rows: the query ends well, and Commit follows.
-var ErrEnough = errors.New("no more rows are wanted")
+// ErrEnough is returned, possibly wrapped, by a sink's Write method when the sink needs no more
+// rows. The query then finishes successfully and Commit is called.
+var ErrEnough = errors.New("no more rows are needed")
 
-// Sink receives the rows of a table and makes a file of them, all or nothing.
-// It is used by one goroutine at a time.
+// A Sink writes rows to a file atomically. It is used by one goroutine at a time.
 type Sink interface {
-	// Write appends rows; it borrows the columns. Strings may be views or dictionaries.
+	// Write appends rows. It borrows the columns. String columns may be views or dictionaries.
 	Write(cols []arrow.Array, rows int) error
-	// Commit makes all that was written visible at once, durably; after it, Abort does nothing.
+	// Commit atomically and durably publishes everything that was written. Abort has no effect
+	// afterward.
 	Commit() error
-	// Abort drops the written rows and leaves an earlier file as it was. Idempotent.
+	// Abort discards the written rows and leaves any existing file unchanged. It is idempotent.
 	Abort() error
-	// Bytes is how much has been written so far.
+	// Bytes returns the number of bytes written so far.
 	Bytes() int64
 }

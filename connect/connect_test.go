@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestPartsOfColumns: a source can leave out fields of a column, and cannot give it another shape.
+// TestPartsOfColumns checks that a source can omit fields of a column but cannot change its
+// structure.
 func TestPartsOfColumns(t *testing.T) {
 	of := func(typ types.Type) types.Type { return types.StructOf(types.Field{Name: "a", Type: typ}) }
 	for _, c := range []struct {
@@ -32,7 +33,7 @@ func TestPseudoColumnsDiffer(t *testing.T) {
 	}
 }
 
-// TestSuggestOfManyNames: a list of names ends in an ellipsis only if some are left out.
+// TestSuggestOfManyNames checks that a list of names ends in an ellipsis only if it is truncated.
 func TestSuggestOfManyNames(t *testing.T) {
 	var names []string
 	for i := range 30 {

@@ -3,13 +3,14 @@ package connect
 // CSVStyle is the formatting of an existing CSV file, which an upsert keeps when it rewrites the file.
 type CSVStyle struct {
 	CSVDialect
-	Changes []string // what a rewrite does not keep, worded for a warning
+	Changes []string // formatting that a rewrite loses, worded for a warning
 }
 
-// CSVDialect is the part of a file's formatting that a rewrite keeps. It excludes whatever the next
-// read could detect differently in other rows: titles, a missing header and unusual quotes.
+// CSVDialect is the part of a file's formatting that a rewrite preserves. It excludes anything that
+// the next read could detect differently once the rows change: title lines, a missing header and
+// unusual quote characters.
 type CSVDialect struct {
-	Delimiter string // "": the default of the format
+	Delimiter string // empty for the format's default
 	CRLF, BOM bool
 }
 

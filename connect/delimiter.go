@@ -2,9 +2,9 @@ package connect
 
 import "strings"
 
-// OtherDelimiter finds what may separate the fields of a csv whose first row has
-// been read as one field: it returns ; or | or a tab, as the option delimiter has
-// it, or "" where there is none of them.
+// OtherDelimiter suggests a delimiter for a CSV file whose first row was read as a single field. It
+// returns a semicolon, a vertical bar or a tab, spelled as for the delimiter option, or "" if the
+// row contains none of them.
 func OtherDelimiter(first string) string {
 	switch i := strings.IndexAny(first, ";\t|"); {
 	case i < 0:

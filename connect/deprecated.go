@@ -37,7 +37,7 @@ type Written = TextLayout
 
 // Counting is CountingSource with its former method names. The text sources implement both.
 //
-// Deprecated: Use CountingSource, which is the only one that the engine looks for.
+// Deprecated: Use CountingSource. The engine checks only for that interface.
 type Counting interface {
 	Counts(scan Scan) bool
 	Count(ctx context.Context, s Split, scan Scan, keep bool)
@@ -45,7 +45,7 @@ type Counting interface {
 
 // Figures is Statistics with its former method names. The Parquet source implements both.
 //
-// Deprecated: Use Statistics, which is the only one that the engine looks for.
+// Deprecated: Use Statistics. The engine checks only for that interface.
 type Figures interface {
 	Rows() int64
 	Spread(column int) (least, most float64, ok bool)

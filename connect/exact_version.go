@@ -2,10 +2,13 @@ package connect
 
 import "strings"
 
-// InexactVersion is how the version of a file outside begins that another content may have, too: one made of the time of its last change, which has whole seconds.
+// InexactVersion is the prefix of an external file version that does not identify the contents
+// uniquely. Such a version is derived from the modification time, which has a resolution of one
+// second.
 const InexactVersion = "~"
 
-// IsExactVersion reports whether a version of a file outside belongs to one content alone, so that its bytes, and results made of them, can be used again.
+// IsExactVersion reports whether the version of an external file identifies its contents uniquely,
+// so that the bytes and any results computed from them can be reused.
 func IsExactVersion(version string) bool {
 	return version != "" && !strings.HasPrefix(version, InexactVersion)
 }

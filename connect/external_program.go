@@ -11,43 +11,43 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// Program describes how rows go through an external program: written to its standard
-// input and read from its standard output, as csv or jsonl. It is plain data.
+// Program describes an external program that transforms rows. Rows are written to its standard
+// input and read from its standard output as CSV or JSONL. A Program is plain data.
 type Program struct {
-	Path    string        `json:"path"` // a name to be found in PATH, or a path
-	Args    []string      `json:"args"` // given as they are: no shell sees them
+	Path    string        `json:"path"` // a path, or a name to look up in PATH
+	Args    []string      `json:"args"` // passed verbatim, without a shell
 	Options Options       `json:"options"`
-	Timeout time.Duration `json:"timeout,omitempty"` // longest time without a byte in or out; 0: without limit
-	In      types.Schema  `json:"in"`                // what the program reads
-	Out     types.Schema  `json:"out"`               // what it writes
+	Timeout time.Duration `json:"timeout,omitempty"` // maximum time without any I/O; 0 means no limit
+	In      types.Schema  `json:"in"`                // columns that the program reads
+	Out     types.Schema  `json:"out"`               // columns that the program writes
 }
 
-// Process is a program that is running. It is used by one goroutine at a time.
-// Batches that it emits are borrowed by emit.
+// A Process is a running program. It is used by one goroutine at a time. The emit callbacks only
+// borrow the batches that they receive.
 type Process interface {
-	// Push hands over rows, whose columns it borrows, and emits the
-	// program's output so far. more is false once the program has closed
-	// its input: it wants no more rows.
+	// Push sends rows to the program and emits its output so far. It borrows the columns. more is
+	// false once the program has closed its input and accepts no more rows.
 	Push(ctx context.Context, cols []arrow.Array, rows int, emit func(*Batch) error) (more bool, err error)
-	// Finish ends the program's input, emits the rest of its output and waits for
-	// its end. An exit status other than 0 is a *ProgramError.
+	// Finish closes the program's input, emits the remaining output and waits for the program to
+	// exit. A nonzero exit status is returned as a *ProgramError.
 	Finish(ctx context.Context, emit func(*Batch) error) error
-	// Close kills the program, with all that it started, if it runs. It is idempotent.
+	// Close kills the program and its child processes if it is still running. It is idempotent.
 	Close() error
 }
 
-// StartProgram starts programs; see package program.
+// StartProgram is a function that starts an external program. See package program.
 type StartProgram func(ctx context.Context, p *Program, mem memory.Allocator) (Process, error)
 
-// ProgramError is the failure of a program.
+// A ProgramError reports the failure of an external program.
 type ProgramError struct {
 	Program string
-	Msg     string // what happened
-	Stderr  string // the end of its standard error
+	Msg     string // description of the failure
+	Stderr  string // tail of the program's standard error
 	Hint    string
 }
 
-// Error is one line about the failure, then the end of the program's standard error.
+// Error returns a one-line description of the failure, followed by the tail of the program's
+// standard error.
 func (e *ProgramError) Error() string {
 	s := "program " + e.Program + ": " + e.Msg
 	if e.Hint != "" {

@@ -2,41 +2,42 @@ package connect
 
 import "github.com/apache/arrow-go/v18/arrow"
 
-// Sharing is the way in which several tasks write a file, or a folder, together.
+// Sharing specifies how several tasks jointly write a file or a directory.
 type Sharing string
 
-// The ways to share. "" is a file that one task writes.
+// The sharing modes. The empty string means that a single task writes the file.
 const (
-	BySplit  Sharing = "by split" // each writes pieces of a file, which has the rows in the order of their source's splits
-	ByTask   Sharing = "by task"  // each writes pieces of a file, whose rows have no order
-	InFolder Sharing = "in parts" // each writes a file of its own in a folder
+	BySplit  Sharing = "by split" // tasks write chunks of one file, ordered by source split
+	ByTask   Sharing = "by task"  // tasks write chunks of one file, in any order
+	InFolder Sharing = "in parts" // each task writes a separate file in a directory
 )
 
-// JointTarget is a target that several tasks write together, those of this process and maybe
-// of others. It is safe for concurrent use. Task 0 writes the parts that are there once.
+// A JointTarget is an output that several tasks write together, possibly from several processes. It
+// is safe for concurrent use. Task 0 writes the parts that appear only once in the output.
 type JointTarget interface {
-	// Task gives one of the tasks that are here its share; it is called once for each.
+	// Task returns the TaskTarget for a task in this process. It is called once per task.
 	Task(task int) (TaskTarget, error)
-	// Commit, after all shares have ended, makes the target visible, or
-	// hands it to the code that does that for all processes; after it, Abort does nothing.
+	// Commit publishes the target, or passes it to the code that publishes it for all processes. It
+	// is called after every TaskTarget has ended. Abort has no effect afterward.
 	Commit() error
-	// Abort drops the target, once no share is in use any more. It is idempotent.
+	// Abort discards the target. No TaskTarget may still be in use. Abort is idempotent.
 	Abort() error
 }
 
-// TaskTarget is one task's part of a JointTarget. It is used by one goroutine at a time, and may wait for a disk, but not for other tasks.
+// A TaskTarget is one task's part of a JointTarget. It is used by one goroutine at a time. It may
+// block on disk I/O, but not on other tasks.
 type TaskTarget interface {
-	// Write appends rows; it borrows the columns. With BySplit it is told of
-	// which split of the source they are: those of one task only rise.
+	// Write appends rows. It borrows the columns. With BySplit, split is the source split that the
+	// rows came from, and it never decreases within a task.
 	Write(cols []arrow.Array, rows, split int) error
-	// EndSplit notes that there are no more rows of a split, if there were any.
+	// EndSplit signals that a split has no more rows. The split may have had no rows at all.
 	EndSplit(split int) error
-	// End notes that there are no more rows of this task.
+	// End signals that this task has no more rows.
 	End() error
 }
 
-// CanBeWrittenInPieces reports whether a file with these options, whose format is decided,
-// can be put together of pieces that are a header and rows, or rows alone.
+// CanBeWrittenInPieces reports whether a file with these options can be assembled by concatenating
+// chunks, each of which contains rows and possibly a header. o.Format must already be set.
 func (o Options) CanBeWrittenInPieces() bool {
 	switch o.Format {
 	case "csv", "tsv", "jsonl", "text":

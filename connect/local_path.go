@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// IsLocal reports whether a path of the language names a file of this machine:
-// one that begins with ./ ../ / ~ or file://. On Windows C: begins one, too, and \ stands for /.
+// IsLocal reports whether a path in a query refers to a local file, that is, whether it starts with
+// ./, ../, /, ~ or file://. On Windows, a path that starts with a drive such as C: is also local,
+// and \ is equivalent to /.
 func IsLocal(path string) bool {
 	if filepath.VolumeName(path) != "" {
 		return true
@@ -25,13 +26,14 @@ func IsLocal(path string) bool {
 	return false
 }
 
-// IsExternal reports whether a path of the language is an address of a system outside of this machine and its store, such as https://example.org/a.csv.
+// IsExternal reports whether a path in a query is the URL of an external system, such as
+// https://example.org/a.csv.
 func IsExternal(path string) bool { return strings.Contains(path, "://") && !IsLocal(path) }
 
-// IsStored reports whether a path of the language names a file of the store.
+// IsStored reports whether a path in a query refers to a file in the store.
 func IsStored(path string) bool { return !IsLocal(path) && !IsExternal(path) }
 
-// LocalPath turns such a path into one of the operating system.
+// LocalPath converts a local path in a query to an operating system path.
 func LocalPath(path string) (string, error) {
 	if rest, ok := strings.CutPrefix(path, "file://"); ok {
 		return filepath.ToSlash(rest), nil
@@ -40,21 +42,23 @@ func LocalPath(path string) (string, error) {
 	if path == "~" || strings.HasPrefix(path, "~/") {
 		home, err := os.UserHomeDir()
 		if err != nil {
-			return "", &Error{File: path, Msg: "the home directory is not known: " + err.Error()}
+			return "", &Error{File: path, Msg: "cannot determine the home directory: " + err.Error()}
 		}
 		return filepath.ToSlash(filepath.Join(home, strings.TrimPrefix(path, "~"))), nil
 	}
 	return path, nil
 }
 
-// HasPattern reports whether a path has the signs of a pattern: * ? [ or {. In an address of the web they mean what the server makes of them.
+// HasPattern reports whether a path contains any of the glob characters *, ?, [ or {. It returns
+// false for HTTP URLs, in which the server interprets these characters.
 func HasPattern(path string) bool { return strings.ContainsAny(path, "*?[{") && !isWebAddress(path) }
 
 func isWebAddress(path string) bool {
 	return strings.HasPrefix(path, "https://") || strings.HasPrefix(path, "http://")
 }
 
-// FileName returns the part of a path that may end in a file's name: an address of the web has options behind it.
+// FileName returns the part of a path that may end in a file name. For an HTTP URL, it strips the
+// query and the fragment.
 func FileName(path string) string {
 	if isWebAddress(path) {
 		if i := strings.IndexAny(path, "?#"); i >= 0 {
@@ -64,15 +68,17 @@ func FileName(path string) string {
 	return path
 }
 
-// sidecarFolders are the folders that programs keep beside their data.
-var sidecarFolders = []string{"_delta_log", "_spark_metadata", "_temporary"}
+// sidecarDirs are the metadata directories that other tools create next to their data.
+var sidecarDirs = []string{"_delta_log", "_spark_metadata", "_temporary"}
 
-// IsSidecar reports a file that a program has put beside its data, such as _SUCCESS, _metadata or _delta_log/0.json, among those that a
-// pattern matches, unless a part of the pattern begins with _. Other names may do so: _admin.csv is data.
+// IsSidecar reports whether a file matched by a glob is a metadata file that another tool wrote
+// next to its data, such as _SUCCESS, _metadata or _delta_log/0.json. It returns false if any
+// element of the glob starts with an underscore. A leading underscore alone does not make a
+// sidecar: _admin.csv is data.
 func IsSidecar(pattern, name string) bool {
 	parts := strings.Split(name, "/")
 	last := len(parts) - 1
 	marker := strings.HasPrefix(parts[last], "_") && !strings.Contains(parts[last], ".")
-	return (marker || slices.ContainsFunc(parts[:last], func(part string) bool { return slices.Contains(sidecarFolders, part) })) &&
+	return (marker || slices.ContainsFunc(parts[:last], func(part string) bool { return slices.Contains(sidecarDirs, part) })) &&
 		!slices.ContainsFunc(strings.Split(pattern, "/"), func(part string) bool { return strings.HasPrefix(part, "_") })
 }

@@ -6,14 +6,15 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// TestPaths tells of each path of the language in which system it lies, what it is there, and whether it is a pattern.
+// TestPaths checks how each path is classified, which local path it maps to, and whether it is a
+// glob.
 func TestPaths(t *testing.T) {
 	t.Setenv("HOME", "/home/ann")
 	const local, stored, external = "local", "stored", "external"
 	for _, c := range []struct {
 		path, place, onDisk string
 		pattern             bool
-		name                string // without the options of an address
+		name                string // the path without a URL's query and fragment
 	}{
 		{".", local, ".", false, "."}, {"..", local, "..", false, ".."}, {"./a.csv", local, "./a.csv", false, "./a.csv"}, {"../a*.csv", local, "../a*.csv", true, "../a*.csv"}, {"/a/b?", local, "/a/b?", true, "/a/b?"},
 		{"~", local, "/home/ann", false, "~"}, {"~/a[1-3]", local, "/home/ann/a[1-3]", true, "~/a[1-3]"}, {"~bob/a", stored, "~bob/a", false, "~bob/a"},

@@ -6,7 +6,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Describe names the column for people, with the parts that are made of it where that is not all: payload.commits{sha, author.name}.
+// Describe returns a human-readable name for the column. If only some fields are read, they are
+// listed, as in payload.commits{sha, author.name}.
 func (c Column) Describe(name string, stored types.Schema) string {
 	if c.Type == nil || c.Index < 0 || c.Index >= len(stored) {
 		return name

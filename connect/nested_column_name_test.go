@@ -6,7 +6,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestDescribe names columns that are read in part.
+// TestDescribe checks the names of partially read columns.
 func TestDescribe(t *testing.T) {
 	parse := func(text string) types.Type {
 		typ, err := types.Parse(text)

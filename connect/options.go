@@ -14,40 +14,42 @@ import (
 	"github.com/rainsql/rainsql/internal/suggest"
 )
 
-// Options are the options that a query has in parentheses after a source or a sink, with the notes of planning.
-// They are plain data that travels with a plan; a nil pointer and an empty
-// string mean "not said".
+// Options holds the options that a query specifies in parentheses after a source or a sink, along
+// with the settings added by the planner. Options is plain data and is serialized with the plan. A
+// nil pointer or an empty string means that an option is not set.
 type Options struct {
-	Format    string       `json:"format,omitempty"`    // a name of formats.Names; else inferred from the path
-	Header    *bool        `json:"header,omitempty"`    // csv, tsv: the first line holds names
-	Delimiter *string      `json:"delimiter,omitempty"` // csv, tsv: one byte, or \t
-	Quote     *string      `json:"quote,omitempty"`     // csv, tsv: one byte; empty turns quoting off
-	Escape    *string      `json:"escape,omitempty"`    // csv, tsv: one byte; empty: none but the doubled quote
-	Comment   *string      `json:"comment,omitempty"`   // csv, tsv: one byte that begins lines that are no rows; empty: none does
-	Skip      *int         `json:"skip,omitempty"`      // csv, tsv: lines above the header
-	Encoding  string       `json:"encoding,omitempty"`  // csv, tsv: one of Encodings
-	Null      *string      `json:"null,omitempty"`      // csv, tsv: unquoted text that also means NULL
+	Format    string       `json:"format,omitempty"`    // one of formats.Names; inferred from the path if empty
+	Header    *bool        `json:"header,omitempty"`    // CSV, TSV: the first line contains column names
+	Delimiter *string      `json:"delimiter,omitempty"` // CSV, TSV: one byte, or
+	Quote     *string      `json:"quote,omitempty"`     // CSV, TSV: one byte; empty disables quoting
+	Escape    *string      `json:"escape,omitempty"`    // CSV, TSV: one byte; if empty, quotes are escaped only by doubling
+	Comment   *string      `json:"comment,omitempty"`   // CSV, TSV: one byte that starts a comment line; empty disables comments
+	Skip      *int         `json:"skip,omitempty"`      // CSV, TSV: number of lines before the header
+	Encoding  string       `json:"encoding,omitempty"`  // CSV, TSV: one of Encodings
+	Null      *string      `json:"null,omitempty"`      // CSV, TSV: an additional unquoted string that means NULL
 	Columns   types.Schema `json:"columns,omitempty"`   // types by column name; may be partial
 	OnError   string       `json:"on_error,omitempty"`  // fail (default), null or skip
-	Sheet     string       `json:"sheet,omitempty"`     // xlsx: the name of one; else the first visible one
-	Member    string       `json:"member,omitempty"`    // the name of a file in a zip archive; else the only one that is a table
+	Sheet     string       `json:"sheet,omitempty"`     // XLSX: sheet name; defaults to the first visible sheet
+	Member    string       `json:"member,omitempty"`    // file in a zip archive; defaults to its only data file
 	Mode      string       `json:"mode,omitempty"`      // sinks: replace (default), append or error
 
-	// EscapeFormulas makes a csv or tsv sink put an apostrophe before text that a spreadsheet would
+	// EscapeFormulas makes a CSV or TSV sink put an apostrophe before text that a spreadsheet would
 	// evaluate as a formula.
 	EscapeFormulas bool `json:"escape_formulas,omitempty"`
 
-	// PartitionBy has a sink write a file for each value of these columns, whose
-	// places in the path are written {name}.
+	// PartitionBy makes a sink write one file for each value of these columns. The path refers to
+	// each column with a {name} placeholder.
 	PartitionBy []string `json:"partition_by,omitempty"`
 
-	// Roll has a continuous query write files that follow each other, each with the rows of a time or so many bytes.
+	// Roll makes a continuous query write a sequence of files, starting a new file after the given
+	// duration or number of bytes.
 	Roll string `json:"roll,omitempty"`
 
-	// Key has a bounded query replace the rows of a file that have these columns as its own rows have them.
+	// Key makes a bounded query upsert its rows into the file, matching existing rows on these
+	// columns.
 	Key []string `json:"key,omitempty"`
 
-	// Custom has the options that only one connector knows, by name.
+	// Custom holds connector-specific options by name.
 	Custom map[string]string `json:"custom,omitempty"`
 
 	PlanningNotes
@@ -70,39 +72,45 @@ type Options struct {
 	Said types.Schema `json:"-"`
 }
 
-// PlanningNotes are what planning and the session add to the options that a query has. They travel with a plan as the options do.
+// PlanningNotes holds the settings that the planner and the session add to a query's options. They
+// are passed along with the plan, like the options.
 type PlanningNotes struct {
-	// TimeZone is the one of the session: that of texts that name none, and in which a sink writes TIMESTAMPs as text; empty: UTC.
+	// TimeZone is the session's time zone, or empty for UTC. It is used to parse timestamps that
+	// have no zone and to format TIMESTAMP values as text.
 	TimeZone string `json:"time_zone,omitempty"`
 
-	// FixedColumns tells a source that is followed: its columns are those of KnownColumns, whatever its files have.
+	// FixedColumns makes a streaming source use exactly KnownColumns, regardless of the columns in
+	// its files.
 	FixedColumns bool `json:"fixed,omitempty"`
 
-	// FormatFromName says that the format is that of the file's name, so that a source may know of a better one.
+	// FormatFromName indicates that the format was inferred from the file name, so the source may
+	// choose a more suitable one.
 	FormatFromName bool `json:"-"`
 
-	// UsualLayout tells a source that its text is written by the
-	// usual rules, so that nothing is guessed.
+	// UsualLayout indicates that the text uses the format's default layout, which disables layout
+	// detection.
 	UsualLayout bool `json:"-"`
 
-	// Canonical tells a source of JSON that this program has written the file, so that a character of a text is escaped only
-	// where it must be.
+	// Canonical indicates that rainsql wrote the JSON file, so characters in strings are escaped
+	// only where necessary.
 	Canonical bool `json:"-"`
 
-	// SampleAllRows has a source look at all rows, not just the first, for its columns.
+	// SampleAllRows makes a source infer its columns from all rows instead of only the first rows.
 	SampleAllRows bool `json:"-"`
 
-	// Growing says that a program may be writing the file, so a last row without a line end is left out.
+	// Growing indicates that another process may be appending to the file, so a final row without a
+	// newline is ignored.
 	Growing bool `json:"-"`
 
-	// Reading tells a source what planning has learned of its text.
+	// Reading holds the properties of the source's text that were detected during planning.
 	Reading *Reading `json:"reading,omitempty"`
 
-	// PartialColumns tells one file of many that Columns may name some that only others have.
+	// PartialColumns indicates that the file is one of several, so Columns may name columns that
+	// exist only in the other files.
 	PartialColumns bool `json:"-"`
 
-	// ReplacedVersion tells a sink in the store the version of
-	// the file that it replaces, and no other; 0: there must be none.
+	// ReplacedVersion is the only version of a file in the store that the sink may replace. Version
+	// 0 means that the file must not exist.
 	ReplacedVersion *uint64 `json:"over,omitempty"`
 
 	// BOM makes a CSV sink start with a byte order mark.
@@ -111,65 +119,69 @@ type PlanningNotes struct {
 	// CRLF makes a CSV sink end its lines with CR LF.
 	CRLF bool `json:"crlf,omitempty"`
 
-	// Optional tells a sink of JSON for which columns a row with NULL lacks the key.
+	// Optional lists the columns whose keys a JSON sink omits when the value is NULL.
 	Optional []string `json:"optional,omitempty"`
 
-	// KnownColumns tells one file of many the columns of the
-	// first, or a file those it had when the query was planned. Columns of the
-	// same name take their types without a look at the rows.
+	// KnownColumns holds the columns of the first file of a multi-file source, or the columns that
+	// a file had when the query was planned. Columns with the same names use these types without
+	// sampling.
 	KnownColumns types.Schema `json:"-"`
 
-	// HasOtherColumns tells that the file may have more columns than KnownColumns.
+	// HasOtherColumns indicates that the file may have columns that are not in KnownColumns.
 	HasOtherColumns bool `json:"-"`
 
-	// DeclaredColumns are those to which the query gives types, in all of many files.
+	// DeclaredColumns lists the columns whose types the query declares, for all files of a
+	// multi-file source.
 	DeclaredColumns types.Schema `json:"-"`
 
-	// Samples has what earlier samples have shown; nil: the file is looked at.
+	// Samples caches the results of earlier samples. If it is nil, the file is always sampled.
 	Samples *SampleCache `json:"-"`
 
-	// Splits are the rows that a scan reads, unless its connector has files.
+	// Splits lists the splits to scan. It is used only by connectors that are not file-based.
 	Splits []TableSplit `json:"splits,omitempty"`
 
-	// Delivery is set if a sink's rows come from the outbox of a stream, unless its connector has files.
+	// Delivery is set if a sink's rows come from the outbox of a stream. It is used only by
+	// connectors that are not file-based.
 	Delivery *Delivery `json:"-"`
 }
 
-// Reading has the findings of planning about the text of a source, beyond its columns. It is plain data.
+// Reading holds the properties of a text source, other than its columns, that were detected during
+// planning. It is plain data.
 type Reading struct {
-	Careful bool              `json:"careful,omitempty"` // behind the sample there are quotes or bytes that the quick reader would misread
-	Values  bool              `json:"values,omitempty"`  // a jsonl has values without a line of their own
-	Folders []string          `json:"folders,omitempty"` // the columns that the names of folders give, the last ones of the table
-	Dates   map[string]string `json:"dates,omitempty"`   // how columns write dates that are not ISO 8601: a name of text.DateSpelling
-	Written *TextLayout       `json:"written,omitempty"` // of a csv that is followed
+	Careful bool              `json:"careful,omitempty"` // the fast reader would misread quotes or bytes after the sample
+	Values  bool              `json:"values,omitempty"`  // the JSONL file does not have exactly one value per line
+	Folders []string          `json:"folders,omitempty"` // trailing columns that are derived from directory names
+	Dates   map[string]string `json:"dates,omitempty"`   // text.DateSpelling name for each column with non-ISO 8601 dates
+	Written *TextLayout       `json:"written,omitempty"` // layout of a CSV file that is read as a stream
 }
 
-// ErrGuess is the cause of an error about rows that are not as the first ones let expect. A new plan
-// with a look at all rows mends it.
-var ErrGuess = errors.New("the first rows did not tell how the others are")
+// ErrGuess indicates that later rows contradict what was inferred from the sample. Replanning with
+// a sample of all rows fixes the error.
+var ErrGuess = errors.New("the sampled rows are not representative of the other rows")
 
-// ErrOdd is an ErrGuess about how text is written: Reading.Careful has it read otherwise.
-var ErrOdd = fmt.Errorf("behind them text is written otherwise: %w", ErrGuess)
+// ErrOdd is an ErrGuess about the layout of the text rather than its types. Setting Reading.Careful
+// selects a reader that handles such text.
+var ErrOdd = fmt.Errorf("the text layout changes after the sample: %w", ErrGuess)
 
-// encodings are the names that the option encoding takes, of which the first is the default.
+// encodings lists the valid values of the encoding option. The first is the default.
 var encodings = []string{"utf-8", "utf-16", "utf-16le", "utf-16be", "windows-1252", "latin1",
 	"windows-1250", "windows-1251", "windows-1253", "windows-1254", "gbk", "gb18030", "big5", "shift_jis", "euc-jp", "euc-kr",
 	"iso-8859-2", "koi8-r", "cp850", "cp852", "cp866", "macintosh"}
 
-// Encodings lists the encodings of text that can be read.
+// Encodings returns the supported text encodings.
 func Encodings() []string { return slices.Clone(encodings) }
 
-// OnError is the treatment of a value or row that does not fit, in a reader.
+// OnError specifies how a reader handles an invalid value or row.
 type OnError uint8
 
-// The choices of the option on_error.
+// The values of the on_error option.
 const (
 	Fail     OnError = iota // stop with an error
-	Nullify                 // put NULL in place of the value, and go on
-	SkipRows                // leave the row out, and go on
+	Nullify                 // replace the value with NULL and continue
+	SkipRows                // skip the row and continue
 )
 
-// ErrorPolicy reads the option on_error.
+// ErrorPolicy parses the on_error option.
 func (o Options) ErrorPolicy() (OnError, error) {
 	switch strings.ToLower(o.OnError) {
 	case "", "fail":
@@ -179,20 +191,20 @@ func (o Options) ErrorPolicy() (OnError, error) {
 	case "skip":
 		return SkipRows, nil
 	}
-	return Fail, fmt.Errorf("on_error = '%s' is not known: use 'fail', 'null' or 'skip'", o.OnError)
+	return Fail, fmt.Errorf("invalid option on_error = '%s': use 'fail', 'null' or 'skip'", o.OnError)
 }
 
-// WriteMode is the treatment of an existing file, in a sink.
+// WriteMode specifies how a sink handles an existing file.
 type WriteMode uint8
 
-// The choices of the option mode.
+// The values of the mode option.
 const (
-	Replace  WriteMode = iota // the new content takes its place
-	Append                    // the rows go to its end
-	MustFail                  // it is an error
+	Replace  WriteMode = iota // replace the file's contents
+	Append                    // append the rows to the file
+	MustFail                  // fail if the file exists
 )
 
-// WriteMode reads the option mode.
+// WriteMode parses the mode option.
 func (o Options) WriteMode() (WriteMode, error) {
 	switch strings.ToLower(o.Mode) {
 	case "", "replace":
@@ -202,23 +214,23 @@ func (o Options) WriteMode() (WriteMode, error) {
 	case "error":
 		return MustFail, nil
 	}
-	return Replace, fmt.Errorf("mode = '%s' is not known: use 'replace', 'append' or 'error'", o.Mode)
+	return Replace, fmt.Errorf("invalid option mode = '%s': use 'replace', 'append' or 'error'", o.Mode)
 }
 
-// Error is a fault in a file's content or use, told to the user. It prints as
-// FILE:LINE: column "X": MSG; HINT, leaving out what is not known.
+// Error is a user-facing error about the contents or the use of a file. It is formatted as
+// FILE:LINE: column "X": MSG; HINT, with unknown parts omitted.
 type Error struct {
 	File   string
-	Line   int64 // from 1; 0 where it makes no sense
+	Line   int64 // 1-based; 0 if not applicable
 	Column string
-	Msg    string // what is wrong
-	Hint   string // what to do about it
+	Msg    string // description of the problem
+	Hint   string // suggested fix
 	Err    error  // the cause, for errors.Is; not printed
 
-	Malformed bool // the row breaks the syntax of its format
+	Malformed bool // the row violates the syntax of its format
 }
 
-// Error formats the fault on one line.
+// Error formats the error on one line.
 func (e *Error) Error() string {
 	var b strings.Builder
 	if e.File != "" {
@@ -247,15 +259,16 @@ func (e *Error) ErrorKind() errkind.Kind {
 	return cmp.Or(errkind.Of(e.Err), errkind.BadInput)
 }
 
-// Unsupported is an error about a sound file with content that cannot be read. It matches errors.ErrUnsupported.
+// Unsupported returns an error for a valid file that uses an unsupported feature. The error matches
+// errors.ErrUnsupported.
 func Unsupported(format string, args ...any) *Error {
-	return &Error{Msg: fmt.Sprintf(format, args...), Hint: "the file is sound: write it again in another way, by the program that made it", Err: errors.ErrUnsupported}
+	return &Error{Msg: fmt.Sprintf(format, args...), Hint: "the file is valid: export it again with different settings from the tool that created it", Err: errors.ErrUnsupported}
 }
 
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Err }
 
-// WithFile names the file in err where it is an *Error that lacks one.
+// WithFile adds the file name to err if err is an *Error that has none.
 func WithFile(err error, file string) error {
 	if e, ok := errors.AsType[*Error](err); ok && e.File == "" {
 		named := *e
@@ -265,8 +278,8 @@ func WithFile(err error, file string) error {
 	return err
 }
 
-// Suggest returns the name among names that is nearest to a mistyped one, as a
-// hint (did you mean "x"?), or what there is to choose from.
+// Suggest returns a hint for a mistyped name. The hint is the closest match in names (did you mean
+// "x"?) or, if there is no close match, a list of the names.
 func Suggest(name string, names []string) string {
 	if near := suggest.Nearest(name, names); near != "" {
 		return fmt.Sprintf("did you mean %q?", near)
@@ -275,16 +288,16 @@ func Suggest(name string, names []string) string {
 	if len(names) > most {
 		names = append(slices.Clone(names[:most]), "…")
 	}
-	return "there are: " + strings.Join(names, ", ")
+	return "available names: " + strings.Join(names, ", ")
 }
 
-// RecoverPanic turns a panic into an error when deferred. No file should cause one, but a damaged
-// file must not end the process.
+// RecoverPanic converts a panic into an error. It must be deferred. No file should cause a panic,
+// but a damaged file must never crash the process.
 func RecoverPanic(err *error, display string) {
 	if p := recover(); p != nil {
 		*err = &Error{
-			File: display, Msg: fmt.Sprintf("the file is damaged in a way that was not foreseen: %v", p),
-			Hint: "please report it", Err: errkind.Internal.Errorf("%v\n%s", p, debug.Stack()),
+			File: display, Msg: fmt.Sprintf("the file is damaged in an unexpected way: %v", p),
+			Hint: "please report this as a bug", Err: errkind.Internal.Errorf("%v\n%s", p, debug.Stack()),
 		}
 	}
 }

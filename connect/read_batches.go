@@ -8,8 +8,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// ReadBatches passes the batches of some splits to visit, in order, until visit returns an error.
-// ErrEnough stops it without one. visit borrows each batch.
+// ReadBatches calls visit for each batch of the given splits, in order, until visit returns an
+// error. If visit returns ErrEnough, ReadBatches stops and returns nil. visit borrows each batch.
 func ReadBatches(ctx context.Context, src Source, splits []Split, scan Scan, visit func(*Batch) error) error {
 	for _, split := range splits {
 		r, err := src.Open(ctx, split, scan)
@@ -51,5 +51,5 @@ func CheckHasRows(ctx context.Context, src Source) error {
 	if err != nil || found {
 		return err
 	}
-	return &Error{Msg: "has no rows yet", Err: ErrEmpty}
+	return &Error{Msg: "no rows yet", Err: ErrEmpty}
 }

@@ -7,27 +7,29 @@ import (
 	"github.com/rainsql/rainsql/internal/lru"
 )
 
-// SampleCache keeps what the first rows of files have shown, so that a file is not sampled for each query. It relies on no time or size of a file: what it
-// has counts only for a file with the same bytes. Safe for concurrent use.
+// A SampleCache caches the results of sampling files, so that a file is not sampled again for every
+// query. It does not rely on modification times or sizes: an entry is valid only for a file that
+// starts with the same bytes. It is safe for concurrent use.
 type SampleCache struct {
 	lru *lru.Cache[string, sampledHead]
 }
 
-// maxCachedSamples bounds the files whose samples are kept. Each takes some kilobytes.
+// maxCachedSamples is the maximum number of cached samples. Each takes a few kilobytes.
 const maxCachedSamples = 256
 
-// sampledHead is the result of a sample.
+// sampledHead is a cached sample together with the file prefix that it was computed from.
 type sampledHead struct {
-	bytes int64  // from the beginning of the file on, that were read for it
-	size  int64  // of the file, if it was read to its end; else -1
-	head  string // tells these bytes from others
+	bytes int64  // length of the prefix that was sampled
+	size  int64  // file size if the whole file was read; otherwise -1
+	head  string // identifies the contents of the prefix
 	found any
 }
 
-// HeadIdentifier is a file that can tell its beginning from others.
+// A HeadIdentifier is a file that can compute an identifier for a prefix of its contents.
 type HeadIdentifier interface {
 	Size() int64
-	// IdentifyHead returns a text that no other first n bytes have. ok is false if it cannot.
+	// IdentifyHead returns a string that uniquely identifies the first n bytes of the file. ok is
+	// false if no identifier can be computed.
 	IdentifyHead(n int64) (id string, ok bool)
 }
 
@@ -36,7 +38,8 @@ func NewSampleCache() *SampleCache {
 	return &SampleCache{lru.New[string, sampledHead](maxCachedSamples)}
 }
 
-// key returns that of a file which is read with options; "": its sample is not kept.
+// key returns the cache key for a file that is read with the given options, or "" if its sample
+// must not be cached.
 func (c *SampleCache) key(display string, o Options) string {
 	if c == nil || o.KnownColumns != nil || o.HasOtherColumns || o.DeclaredColumns != nil || o.PartialColumns || o.SampleAllRows || o.Growing || o.UsualLayout || o.FixedColumns {
 		return ""
@@ -48,7 +51,8 @@ func (c *SampleCache) key(display string, o Options) string {
 	return display + "\x00" + string(b)
 }
 
-// Find returns what the sample of a file has shown, if the file has the same beginning still.
+// Find returns the cached sample of a file, provided that the file still starts with the same
+// bytes.
 func (c *SampleCache) Find(in any, display string, o Options) (found any, ok bool) {
 	file, can := in.(HeadIdentifier)
 	key := c.key(display, o)
@@ -64,7 +68,8 @@ func (c *SampleCache) Find(in any, display string, o Options) (found any, ok boo
 	return s.found, ok && head == s.head
 }
 
-// Add keeps what the sample of a file has shown. It has read the first bytes of the file, or some of them. found must not change any more.
+// Add caches the sample of a file. bytes is the length of a prefix that includes all the sampled
+// data. found must not be modified afterward.
 func (c *SampleCache) Add(in any, display string, o Options, bytes int64, found any) {
 	file, can := in.(HeadIdentifier)
 	key := c.key(display, o)

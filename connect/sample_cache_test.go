@@ -11,11 +11,12 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// identified is a file that tells its beginning by the bytes themselves. A stream has no size.
+// identified is a fake file that identifies a prefix by its literal bytes. If stream is set, its
+// size is unknown.
 type identified struct {
 	text   string
 	stream bool
-	lost   bool // its beginning cannot be told
+	lost   bool // IdentifyHead fails
 }
 
 func (f identified) Size() int64 {
@@ -27,7 +28,8 @@ func (f identified) Size() int64 {
 
 func (f identified) IdentifyHead(n int64) (string, bool) { return f.text[:n], !f.lost }
 
-// TestSampleCache: a sample counts for files that begin with the bytes which were read for it, and have the same end if that was seen.
+// TestSampleCache checks that a cached sample applies only to files that start with the sampled
+// bytes. If the sample reached the end of the file, the size must match too.
 func TestSampleCache(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	random := func() string { return strings.Repeat("a", r.IntN(4)) + strings.Repeat("b", r.IntN(3)) }
@@ -44,7 +46,8 @@ func TestSampleCache(t *testing.T) {
 	}
 }
 
-// TestSamplesNotKept: files that cannot be told again, and reads by what other files or all rows tell, are sampled each time.
+// TestSamplesNotKept checks that samples are not cached for files that cannot be identified, or for
+// reads that depend on other files or on all rows.
 func TestSamplesNotKept(t *testing.T) {
 	schema := types.Schema{{Name: "a", Type: types.INT}}
 	notes := map[string]connect.PlanningNotes{

@@ -6,7 +6,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// TestIsSidecar: files that mark a folder are passed over, and data is not, whatever its name begins with.
+// TestIsSidecar checks that marker files are skipped and that data files are not, even if their
+// names start with an underscore.
 func TestIsSidecar(t *testing.T) {
 	for _, c := range []struct {
 		pattern, name string

@@ -2,40 +2,40 @@ package connect
 
 import "context"
 
-// SplitCounts has the counts of a split that readers of later ones need.
+// SplitCounts holds the counts of one split that the readers of later splits need.
 type SplitCounts struct {
-	Quotes int64 // bytes that open or close quotes
+	Quotes int64 // number of opening and closing quote characters
 	Lines  int64 // newlines
 }
 
-// Add is both together.
+// Add returns the sum of t and o.
 func (t SplitCounts) Add(o SplitCounts) SplitCounts {
 	return SplitCounts{Quotes: t.Quotes + o.Quotes, Lines: t.Lines + o.Lines}
 }
 
-// Counts lets the readers of one source share the counts of their splits
-// when they are in several processes. It is safe for concurrent use.
+// Counts shares split counts between the readers of one source that run in different processes. It
+// is safe for concurrent use.
 type Counts interface {
-	// Counted reports whether the counts of a split are known, so that its reader need
-	// not count and publish them. It does not wait.
+	// Counted reports whether the counts of a split are already known, in which case its reader
+	// need not compute and publish them. It does not block.
 	Counted(split int) bool
-	// Publish shares the counts of a split. It does not wait.
+	// Publish shares the counts of a split. It does not block.
 	Publish(split int, t SplitCounts)
-	// Withdraw notes that the reader of a split will not count it. It does not wait.
+	// Withdraw signals that the reader of a split will not count it. It does not block.
 	Withdraw(split int)
-	// Before adds up the counts of the splits of the same file before one. It waits for
-	// splits that a reader is about to count. A split without such a reader ends
-	// the sum: it is then that of the splits before upto, which the caller has to
-	// count and to publish; else upto is the split itself.
+	// Before returns the sum of the counts of the preceding splits of the same file, and upto
+	// equals split. It waits for splits that a reader is about to count. If it reaches a split that
+	// no reader will count, it returns that split as upto, together with the sum of the splits
+	// before it. The caller must then count and publish split upto.
 	Before(ctx context.Context, split int) (t SplitCounts, upto int, err error)
 }
 
-// CountingSource is implemented by a Source whose readers may need the counts of the
-// splits before theirs.
+// CountingSource is implemented by a Source whose readers may need the counts of preceding splits.
 type CountingSource interface {
-	// NeedsCounts tells whether the readers of a scan have to.
+	// NeedsCounts reports whether the readers of a scan need the counts of preceding splits.
 	NeedsCounts(scan Scan) bool
-	// CountSplit reads a split and publishes its counts to scan.Counts. With keepBytes its bytes stay, if they are few, for the reader that Open then makes.
-	// If it fails it has withdrawn the split: the split's reader will find the error.
+	// CountSplit reads a split and publishes its counts to scan.Counts. If keepBytes is set and the
+	// split is small, its bytes are retained for the reader that Open creates next. On failure,
+	// CountSplit withdraws the split and leaves it to the split's reader to report the error.
 	CountSplit(ctx context.Context, s Split, scan Scan, keepBytes bool)
 }

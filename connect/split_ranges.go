@@ -6,25 +6,29 @@ import (
 	"github.com/rainsql/rainsql/internal/lru"
 )
 
-// SplitRanges remembers between which values a column lies in the splits of stored text, so that a top-k over a log need not read all of it again. It is
-// keyed by a file's id and generation, within which bytes are only added at the end. Safe for concurrent use.
+// SplitRanges caches the minimum and maximum values of columns in the splits of text files in the
+// store, so that a top-k query over a log does not have to reread the whole log. It is keyed by
+// file ID and generation. Within a generation, a file is append-only. It is safe for concurrent
+// use.
 type SplitRanges struct {
 	mu  sync.Mutex // guards the maps
 	lru *lru.Cache[string, map[int64]splitRange]
 }
 
-// splitRange is between which values a column lies; least > most: it is NULL in each row.
+// splitRange is the value range of a column in a split. If least > most, the column is NULL in
+// every row.
 type splitRange struct{ length, least, most int64 }
 
-// maxSplitRanges bounds the ranges that are kept: 40 MB, for 512 GB of text.
+// maxSplitRanges is the maximum number of cached ranges. They take 40 MB and cover 512 GB of text.
 const maxSplitRanges = 1 << 20
 
-// NewSplitRanges returns an empty memory.
+// NewSplitRanges returns an empty cache.
 func NewSplitRanges() *SplitRanges {
 	return &SplitRanges{lru: lru.New[string, map[int64]splitRange](maxSplitRanges)}
 }
 
-// Find returns the range of a column in a split. key names the column of a file, and how it is read.
+// Find returns the range of a column in a split. key identifies the file, the column and how the
+// column is read.
 func (r *SplitRanges) Find(key string, s Split) (least, most int64, ok bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -33,7 +37,7 @@ func (r *SplitRanges) Find(key string, s Split) (least, most int64, ok bool) {
 	return found.least, found.most, ok && found.length == s.Length
 }
 
-// Add remembers the range of a column in a split.
+// Add records the range of a column in a split.
 func (r *SplitRanges) Add(key string, s Split, least, most int64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -45,17 +49,19 @@ func (r *SplitRanges) Add(key string, s Split, least, most int64) {
 	r.lru.Add(key, of, int64(len(of)))
 }
 
-// RangedInput is a file whose ranges can be remembered. fileID is the same for the same bytes, to which others may have been added.
+// A RangedInput is a file whose value ranges can be cached. Its fileID stays the same as long as
+// the file is only appended to.
 type RangedInput interface {
 	SplitRanges() (r *SplitRanges, fileID string)
 }
 
-// RangeLearner is a Source that remembers the ranges of columns of whole numbers or times.
+// A RangeLearner is a Source that caches the value ranges of integer and time columns.
 type RangeLearner interface {
-	// KnownRange returns between which values a column lies in a split, as they are stored; least > most: it is NULL in each row.
+	// KnownRange returns the minimum and maximum of a column in a split, in their stored
+	// representation. If least > most, the column is NULL in every row.
 	KnownRange(s Split, column int) (least, most int64, ok bool)
-	// LearnRange is told the range of a column in a split, all rows of which were read.
+	// LearnRange records the range of a column in a split that was read completely.
 	LearnRange(s Split, column, rows int, least, most int64)
-	// LearnsRanges reports whether it remembers any.
+	// LearnsRanges reports whether the source caches ranges at all.
 	LearnsRanges() bool
 }

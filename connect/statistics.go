@@ -1,27 +1,28 @@
 package connect
 
-// SplitStatistics are what a source knows of the rows of a split without reading them. A source may implement it.
+// SplitStatistics is an optional interface for sources that have statistics about a split without
+// reading its rows.
 type SplitStatistics interface {
-	// SplitRange returns the least and the greatest value of a column in a split, or numbers beyond them. Those of a stored column may be rounded. ok is
-	// false where they are not known.
+	// SplitRange returns lower and upper bounds for the values of a column in a split. The bounds
+	// of a stored column may be rounded. ok is false if they are unknown.
 	SplitRange(s Split, c Column) (least, most float64, ok bool)
 }
 
-// Statistics are what a source knows of its rows without reading them.
-// A source may implement it. It can be asked after its Close.
+// Statistics is an optional interface for sources that have statistics about their rows without
+// reading them. Its methods may be called after the source is closed.
 type Statistics interface {
-	// Rows is how many there are.
+	// Rows returns the number of rows.
 	Rows() int64
-	// ValueRange returns the least and the greatest value of a column of numbers, dates
-	// or times. They need not be exact. ok is false where they are not known.
+	// ValueRange returns the minimum and maximum of a numeric, date or time column. The values may
+	// be approximate. ok is false if they are unknown.
 	ValueRange(column int) (least, most float64, ok bool)
-	// DistinctTexts estimates how many different values a column of texts has, for one with
-	// few of them. ok is false for all others.
+	// DistinctTexts estimates the number of distinct values in a low-cardinality string column. ok
+	// is false for all other columns.
 	DistinctTexts(column int) (n float64, ok bool)
 }
 
-// ColumnSizes is a Source that reads the bytes of the columns it is asked for, and no others.
+// ColumnSizes is implemented by a Source that reads only the bytes of the requested columns.
 type ColumnSizes interface {
-	// BytesOf returns how many bytes some columns take, by their positions in Schema.
+	// BytesOf returns the total size in bytes of the columns with the given indexes in Schema.
 	BytesOf(columns []int) int64
 }

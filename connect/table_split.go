@@ -1,18 +1,19 @@
 package connect
 
-// TableSplit is a set of rows that one task reads, as its connector describes it.
+// A TableSplit is a connector's description of a set of rows that one task reads.
 type TableSplit struct {
 	// Partition is the value of _file. Each partition of a stream has its own watermark.
 	Partition string `json:"partition"`
-	Bytes     int64  `json:"bytes,omitempty"` // an estimate
-	Data      []byte `json:"data,omitempty"`  // opaque to the engine; visible in plans, so no secrets
+	Bytes     int64  `json:"bytes,omitempty"` // estimated size
+	Data      []byte `json:"data,omitempty"`  // opaque to the engine; appears in plans, so must not contain secrets
 	Last      bool   `json:"last,omitempty"`  // the partition has ended
 }
 
-// IsEmpty reports whether a split has no rows, and only marks the end of its partition.
+// IsEmpty reports whether the split has no rows and only marks the end of its partition.
 func (s TableSplit) IsEmpty() bool { return s.Bytes == 0 && len(s.Data) == 0 }
 
-// SizeOf returns the estimated bytes of non-empty splits. It is 0 only if there are none.
+// SizeOf returns the estimated total size in bytes of the given non-empty splits. It returns 0 only
+// if there are no splits.
 func SizeOf(splits []TableSplit) (bytes int64) {
 	for _, s := range splits {
 		bytes += max(s.Bytes, 1)
@@ -20,9 +21,10 @@ func SizeOf(splits []TableSplit) (bytes int64) {
 	return bytes
 }
 
-// Delivery identifies rows that a stream delivers from its outbox. After a crash the same rows come
-// again under the same identity. For exactly-once results, a sink commits it together with the rows,
-// and discards rows whose Sequence is not greater than the one that it has for the Stream.
+// A Delivery identifies a set of rows that a stream delivers from its outbox. After a crash, the
+// same rows are delivered again with the same identity. For exactly-once results, a sink commits
+// the Delivery together with the rows, and discards any delivery whose Sequence is not greater than
+// the last one committed for that Stream.
 type Delivery struct {
 	Stream   string
 	Sequence int64

@@ -5,23 +5,26 @@ import (
 	"fmt"
 )
 
-// TextLayout is how a csv was written when a query began to follow it. Later rows are read in the same way.
+// TextLayout is the layout that a CSV file had when a streaming query started reading it. Later
+// rows are read with the same layout.
 type TextLayout struct {
-	Delimiter string `json:"delimiter,omitempty"` // "": its rows have one field, so that none was to be seen
-	Quote     string `json:"quote,omitempty"`     // "": there is none
+	Delimiter string `json:"delimiter,omitempty"` // empty if undetected because the rows have only one field
+	Quote     string `json:"quote,omitempty"`     // empty if there is no quote character
 	Header    bool   `json:"header,omitempty"`
-	Skip      int    `json:"skip,omitempty"` // lines above the header, or the first row
-	Foreign   bool   `json:"-"`              // some text is not UTF-8
+	Skip      int    `json:"skip,omitempty"` // lines before the header or the first row
+	Foreign   bool   `json:"-"`              // some of the text is not UTF-8
 
-	// Odd has the text rewritten as it is read, for it is not written by the usual rules. The others say in what.
+	// Odd indicates nonstandard syntax, which is normalized as the text is read. The following
+	// fields describe the deviations.
 	Odd            bool   `json:"odd,omitempty"`
-	Escape         string `json:"escape,omitempty"`          // makes a character of the quote behind it
-	Comment        string `json:"comment,omitempty"`         // begins lines that are no rows
-	CommentGuessed bool   `json:"comment_guessed,omitempty"` // no option names it, so a line that could be a row is an error
-	Blanks         bool   `json:"blanks,omitempty"`          // those around a field do not belong to it
+	Escape         string `json:"escape,omitempty"`          // makes the following quote a literal character
+	Comment        string `json:"comment,omitempty"`         // starts a comment line
+	CommentGuessed bool   `json:"comment_guessed,omitempty"` // Comment was detected, so a comment that could be a row is an error
+	Blanks         bool   `json:"blanks,omitempty"`          // trim whitespace around fields
 }
 
-// AdaptTo has text read in a way that suits another file, too, from which it does not differ.
+// AdaptTo extends w so that it can also read a file with the other layout. The two layouts must be
+// compatible.
 func (w *TextLayout) AdaptTo(other *TextLayout) {
 	w.Delimiter = cmp.Or(w.Delimiter, other.Delimiter)
 	w.Odd, w.Blanks = w.Odd || other.Odd, w.Blanks || other.Blanks
@@ -29,33 +32,34 @@ func (w *TextLayout) AdaptTo(other *TextLayout) {
 	w.CommentGuessed = w.CommentGuessed || other.CommentGuessed
 }
 
-// noDelimiter stands for the delimiter of text with one column, whose rows may have any character.
+// noDelimiter is a placeholder delimiter for single-column text, whose rows may contain any
+// character.
 const noDelimiter = "\x1f"
 
-// CheckSame returns the error that another file is written otherwise, or nil. reference tells what is written as w says: "a.csv has", "the files before
-// have".
+// CheckSame returns an error if otherLayout differs from w. reference is the subject and verb that
+// describe w in the message, such as "a.csv has".
 func (w *TextLayout) CheckSame(reference, otherFile string, otherLayout *TextLayout) error {
 	var is, has, option string
 	switch {
 	case otherLayout.Delimiter != "" && w.Delimiter != "" && otherLayout.Delimiter != w.Delimiter:
-		is, has, option = fmt.Sprintf("has the delimiter %q", otherLayout.Delimiter), fmt.Sprintf("%q", w.Delimiter), "delimiter"
+		is, has, option = fmt.Sprintf("this file has the delimiter %q", otherLayout.Delimiter), fmt.Sprintf("%q", w.Delimiter), "delimiter"
 		switch noDelimiter {
 		case otherLayout.Delimiter:
-			is = "has one column, and no delimiter"
+			is = "this file has one column and no delimiter"
 		case w.Delimiter:
 			has = "none"
 		}
 	case otherLayout.Quote != w.Quote:
-		is, has, option = fmt.Sprintf("has the quote %q", otherLayout.Quote), fmt.Sprintf("%q", w.Quote), "quote"
+		is, has, option = fmt.Sprintf("this file has the quote character %q", otherLayout.Quote), fmt.Sprintf("%q", w.Quote), "quote"
 	case otherLayout.Skip != w.Skip:
-		is, has, option = fmt.Sprintf("has %d lines above the table", otherLayout.Skip), fmt.Sprint(w.Skip), "skip"
+		is, has, option = fmt.Sprintf("this file has %d lines above the table", otherLayout.Skip), fmt.Sprint(w.Skip), "skip"
 	case otherLayout.Header != w.Header:
-		is, has, option = "seems to have no header", "one", "header"
+		is, has, option = "this file appears to have no header", "one", "header"
 		if otherLayout.Header {
-			is, has = "seems to have a header", "none"
+			is, has = "this file appears to have a header", "none"
 		}
 	default:
 		return nil
 	}
-	return &Error{File: otherFile, Msg: fmt.Sprintf("%s, and %s %s", is, reference, has), Hint: "FOLLOW reads all files of a pattern in one way: " + option + " = … says which, or follow them apart"}
+	return &Error{File: otherFile, Msg: fmt.Sprintf("%s, but %s %s", is, reference, has), Hint: "FOLLOW reads all files of a glob with the same layout: set " + option + " = …, or follow the files separately"}
 }

@@ -7,7 +7,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// TestOtherLayouts: the error about a file that is written otherwise names the difference as a person would see it.
+// TestOtherLayouts checks that the error for a layout mismatch describes the difference in the
+// user's terms.
 func TestOtherLayouts(t *testing.T) {
 	usual := connect.TextLayout{Delimiter: ",", Quote: `"`, Header: true}
 	with := func(change func(*connect.TextLayout)) connect.TextLayout {
@@ -38,7 +39,8 @@ func TestOtherLayouts(t *testing.T) {
 	}
 }
 
-// TestAdaptTo: a layout takes over the oddities of another file, and keeps its own escape and comment mark.
+// TestAdaptTo checks that a layout adopts the nonstandard syntax of another file but keeps its own
+// escape and comment characters.
 func TestAdaptTo(t *testing.T) {
 	odd := connect.TextLayout{Delimiter: ";", Odd: true, Blanks: true, Escape: `\`, Comment: "#", CommentGuessed: true}
 	var plain connect.TextLayout

@@ -5,15 +5,17 @@ import (
 	"sync/atomic"
 )
 
-// Bound is the constant of a condition that the query finds as it runs, such as the last of the rows that a top-k holds. It only gets closer. Its
-// condition is LessEqual, or GreaterEqual with Greatest. It is safe for concurrent use.
+// A Bound is the constant of a condition whose value is determined while the query runs, such as
+// the last row that a top-k operator holds. It only ever becomes tighter. Its operator is
+// LessEqual, or GreaterEqual if Greatest is set. It is safe for concurrent use.
 type Bound struct {
 	Greatest bool
-	Sole     bool // nothing else looks at the rows beyond it: their other columns may hold anything
+	Sole     bool // rows beyond the bound are otherwise unused, so their other columns may hold any value
 	value    atomic.Pointer[any]
 }
 
-// Tighten sets the bound if there is none yet, or one that lets more through. The value is as that of a condition.
+// Tighten sets the bound to v if the bound is unset or v is tighter. v has the same representation
+// as Condition.Value.
 func (b *Bound) Tighten(v any) {
 	for {
 		old := b.value.Load()
@@ -23,13 +25,13 @@ func (b *Bound) Tighten(v any) {
 	}
 }
 
-// IsSet reports whether there is a bound yet.
+// IsSet reports whether the bound has a value yet.
 func (b *Bound) IsSet() bool { return b.value.Load() != nil }
 
-// Value returns the bound as Tighten got it, which must be set.
+// Value returns the value that was passed to Tighten. The bound must be set.
 func (b *Bound) Value() any { return *b.value.Load() }
 
-// Excludes reports that all integers from least to most are beyond the bound.
+// Excludes reports whether all integers from least to most are beyond the bound.
 func (b *Bound) Excludes(least, most int64) bool {
 	v := b.value.Load()
 	if v == nil {
@@ -58,7 +60,8 @@ func (b *Bound) isTighter(v, old any) bool {
 	return order < 0
 }
 
-// WithBoundValue returns the condition with the value that its Bound has; ok is false while it has none.
+// WithBoundValue returns the condition with its Bound replaced by the current value. ok is false if
+// the Bound has no value yet.
 func (c Condition) WithBoundValue() (now Condition, ok bool) {
 	b, moves := c.Value.(*Bound)
 	if !moves {

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// TestBound: the bound is the least of the values that it got, or the greatest, and excludes ranges of which no number fulfils its condition.
+// TestBound checks that a bound tracks the minimum or maximum of its values and excludes the ranges
+// in which no number satisfies its condition.
 func TestBound(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, greatest := range []bool{false, true} {
