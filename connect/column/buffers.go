@@ -8,31 +8,31 @@ import (
 	"github.com/apache/arrow-go/v18/arrow/memory"
 )
 
-// stagger is how far one column's buffer is shifted against the one before.
-// Large buffers all begin on a page; filled in step at the same row they would
-// otherwise compete for a single set of each cache.
+// staggerBytes is the offset of each column's buffer relative to the previous column's. Large
+// buffers are page-aligned, so without the offset, columns that are filled row by row would all
+// compete for the same cache set.
 const (
 	staggerBytes = 3 * 64
-	staggerSteps = 21 // the shifts stay below a page
+	staggerSteps = 21 // keeps the total offset below one page
 )
 
-// fixedVector is the part that all fixed-width columns share: values and validity.
+// fixedVector holds the values and the validity bitmap of a fixed-width column.
 type fixedVector[T any] struct {
 	alloc  memory.Allocator
 	shift  int
 	vals   []T
-	valid  []byte // a bit a row; set unless the row is NULL
+	valid  []byte // one bit per row; set unless the row is NULL
 	buf    *memory.Buffer
 	bitmap *memory.Buffer
 	nulls  int
-	top    int // no row from here on is NULL
+	top    int // no row at or after this index is NULL
 }
 
 func newVector[T any](alloc memory.Allocator, ordinal int) fixedVector[T] {
 	return fixedVector[T]{alloc: alloc, shift: ordinal % staggerSteps * staggerBytes}
 }
 
-// allocate returns a buffer of n bytes that begins shift bytes into its memory.
+// allocate returns a buffer of n bytes that starts shift bytes into its allocation.
 func allocate(alloc memory.Allocator, n, shift int) *memory.Buffer {
 	whole := memory.NewResizableBuffer(alloc)
 	whole.Resize(n + shift)
@@ -44,14 +44,14 @@ func allocate(alloc memory.Allocator, n, shift int) *memory.Buffer {
 	return part
 }
 
-// Reserve makes room for rows in all, keeping those that are there.
+// Reserve grows the vector to hold the given total number of rows, preserving its contents.
 func (v *fixedVector[T]) Reserve(rows int) {
 	if rows <= len(v.vals) {
 		return
 	}
 	var t T
 	size, shift := rows*int(unsafe.Sizeof(t)), v.shift
-	if size < staggerBytes*staggerSteps { // the shift could take more memory than the values
+	if size < staggerBytes*staggerSteps { // the offset could use more memory than the values
 		shift = 0
 	}
 	buf := allocate(v.alloc, size, shift)
@@ -66,7 +66,6 @@ func (v *fixedVector[T]) Reserve(rows int) {
 	v.buf, v.vals, v.bitmap, v.valid = buf, vals, bitmap, bitmap.Bytes()
 }
 
-// setNull makes a row NULL.
 func (v *fixedVector[T]) setNull(row int) {
 	var zero T
 	v.vals[row] = zero
@@ -75,7 +74,7 @@ func (v *fixedVector[T]) setNull(row int) {
 	v.top = row + 1
 }
 
-// Rewind forgets the rows from at on.
+// Rewind discards the rows starting at index at.
 func (v *fixedVector[T]) Rewind(at int) {
 	for row := at; row < v.top; row++ {
 		if bit := byte(1) << (row & 7); v.valid[row>>3]&bit == 0 {
@@ -86,7 +85,7 @@ func (v *fixedVector[T]) Rewind(at int) {
 	v.top = min(v.top, at)
 }
 
-// finish makes the array; more are the buffers after the values.
+// finish builds the array. more holds the buffers that follow the values buffer.
 func (v *fixedVector[T]) finish(dt arrow.DataType, rows int, more ...*memory.Buffer) arrow.Array {
 	if v.buf == nil {
 		v.Reserve(1)
@@ -108,7 +107,7 @@ func (v *fixedVector[T]) free() {
 	}
 }
 
-// Release frees the rows.
+// Release frees the vector's buffers.
 func (v *fixedVector[T]) Release() {
 	v.free()
 	v.buf, v.vals, v.bitmap, v.valid, v.nulls, v.top = nil, nil, nil, nil, 0, 0

@@ -13,26 +13,26 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// ChunkText is a chunk of a file while its rows are being converted.
+// ChunkText holds a chunk of a file while its rows are converted.
 type ChunkText struct {
-	Buffer *memory.Buffer // owns Data; columns of strings retain it
+	Buffer *memory.Buffer // owns Data; retained by string columns
 	Data   []byte         // followed by at least Padding readable bytes in its buffer
-	High   bool           // Data has bytes beyond ASCII, so strings must be checked for UTF-8
+	High   bool           // Data contains non-ASCII bytes, so strings need UTF-8 validation
 	Line   func(at int) int64
-	// RawBytes leaves BYTES as they stand; otherwise \xNN in them is a byte.
+	// RawBytes disables the decoding of \xNN escapes in BYTES values.
 	RawBytes bool
-	// CheckedJSON says that the spans of a JSON column are JSON; otherwise they are texts that may be.
+	// CheckedJSON indicates that the spans of a JSON column are already known to be valid JSON.
 	CheckedJSON bool
 	scratch     []byte
 	side        copiedTexts
-	// Unescape appends to dst the text that an Escaped span stands for.
+	// Unescape appends the unescaped contents of an Escaped span to dst.
 	Unescape func(dst, src []byte) []byte
 }
 
-// Padding is how many bytes past the end of a chunk must be readable.
+// Padding is the number of bytes past the end of a chunk that must be readable.
 const Padding = 64
 
-// value returns the text of a span that is not Null; it is valid until the next call.
+// value returns the text of a non-Null span. The result is valid until the next call.
 func (t *ChunkText) value(s Span) []byte {
 	if s.Kind() == Escaped {
 		t.scratch = t.Unescape(t.scratch[:0], s.Bytes(t.Data))
@@ -41,51 +41,53 @@ func (t *ChunkText) value(s Span) []byte {
 	return s.Bytes(t.Data)
 }
 
-// Converter makes one column. Rows are added block by block; at is the row
-// that spans[0] becomes.
+// A Converter builds one column. Rows are added one block at a time, and the at parameter is the
+// row index for spans[0].
 type Converter interface {
-	// Reserve makes room for rows in all.
+	// Reserve grows the column to hold the given total number of rows.
 	Reserve(rows int)
-	// Convert adds rows and returns the index of the first span that does not
-	// fit the column's type, from which it may be called again, or -1.
+	// Convert adds rows. It returns the index of the first span that is invalid for the column's
+	// type, or -1 if all are valid. The caller may call Convert again starting at that span.
 	Convert(t *ChunkText, spans []Span, at int) int
-	// Rewind forgets the rows from at on.
+	// Rewind discards the rows starting at index at.
 	Rewind(at int)
-	// Finish returns the column, of so many rows, and starts afresh. The caller owns it.
+	// Finish returns a column with the given number of rows and resets the converter. The caller
+	// owns the column.
 	Finish(t *ChunkText, rows int) arrow.Array
-	// Release frees what Finish has not given away.
+	// Release frees any buffers that Finish has not returned.
 	Release()
 }
 
-// ColumnSet makes the columns of a batch. It is used by one goroutine at a time.
+// A ColumnSet builds the columns of a batch. It is used by one goroutine at a time.
 type ColumnSet struct {
-	fields types.Schema
-	how    []ColumnDetails
-	cols   []Converter
-	policy connect.OnError
-	rows   int
-	room   int
-	bad    []bool // rows of the block in which a value did not fit
+	fields   types.Schema
+	details  []ColumnDetails
+	cols     []Converter
+	policy   connect.OnError
+	rows     int
+	capacity int
+	bad      []bool // marks the rows of the block that have an invalid value
 
-	Skipped int64 // rows left out because a value did not fit
-	Nulled  int64 // rows in which a value that did not fit became NULL
+	Skipped int64 // rows skipped because of an invalid value
+	Nulled  int64 // rows in which an invalid value was replaced with NULL
 }
 
-// ColumnDetails says more of a column than its type.
+// ColumnDetails holds the parsing settings of a column other than its type.
 type ColumnDetails struct {
-	Guessed bool              // the type comes from the first rows: what it would change is no value of it
-	Kinds   bool              // text stands in quotes and other values do not, so a guess excludes the other kind
+	Guessed bool              // the type was inferred, so a value that would change it is invalid
+	Kinds   bool              // only strings are quoted, so an inferred type also fixes the quoting
 	Padded  bool              // whitespace around a value is ignored if the type is not STRING
-	Odd     bool              // text that is not UTF-8 can be read otherwise
-	Zone    string            // the time zone of a TIMESTAMP that names none; "": UTC
-	Dates   text.DateSpelling // the one way in which dates are written; 0: ISO 8601
-	Within  string            // the stored column of which this is a part; "": it is one itself
-	Null    []byte            // text in quotes that is NULL if the type is not STRING; nil: there is none
+	Odd     bool              // invalid UTF-8 can be retried with another encoding
+	Zone    string            // time zone for TIMESTAMP values without one; empty for UTC
+	Dates   text.DateSpelling // date format of the column; 0 for ISO 8601
+	Within  string            // stored column that contains this field; empty at the top level
+	Null    []byte            // quoted text that means NULL unless the type is STRING; may be nil
 }
 
-// NewColumnSet returns a set of columns of the given types. nested makes converters for LIST and STRUCT; it may be nil.
+// NewColumnSet returns a set of columns of the given types. nested creates the converters for LIST
+// and STRUCT columns, and may be nil.
 func NewColumnSet(alloc memory.Allocator, fields types.Schema, details []ColumnDetails, policy connect.OnError, nested func(col int) Converter) *ColumnSet {
-	s := &ColumnSet{fields: fields, how: details, policy: policy, cols: make([]Converter, len(fields))}
+	s := &ColumnSet{fields: fields, details: details, policy: policy, cols: make([]Converter, len(fields))}
 	for i, f := range fields {
 		if f.Type.IsNested() && nested != nil {
 			s.cols[i] = nested(i)
@@ -99,25 +101,25 @@ func NewColumnSet(alloc memory.Allocator, fields types.Schema, details []ColumnD
 	return s
 }
 
-// Rows is how many rows the batch has so far.
+// Rows returns the number of rows in the batch so far.
 func (s *ColumnSet) Rows() int { return s.rows }
 
-// Reserve makes room for rows in all, as many as are expected.
+// Reserve grows the columns to hold the expected total number of rows.
 func (s *ColumnSet) Reserve(rows int) {
-	if rows <= s.room {
+	if rows <= s.capacity {
 		return
 	}
-	s.room = rows
+	s.capacity = rows
 	for _, c := range s.cols {
 		c.Reserve(rows)
 	}
 }
 
-// Append adds a block. A value that does not fit is dealt with by the policy;
-// rows may be dropped from spans. On an error the set can only be released.
+// Append adds a block of rows. Invalid values are handled according to the error policy, which may
+// remove rows from spans. After an error, the only valid operation is Release.
 func (s *ColumnSet) Append(t *ChunkText, spans *Spans) error {
-	if need := s.rows + spans.Rows; need > s.room {
-		s.Reserve(max(need, 2*s.room))
+	if need := s.rows + spans.Rows; need > s.capacity {
+		s.Reserve(max(need, 2*s.capacity))
 	}
 	anyBad := false
 	for i, c := range s.cols {
@@ -128,7 +130,7 @@ func (s *ColumnSet) Append(t *ChunkText, spans *Spans) error {
 				break
 			}
 			from += n
-			if null := s.how[i].Null; null != nil && col[from].Kind() == Quoted && bytes.Equal(t.value(col[from]), null) {
+			if null := s.details[i].Null; null != nil && col[from].Kind() == Quoted && bytes.Equal(t.value(col[from]), null) {
 				col[from] = Missing
 				continue
 			}
@@ -137,7 +139,7 @@ func (s *ColumnSet) Append(t *ChunkText, spans *Spans) error {
 				continue
 			}
 			if s.policy == connect.Fail {
-				return misfitError(t, s.fields[i], s.how[i], col[from], int(spans.Starts[from]))
+				return misfitError(t, s.fields[i], s.details[i], col[from], int(spans.Starts[from]))
 			}
 			if !anyBad {
 				clear(s.bad)
@@ -163,15 +165,16 @@ func (s *ColumnSet) Append(t *ChunkText, spans *Spans) error {
 	return nil
 }
 
-// withoutPadding returns a span to try in place of one that did not fit. Trimming only after a failure
-// costs clean values nothing. The result is Quoted, so that the text for NULL is recognized in it.
+// withoutPadding returns a trimmed span to retry in place of one that failed to parse. Trimming
+// only after a failure keeps the common case fast. The result is Quoted, so that it is compared
+// with the NULL string.
 func (s *ColumnSet) withoutPadding(t *ChunkText, column int, span Span) (_ Span, ok bool) {
-	if !s.how[column].Padded || s.fields[column].Type.Kind == types.String || span.Kind() >= Escaped {
+	if !s.details[column].Padded || s.fields[column].Type.Kind == types.String || span.Kind() >= Escaped {
 		return span, false
 	}
 	field := span.Bytes(t.Data)
 	trimmed := infer.TrimPadding(field)
-	if len(trimmed) == len(field) || len(trimmed) == 0 && s.how[column].Guessed { // inference counts whitespace as text
+	if len(trimmed) == len(field) || len(trimmed) == 0 && s.details[column].Guessed { // inference counts whitespace as text
 		return span, false
 	}
 	start := int(span.start) + bytes.Index(field, trimmed)
@@ -194,20 +197,20 @@ func (s *ColumnSet) Finish(t *ChunkText) []arrow.Array {
 		out[i] = c.Finish(t, s.rows)
 	}
 	t.side.release()
-	s.rows, s.room = 0, 0
+	s.rows, s.capacity = 0, 0
 	return out
 }
 
-// Release frees an unfinished batch.
+// Release discards an unfinished batch.
 func (s *ColumnSet) Release(t *ChunkText) {
 	for _, c := range s.cols {
 		c.Release()
 	}
 	t.side.release()
-	s.rows, s.room = 0, 0
+	s.rows, s.capacity = 0, 0
 }
 
-// misfitError is the error for a value that its column cannot hold.
+// misfitError returns the error for an invalid value, including its line number.
 func misfitError(t *ChunkText, f types.Field, details ColumnDetails, s Span, start int) error {
 	e := MisfitError(f, details, t.value(s), s.Kind() == Plain)
 	if t.Line != nil {
@@ -216,7 +219,8 @@ func misfitError(t *ChunkText, f types.Field, details ColumnDetails, s Span, sta
 	return &e
 }
 
-// MisfitError is the error for a value that a column cannot hold. plain tells that it stands without quotes.
+// MisfitError returns the error for a value that is invalid for its column. plain indicates that
+// the value was not quoted.
 func MisfitError(f types.Field, details ColumnDetails, v []byte, plain bool) connect.Error {
 	e := connect.Error{Column: f.Name}
 	if details.Guessed {
@@ -224,30 +228,30 @@ func MisfitError(f types.Field, details ColumnDetails, v []byte, plain bool) con
 	}
 	if f.Type.Kind == types.String && !utf8.Valid(v) {
 		e.Msg = "text is not valid UTF-8: " + Excerpt(v)
-		e.Hint = "encoding = 'windows-1252' or another may be how it is written"
+		e.Hint = "set the file's encoding, for example encoding = 'windows-1252'"
 		if e.Err = nil; details.Odd {
 			e.Err = connect.ErrOdd
 		}
 		return e
 	}
-	e.Msg = "value " + Excerpt(v) + " is not " + f.Type.String()
+	e.Msg = "value " + Excerpt(v) + " is not a valid " + f.Type.String()
 	if details.Within != "" {
-		e.Hint = "columns = (" + QuoteName(details.Within) + " JSON) would read it, on_error = 'null' or 'skip' would pass over it"
+		e.Hint = "columns = (" + QuoteName(details.Within) + " JSON) would read it, and on_error = 'null' or 'skip' would ignore it"
 		return e
 	}
-	if plain && text.IsNullWord(v) { // without quotes: in JSON it would not have got here
-		e.Hint = "null = " + quoteText(v) + " would read it as NULL, columns = (" + QuoteName(f.Name) + " STRING) as text"
+	if plain && text.IsNullWord(v) { // an unquoted null in JSON never reaches this point
+		e.Hint = "null = " + quoteText(v) + " would read it as NULL, and columns = (" + QuoteName(f.Name) + " STRING) would read it as text"
 		return e
 	}
 	if wider := infer.TypeWithValue(f.Type, v); wider.Kind != types.String {
 		e.Hint = "columns = (" + QuoteName(f.Name) + " " + wider.String() + ") would read it"
 		return e
 	}
-	e.Hint = "columns = (" + QuoteName(f.Name) + " STRING) would read it as text, on_error = 'null' or 'skip' would pass over it"
+	e.Hint = "columns = (" + QuoteName(f.Name) + " STRING) would read it as text, and on_error = 'null' or 'skip' would ignore it"
 	return e
 }
 
-// Excerpt quotes a value for a message, cut where it is long.
+// Excerpt quotes a value for a message, truncating it if it is long.
 func Excerpt(v []byte) string {
 	const most = 60
 	tail := ""

@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// convert reads texts as a column of one type, and returns its values or the error. A text in quotes has that kind, and is Escaped if it has a backslash.
+// convert parses fields as a column of one type and returns the values or the error. A field in
+// quotes is Quoted, or Escaped if it contains a backslash.
 func convert(typ types.Type, details ColumnDetails, fields ...string) string {
 	var data []byte
 	spans := NewSpans(1)
@@ -46,7 +47,7 @@ func convert(typ types.Type, details ColumnDetails, fields ...string) string {
 	return strings.Join(values, " ")
 }
 
-// TestDetailsOfColumns has texts whose reading depends on more than the type.
+// TestDetailsOfColumns checks values whose parsing depends on ColumnDetails as well as on the type.
 func TestDetailsOfColumns(t *testing.T) {
 	missing, guessed := ColumnDetails{Null: []byte("NA")}, ColumnDetails{Guessed: true, Kinds: true}
 	dayFirst, _ := text.DateSpellings([]byte("31.01.2026 10:00"))
@@ -54,7 +55,7 @@ func TestDetailsOfColumns(t *testing.T) {
 		typ     types.Type
 		details ColumnDetails
 		fields  []string
-		want    string // the values, or a part of the error
+		want    string // the values, or a substring of the error
 	}{
 		{types.INT, missing, []string{"1", `"NA"`, "3"}, "1 ∅ 3"},
 		{types.INT, missing, []string{"1", `"other"`}, "'other' is not INT"},
@@ -73,7 +74,7 @@ func TestDetailsOfColumns(t *testing.T) {
 	}
 }
 
-// TestExcerpt: a value ends in an ellipsis only if some of it is left out.
+// TestExcerpt checks that a value ends in an ellipsis only if it is truncated.
 func TestExcerpt(t *testing.T) {
 	for n := range 100 {
 		value := strings.Repeat("x", n)

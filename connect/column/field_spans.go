@@ -1,27 +1,27 @@
-// Package column makes Arrow columns of text that a format has already parted
-// into fields. It knows types, not formats: a CSV field, a JSON token and a
-// line all come as a Span of the chunk they were read into.
+// Package column builds Arrow columns from text that a format has already split into fields. It
+// handles types and is independent of formats: a CSV field, a JSON token and a line are all
+// represented as a Span of the chunk that they were read into.
 package column
 
 import "sync"
 
-// Kind is the way in which the text of a Span stands for its value.
+// Kind specifies how the text of a Span encodes its value.
 type Kind uint32
 
-// The kinds of span. Plain comes first: its bits are zero.
+// The kinds of span. Plain must be zero.
 const (
 	Plain   Kind = 0       // the bytes are the value
-	Quoted  Kind = 1 << 30 // so they are, and they stood in quotes: empty is not NULL
-	Escaped Kind = 2 << 30 // in quotes, with escapes that the format undoes
+	Quoted  Kind = 1 << 30 // the bytes are the value and were quoted, so empty is not NULL
+	Escaped Kind = 2 << 30 // quoted, with escapes that the format must decode
 	Null    Kind = 3 << 30 // no value
 
 	kindMask = Null
 )
 
-// MaxChunk is how many bytes a Span can address.
+// MaxChunk is the number of bytes that a Span can address.
 const MaxChunk = 1 << 30
 
-// Span is a field: where in a chunk it begins and ends, and of what kind it is.
+// A Span identifies a field by its start and end offsets in a chunk and its Kind.
 type Span struct{ start, end uint32 }
 
 // NewSpan returns the span of data[start:end].
@@ -29,44 +29,45 @@ func NewSpan(start, end int, kind Kind) Span {
 	return Span{uint32(start), uint32(end) | uint32(kind)}
 }
 
-// Missing is the span of a NULL.
+// Missing is the span of a NULL value.
 var Missing = Span{0, uint32(Null)}
 
-// Kind returns how to take the bytes.
+// Kind returns the span's kind.
 func (s Span) Kind() Kind { return Kind(s.end) & kindMask }
 
-// Bounds returns where the field begins and ends, the quotes left out.
+// Bounds returns the start and end offsets of the field, excluding quotes.
 func (s Span) Bounds() (start, end int) { return int(s.start), int(s.end &^ uint32(kindMask)) }
 
-// Bytes returns the field as it stands in data, the quotes left out.
+// Bytes returns the raw bytes of the field in data, excluding quotes.
 func (s Span) Bytes(data []byte) []byte { return data[s.start : s.end&^uint32(kindMask)] }
 
-// Spans is a block of rows as a format located them: fields column by column.
+// Spans holds the fields that a format has located in a block of rows, organized by column.
 type Spans struct {
 	Rows    int
-	Starts  []uint32 // where in the chunk each row begins
-	Cols    [][]Span // for each column asked for, one span a row
-	Skipped int64    // rows left out because of their shape, in all blocks so far
-	Nulled  int64    // rows padded because of their shape, in all blocks so far
+	Starts  []uint32 // offset of each row in the chunk
+	Cols    [][]Span // one span per row for each requested column
+	Skipped int64    // malformed rows skipped in all blocks so far
+	Nulled  int64    // malformed rows padded in all blocks so far
 
-	all *[]Span // what Cols lie in
+	all *[]Span // backing array of Cols
 }
 
-// BlockRows is how many rows a block of Spans holds: few enough that the spans
-// of some twenty columns stay in the cache between locating and converting.
+// BlockRows is the number of rows in a block of Spans. It is small enough that the spans of about
+// 20 columns stay in the CPU cache between locating and converting.
 const BlockRows = 512
 
-// spanPad staggers the columns' spans, lest their strides, a power of two,
-// compete for the same lines of the cache.
+// spanPad staggers the spans of the columns. With a power-of-two stride, they would compete for the
+// same cache lines.
 const spanPad = 24
 
-// spansPool keeps the larger part of Spans for the next reader.
+// spansPool recycles the backing arrays of Spans between readers.
 var spansPool = sync.Pool{New: func() any { return new([]Span) }}
 
-// NewSpans returns room for a block of so many columns.
+// NewSpans allocates a block with the given number of columns.
 func NewSpans(cols int) *Spans { return NewShortSpans(cols, BlockRows) }
 
-// NewShortSpans is NewSpans for blocks of fewer than BlockRows rows, which wide tables need.
+// NewShortSpans is like NewSpans but for blocks of fewer than BlockRows rows, which wide tables
+// need.
 func NewShortSpans(cols, rows int) *Spans {
 	s := &Spans{Starts: make([]uint32, BlockRows), Cols: make([][]Span, cols)}
 	s.all = spansPool.Get().(*[]Span)
@@ -79,7 +80,7 @@ func NewShortSpans(cols, rows int) *Spans {
 	return s
 }
 
-// Recycle gives the room to the next NewSpans; the spans are of no use then.
+// Recycle returns the backing array to the pool. The spans must not be used afterward.
 func (s *Spans) Recycle() {
 	spansPool.Put(s.all)
 	s.all, s.Cols = nil, nil

@@ -12,8 +12,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// newConverter returns the converter of a type that is not nested. The type of
-// NULL is read as STRING.
+// newConverter returns the converter for a non-nested type. The NULL type is read as STRING.
 func newConverter(alloc memory.Allocator, t types.Type, details ColumnDetails, ordinal int) Converter {
 	c := converterOf(alloc, t, details, ordinal)
 	if details.Guessed && details.Kinds {
@@ -29,7 +28,7 @@ func newConverter(alloc memory.Allocator, t types.Type, details ColumnDetails, o
 
 func converterOf(alloc memory.Allocator, t types.Type, details ColumnDetails, ordinal int) Converter {
 	if details.Dates != 0 {
-		switch t.Kind { //nolint:exhaustive // the others have nothing to do with dates
+		switch t.Kind { //nolint:exhaustive // other cases do not involve dates
 		case types.Date:
 			return newParsed(alloc, ordinal, t, func(b []byte) (arrow.Date32, bool) { return text.ParseSpelledDate(b, details.Dates) })
 		case types.Timestamp, types.Datetime:
@@ -96,7 +95,8 @@ func converterOf(alloc memory.Allocator, t types.Type, details ColumnDetails, or
 	return &viewColumn{fixedVector: newVector[view](alloc, ordinal), dt: arrow.BinaryTypes.StringView, utf8: true}
 }
 
-// timestampParser reads TIMESTAMPs, of which those without an offset are what the clocks of a zone show.
+// timestampParser returns a parser for TIMESTAMP values. Values without an offset are interpreted
+// as local time in zone.
 func timestampParser(zone *text.Zone, guessed bool) func(b []byte) (arrow.Timestamp, bool) {
 	return func(b []byte) (arrow.Timestamp, bool) {
 		switch w, ok := text.ParseWritten(b); {
@@ -109,7 +109,7 @@ func timestampParser(zone *text.Zone, guessed bool) func(b []byte) (arrow.Timest
 	}
 }
 
-// intColumn is the INT column: the commonest, so its loop calls nothing indirect.
+// intColumn converts INT columns. They are the most common, so the loop avoids indirect calls.
 type intColumn struct {
 	fixedVector[int64]
 	guessed bool
@@ -120,7 +120,7 @@ func (c *intColumn) Convert(t *ChunkText, spans []Span, at int) int {
 	padded := t.Data[: len(t.Data)+Padding : cap(t.Data)]
 	for i, s := range spans {
 		start, n := int(s.start), int(s.end)-int(s.start)
-		if uint(n-1) < 16 && (padded[start] > '0' || !c.guessed) { // digits alone, as nearly always; n is larger for other kinds than Plain
+		if uint(n-1) < 16 && (padded[start] > '0' || !c.guessed) { // fast path for plain digits; n is huge unless the kind is Plain
 			if v, ok := text.ParsePadded(padded[start:], n); ok {
 				vals[i] = v
 				continue
@@ -148,7 +148,6 @@ func (c *intColumn) Finish(_ *ChunkText, rows int) arrow.Array {
 	return c.finish(arrow.PrimitiveTypes.Int64, rows)
 }
 
-// floatColumn is the FLOAT column.
 type floatColumn struct {
 	fixedVector[float64]
 	guessed bool
@@ -179,7 +178,7 @@ func (c *floatColumn) Finish(_ *ChunkText, rows int) arrow.Array {
 	return c.finish(arrow.PrimitiveTypes.Float64, rows)
 }
 
-// parsedColumn is a column of any other fixed width.
+// parsedColumn converts any other fixed-width type with a parse function.
 type parsedColumn[T any] struct {
 	fixedVector[T]
 	dt    arrow.DataType
@@ -199,7 +198,7 @@ func (c *parsedColumn[T]) Convert(t *ChunkText, spans []Span, at int) int {
 		b := t.value(s)
 		v, ok := c.parse(b)
 		if !ok {
-			if len(b) == 0 { // in quotes: nothing is NULL for all but text
+			if len(b) == 0 { // a quoted empty value is NULL for all non-string types
 				c.setNull(at + i)
 				continue
 			}
@@ -223,7 +222,7 @@ func parseFloat32(b []byte) (float32, bool) {
 	return f, ok && (!math.IsInf(float64(f), 0) || math.IsInf(v, 0))
 }
 
-// exactDigits is how many digits of a whole number FLOAT holds at least.
+// exactDigits is the number of integer digits that a FLOAT always represents exactly.
 const exactDigits = 15
 
 func parseStrictBool(b []byte) (uint8, bool) {
@@ -242,7 +241,7 @@ func parseBool(b []byte) (uint8, bool) {
 	return 0, ok
 }
 
-// boolColumn parses into bytes and packs them into bits in the end.
+// boolColumn parses values into bytes and packs them into bits in Finish.
 type boolColumn struct{ parsedColumn[uint8] }
 
 func (c *boolColumn) Finish(_ *ChunkText, rows int) arrow.Array {

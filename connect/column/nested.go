@@ -7,14 +7,16 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Nested is a LIST or STRUCT column. Its values come by way of the Tree, in which the format notes them as it finds the rows of a block: so
-// each is walked once, and its parts are converted many at a time. The spans of the rows only say where the values are.
+// Nested converts a LIST or STRUCT column. The format records the values in the Tree while it
+// locates the rows of a block, so each value is traversed only once and its leaves are converted in
+// bulk. The spans of the rows only give the positions of the values.
 type Nested struct {
 	*Tree
-	Fresh bool // the tree has the rows of the block that comes next
-	Odd   bool // not all of them fit the types of the tree
+	Fresh bool // the tree holds the rows of the next block to convert
+	Odd   bool // some of those rows do not match the tree's types
 
-	// Again notes the value of a span once more, after rows have been taken back. ok is false if it does not fit.
+	// Again records the value of a span in the tree again after rows have been discarded. ok is
+	// false if the value does not match the type.
 	Again func(s Span) (ok bool)
 }
 
@@ -26,7 +28,8 @@ func NewNested(alloc memory.Allocator, t types.Type, details ColumnDetails, ordi
 // Reserve implements Converter.
 func (n *Nested) Reserve(rows int) { n.reserve(rows) }
 
-// Convert implements Converter. Where a value does not fit it goes on row by row, to find out which.
+// Convert implements Converter. If the block has an invalid value, Convert retries row by row to
+// find it.
 func (n *Nested) Convert(t *ChunkText, spans []Span, at int) int {
 	if n.Fresh && !n.Odd && n.Len == len(spans) {
 		n.Fresh = false

@@ -10,31 +10,31 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Tree is a column of lists or structs, or the part of one that has the elements of its lists or a field of its structs. A format
-// notes the values of a block of rows in it, part by part.
+// A Tree is a column of lists or structs, or a child of such a column that holds the list elements
+// or one struct field. A format records the values of a block of rows in the tree, node by node.
 type Tree struct {
 	Type  types.Type
-	Parts []*Tree // of a STRUCT its fields, of a LIST its elements
+	Parts []*Tree // the fields of a STRUCT, or the element of a LIST
 
-	// Of the block at hand:
-	Len   int     // how many values there are
-	Spans []Span  // the values, if they are neither lists nor structs
-	ends  []int32 // of each list: how many elements there are up to its end
-	nulls []int32 // which lists or structs are NULL
+	// State of the current block.
+	Len   int     // number of values
+	Spans []Span  // the values, for a leaf node
+	ends  []int32 // cumulative element count at the end of each list
+	nulls []int32 // indexes of the NULL lists or structs
 
-	// Of the batch so far:
+	// State of the batch so far.
 	alloc     memory.Allocator
 	leaf      Converter
-	room      int // for values of leaf
+	capacity  int // number of values reserved in leaf
 	rows      int
 	allEnds   []int32
 	nullsSeen []int32
 }
 
-// newTree returns the tree of a type. ordinal counts its columns.
+// newTree returns the tree for a type. It increments ordinal for each leaf.
 func newTree(alloc memory.Allocator, t types.Type, details ColumnDetails, ordinal *int) *Tree {
 	tree := &Tree{Type: t, alloc: alloc}
-	switch t.Kind { //nolint:exhaustive // the others have no parts
+	switch t.Kind { //nolint:exhaustive // other kinds have no children
 	case types.List:
 		tree.Parts = []*Tree{newTree(alloc, *t.Elem, details, ordinal)}
 	case types.Struct:
@@ -49,13 +49,13 @@ func newTree(alloc memory.Allocator, t types.Type, details ColumnDetails, ordina
 	return tree
 }
 
-// Add notes a value that is neither a list nor a struct.
+// Add records a value that is neither a list nor a struct.
 func (t *Tree) Add(s Span) {
 	t.Spans = append(t.Spans, s)
 	t.Len++
 }
 
-// AddStruct notes a struct whose fields are noted, but for those that it lacks.
+// AddStruct records a struct after its fields have been recorded. Missing fields become NULL.
 func (t *Tree) AddStruct() {
 	for _, p := range t.Parts {
 		if p.Len == t.Len {
@@ -65,15 +65,15 @@ func (t *Tree) AddStruct() {
 	t.Len++
 }
 
-// AddList notes a list whose elements are noted.
+// AddList records a list after its elements have been recorded.
 func (t *Tree) AddList() {
 	t.ends = append(t.ends, int32(t.Parts[0].Len))
 	t.Len++
 }
 
-// AddNull notes a NULL.
+// AddNull records a NULL.
 func (t *Tree) AddNull() {
-	switch t.Type.Kind { //nolint:exhaustive // the others have no parts
+	switch t.Type.Kind { //nolint:exhaustive // other kinds have no children
 	case types.List:
 		t.nulls = append(t.nulls, int32(t.Len))
 		t.AddList()
@@ -85,12 +85,12 @@ func (t *Tree) AddNull() {
 	}
 }
 
-// Cut forgets the values of the block from n on.
+// Cut discards the values of the current block starting at index n.
 func (t *Tree) Cut(n int) {
 	for len(t.nulls) > 0 && int(t.nulls[len(t.nulls)-1]) >= n {
 		t.nulls = t.nulls[:len(t.nulls)-1]
 	}
-	switch t.Type.Kind { //nolint:exhaustive // the others have no parts
+	switch t.Type.Kind { //nolint:exhaustive // other kinds have no children
 	case types.List:
 		t.ends = t.ends[:n]
 		elements := 0
@@ -108,13 +108,14 @@ func (t *Tree) Cut(n int) {
 	t.Len = n
 }
 
-// convert adds the block to the batch, and forgets it. ok is false if some value does not fit its type; the tree can then only be rewound.
+// convert appends the current block to the batch and clears the block. ok is false if any value is
+// invalid for its type, in which case the tree must be rewound.
 func (t *Tree) convert(text *ChunkText) (ok bool) {
 	ok = true
 	switch {
 	case t.leaf != nil:
-		if need := t.rows + len(t.Spans); need > t.room {
-			t.reserve(max(need, 2*t.room))
+		if need := t.rows + len(t.Spans); need > t.capacity {
+			t.reserve(max(need, 2*t.capacity))
 		}
 		ok = t.leaf.Convert(text, t.Spans, t.rows) < 0
 		t.Spans = t.Spans[:0]
@@ -137,10 +138,10 @@ func (t *Tree) convert(text *ChunkText) (ok bool) {
 	return ok
 }
 
-// reserve makes room for so many values.
+// reserve grows the tree to hold n values.
 func (t *Tree) reserve(n int) {
-	if t.leaf != nil && n > t.room {
-		t.room = n
+	if t.leaf != nil && n > t.capacity {
+		t.capacity = n
 		t.leaf.Reserve(n)
 	}
 	if t.Type.Kind == types.Struct {
@@ -150,13 +151,13 @@ func (t *Tree) reserve(n int) {
 	}
 }
 
-// rewind forgets the values of the batch from n on.
+// rewind discards the values of the batch starting at index n.
 func (t *Tree) rewind(n int) {
 	for len(t.nullsSeen) > 0 && int(t.nullsSeen[len(t.nullsSeen)-1]) >= n {
 		t.nullsSeen = t.nullsSeen[:len(t.nullsSeen)-1]
 	}
 	t.rows = n
-	switch t.Type.Kind { //nolint:exhaustive // the others have no parts
+	switch t.Type.Kind { //nolint:exhaustive // other kinds have no children
 	case types.List:
 		t.allEnds = t.allEnds[:n]
 		elements := 0
@@ -173,10 +174,10 @@ func (t *Tree) rewind(n int) {
 	}
 }
 
-// finish returns the column and starts afresh. The caller owns it.
+// finish returns the column and resets the tree. The caller owns the column.
 func (t *Tree) finish(text *ChunkText) arrow.Array {
 	rows := t.rows
-	t.rows, t.room = 0, 0
+	t.rows, t.capacity = 0, 0
 	if t.leaf != nil {
 		return t.leaf.Finish(text, rows)
 	}
@@ -201,7 +202,7 @@ func (t *Tree) finish(text *ChunkText) arrow.Array {
 	return array.MakeFromData(data)
 }
 
-// validity has a bit for each row that is not NULL; nil if all are.
+// validity returns the validity bitmap, or nil if no row is NULL.
 func (t *Tree) validity(rows int) *memory.Buffer {
 	if len(t.nullsSeen) == 0 {
 		return nil
@@ -217,7 +218,7 @@ func (t *Tree) validity(rows int) *memory.Buffer {
 	return bitmap
 }
 
-// offsets has where the elements of each list begin, and where the last ones end.
+// offsets returns the Arrow offsets buffer of a list column.
 func (t *Tree) offsets(rows int) *memory.Buffer {
 	buf := allocate(t.alloc, 4*(rows+1), 0)
 	offsets := unsafe.Slice((*int32)(unsafe.Pointer(unsafe.SliceData(buf.Bytes()))), rows+1)
@@ -226,7 +227,7 @@ func (t *Tree) offsets(rows int) *memory.Buffer {
 	return buf
 }
 
-// release frees what finish has not given away.
+// release frees any buffers that finish has not returned.
 func (t *Tree) release() {
 	if t.leaf != nil {
 		t.leaf.Release()
@@ -235,5 +236,5 @@ func (t *Tree) release() {
 		p.release()
 	}
 	t.Spans, t.ends, t.nulls, t.Len = t.Spans[:0], t.ends[:0], t.nulls[:0], 0
-	t.allEnds, t.nullsSeen, t.rows, t.room = t.allEnds[:0], t.nullsSeen[:0], 0, 0
+	t.allEnds, t.nullsSeen, t.rows, t.capacity = t.allEnds[:0], t.nullsSeen[:0], 0, 0
 }

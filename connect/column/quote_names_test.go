@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestQuoteName: a name goes without quotes only if it has letters, underscores and, behind its first character, digits.
+// TestQuoteName checks that a name is unquoted only if it consists of letters, underscores and
+// digits and does not start with a digit.
 func TestQuoteName(t *testing.T) {
 	const letters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_"
 	for c := range rune(0x100) {

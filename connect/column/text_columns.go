@@ -10,14 +10,15 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// view is an arrow.ViewHeader in two words: length and the first four bytes;
-// then either the next eight bytes or the buffer's index and an offset in it.
-// The words are those of a little-endian machine, the only kind we build for.
+// view is an arrow.ViewHeader stored as two words. lo holds the length and the first four bytes. hi
+// holds either the next eight bytes or a buffer index and an offset. The layout assumes a
+// little-endian machine, the only kind that rainsql supports.
 type view struct{ lo, hi uint64 }
 
 const inlineMax = 12 // the longest string that fits in the header
 
-// inlineMask holds, by length, which bytes of prefix and rest belong to it.
+// inlineMask holds, for each length, masks that select the bytes of an inline value in the prefix
+// (lo) and in the remainder (hi).
 var inlineMask = func() (m [inlineMax + 1]view) {
 	for n := range m {
 		m[n].lo = 1<<(8*min(n, 4)) - 1
@@ -30,19 +31,19 @@ var inlineMask = func() (m [inlineMax + 1]view) {
 	return m
 }()
 
-// viewColumn is a STRING or BYTES column: views into the chunk, or into a side
-// buffer where escapes had to be undone.
+// viewColumn converts a STRING or BYTES column. Its views point into the chunk, or into a side
+// buffer for values that had to be unescaped.
 type viewColumn struct {
 	fixedVector[view]
 	dt      arrow.DataType
 	utf8    bool
-	json    bool // a span has a JSON value as it is written, an Escaped one in another form than the engine's
-	quoted  bool // what stands without quotes does not fit
-	long    bool // some value lies in a buffer
+	json    bool // spans hold raw JSON values; Escaped ones need normalizing
+	quoted  bool // unquoted values are invalid
+	long    bool // at least one value is not inline
 	scratch []byte
 }
 
-// The buffers of a column, in this order.
+// The indexes of a column's data buffers.
 const (
 	chunkBuffer = 0
 	sideBuffer  = 1
@@ -84,7 +85,7 @@ func (c *viewColumn) Convert(t *ChunkText, spans []Span, at int) int {
 	return -1
 }
 
-// convertBytes is Convert for BYTES some of which are written as \xNN.
+// convertBytes implements Convert for BYTES values that may contain \xNN escapes.
 func (c *viewColumn) convertBytes(t *ChunkText, spans []Span, at int) int {
 	for i, s := range spans {
 		if s.Kind() == Null {
@@ -97,7 +98,8 @@ func (c *viewColumn) convertBytes(t *ChunkText, spans []Span, at int) int {
 	return -1
 }
 
-// convertJSON is Convert for texts of which each is to be JSON. An empty one and null are NULL.
+// convertJSON implements Convert for strings that must be validated as JSON. Empty strings and null
+// become NULL.
 func (c *viewColumn) convertJSON(t *ChunkText, spans []Span, at int) int {
 	for i, s := range spans {
 		if s.Kind() == Null || len(s.Bytes(t.Data)) == 0 {
@@ -118,7 +120,8 @@ func (c *viewColumn) convertJSON(t *ChunkText, spans []Span, at int) int {
 	return -1
 }
 
-// viewOf makes the view of n bytes of data, which has Padding bytes after them.
+// viewOf returns the view of the n bytes at data[start:]. At least Padding readable bytes must
+// follow them.
 func viewOf(data []byte, start, n, buffer, offset int) view {
 	head := data[start : start+inlineMax : len(data)]
 	lo := uint64(binary.LittleEndian.Uint32(head))
@@ -141,7 +144,7 @@ func (c *viewColumn) unescape(t *ChunkText, s Span) (view, bool) {
 	return c.copyValue(t, t.scratch), true
 }
 
-// copyValue makes the view of a value that is not in the chunk as it is.
+// copyValue returns the view of a value that does not appear verbatim in the chunk.
 func (c *viewColumn) copyValue(t *ChunkText, b []byte) view {
 	n := len(b)
 	if n > inlineMax {
@@ -170,13 +173,13 @@ func (c *viewColumn) Release() {
 	c.fixedVector.Release()
 }
 
-// copiedTexts holds the strings of a batch that are not in the chunk as they are.
+// copiedTexts holds the strings of a batch that do not appear verbatim in the chunk.
 type copiedTexts struct {
 	buf *memory.Buffer
 	n   int
 }
 
-// add copies b in and returns its offset.
+// add appends a copy of b and returns its offset.
 func (s *copiedTexts) add(alloc memory.Allocator, b []byte) int {
 	if s.buf == nil {
 		s.buf, s.n = memory.NewResizableBuffer(alloc), 0

@@ -1,6 +1,7 @@
 package column
 
-// unquotedColumn is a column of numbers or truth values in which text does not fit, though it may look like one.
+// unquotedColumn wraps a numeric or boolean converter and rejects quoted values, even if their
+// contents would parse.
 type unquotedColumn struct{ Converter }
 
 // Convert implements Converter.
@@ -16,7 +17,7 @@ func (c *unquotedColumn) Convert(t *ChunkText, spans []Span, at int) int {
 	return c.Converter.Convert(t, spans, at)
 }
 
-// isNotFinite reports the texts by which JSON has the numbers that it lacks.
+// isNotFinite reports whether b is one of the strings that represent non-finite numbers in JSON.
 func isNotFinite(b []byte) bool {
 	switch string(b) {
 	case "NaN", "inf", "-inf":

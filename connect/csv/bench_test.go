@@ -25,7 +25,7 @@ func specialBytes(b *testing.B, rows int64) []byte {
 	return buf.Bytes()
 }
 
-// BenchmarkScan reads traffic signs on one core: none, two and all of twenty columns.
+// BenchmarkScan reads 0, 2 and all 20 columns of the traffic signs data set on one core.
 func BenchmarkScan(b *testing.B) {
 	data := specialBytes(b, 100_000)
 	run := func(name string, cols ...int) {
@@ -71,7 +71,7 @@ func drain(b *testing.B, src connect.Source, s connect.Split, scan connect.Scan)
 	}
 }
 
-// BenchmarkEncodingCSV is what the standard library takes for the same.
+// BenchmarkEncodingCSV reads the same data with encoding/csv, for comparison.
 func BenchmarkEncodingCSV(b *testing.B) {
 	data := specialBytes(b, 100_000)
 	b.SetBytes(int64(len(data)))

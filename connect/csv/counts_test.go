@@ -16,21 +16,21 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// elsewhere is what other processes have told.
-type elsewhere struct {
+// remoteCounts is a fake connect.Counts that holds the counts published by other processes.
+type remoteCounts struct {
 	tallies   map[int]connect.SplitCounts
 	asked     int
 	withdrawn []int
 }
 
-func (e *elsewhere) Counted(split int) bool {
+func (e *remoteCounts) Counted(split int) bool {
 	_, ok := e.tallies[split]
 	return ok
 }
-func (e *elsewhere) Publish(split int, t connect.SplitCounts) { e.tallies[split] = t }
-func (e *elsewhere) Withdraw(split int)                       { e.withdrawn = append(e.withdrawn, split) }
+func (e *remoteCounts) Publish(split int, t connect.SplitCounts) { e.tallies[split] = t }
+func (e *remoteCounts) Withdraw(split int)                       { e.withdrawn = append(e.withdrawn, split) }
 
-func (e *elsewhere) Before(_ context.Context, split int) (sum connect.SplitCounts, upto int, err error) {
+func (e *remoteCounts) Before(_ context.Context, split int) (sum connect.SplitCounts, upto int, err error) {
 	e.asked++
 	for i := range split {
 		t, ok := e.tallies[i]
@@ -42,7 +42,7 @@ func (e *elsewhere) Before(_ context.Context, split int) (sum connect.SplitCount
 	return sum, split, nil
 }
 
-// failing is a file that cannot be read from some place on, and counts what is read.
+// failing is a file whose reads fail past a given offset. It counts the bytes read.
 type failing struct {
 	conntest.File
 	from, read *atomic.Int64
@@ -68,7 +68,7 @@ func TestWhoCounts(t *testing.T) {
 		if got := [2]bool{src.NeedsCounts(connect.Scan{}), src.NeedsCounts(line)}; got != want {
 			t.Errorf("quote %q: %v", quote, got)
 		}
-		e := &elsewhere{tallies: map[int]connect.SplitCounts{}}
+		e := &remoteCounts{tallies: map[int]connect.SplitCounts{}}
 		splits, _ := src.Splits(3)
 		for _, s := range splits {
 			src.CountSplit(context.Background(), s, connect.Scan{Counts: e, Alloc: memory.DefaultAllocator}, true)
@@ -107,7 +107,8 @@ func rowsOf(src connect.Source, s connect.Split, scan connect.Scan) (rows [][]st
 	}
 }
 
-// TestCounts reads splits of a file whose other splits are another process's: those that it has counted, and those that nobody has.
+// TestCounts reads some splits of a file whose other splits belong to another process, which may or
+// may not have counted them.
 func TestCounts(t *testing.T) {
 	data := "a,b\n" + strings.Repeat("1,\"x\ny\"\n\"2\",z\n", 40)
 	_, want, err := read(t, data, 0, connect.Options{})
@@ -125,7 +126,7 @@ func TestCounts(t *testing.T) {
 				alloc := memory.NewCheckedAllocator(memory.DefaultAllocator)
 				var got [][]string
 				for i, s := range splits {
-					e := &elsewhere{tallies: map[int]connect.SplitCounts{}}
+					e := &remoteCounts{tallies: map[int]connect.SplitCounts{}}
 					for k, other := range splits[:i] {
 						if part := data[other.Offset : other.Offset+other.Length]; known || k%3 == 0 {
 							e.tallies[k] = connect.SplitCounts{Quotes: int64(strings.Count(part, `"`))}
@@ -154,8 +155,9 @@ func TestCounts(t *testing.T) {
 	}
 }
 
-// TestCountAhead: the bytes of a split that was counted ahead are not read again, and are given back if nobody opens it; what cannot be
-// read, or is closed before it is counted, is withdrawn.
+// TestCountAhead checks that the bytes of a split that was counted in advance are not read again,
+// and are released if the split is never opened. A split that cannot be read, or is closed before
+// it is counted, must be withdrawn.
 func TestCountAhead(t *testing.T) {
 	data := "a,b\n" + strings.Repeat("1,\"x\ny\"\n", 1000)
 	var bytes, from atomic.Int64
@@ -166,13 +168,13 @@ func TestCountAhead(t *testing.T) {
 	}
 	splits, _ := src.Splits(1000)
 	alloc := memory.NewCheckedAllocator(memory.DefaultAllocator)
-	e := &elsewhere{tallies: map[int]connect.SplitCounts{}}
+	e := &remoteCounts{tallies: map[int]connect.SplitCounts{}}
 	scan := connect.Scan{Columns: conntest.Columns(src), Counts: e, Alloc: alloc}
 	for _, s := range splits {
 		src.CountSplit(context.Background(), s, scan, true)
 	}
 	before := bytes.Load()
-	for _, s := range splits[1:4] { // the first is read anew, for the header is not part of its rows
+	for _, s := range splits[1:4] { // the first split is reread because its rows exclude the header
 		if _, err := rowsOf(src, s, scan); err != nil {
 			t.Fatal(err)
 		}
@@ -208,7 +210,7 @@ func TestCountAhead(t *testing.T) {
 	alloc.AssertSize(t, 0)
 }
 
-// failingOnce is a file of which one read fails.
+// failingOnce is a file on which exactly one read fails.
 type failingOnce struct {
 	conntest.File
 	calls *int
@@ -224,8 +226,9 @@ func (f failingOnce) ReadAt(p []byte, off int64) (int, error) {
 	return f.File.ReadAt(p, off)
 }
 
-// TestReadFailsOnce has each read of a file fail in turn, as the last split is opened first, or all in their order, with the counts of other processes and
-// without. The error is returned, or the rows and their lines are right.
+// TestReadFailsOnce makes each read of a file fail in turn, with the splits opened in order or last
+// first, and with or without counts from other processes. Either the error must be returned, or the
+// rows and line numbers must be correct.
 func TestReadFailsOnce(t *testing.T) {
 	data := "a,b\n" + strings.Repeat("1,\"x\ny\"\n\"2\",z\n", 12)
 	for _, size := range []int64{7, 40, 90, 1000} {
@@ -247,7 +250,7 @@ func TestReadFailsOnce(t *testing.T) {
 					defer alloc.AssertSize(t, 0)
 					scan := connect.Scan{Columns: append(conntest.Columns(src), connect.Column{Index: -1, Pseudo: connect.PseudoLine}), Alloc: alloc}
 					if counted {
-						scan.Counts = &elsewhere{tallies: map[int]connect.SplitCounts{}}
+						scan.Counts = &remoteCounts{tallies: map[int]connect.SplitCounts{}}
 					}
 					splits, _ := src.Splits(size)
 					parts := make([][][]string, len(splits))

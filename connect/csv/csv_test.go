@@ -25,7 +25,7 @@ func open(t testing.TB, data string, o connect.Options) (*scan.Source, error) {
 	return csv.Open(context.Background(), conntest.File{Data: []byte(data)}, "t.csv", "csv", o)
 }
 
-// read reads all columns of data, and checks that no memory is left.
+// read reads all columns of data and checks for memory leaks.
 func read(t testing.TB, data string, split int64, o connect.Options) (types.Schema, conntest.Result, error) {
 	t.Helper()
 	src, err := open(t, data, o)
@@ -53,7 +53,7 @@ func TestRead(t *testing.T) {
 			[][]string{{"true", "1", "1.5", "2020-02-29", "2020-02-29T12:30:00Z", "x"}, {"false", "-2", "3.0", "2021-01-01", "2020-12-31T23:00:00.5Z", "y z"}}},
 		{"quotes", "a,b\r\n\"x,\r\ny\",\"\"\r\n\"say \"\"hi\"\" to them all\",\r\n",
 			"a STRING, b STRING", connect.Options{}, [][]string{{"x,\r\ny", ""}, {`say "hi" to them all`, null}}},
-		{"nulls and blanks", "a,b,c\n1, ,\n,x,\n", "a INT, b STRING, c STRING", connect.Options{}, [][]string{{"1", " ", null}, {null, "x", null}}},
+		{"nulls and spaces", "a,b,c\n1, ,\n,x,\n", "a INT, b STRING, c STRING", connect.Options{}, [][]string{{"1", " ", null}, {null, "x", null}}},
 		{"widening", "i,d,m,z\n1,2020-01-01,1,007\n2.5,2020-01-02 10:00,true,8\n", "i FLOAT, d TIMESTAMP, m STRING, z STRING", connect.Options{},
 			[][]string{{"1.0", "2020-01-01T00:00:00Z", "1", "007"}, {"2.5", "2020-01-02T10:00:00Z", "true", "8"}}},
 		{"zeros", "a,b\n0,0.5\n-0,0\n", "a INT, b FLOAT", connect.Options{}, [][]string{{"0", "0.5"}, {"0", "0.0"}}},
@@ -75,7 +75,7 @@ func TestRead(t *testing.T) {
 		{"delimiter and null text", "a;b\nNA;\"NA\"\n1;x\n", "a INT, b STRING", connect.Options{Delimiter: ptr(";"), Null: ptr("NA")}, [][]string{{null, "NA"}, {"1", "x"}}},
 		{"quote off", "a,b\n5\",\"x\n", "a STRING, b STRING", connect.Options{Quote: ptr("")}, [][]string{{`5"`, `"x`}}},
 		{"blank lines", "a,b\n\n1,2\n\r\n3,4\n\n", "a INT, b INT", connect.Options{}, [][]string{{"1", "2"}, {"3", "4"}}},
-		{"lines of blanks", "a,b\n1,2\n  \n3,4\n", "a INT, b INT", connect.Options{}, [][]string{{"1", "2"}, {"3", "4"}}},
+		{"whitespace-only lines", "a,b\n1,2\n  \n3,4\n", "a INT, b INT", connect.Options{}, [][]string{{"1", "2"}, {"3", "4"}}},
 		{"one column", "a\n1\n\n3\n", "a INT", connect.Options{}, [][]string{{"1"}, {null}, {"3"}}},
 		{"header only", "a,b\n", "a STRING, b STRING", connect.Options{}, nil},
 		{"skip rows", "a,b\n1,2\n3\n4,5,6\n7,8\n", "a INT, b INT", connect.Options{OnError: "skip"}, [][]string{{"1", "2"}, {"7", "8"}}},
@@ -117,7 +117,7 @@ func TestErrors(t *testing.T) {
 	tests := []struct {
 		name, data string
 		options    connect.Options
-		want       []string // parts of the message
+		want       []string // substrings of the error message
 	}{
 		{"late value", "a,b\n" + long + "1,x\n", connect.Options{}, []string{"t.csv:30002: ", `column "b"`, "'x' is not INT", "columns = (b STRING)", "on_error"}},
 		{"value by columns", "a\nx\n", connect.Options{Columns: types.Schema{{Name: "a", Type: types.DATE}}}, []string{"t.csv:2:", "'x' is not DATE"}},
@@ -134,7 +134,7 @@ func TestErrors(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			for _, split := range []int64{0, 7, 1000} {
 				if split == 7 && len(tt.data) > 10_000 {
-					split = 700 // thousands of splits take seconds
+					split = 700 // thousands of splits would take seconds
 				}
 				_, _, err := read(t, tt.data, split, tt.options)
 				if err == nil {
@@ -189,7 +189,7 @@ func TestPseudoColumnsAndProjection(t *testing.T) {
 	}
 }
 
-// TestRealFiles compares with encoding/csv over files that no one here made.
+// TestRealFiles compares the reader with encoding/csv on third-party files.
 func TestRealFiles(t *testing.T) {
 	files, _ := filepath.Glob("../../../shared/data/*.csv")
 	if len(files) == 0 {
@@ -253,8 +253,8 @@ func TestMissingAndCancelled(t *testing.T) {
 	}
 }
 
-// TestAbandonedSplits reads a split whose forerunners were opened and closed
-// unread, or never opened: it must find out itself where it stands.
+// TestAbandonedSplits reads a split whose predecessors were closed without being read, or were
+// never opened. The reader must determine its quote state and line number by itself.
 func TestAbandonedSplits(t *testing.T) {
 	data := "a,b\n" + strings.Repeat("1,\"x\ny\"\n", 100) + "2,z\n"
 	for _, openFirst := range []bool{true, false} {
@@ -295,7 +295,7 @@ func TestAbandonedSplits(t *testing.T) {
 	}
 }
 
-// TestLongRow reads a row that is longer than a chunk, from splits of any size.
+// TestLongRow reads a row that is longer than a chunk, with various split sizes.
 func TestLongRow(t *testing.T) {
 	long := strings.Repeat("\"\"\n,é", 700_000)
 	data := "a,b\n1,\"" + long + "\"\n2,x\n"
@@ -319,7 +319,8 @@ func BenchmarkOpen(b *testing.B) {
 	}
 }
 
-// TestSkipLongLines: the lines above a table may be longer than what is read first.
+// TestSkipLongLines checks that the skipped lines above a table may be longer than the initial
+// read.
 func TestSkipLongLines(t *testing.T) {
 	above := strings.Repeat("x", 100_000) + "\n"
 	for _, data := range []string{above + above + "a,b\n1,2\n", above + "short\na,b\n1,2\n", "short\n" + above + "a,b\n1,2\n"} {

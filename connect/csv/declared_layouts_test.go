@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// declared is a layout that the options behind a file's name tell.
+// declared is a layout that is fully specified by options.
 type declared struct {
 	delimiter, quote, escape, comment, null, encoding string
 	skip                                              int
@@ -44,7 +44,7 @@ func (l declared) options(width int) connect.Options {
 	return o
 }
 
-// field writes a value; conntest.Null is none.
+// field formats a value. conntest.Null represents NULL.
 func (l declared) field(r *rand.Rand, v string, first bool) string {
 	special := v == "" || v == l.null || strings.ContainsAny(v, l.delimiter+l.quote+"\r\n\\") || first && l.comment != "" && strings.HasPrefix(v, l.comment)
 	switch {
@@ -62,7 +62,8 @@ func (l declared) field(r *rand.Rand, v string, first bool) string {
 	return l.quote + v + l.quote
 }
 
-// TestDeclaredLayouts writes random tables in random layouts, and reads them with options that tell these.
+// TestDeclaredLayouts writes random tables in random layouts and reads them back with the matching
+// options.
 func TestDeclaredLayouts(t *testing.T) {
 	r := rand.New(rand.NewPCG(21, 22))
 	for n := range 600 {
@@ -131,7 +132,8 @@ func TestDeclaredLayouts(t *testing.T) {
 	}
 }
 
-// TestWrongOptions: an option that no text can have is an error which tells what it may be.
+// TestWrongOptions checks that an invalid option value produces an error that describes the valid
+// values.
 func TestWrongOptions(t *testing.T) {
 	set := func(option, value string) (o connect.Options) {
 		*map[string]**string{"delimiter": &o.Delimiter, "quote": &o.Quote, "escape": &o.Escape, "comment": &o.Comment}[option] = &value

@@ -1,9 +1,9 @@
-// Package csv reads and writes separated values: csv, tsv and their kin.
+// Package csv reads and writes delimited text such as CSV and TSV.
 //
-// The reader is written for speed. A chunk is first classified, 64 bytes at a
-// time, into bit masks of separators, newlines and quotes; separators and
-// newlines inside quotes are masked out by a prefix sum of the quotes; rows
-// are then walked over the masks, touching only the fields that are wanted.
+// The reader is optimized for speed. It first classifies a chunk, 64 bytes at a time, into bit
+// masks of separators, newlines and quotes. A prefix sum over the quotes masks out the separators
+// and newlines inside quoted fields. It then walks the rows using the masks and touches only the
+// requested fields.
 package csv
 
 import (
@@ -15,21 +15,21 @@ import (
 	"github.com/rainsql/rainsql/connect/csv/layout"
 )
 
-// dialect is how a file separates and quotes its fields.
+// dialect describes how a file separates and quotes its fields.
 type dialect struct {
 	sep     byte
 	quote   byte // meaningful only if quoting
 	quoting bool
 	header  bool
-	null    []byte // unquoted text that means NULL, besides none at all
+	null    []byte // unquoted text that means NULL, in addition to an empty field
 	policy  connect.OnError
-	skip    int    // lines above the header or the first row, of text that is read by what was found before
-	spare   int    // fields of a row that are none of the file
-	odd     error  // the cause of errors about quotes that are out of place; nil: there is no other way to read them
-	other   string // what seems to separate the fields of a first row that has only one; for messages
+	skip    int    // lines before the header or first row, when reusing a detected layout
+	spare   int    // extra fields per row that are not columns of the file
+	odd     error  // cause of misplaced-quote errors; nil if there is no fallback reader
+	other   string // likely delimiter of a first row that has one field; for messages
 }
 
-// newDialect reads the options; format is csv or tsv.
+// newDialect builds a dialect from the options. format is "csv" or "tsv".
 func newDialect(format string, o connect.Options) (dialect, error) {
 	d := dialect{sep: ',', quote: '"', quoting: true, header: o.Header == nil || *o.Header}
 	if format == "tsv" {
@@ -44,7 +44,7 @@ func newDialect(format string, o connect.Options) (dialect, error) {
 		case len(v) == 1:
 			d.sep = v[0]
 		default:
-			return d, fmt.Errorf("delimiter = '%s' is not one byte: give a single character, '\\t', or '' for a single column", v)
+			return d, fmt.Errorf("delimiter = '%s' is not a single byte: use one character, '\\t', or '' for a single column", v)
 		}
 	}
 	if o.Quote != nil {
@@ -54,7 +54,7 @@ func newDialect(format string, o connect.Options) (dialect, error) {
 		case 1:
 			d.quote = v[0]
 		default:
-			return d, fmt.Errorf("quote = '%s' is not one byte: give a single character, or '' for none", v)
+			return d, fmt.Errorf("quote = '%s' is not a single byte: use one character, or '' for none", v)
 		}
 	}
 	if o.Reading != nil && o.Reading.Written != nil {
@@ -62,7 +62,7 @@ func newDialect(format string, o connect.Options) (dialect, error) {
 	}
 	for _, c := range []byte{d.sep, d.quote} {
 		if c == '\n' || c == '\r' || c == 0 {
-			return d, fmt.Errorf("a line end or NUL cannot be the delimiter or quote")
+			return d, fmt.Errorf("the delimiter and the quote cannot be a newline or NUL")
 		}
 	}
 	if d.quoting && d.sep == d.quote {
@@ -76,7 +76,7 @@ func newDialect(format string, o connect.Options) (dialect, error) {
 	return d, err
 }
 
-// setLayout has text read as it was found to be written before. The options had their say then.
+// setLayout applies a previously detected layout, which already reflects the options.
 func (d *dialect) setLayout(w *connect.TextLayout) {
 	if w.Delimiter != "" {
 		d.sep = w.Delimiter[0]
@@ -87,15 +87,16 @@ func (d *dialect) setLayout(w *connect.TextLayout) {
 	d.header, d.skip = w.Header, w.Skip
 }
 
-// strayQuoteHint differs for a detected layout: its text can also be rewritten, which every escape asks for, the quote too.
+// strayQuoteHint returns the hint for a misplaced quote. Text with a detected layout can be read by
+// the fallback reader, which any escape option selects, even one that equals the quote character.
 func (d *dialect) strayQuoteHint() string {
 	if d.odd != nil {
-		return "escape = '" + strings.ReplaceAll(string(rune(d.quote)), "'", "''") + "' reads such quotes as characters"
+		return "escape = '" + strings.ReplaceAll(string(rune(d.quote)), "'", "''") + "' would read such quotes as literal characters"
 	}
-	return "double a quote inside a quoted field; quote = '' turns quoting off"
+	return "double any quote inside a quoted field, or use quote = '' to disable quoting"
 }
 
-// parseSingleByte reads an option that is a character or empty.
+// parseSingleByte parses an option whose value is one character or empty.
 func parseSingleByte(name string, v *string) (byte, error) {
 	switch {
 	case v == nil || *v == "":
@@ -103,10 +104,10 @@ func parseSingleByte(name string, v *string) (byte, error) {
 	case len(*v) == 1 && (*v)[0] != '\n' && (*v)[0] != '\r':
 		return (*v)[0], nil
 	}
-	return 0, fmt.Errorf("%s = '%s' is not one byte: give a single character, or '' for none", name, *v)
+	return 0, fmt.Errorf("%s = '%s' is not a single byte: use one character, or '' for none", name, *v)
 }
 
-// unescape appends src to dst with doubled quotes made single.
+// unescape appends src to dst, replacing each doubled quote with a single one.
 func (d *dialect) unescape(dst, src []byte) []byte {
 	for {
 		i := bytes.IndexByte(src, d.quote)

@@ -14,31 +14,31 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Encoder writes rows as csv or tsv. It implements write.Encoder.
+// Encoder writes rows as CSV or TSV. It implements write.Encoder.
 type Encoder struct {
 	dialect
 	schema  types.Schema
-	special [256]bool // bytes that make a field need quotes
-	signs   specialBytes
+	special [256]bool // bytes that force a field to be quoted
+	scanner specialBytes
 
 	escapeFormulas bool
 	bom, crlf      bool
 }
 
-// NewEncoder returns an encoder; format is csv or tsv. The options header,
-// delimiter, quote and null mean what they mean to the reader.
+// NewEncoder returns an encoder for format, which is "csv" or "tsv". The header, delimiter, quote
+// and null options have the same meaning as for reading.
 func NewEncoder(format string, schema types.Schema, o connect.Options) (*Encoder, error) {
 	d, err := newDialect(format, o)
 	if err != nil {
 		return nil, &connect.Error{Msg: err.Error()}
 	}
 	if d.sep == layout.None && len(schema) > 1 {
-		return nil, &connect.Error{Msg: "delimiter = '' writes a single column, and there are " + strconv.Itoa(len(schema)), Hint: "give a character"}
+		return nil, &connect.Error{Msg: "delimiter = '' requires a single column, but the output has " + strconv.Itoa(len(schema)), Hint: "specify a delimiter character"}
 	}
 	if o.EscapeFormulas && len(o.Key) > 0 {
 		return nil, &connect.Error{
 			Msg:  "escape_formulas cannot be combined with key, because escaped keys would not match the new rows",
-			Hint: "keep the table without escape_formulas, and write the export from that",
+			Hint: "write the table without escape_formulas, then create the export from that table",
 		}
 	}
 	e := &Encoder{dialect: d, schema: schema, escapeFormulas: o.EscapeFormulas, bom: o.BOM, crlf: o.CRLF}
@@ -46,13 +46,13 @@ func NewEncoder(format string, schema types.Schema, o connect.Options) (*Encoder
 		e.special[c] = true
 	}
 	if d.quoting {
-		e.special[d.quote], e.special[0] = true, true // a NUL outside of quotes is taken for a sign that the file is no text
+		e.special[d.quote], e.special[0] = true, true // an unquoted NUL would make the file look binary
 	}
-	e.signs = signsOf(d)
+	e.scanner = newSpecialBytes(d)
 	return e, nil
 }
 
-// Header appends the line of names, if there is to be one.
+// Header appends the header line, if one is enabled.
 func (e *Encoder) Header(dst []byte) []byte {
 	if e.bom {
 		dst = append(dst, "\ufeff"...)
@@ -84,18 +84,18 @@ func (e *Encoder) endLine(dst []byte) []byte {
 	return append(dst, '\n')
 }
 
-// encodedColumn is a column as the encoder reads it.
+// encodedColumn is the encoder's view of a column.
 type encodedColumn struct {
 	col  arrow.Array
 	null vec.Validity
-	text *vec.StringReader // of a STRING, whose bytes are the field's
-	ints []int64           // of an INT whose values never need quotes
+	text *vec.StringReader // set for STRING columns that can be copied verbatim
+	ints []int64           // set for INT columns whose values never need quotes
 	bare bool              // values never need quotes
 
 	escape bool // values are user text, in which formulas are escaped
 }
 
-// Row returns the function that appends a row.
+// Row returns a function that appends row i of cols to dst.
 func (e *Encoder) Row(cols []arrow.Array) (func(dst []byte, i int) ([]byte, error), error) {
 	fields := make([]encodedColumn, len(cols))
 	for c, col := range cols {
@@ -130,7 +130,7 @@ func (e *Encoder) Row(cols []arrow.Array) (func(dst []byte, i int) ([]byte, erro
 				continue
 			case f.text != nil:
 				var done bool
-				if dst, done = e.signs.appendPlain(dst, f.text, i); done {
+				if dst, done = e.scanner.appendPlain(dst, f.text, i); done {
 					continue
 				}
 				v = f.text.At(i)
@@ -150,7 +150,7 @@ func (e *Encoder) Row(cols []arrow.Array) (func(dst []byte, i int) ([]byte, erro
 				if len(v) == 0 {
 					continue
 				}
-				return dst, &connect.Error{Column: e.schema[c].Name, Msg: "a value holds the delimiter or a line end, which needs quotes", Hint: "leave out quote = '', or choose another delimiter"}
+				return dst, &connect.Error{Column: e.schema[c].Name, Msg: "a value contains the delimiter or a newline and must be quoted", Hint: "remove quote = '', or choose another delimiter"}
 			}
 			dst = e.appendQuoted(dst, v)
 		}
@@ -158,8 +158,9 @@ func (e *Encoder) Row(cols []arrow.Array) (func(dst []byte, i int) ([]byte, erro
 	}, nil
 }
 
-// needsNoQuotes reports a type whose values never hold what needs quotes: all but text
-// and what prints as JSON or in words, unless the dialect uses unusual signs.
+// needsNoQuotes reports whether values of type t never need quoting. This is true for booleans,
+// numbers, dates and timestamps, unless the dialect has a NULL string or uses one of their
+// characters as the delimiter or quote.
 func (e *Encoder) needsNoQuotes(t types.Type) bool {
 	switch t.Kind {
 	case types.Bool, types.Int8, types.Int16, types.Int32, types.Int64, types.Float32, types.Float64, types.Decimal, types.Date, types.Timestamp, types.Datetime:
@@ -174,7 +175,7 @@ func (e *Encoder) needsNoQuotes(t types.Type) bool {
 	return len(e.null) == 0
 }
 
-// needsQuotes reports a field that would not read back as it is.
+// needsQuotes reports whether a field must be quoted to be read back unchanged.
 func (e *Encoder) needsQuotes(b []byte) bool {
 	if len(b) == 0 || e.null != nil && bytes.Equal(b, e.null) {
 		return true

@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// TestNeedsQuotes tries each byte at each place of values of several lengths.
+// TestNeedsQuotes tries every byte at every position in values of several lengths.
 func TestNeedsQuotes(t *testing.T) {
 	semicolon, none := ";", ""
 	for name, tt := range map[string]struct {

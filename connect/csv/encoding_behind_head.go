@@ -8,11 +8,12 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// encodingBehindHead tells the encoding of a file whose head is UTF-8, from the first lines that are not. Text that is UTF-8 elsewhere can only be read with
-// them as Windows-1252, whose reader takes both.
-func encodingBehindHead(in scan.Input, from int64) (layout.Encoding, error) {
+// encodingAfterHead detects the encoding of a file that starts with valid UTF-8, using the first
+// lines that are not valid UTF-8. If the file also contains non-ASCII UTF-8, the result is
+// Windows-1252, whose decoder accepts both.
+func encodingAfterHead(in scan.Input, from int64) (layout.Encoding, error) {
 	const piece = 256 << 10
-	if in.Size() < 0 { // it is read once
+	if in.Size() < 0 { // a stream can be read only once
 		return layout.Windows1252, nil
 	}
 	plain := true

@@ -1,17 +1,17 @@
 #include "textflag.h"
 
-// NOTE writes the place of the lowest bit of AX, and takes it out.
+// NOTE stores the position of the lowest set bit of AX and clears that bit.
 #define NOTE(off) \
 	TZCNTQ AX, DX    \
 	BLSRQ  AX, AX    \
 	ADDL   R9, DX    \
 	MOVL   DX, off(R10)
 
-// func noteEnds(ends *uint32, want int, sep, nl *uint64, blocks int, from uint64, base uint32) int
-TEXT ·noteEnds(SB), NOSPLIT, $0-64
+// func findEndsBMI(ends *uint32, want int, sep, nl *uint64, blocks int, from uint64, base uint32) int
+TEXT ·findEndsBMI(SB), NOSPLIT, $0-64
 	MOVQ ends+0(FP), R10
 	MOVQ want+8(FP), R12
-	LEAQ (R10)(R12*4), R12 // enough have been found
+	LEAQ (R10)(R12*4), R12 // stop once the output reaches this address
 	MOVQ sep+16(FP), SI
 	MOVQ nl+24(FP), DI
 	MOVQ blocks+32(FP), CX
@@ -26,7 +26,7 @@ block:
 	POPCNTQ AX, BX
 	LEAQ (R10)(BX*4), R11
 
-eight: // at least once, also where there are fewer: that costs less than to ask after each
+eight: // storing eight positions unconditionally is cheaper than testing after each one
 	NOTE(0)
 	NOTE(4)
 	NOTE(8)

@@ -6,11 +6,12 @@ import (
 	"github.com/rainsql/rainsql/connect/column"
 )
 
-// maxFieldEnds is how many ends of fields are noted at once.
+// maxFieldEnds is the maximum number of field ends that are recorded at a time.
 const maxFieldEnds = 16 << 10
 
-// locateEvenRows locates the wanted fields of rows that have as many as they should, without a look at each of them
-// for its shape. more is false if the row that comes next is of another, or not whole.
+// locateEvenRows is the fast path for rows that have the expected number of fields. It locates the
+// requested fields without validating each row separately. more is false if the next row has a
+// different number of fields or is incomplete.
 func (w *walker) locateEvenRows(out *column.Spans, max, limit int) (more bool) {
 	want := min(max-out.Rows, maxFieldEnds/w.width)
 	ends := w.m.findEnds(w.pos, want*w.width)
@@ -25,7 +26,8 @@ func (w *walker) locateEvenRows(out *column.Spans, max, limit int) (more bool) {
 		p = end + 1
 		rows++
 	}
-	// Each of them ends with a newline. If there are others, some row is too short, and what follows is out of step.
+	// Each row ends with a newline. Any additional newline means that a row is too short and the
+	// following rows are misaligned.
 	if rows == 0 || w.m.newlines(w.pos, p) != rows {
 		return false
 	}
@@ -37,7 +39,7 @@ func (w *walker) locateEvenRows(out *column.Spans, max, limit int) (more bool) {
 	return rows == want
 }
 
-// locateColumn notes one field of each row.
+// locateColumn records the span of one field in each row.
 func (w *walker) locateColumn(spans []column.Span, starts, ends []uint32, col int) {
 	data, special, plain := w.data, w.special, w.null == nil
 	for i := range spans {
@@ -49,7 +51,7 @@ func (w *walker) locateColumn(spans []column.Span, starts, ends []uint32, col in
 		if col == w.width-1 && stop > start && data[stop-1] == '\r' {
 			stop--
 		}
-		if plain && start < stop && int(data[start]) != special { // the common case of field, in place
+		if plain && start < stop && int(data[start]) != special { // inlined common case of w.field
 			spans[i] = column.NewSpan(start, stop, column.Plain)
 		} else {
 			spans[i] = w.field(start, stop)
@@ -57,8 +59,9 @@ func (w *walker) locateColumn(spans []column.Span, starts, ends []uint32, col in
 	}
 }
 
-// findEnds returns where fields end from p on, the last ones of rows included: at least want places, if there are
-// so many. They are good until the next call.
+// findEnds returns the end positions of the fields from p onward, including the last field of each
+// row. It returns at least want positions if that many exist. The result is valid until the next
+// call.
 func (m *byteMasks) findEnds(p, want int) []uint32 {
 	if m.ends == nil {
 		m.ends = make([]uint32, maxFieldEnds+2*blockBytes)
@@ -70,8 +73,9 @@ func (m *byteMasks) findEnds(p, want int) []uint32 {
 	return m.ends[:findEnds(m.ends, want, m.sep[b:], m.nl[b:], ^uint64(0)<<(p%blockBytes), uint32(b*blockBytes))]
 }
 
-// findEndsInWords is the portable findEnds: it notes in ends the places of the bits of sep and nl, of which there is
-// at least one word, from being what counts of the first, and base its place.
+// findEndsInWords is the portable implementation of findEnds. It stores the positions of the set
+// bits of sep and nl in ends. The masks must have at least one word. from selects the bits to use
+// in the first word, and base is the position of that word.
 func findEndsInWords(ends []uint32, want int, sep, nl []uint64, from uint64, base uint32) (n int) {
 	for b := range sep {
 		for found := (sep[b] | nl[b]) & from; found != 0; found &= found - 1 {
@@ -89,7 +93,7 @@ func findEndsInWords(ends []uint32, want int, sep, nl []uint64, from uint64, bas
 
 func (m *byteMasks) isNewline(at int) bool { return m.nl[at/blockBytes]>>(at%blockBytes)&1 != 0 }
 
-// newlines counts those in [from, to), which holds at least one byte.
+// newlines counts the newlines in [from, to), which must not be empty.
 func (m *byteMasks) newlines(from, to int) int {
 	a, b := from/blockBytes, (to-1)/blockBytes
 	n := -bits.OnesCount64(m.nl[a]&(1<<(from%blockBytes)-1)) - bits.OnesCount64(m.nl[b]&^(1<<((to-1)%blockBytes+1)-1))

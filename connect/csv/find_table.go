@@ -12,20 +12,20 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// tablePlace is where in a file the rows are, and how it is read.
-type tablePlace struct {
-	names   []string // of the header; nil: there is none
-	width   int      // fields that the walker counts in a row; 0: there is no row, nor a header
-	start   int64    // where the first row begins
+// tableInfo describes where the rows of a file are and how to read them.
+type tableInfo struct {
+	names   []string // names from the header; nil if there is no header
+	width   int      // fields per row as seen by the walker; 0 if there is no header or row
+	start   int64    // offset of the first row
 	in      scan.Input
 	notices []string
-	careful bool // the text is rewritten
+	careful bool // the text is normalized by layout.Rewriter
 	style   *connect.CSVStyle
 	written func() (*connect.TextLayout, error)
 }
 
-// findTable finds the layout of the file, as far as the options leave it open.
-func (d *dialect) findTable(in scan.Input, display, format string, o connect.Options) (t tablePlace, err error) {
+// findTable detects the parts of the file's layout that the options do not specify.
+func (d *dialect) findTable(in scan.Input, display, format string, o connect.Options) (t tableInfo, err error) {
 	given, err := d.givenLayout(format, o)
 	if err != nil {
 		return t, &connect.Error{File: display, Msg: err.Error()}
@@ -47,14 +47,14 @@ func (d *dialect) findTable(in scan.Input, display, format string, o connect.Opt
 			}
 		}
 		if encoding == layout.Unknown {
-			return t, &connect.Error{File: display, Msg: "is neither UTF-8 nor Windows-1252", Hint: encodingHint}
+			return t, &connect.Error{File: display, Msg: "the file is neither UTF-8 nor Windows-1252", Hint: encodingHint}
 		}
 		l, ok := layout.Detect(text, eof, given)
 		if !ok && n < scan.MaxRow {
 			continue
 		}
 		if !ok {
-			return t, &connect.Error{File: display, Line: 1, Msg: "the first row does not end within 64 MB", Hint: "a quote may be left open; quote = '' turns quoting off"}
+			return t, &connect.Error{File: display, Line: 1, Msg: "the first row does not end within 64 MB", Hint: "check for an unclosed quote, or use quote = '' to disable quoting"}
 		}
 		if l.Width > scan.MaxColumns {
 			return t, connect.WithFile(scan.TooManyColumns(), display)
@@ -69,10 +69,10 @@ func (d *dialect) findTable(in scan.Input, display, format string, o connect.Opt
 			l.Likelier = layout.GuessLegacyEncoding(head[mark:])
 		}
 		if format == "tsv" && o.Delimiter == nil && l.Delimiter != '\t' && l.Delimiter != layout.None {
-			l.Notices = append(l.Notices, fmt.Sprintf("its fields are separated by '%c' and not by tabs, as its name says: (delimiter = '%[1]c') would say so", l.Delimiter))
+			l.Notices = append(l.Notices, fmt.Sprintf("the fields are separated by '%c', not by tabs as the extension suggests; specify (delimiter = '%[1]c') to confirm", l.Delimiter))
 		}
 		if l.Padded {
-			l.Notices = append(l.Notices, "the NUL bytes that fill its fields up were left out")
+			l.Notices = append(l.Notices, "removed the NUL bytes that pad the fields")
 		}
 		if t, err = d.applyLayout(in, l, int64(mark), text, o); err != nil {
 			return t, scan.ReadError(err, display)
@@ -84,31 +84,31 @@ func (d *dialect) findTable(in scan.Input, display, format string, o connect.Opt
 	}
 }
 
-// encodingHint names the encodings of text that is not UTF-8.
-const encodingHint = "encoding = 'cp850', 'macintosh', 'shift_jis' or another says how it is written"
+// encodingHint is the hint for text in an unknown encoding.
+const encodingHint = "specify the file's encoding, such as encoding = 'cp850', 'macintosh' or 'shift_jis'"
 
-// applyLayout sets the dialect up for a layout.
-func (d *dialect) applyLayout(in scan.Input, l layout.Layout, mark int64, text []byte, o connect.Options) (tablePlace, error) {
-	t := tablePlace{names: l.Names, width: l.Width, start: mark + int64(l.Below), in: in, notices: l.Notices}
+// applyLayout configures the dialect for a detected layout.
+func (d *dialect) applyLayout(in scan.Input, l layout.Layout, mark int64, text []byte, o connect.Options) (tableInfo, error) {
+	t := tableInfo{names: l.Names, width: l.Width, start: mark + int64(l.Below), in: in, notices: l.Notices}
 	d.header = l.Header
 	careful := o.Reading != nil && o.Reading.Careful
 	if careful && l.Encoding == layout.UTF8 && o.Encoding == "" {
 		var err error
-		if l.Encoding, err = encodingBehindHead(in, mark); err != nil {
+		if l.Encoding, err = encodingAfterHead(in, mark); err != nil {
 			return t, err
 		}
 	}
 	name := l.Encoding.Legacy()
 	foreign := name != "" && o.Encoding == ""
 	if foreign {
-		other := "encoding = 'windows-1252', 'gbk' or another says otherwise"
+		other := "to override this, set an encoding such as encoding = 'windows-1252' or 'gbk'"
 		switch {
 		case l.Likelier != layout.Unknown:
-			other = "its letters speak for encoding = '" + l.Likelier.Legacy() + "'"
+			other = "its characters suggest encoding = '" + l.Likelier.Legacy() + "'"
 		case l.Encoding == layout.Windows1252:
-			other = "encoding = 'windows-1251', 'gbk' or another says otherwise"
+			other = "to override this, set an encoding such as encoding = 'windows-1251' or 'gbk'"
 		}
-		t.notices = append(t.notices, "it is not UTF-8, and was read as "+name+"; "+other)
+		t.notices = append(t.notices, "the file is not UTF-8 and was read as "+name+"; "+other)
 	}
 	switch {
 	case t.width == 0:
@@ -167,7 +167,7 @@ func (d *dialect) givenLayout(format string, o connect.Options) (layout.GivenLay
 	if o.Encoding != "" {
 		g.Encoding = layout.EncodingNamed(o.Encoding)
 	} else if slices.ContainsFunc(o.Columns, func(c types.Field) bool { return c.Type.Kind == types.Bytes }) {
-		g.Encoding = layout.UTF8 // bytes are wanted as they are
+		g.Encoding = layout.UTF8 // BYTES columns must not be transcoded
 	}
 	return g, nil
 }

@@ -14,8 +14,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// reference parts a file into rows the slow and obvious way, byte by byte. ok
-// is false where quotes stand in the wrong place.
+// reference is a simple byte-by-byte CSV parser. ok is false if a quote is misplaced.
 func reference(data string) (rows [][]string, ok bool) {
 	data = strings.TrimPrefix(data, "\xEF\xBB\xBF")
 	var row []string
@@ -85,7 +84,7 @@ func FuzzCSV(f *testing.F) {
 			return
 		}
 		src.Close()
-		// All columns as bytes: how rows and fields are found, not what types they have.
+		// Read all columns as BYTES to test row and field splitting without type conversion.
 		o := connect.Options{PlanningNotes: connect.PlanningNotes{UsualLayout: true}}
 		for _, c := range src.Schema() {
 			o.Columns = append(o.Columns, types.Field{Name: c.Name, Type: types.BYTES})

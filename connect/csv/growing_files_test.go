@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// TestWholeRowsOfRewrittenText: no row is whole before the header is.
+// TestWholeRowsOfRewrittenText checks that no row is considered complete until the header is.
 func TestWholeRowsOfRewrittenText(t *testing.T) {
 	written := &connect.TextLayout{Delimiter: ",", Quote: `"`, Header: true, Odd: true, Comment: "#"}
 	for text, want := range map[string]string{"": "", "# first\n": "", "# first\na,b\n1,2\n3": "# first\na,b\n1,2\n"} {
@@ -20,7 +20,8 @@ func TestWholeRowsOfRewrittenText(t *testing.T) {
 	}
 }
 
-// TestEscapeOfLaterRows: rows that are added are read with the escape of the option, though no row has needed it yet.
+// TestEscapeOfLaterRows checks that the escape option applies to appended rows even if no earlier
+// row uses it.
 func TestEscapeOfLaterRows(t *testing.T) {
 	src, err := open(t, "a,b\n1,2\n", connect.Options{Escape: ptr(`\`)})
 	if err != nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestLeadingZeros: 007 shows that INT was a wrong guess. It is 7 where the columns are fixed.
+// TestLeadingZeros checks that the value 007 invalidates an inferred INT type, but is read as 7 if
+// the columns are fixed.
 func TestLeadingZeros(t *testing.T) {
 	const data = "n,name\n1,x\n007,y\n"
 	notes := connect.PlanningNotes{KnownColumns: types.Schema{{Name: "n", Type: types.INT}, {Name: "name", Type: types.STRING}}}
@@ -22,7 +23,8 @@ func TestLeadingZeros(t *testing.T) {
 	}
 }
 
-// TestByteEscapesAreText: \x31 stands for a byte only in a column of BYTES, so it is no digit for the guess of a type.
+// TestByteEscapesAreText checks that type inference does not treat \x31 as a digit. It is an escape
+// only in a BYTES column.
 func TestByteEscapesAreText(t *testing.T) {
 	schema, got, err := read(t, "n,code\n1,\\x31\n2,\\x32\n", 0, connect.Options{})
 	if err != nil || !schema[1].Type.Equal(types.STRING) || fmt.Sprint(got.Rows) != `[[1 \x31] [2 \x32]]` {

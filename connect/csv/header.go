@@ -7,9 +7,9 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// firstRow parts the first row of data into its fields, slowly and carefully.
-// ok is false where data does not hold the whole row and is not the last of
-// the file; next is where the second row begins.
+// firstRow splits the first row of data into fields, using a slow but strict parser. next is the
+// offset of the second row. ok is false if data does not contain the whole row and is not the end
+// of the file.
 func (d *dialect) firstRow(data []byte, last bool) (fields []string, next int, ok bool, err error) {
 	line := int64(1)
 	for i := 0; ; {
@@ -21,7 +21,7 @@ func (d *dialect) firstRow(data []byte, last bool) (fields []string, next int, o
 				if !last {
 					return nil, 0, false, nil
 				}
-				return nil, 0, false, &connect.Error{Line: open, Msg: "a quote that opens here is never closed", Hint: "close it; quote = '' turns quoting off"}
+				return nil, 0, false, &connect.Error{Line: open, Msg: "unterminated quoted field", Hint: "add the closing quote, or use quote = '' to disable quoting"}
 			}
 			field = d.unescape(nil, data[i+1:i+1+n])
 			line += int64(bytes.Count(field, []byte{'\n'}))
@@ -36,7 +36,7 @@ func (d *dialect) firstRow(data []byte, last bool) (fields []string, next int, o
 				field = data[i : i+n]
 			}
 			if d.quoting && bytes.IndexByte(field, d.quote) >= 0 {
-				return nil, 0, false, &connect.Error{Line: line, Msg: "a quote opens within a field", Hint: "double a quote inside a quoted field; quote = '' turns quoting off"}
+				return nil, 0, false, &connect.Error{Line: line, Msg: "unexpected quote in the middle of a field", Hint: "double any quote inside a quoted field, or use quote = '' to disable quoting"}
 			}
 			i += n
 		}
@@ -52,13 +52,13 @@ func (d *dialect) firstRow(data []byte, last bool) (fields []string, next int, o
 		case data[i] == '\n':
 			return fields, i + 1, true, nil
 		case data[i] != d.sep:
-			return nil, 0, false, &connect.Error{Line: line, Msg: "text follows a closing quote within a field", Hint: "double a quote inside a quoted field; quote = '' turns quoting off"}
+			return nil, 0, false, &connect.Error{Line: line, Msg: "unexpected text after a closing quote", Hint: "double any quote inside a quoted field, or use quote = '' to disable quoting"}
 		}
 		i++
 	}
 }
 
-// quotedEnd returns the length of quoted content, up to the quote that closes it.
+// quotedEnd returns the length of a quoted field's contents, up to its closing quote.
 func (d *dialect) quotedEnd(b []byte) (n int, closed bool) {
 	for i := 0; i < len(b); i++ {
 		if b[i] != d.quote {
@@ -73,7 +73,7 @@ func (d *dialect) quotedEnd(b []byte) (n int, closed bool) {
 	return 0, false
 }
 
-// endOfLines is where the first lines of a text end; there is false if it has fewer.
+// endOfLines returns the offset after the given number of lines, or false if text has fewer lines.
 func endOfLines(text []byte, lines int) (end int, there bool) {
 	for ; lines > 0; lines-- {
 		n := bytes.IndexByte(text[end:], '\n')
@@ -85,7 +85,8 @@ func endOfLines(text []byte, lines int) (end int, there bool) {
 	return end, true
 }
 
-// readFirstRow reads the first row of a file and where the second begins.
+// readFirstRow returns the fields of the first row of a file, its offset, and the offset of the
+// second row.
 func (d *dialect) readFirstRow(in scan.Input, display string) (fields []string, from, next int64, err error) {
 	for n := 64 << 10; ; n *= 4 {
 		head, eof, err := scan.ReadHead(in, 0, n)
@@ -110,13 +111,13 @@ func (d *dialect) readFirstRow(in scan.Input, display string) (fields []string, 
 		}
 		ok = ok && there
 		if i := bytes.IndexByte(head, '\r'); ok && i >= 0 && i < len(head)-1 && bytes.IndexByte(head, '\n') < 0 {
-			return nil, 0, 0, &connect.Error{File: display, Line: 1, Msg: "its lines end in CR alone", Hint: "convert it first: tr '\\r' '\\n'"}
+			return nil, 0, 0, &connect.Error{File: display, Line: 1, Msg: "lines end in CR without LF", Hint: "convert it first: tr '\\r' '\\n'"}
 		}
 		if ok {
 			return fields, int64(bom), int64(bom + next), nil
 		}
 		if n >= scan.MaxRow {
-			return nil, 0, 0, &connect.Error{File: display, Line: 1, Msg: "the first row does not end within 64 MB", Hint: "a quote may be left open; quote = '' turns quoting off"}
+			return nil, 0, 0, &connect.Error{File: display, Line: 1, Msg: "the first row does not end within 64 MB", Hint: "check for an unclosed quote, or use quote = '' to disable quoting"}
 		}
 	}
 }

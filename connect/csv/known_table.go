@@ -8,18 +8,18 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// KnownTable describes comma-separated rows that the reader of another format generates. The text has
-// no header, and blank lines are skipped. To distinguish a NULL from a blank line, the rows of a
-// table with one column end with an extra, empty field.
+// KnownTable describes comma-separated rows that the reader of another format generates. The text
+// has no header, and blank lines are skipped. To distinguish a NULL from a blank line, each row of
+// a single-column table ends with an extra, empty field.
 type KnownTable struct {
-	Names     []string            // nil: the table has no header
-	Guesses   []infer.ColumnGuess // one for each column, from all rows
+	Names     []string            // nil if the table has no header
+	Guesses   []infer.ColumnGuess // one per column, based on all rows
 	Notices   []string
-	EmptyHint string                       // replaces the hint of the error for a table without columns
+	EmptyHint string                       // overrides the error hint for a table without columns
 	Unescape  func(dst, src []byte) []byte // decodes a quoted field that contains a quote
 }
 
-// OpenTable is Open for text whose layout and types need no detection.
+// OpenTable is like Open for text whose layout and types are already known.
 func OpenTable(in scan.Input, display string, known KnownTable, o connect.Options) (*scan.Source, error) {
 	o = o.Normalized()
 	d, err := newDialect("csv", connect.Options{Null: o.Null, OnError: o.OnError, Header: o.Header})
@@ -29,7 +29,7 @@ func OpenTable(in scan.Input, display string, known KnownTable, o connect.Option
 	if err := checkFlat(display, "a sheet", o); err != nil {
 		return nil, err
 	}
-	t := tablePlace{names: known.Names, width: len(known.Guesses), in: in, notices: known.Notices}
+	t := tableInfo{names: known.Names, width: len(known.Guesses), in: in, notices: known.Notices}
 	if t.width > 0 {
 		d.header = known.Names != nil
 	}
@@ -44,7 +44,7 @@ func OpenTable(in scan.Input, display string, known KnownTable, o connect.Option
 		return nil, connect.WithFile(err, display)
 	}
 	f.Unescape = known.Unescape
-	if o.HasOtherColumns { // the types of earlier files must widen to hold this one, not the reverse
+	if o.HasOtherColumns { // widen the types of earlier files to fit this file, not the reverse
 		o.KnownColumns = nil
 	}
 	err = d.inferTypes(&f, o, func(unknown []int) error {

@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// TestEncodingBehindHead has its first text that is not UTF-8 far behind the head. A careful reading finds it, unless an option names the encoding.
+// TestEncodingBehindHead puts the first non-UTF-8 text far past the sample. A careful read must
+// detect its encoding, unless an option specifies one.
 func TestEncodingBehindHead(t *testing.T) {
 	plain := strings.Repeat("1,"+strings.Repeat("x", 1000)+"\n", 300)
 	for _, c := range []struct{ name, rows, encoding, want string }{
@@ -28,7 +29,8 @@ func TestEncodingBehindHead(t *testing.T) {
 	}
 }
 
-// TestOddTextAmongAllRows: text that is not UTF-8 has the file planned anew when all rows are sampled, of a file or of a stream. It may be the first of a batch.
+// TestOddTextAmongAllRows checks that invalid UTF-8 triggers replanning when all rows of a file or
+// stream are sampled, even in the first row of a batch.
 func TestOddTextAmongAllRows(t *testing.T) {
 	row := "1," + strings.Repeat("x", 30) + "\n"
 	for _, stream := range []bool{false, true} {

@@ -6,30 +6,31 @@ import (
 	"sync"
 )
 
-// blockBytes is how many bytes one word of a mask speaks of.
+// blockBytes is the number of input bytes that one mask word covers.
 const blockBytes = 64
 
-// byteMasks says of each byte of a chunk whether it is a separator, a newline or a
-// quote: bit i of word j speaks of byte 64*j+i.
+// byteMasks marks the separators, newlines and quotes in a chunk. Bit i of word j corresponds to
+// byte 64*j+i.
 type byteMasks struct {
 	sep, nl, quote []uint64
 
-	ends []uint32 // findEnds: room for them
+	ends []uint32 // scratch space for findEnds
 }
 
-// chunkSummary has the findings of classifying about a chunk as a whole.
+// chunkSummary holds the properties of a whole chunk that classification detects.
 type chunkSummary struct {
-	high  uint64 // not zero if some byte is beyond ASCII
-	quote uint64 // not zero if some byte is a quote
+	high  uint64 // nonzero if any byte is non-ASCII
+	quote uint64 // nonzero if any byte is a quote
 }
 
-// maskPool keeps masks for the next reader: each has three words a block.
+// maskPool recycles masks between readers. Masks take three words per block.
 var maskPool = sync.Pool{New: func() any { return new(byteMasks) }}
 
-// resize makes room for so many blocks.
+// resize sets the length of the masks to the given number of blocks.
 func (m *byteMasks) resize(blocks int) {
 	if cap(m.sep) < blocks {
-		// One allocation, the three parts staggered so that equal places do not share a cache set.
+		// Use one allocation, and stagger the three masks so that equal indexes do not share a
+		// cache set.
 		const pad = 24
 		all := make([]uint64, 3*(blocks+pad))
 		m.sep = all[:0:blocks]
@@ -39,8 +40,8 @@ func (m *byteMasks) resize(blocks int) {
 	m.sep, m.nl, m.quote = m.sep[:blocks], m.nl[:blocks], m.quote[:blocks]
 }
 
-// classifyWords is the portable classifier: eight bytes at a time, in a word.
-// data holds a whole number of blocks.
+// classifyWords is the portable classifier. It processes eight bytes at a time. The length of data
+// must be a multiple of blockBytes.
 func classifyWords(data []byte, sep, quote byte, m *byteMasks) (sum chunkSummary) {
 	const ones = 0x0101010101010101
 	s, q, l := ones*uint64(sep), ones*uint64(quote), uint64(ones*'\n')
@@ -61,15 +62,15 @@ func classifyWords(data []byte, sep, quote byte, m *byteMasks) (sum chunkSummary
 	return sum
 }
 
-// zeroBytes returns a bit for each byte of w that is zero, lowest first.
+// zeroBytes returns a mask in which bit i is set if byte i of w is zero.
 func zeroBytes(w uint64) uint64 {
 	const low7 = 0x7f7f7f7f7f7f7f7f
 	t := ^((w&low7 + low7) | w | low7) // the top bit of each zero byte
 	return (t >> 7) * 0x0102040810204080 >> 56
 }
 
-// prefixXor returns the mask whose bit i is the parity of the bits of m up to
-// and with i: between an opening quote, included, and its closing one, excluded.
+// prefixXor returns a mask whose bit i is the parity of bits 0 through i of m. For a quote mask,
+// the result covers each opening quote and everything up to, but not including, its closing quote.
 func prefixXor(m uint64) uint64 {
 	m ^= m << 1
 	m ^= m << 2

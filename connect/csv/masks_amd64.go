@@ -2,7 +2,7 @@ package csv
 
 import "golang.org/x/sys/cpu"
 
-// classify fills m, which has a word a block of data, with AVX2 where there is.
+// classify fills m, which must have one word per block of data. It uses AVX2 if available.
 func classify(data []byte, sep, quote byte, m *byteMasks) chunkSummary {
 	if !cpu.X86.HasAVX2 || len(m.sep) == 0 {
 		return classifyWords(data, sep, quote, m)
@@ -13,27 +13,28 @@ func classify(data []byte, sep, quote byte, m *byteMasks) chunkSummary {
 	return sum
 }
 
-// classifyAVX2 is classifyWords with 32 bytes an instruction. Each mask has
-// room for blocks words, and data holds blocks*64 bytes.
+// classifyAVX2 is the AVX2 version of classifyWords and processes 32 bytes per instruction. Each
+// mask must hold blocks words, and data must hold blocks*64 bytes.
 //
 //go:noescape
 func classifyAVX2(data *byte, blocks int, sep, quote byte, sepMask, nlMask, quoteMask *uint64, sum *chunkSummary)
 
-// findEnds is findEndsInWords, faster where the processor can take bits out of words.
+// findEnds is equivalent to findEndsInWords but uses the BMI1 and POPCNT instructions if available.
 func findEnds(ends []uint32, want int, sep, nl []uint64, from uint64, base uint32) int {
 	if !cpu.X86.HasBMI1 || !cpu.X86.HasPOPCNT {
 		return findEndsInWords(ends, want, sep, nl, from, base)
 	}
 	_, _ = ends[want+2*blockBytes-1], nl[len(sep)-1]
-	return noteEnds(&ends[0], want, &sep[0], &nl[0], len(sep), from, base)
+	return findEndsBMI(&ends[0], want, &sep[0], &nl[0], len(sep), from, base)
 }
 
-// noteEnds writes up to eight places behind the last, a block's worth behind want at most.
+// findEndsBMI is the assembly version of findEndsInWords. It may write up to eight entries past the
+// last position that it finds, and at most one block's worth of entries past want.
 //
 //go:noescape
-func noteEnds(ends *uint32, want int, sep, nl *uint64, blocks int, from uint64, base uint32) int
+func findEndsBMI(ends *uint32, want int, sep, nl *uint64, blocks int, from uint64, base uint32) int
 
-// resolve is resolveInWords, faster where the processor can multiply without carrying.
+// resolve is equivalent to resolveInWords but uses carry-less multiplication if available.
 func resolve(quote, sep, nl []uint64, s *quoteState) int {
 	if !cpu.X86.HasBMI1 || !cpu.X86.HasPCLMULQDQ || len(quote) == 0 {
 		return resolveInWords(quote, sep, nl, s)

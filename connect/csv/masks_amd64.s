@@ -1,6 +1,6 @@
 #include "textflag.h"
 
-// func classifyAVX2(data *byte, blocks int, sep, quote byte, sepMask, nlMask, quoteMask *uint64, sum *summary)
+// func classifyAVX2(data *byte, blocks int, sep, quote byte, sepMask, nlMask, quoteMask *uint64, sum *chunkSummary)
 TEXT ·classifyAVX2(SB), NOSPLIT, $0-56
 	MOVQ data+0(FP), SI
 	MOVQ blocks+8(FP), CX
@@ -8,7 +8,7 @@ TEXT ·classifyAVX2(SB), NOSPLIT, $0-56
 	MOVQ nlMask+32(FP), R8
 	MOVQ quoteMask+40(FP), R9
 
-	// Y0 separator, Y1 newline, Y2 quote in every byte
+	// Broadcast the separator to Y0, the newline to Y1 and the quote to Y2.
 	MOVBLZX sep+16(FP), AX
 	VMOVD AX, X0
 	VPBROADCASTB X0, Y0
@@ -19,9 +19,9 @@ TEXT ·classifyAVX2(SB), NOSPLIT, $0-56
 	VMOVD AX, X2
 	VPBROADCASTB X2, Y2
 
-	VPXOR Y3, Y3, Y3 // all bytes, ored
-	XORQ R10, R10    // all quote masks, ored
-	XORQ BX, BX      // block
+	VPXOR Y3, Y3, Y3 // OR of all bytes
+	XORQ R10, R10    // OR of all quote masks
+	XORQ BX, BX      // block index
 
 loop:
 	VMOVDQU (SI), Y4

@@ -32,7 +32,7 @@ func TestClassifyAgreesWithWords(t *testing.T) {
 	}
 }
 
-// noise is words of random bits, more or less of them.
+// noise returns n random words with varying bit density.
 func noise(rnd *rand.Rand, n int) []uint64 {
 	words := make([]uint64, n)
 	for i := range words {

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestSomeColumnsOfWideRows reads each column alone, of a table too wide for the way that finds all ends of fields.
+// TestSomeColumnsOfWideRows reads single columns of a table that is too wide for locateEvenRows.
 func TestSomeColumnsOfWideRows(t *testing.T) {
 	const width = 3000
 	names, values := make([]string, width), make([]string, width)
@@ -33,7 +33,7 @@ func TestSomeColumnsOfWideRows(t *testing.T) {
 	}
 }
 
-// TestManyWideRows has more fields in a batch than are located at once.
+// TestManyWideRows reads a batch that has more than maxFieldEnds fields.
 func TestManyWideRows(t *testing.T) {
 	const rows, width = 1500, 40
 	var text strings.Builder
@@ -51,13 +51,14 @@ func TestManyWideRows(t *testing.T) {
 	}
 }
 
-// TestCountOfBrokenRows: a query that reads no column has the same errors about rows as one that reads all.
+// TestCountOfBrokenRows checks that malformed rows cause the same errors whether a query reads no
+// columns or all of them.
 func TestCountOfBrokenRows(t *testing.T) {
 	known := types.Schema{{Name: "a", Type: types.STRING}, {Name: "b", Type: types.STRING}}
 	for row, want := range map[string]string{
 		"1,2,3":      "row has 3 fields, expected 2",
-		"1,x\"y\"":   "a quote opens within a field",
-		"\"1\"\rx,2": "text follows a closing quote within a field",
+		"1,x\"y\"":   "unexpected quote in the middle of a field",
+		"\"1\"\rx,2": "unexpected text after a closing quote",
 	} {
 		o := connect.Options{Columns: known, PlanningNotes: connect.PlanningNotes{UsualLayout: true, KnownColumns: known}}
 		src, err := open(t, "a,b\n1,2\n"+row+"\n3,4\n", o)

@@ -13,9 +13,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Open returns a source over in, which it owns unless it fails. format is csv
-// or tsv; display is the file as the query names it. The types of columns that
-// the options do not give come from a sample of the file's head.
+// Open returns a source that reads from in, and takes ownership of in on success. format is "csv"
+// or "tsv", and display is the file name as written in the query. Column types that the options do
+// not specify are inferred from a sample of the first rows.
 func Open(ctx context.Context, in scan.Input, display, format string, o connect.Options) (*scan.Source, error) {
 	o = o.Normalized()
 	d, err := newDialect(format, o)
@@ -49,14 +49,14 @@ func Open(ctx context.Context, in scan.Input, display, format string, o connect.
 func checkFlat(display, format string, o connect.Options) error {
 	for _, c := range o.Columns {
 		if c.Type.IsNested() {
-			return &connect.Error{File: display, Column: c.Name, Msg: format + " cannot hold " + c.Type.String(), Hint: "read it as STRING"}
+			return &connect.Error{File: display, Column: c.Name, Msg: format + " cannot store " + c.Type.String(), Hint: "read the column as STRING"}
 		}
 	}
 	return nil
 }
 
-// newFormat describes a table whose columns have no types yet.
-func (d *dialect) newFormat(t tablePlace, display string, o connect.Options) (scan.Format, error) {
+// newFormat returns the scan.Format for a table. The columns have no types yet.
+func (d *dialect) newFormat(t tableInfo, display string, o connect.Options) (scan.Format, error) {
 	schema, err := d.columnNames(t, o)
 	if err != nil {
 		return scan.Format{}, err
@@ -81,9 +81,10 @@ func (d *dialect) newFormat(t tablePlace, display string, o connect.Options) (sc
 	return f, nil
 }
 
-// locateTable tells where the table is in the file and how it is written. A file that is followed, and what a program writes,
-// is written by the usual rules: there may be too little of it to guess.
-func (d *dialect) locateTable(in scan.Input, display, format string, o connect.Options) (tablePlace, error) {
+// locateTable determines the position and the layout of the table in the file. The layout is not
+// detected for a streamed file or for the output of a program, because there may be too little data
+// to detect it from.
+func (d *dialect) locateTable(in scan.Input, display, format string, o connect.Options) (tableInfo, error) {
 	if !o.FixedColumns && !o.UsualLayout {
 		return d.findTable(in, display, format, o)
 	}
@@ -92,9 +93,9 @@ func (d *dialect) locateTable(in scan.Input, display, format string, o connect.O
 	}
 	first, from, next, err := d.readFirstRow(in, display)
 	if err != nil {
-		return tablePlace{}, err
+		return tableInfo{}, err
 	}
-	t := tablePlace{names: first, width: len(first), start: from, in: in}
+	t := tableInfo{names: first, width: len(first), start: from, in: in}
 	if d.header {
 		t.start = next
 	}
@@ -104,10 +105,11 @@ func (d *dialect) locateTable(in scan.Input, display, format string, o connect.O
 	return t, nil
 }
 
-// inferTypes gives the columns their types: from the options, from planning, or else by calling guess.
+// inferTypes assigns the column types. It takes them from the options or from the plan if possible,
+// and calls guess for the rest.
 func (d *dialect) inferTypes(f *scan.Format, o connect.Options, guess func(unknown []int) error) error {
 	schema := f.Schema
-	known := make(map[string]int, len(o.KnownColumns)) // position plus one
+	known := make(map[string]int, len(o.KnownColumns)) // index plus one
 	for i, c := range slices.Backward(o.KnownColumns) {
 		known[c.Name] = i + 1
 	}
@@ -146,13 +148,13 @@ func (d *dialect) inferTypes(f *scan.Format, o connect.Options, guess func(unkno
 	return infer.OverrideTypes(schema, o)
 }
 
-// columnNames returns the columns, still without types.
-func (d *dialect) columnNames(t tablePlace, o connect.Options) (types.Schema, error) {
+// columnNames returns the columns without their types.
+func (d *dialect) columnNames(t tableInfo, o connect.Options) (types.Schema, error) {
 	given := o.Columns
 	first := slices.Clone(t.names)
 	if t.width == 0 {
 		if d.header || len(given) == 0 || o.PartialColumns {
-			return nil, &connect.Error{Msg: "is empty, so there is no header to name its columns", Hint: "header = false with columns = (name TYPE, …) would read it as no rows", Err: connect.ErrEmpty}
+			return nil, &connect.Error{Msg: "the file is empty, so it has no header with column names", Hint: "use header = false with columns = (name TYPE, …) to read it as an empty table", Err: connect.ErrEmpty}
 		}
 		first = make([]string, len(given))
 	}
@@ -174,9 +176,8 @@ func (d *dialect) columnNames(t tablePlace, o connect.Options) (types.Schema, er
 	return schema, nil
 }
 
-// allPositional reports whether every name is one that a file without header
-// gives its columns, column0 and so on: such names say which column is meant,
-// in any order.
+// allPositional reports whether all names are default names for a file without a header (column0,
+// column1 and so on). Such names identify their columns and may be listed in any order.
 func allPositional(given types.Schema) bool {
 	for _, g := range given {
 		if len(g.Name) < 7 || g.Name[:6] != "column" {

@@ -17,20 +17,20 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// program is how a program writes tables as csv by default.
+// program describes the default CSV output of another tool.
 type program struct {
 	name       string
 	delimiter  string
 	lineEnd    string
-	mark       string // a byte order mark
-	latin      bool   // Windows-1252
-	index      int    // the number of the first row, which has a column without name; -1: there is none
-	quoteText  bool   // all texts and names are quoted, and numbers are not
+	mark       string // byte order mark
+	latin      bool   // encode as Windows-1252
+	index      int    // first value of the unnamed index column; -1 for no index
+	quoteText  bool   // quote all strings and names, but not numbers
 	null       string
-	emptyText  string // an empty text; the same as null where the two cannot be told apart
+	emptyText  string // how an empty string is written; may equal null
 	yes, no    string
-	day, clock string // layouts of times
-	comma      bool   // numbers have a decimal comma
+	day, clock string // time.Format layouts
+	comma      bool   // use a decimal comma
 }
 
 var programs = []program{
@@ -44,7 +44,7 @@ var programs = []program{
 	{name: "LibreOffice", delimiter: ",", lineEnd: "\n", index: -1, yes: "TRUE", no: "FALSE", day: "2006-01-02", clock: "2006-01-02 15:04:05"},
 }
 
-// cell is a value of a random table: as a program writes it, and as it is read.
+// A cell is a value of a random table, in its written form and as it should be read.
 type cell struct{ written, read string }
 
 func (p program) quoted(text string, isText bool) string {
@@ -61,7 +61,7 @@ var words = []string{
 	"ann", "Bob Smith", "Zoë", "a, b", "semi; colon", `5" pipe`, "two\nlines", "# 7", "x|y", "tab\there", "Straße 3", "N", "-", "it's", "100 %", "a@b.org", "(none)", "1st",
 }
 
-// column returns a maker of the values of a random column.
+// column returns a value generator for a column of a random type.
 func (p program) column(rnd *rand.Rand) func() cell {
 	number := func(s string) cell {
 		if p.comma {
@@ -83,12 +83,12 @@ func (p program) column(rnd *rand.Rand) func() cell {
 		}
 	case 3:
 		return func() cell {
-			at := moment(rnd)
+			at := randomTime(rnd)
 			return cell{at.Format(p.day), at.Format("2006-01-02")}
 		}
 	case 4:
 		return func() cell {
-			at := moment(rnd)
+			at := randomTime(rnd)
 			return cell{at.Format(p.clock), at.Format("2006-01-02T15:04")}
 		}
 	case 5:
@@ -97,7 +97,8 @@ func (p program) column(rnd *rand.Rand) func() cell {
 	return func() cell { w := words[rnd.IntN(len(words))]; return cell{p.quoted(w, true), w} }
 }
 
-// TestPrograms: random tables that other programs write are read back with their names, rows and values.
+// TestPrograms writes random tables in the styles of other tools and checks that the names and
+// values are read back correctly.
 func TestPrograms(t *testing.T) {
 	for _, p := range programs {
 		t.Run(p.name, func(t *testing.T) {
@@ -125,7 +126,7 @@ func TestPrograms(t *testing.T) {
 func (p program) table(rnd *rand.Rand) (text string, names []string, rows [][]string) {
 	var b strings.Builder
 	width, height := 1+rnd.IntN(6), 1+rnd.IntN(20)
-	if p.comma && width == 1 { // 447,045 alone may be two fields: that is refused
+	if p.comma && width == 1 { // a lone 447,045 could be two fields and is rejected
 		width = 2
 	}
 	columns := []func() cell{}
@@ -160,7 +161,8 @@ func (p program) table(rnd *rand.Rand) (text string, names []string, rows [][]st
 	return p.mark + b.String(), names, rows
 }
 
-// compare reads a text and tells the first difference from the table that it is to be; "": there is none.
+// compare reads text and describes its first difference from the expected table. It returns "" if
+// they match.
 func compare(text string, o connect.Options, names []string, rows [][]string) string {
 	src, err := csv.Open(context.Background(), conntest.File{Data: []byte(text)}, "t.csv", "csv", o)
 	if err != nil {
@@ -187,7 +189,7 @@ func compare(text string, o connect.Options, names []string, rows [][]string) st
 	return ""
 }
 
-// same compares values as text, numbers by value and times to the minute.
+// same compares two formatted values. Numbers are compared by value, and times to the minute.
 func same(have, want string) bool {
 	if have == want || strings.EqualFold(have, want) && (strings.EqualFold(want, "true") || strings.EqualFold(want, "false")) {
 		return true
@@ -200,7 +202,7 @@ func same(have, want string) bool {
 	return err1 == nil && err2 == nil && a == b && !strings.HasPrefix(want, "0")
 }
 
-// moment returns a time of day whose date can be read in one way only.
-func moment(rnd *rand.Rand) time.Time {
+// randomTime returns a time whose day and month cannot be confused.
+func randomTime(rnd *rand.Rand) time.Time {
 	return time.Date(2020+rnd.IntN(7), time.Month(1+rnd.IntN(12)), 13+rnd.IntN(15), 1+rnd.IntN(22), 1+rnd.IntN(58), 0, 0, time.UTC)
 }

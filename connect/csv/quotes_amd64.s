@@ -17,7 +17,7 @@ TEXT ·resolveProducts(SB), NOSPLIT, $0-48
 block:
 	MOVQ (R8)(BX*8), AX
 	MOVQ AX, X0
-	PCLMULQDQ $0, X1, X0 // its lower half is prefixXor
+	PCLMULQDQ $0, X1, X0 // the low half of the product is prefixXor
 	MOVQ X0, DX
 	XORQ R11, DX         // DX: inside
 	MOVQ DX, R11
@@ -33,9 +33,9 @@ block:
 	ANDNQ AX, DX, R15    // R15: closing
 	ANDQ AX, DX
 	LEAQ (R12)(R14*2), SI
-	ANDNQ DX, SI, DX     // a quote opens where none may
+	ANDNQ DX, SI, DX     // opening quotes that do not start a field
 	LEAQ (R13)(R15*2), SI
-	ANDNQ SI, R14, SI    // no end behind one that closes
+	ANDNQ SI, R14, SI    // closing quotes that do not end a field
 	ORQ SI, DX           // DX: bad
 
 	MOVQ R14, R12

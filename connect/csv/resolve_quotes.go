@@ -7,19 +7,18 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// quoteResolver takes the separators and newlines inside quotes out of the masks,
-// and checks that every quote stands where one may: an opening one at the
-// beginning of a field, a closing one at its end. A quote elsewhere would turn
-// the inside out for the whole rest of the file, so it is a fault.
+// quoteResolver removes the separators and newlines inside quotes from the masks. It also checks
+// that every opening quote is at the start of a field and every closing quote is at the end. A
+// quote anywhere else is an error, because it would invert the quoting for the rest of the file.
 type quoteResolver struct {
 	*walker
-	start   int  // where the first row begins; -1 while it is not known
-	inQuote bool // the state at the beginning, then at the end
+	start   int  // offset of the first row; -1 until it is known
+	inQuote bool // the state at the start of the chunk, updated to the state at its end
 }
 
 func (r *quoteResolver) resolveChunk() {
 	m := r.m
-	// The byte before the chunk ends a field, or is another reader's concern.
+	// The byte before the chunk either ends a field or is checked by another reader.
 	s := quoteState{mayOpen: 1}
 	if r.inQuote {
 		s.inside = ^uint64(0)
@@ -40,16 +39,17 @@ func (r *quoteResolver) resolveChunk() {
 	}
 }
 
-// quoteState is the state that a block needs of the one before it, and the last place found.
+// quoteState is the state that is carried from one block to the next.
 type quoteState struct {
-	inside  uint64 // all bits if it ends within quotes, else none
+	inside  uint64 // all ones if the previous block ended inside quotes, otherwise 0
 	mayOpen uint64 // 1 if a quote may open at the first byte
-	mustEnd uint64 // 1 if a quote has closed just before it
-	bad     uint64 // suspicious places of the block that was resolved last
+	mustEnd uint64 // 1 if the previous block ended with a closing quote
+	bad     uint64 // possibly misplaced quotes in the last resolved block
 }
 
-// resolveInWords is the portable resolve: it takes what is inside quotes out of sep and nl, up to the first block
-// with a suspicious place, and returns how many blocks it did.
+// resolveInWords is the portable implementation of resolve. It clears the bits of seps and nls that
+// are inside quotes. It stops after the first block with a possibly misplaced quote, and returns
+// the number of blocks processed.
 func resolveInWords(quotes, seps, nls []uint64, s *quoteState) int {
 	for b, quote := range quotes {
 		inside := prefixXor(quote) ^ s.inside
@@ -69,7 +69,7 @@ func resolveInWords(quotes, seps, nls []uint64, s *quoteState) int {
 	return len(quotes)
 }
 
-// firstNewline finds where the first row begins, if that is in these blocks.
+// firstNewline sets r.start to the offset of the first row if that row starts in the given blocks.
 func (r *quoteResolver) firstNewline(from, to int) {
 	for b := from; b < to; b++ {
 		if nl := r.m.nl[b]; nl != 0 {
@@ -79,8 +79,8 @@ func (r *quoteResolver) firstNewline(from, to int) {
 	}
 }
 
-// inspect looks at suspicious places of a block one by one: bytes that follow
-// a closing quote, and opening quotes within a field.
+// inspect checks each suspicious position in a block. These are bytes that follow a closing quote,
+// and opening quotes in the middle of a field.
 func (r *quoteResolver) inspect(block int, suspicious uint64) {
 	w := r.walker
 	for ; suspicious != 0; suspicious &= suspicious - 1 {
@@ -91,9 +91,9 @@ func (r *quoteResolver) inspect(block int, suspicious uint64) {
 		case w.data[i] == '\r' && (i+1 >= len(w.data) || w.data[i+1] == '\n'):
 			continue
 		}
-		msg := "text follows a closing quote within a field"
+		msg := "unexpected text after a closing quote"
 		if w.data[i] == w.quote {
-			msg = "a quote opens within a field"
+			msg = "unexpected quote in the middle of a field"
 		}
 		w.bad = i
 		w.fault = &scan.Fault{At: i, Err: connect.Error{
@@ -103,8 +103,8 @@ func (r *quoteResolver) inspect(block int, suspicious uint64) {
 	}
 }
 
-// unterminated notes that the file ends inside quotes, which opened at the
-// last quote of the chunk or, if that lies farther back, before it.
+// unterminated records the error for a file that ends inside quotes. The error points to the last
+// quote in the chunk, or to the first row if the quote opened earlier.
 func (r *quoteResolver) unterminated() {
 	w := r.walker
 	at := 0
@@ -116,6 +116,6 @@ func (r *quoteResolver) unterminated() {
 	}
 	w.bad = max(at, r.start)
 	w.fault = &scan.Fault{At: w.bad, Err: connect.Error{
-		Msg: "a quote that opens here is never closed", Hint: "close it; quote = '' turns quoting off", Err: w.odd,
+		Msg: "unterminated quoted field", Hint: "add the closing quote, or use quote = '' to disable quoting", Err: w.odd,
 	}}
 }

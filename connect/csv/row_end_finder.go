@@ -5,8 +5,8 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// NewRowEndFinder returns what finds the ends of rows in a file that grows. The
-// arguments are as those of Open.
+// NewRowEndFinder returns a scan.RowEndFinder for a growing file. The arguments are the same as for
+// Open.
 func NewRowEndFinder(display, format string, o connect.Options) (*scan.RowEndFinder, error) {
 	d, err := newDialect(format, o)
 	if err != nil {

@@ -7,7 +7,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// show reads a csv and writes its names and rows down, a line each, with the fields parted by bars; or its error.
+// show reads CSV data and returns its header and rows, one per line with fields separated by "|",
+// or the error message.
 func show(t *testing.T, data string, o connect.Options) string {
 	t.Helper()
 	schema, got, err := read(t, data, 0, o)
@@ -21,12 +22,13 @@ func show(t *testing.T, data string, o connect.Options) string {
 	return strings.Join(lines, "\n")
 }
 
-// TestRowsKept: a guess about comments and titles loses no row and no names. Where it could, the error names the options.
+// TestRowsKept checks that detecting comments and titles never drops rows or column names. In
+// ambiguous cases, the error must mention the relevant options.
 func TestRowsKept(t *testing.T) {
 	none, comma, mark, one := ptr(""), ptr(","), ptr("#"), ptr(1)
 	many := strings.Repeat("4,5\n", 30000)
 	for _, tc := range []struct {
-		data, want string // an error has to hold want
+		data, want string // for an error, want is a substring of the message
 		o          connect.Options
 	}{
 		{"colour\n#ff0000\nred\n", "colour\n#ff0000\nred", connect.Options{}},
@@ -58,7 +60,7 @@ func TestRowsKept(t *testing.T) {
 	}
 }
 
-// TestIndexColumns: pandas and R give row numbers and row names no name of their own.
+// TestIndexColumns reads the unnamed columns that pandas and R write for row numbers and row names.
 func TestIndexColumns(t *testing.T) {
 	const people = "column0|name|city\n0|anna|ulm\n1|bert|bonn"
 	for data, want := range map[string]string{
@@ -76,7 +78,8 @@ func TestIndexColumns(t *testing.T) {
 	}
 }
 
-// TestLineEnds: a line ends in CR, LF or CR LF, and within quotes all of them are characters.
+// TestLineEnds checks that CR, LF and CRLF all end a line, and that they are literal characters
+// inside quotes.
 func TestLineEnds(t *testing.T) {
 	for data, want := range map[string]string{
 		"id,s\r1,\"a\nb\"\r2,c\r":          "id|s\n1|a\nb\n2|c",
@@ -91,16 +94,17 @@ func TestLineEnds(t *testing.T) {
 	}
 }
 
-// TestBytesOfText: text is found whatever its encoding, also behind the head of a file, and NUL bytes that fill fields up are not part of it.
+// TestBytesOfText checks that encodings are detected, even past the start of a file, and that NUL
+// padding is removed from fields.
 func TestBytesOfText(t *testing.T) {
 	many := "id,city\n" + strings.Repeat("1,Ulm\n", 30000)
 	for _, tc := range []struct{ data, want string }{
-		{"\rTMR,\x00OO@b\n\x00q\\0u*Y\xce\x90,\x00qg\xacN\xfd\x90\n\x00", "名前|住所\n山田太郎|東京都"},      // UTF-16 without a mark
+		{"\rTMR,\x00OO@b\n\x00q\\0u*Y\xce\x90,\x00qg\xacN\xfd\x90\n\x00", "名前|住所\n山田太郎|東京都"},      // UTF-16 without a BOM
 		{"\x8f\x88\x97\x9d\x8b\xe6\x95\xaa,\x8c\x8f\x90\x94\n\x93_\x8c\x9f,1\n", "処理区分|件数\n点検|1"}, // Shift-JIS
 		{"M\x81ller,K\x94ln\nx,1\n", "Müller|Köln\nx|1"},                                          // code page 850
 		{"id,name,n\n1,anna\x00\x00,3\n2,bert\x00,4\n", "id|name|n\n1|anna|3\n2|bert|4"},
 		{"id,name\n1,an\x00na\n", "holds NUL bytes"},
-		{"id,name\n1,a\x81\xfe\x90\xffb\n", "is neither UTF-8 nor Windows-1252"},
+		{"id,name\n1,a\x81\xfe\x90\xffb\n", "the file is neither UTF-8 nor Windows-1252"},
 	} {
 		if got := show(t, tc.data, connect.Options{}); got != tc.want && (!strings.HasPrefix(got, "t.csv") || !strings.Contains(got, tc.want)) {
 			t.Errorf("%q: %s", tc.data, got)
@@ -114,7 +118,8 @@ func TestBytesOfText(t *testing.T) {
 	}
 }
 
-// TestNoticesOfOutliers: the option null is advised for a short word only, and types only for columns that they can read.
+// TestNoticesOfOutliers checks that notices suggest the null option only for short words, and
+// suggest types only for columns that they can parse.
 func TestNoticesOfOutliers(t *testing.T) {
 	for text, want := range map[string]string{
 		"a\n1\n2\n3\n4\n" + strings.Repeat("x", 39) + "\n":                     "(null = 'xxx",
@@ -125,8 +130,8 @@ func TestNoticesOfOutliers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if told := strings.Join(src.UserNotices(), "\n"); !strings.Contains(told, want) {
-			t.Errorf("%q: %s", text, told)
+		if notices := strings.Join(src.UserNotices(), "\n"); !strings.Contains(notices, want) {
+			t.Errorf("%q: %s", text, notices)
 		}
 		src.Close()
 	}

@@ -7,10 +7,11 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// specialBytes finds bytes that may make a field need quotes, eight at a time: separators, quotes and control characters.
+// specialBytes searches eight bytes at a time for characters that may require quoting: separators,
+// quotes and control characters.
 type specialBytes struct {
-	sep, quote uint64 // eight times the byte
-	off        bool   // some text stands for NULL, so all must be looked at
+	sep, quote uint64 // the byte repeated eight times
+	off        bool   // disables the fast path because a NULL string is set
 }
 
 const (
@@ -18,7 +19,7 @@ const (
 	topBits  = 0x80 * eachByte
 )
 
-func signsOf(d dialect) specialBytes {
+func newSpecialBytes(d dialect) specialBytes {
 	s := specialBytes{sep: eachByte * uint64(d.sep), quote: eachByte * uint64(d.sep), off: d.null != nil}
 	if d.quoting {
 		s.quote = eachByte * uint64(d.quote)
@@ -26,14 +27,15 @@ func signsOf(d dialect) specialBytes {
 	return s
 }
 
-// hasSpecial reports whether one of the eight bytes of w is such a sign.
+// hasSpecial reports whether any of the eight bytes of w is special.
 func (s specialBytes) hasSpecial(w uint64) bool {
 	sep, quote := w^s.sep, w^s.quote
 	return ((w-' '*eachByte)&^w|(sep-eachByte)&^sep|(quote-eachByte)&^quote)&topBits != 0
 }
 
-// beyond has, by the length of a short text, what to set in its two words so that the bytes after it are no signs.
-var beyond = func() (fill [vec.InlineMax + 1][2]uint64) {
+// inlineFill holds, for each length of an inline string, the bits to set in its two words so that
+// the bytes past its end are not special.
+var inlineFill = func() (fill [vec.InlineMax + 1][2]uint64) {
 	for n := range fill {
 		for at := n; at < 16; at++ {
 			fill[n][at/8] |= 0x7f << (at % 8 * 8)
@@ -42,7 +44,8 @@ var beyond = func() (fill [vec.InlineMax + 1][2]uint64) {
 	return fill
 }()
 
-// appendPlain appends the text of a row if it has no signs and is not empty, and reports whether it did.
+// appendPlain appends the string in row i if it is non-empty and has no special bytes, and reports
+// whether it did.
 func (s specialBytes) appendPlain(dst []byte, texts *vec.StringReader, i int) ([]byte, bool) {
 	if s.off {
 		return dst, false
@@ -56,18 +59,18 @@ func (s specialBytes) appendPlain(dst []byte, texts *vec.StringReader, i int) ([
 		return append(dst, long...), true
 	}
 	lo, hi := binary.LittleEndian.Uint64(short[:]), uint64(binary.LittleEndian.Uint32(short[8:]))
-	fill := &beyond[n]
+	fill := &inlineFill[n]
 	if n == 0 || s.hasSpecial(lo|fill[0]) || s.hasSpecial(hi|fill[1]) {
 		return dst, false
 	}
-	dst = slices.Grow(dst, len(short)) // two stores cost less than a copy of n bytes
+	dst = slices.Grow(dst, len(short)) // two stores are cheaper than copying n bytes
 	room := dst[len(dst) : len(dst)+len(short)]
 	binary.LittleEndian.PutUint64(room, lo)
 	binary.LittleEndian.PutUint32(room[8:], uint32(hi))
 	return dst[:len(dst)+n], true
 }
 
-// isInLongText is for texts of at least eight bytes.
+// isInLongText reports whether b contains a special byte. b must be at least eight bytes long.
 func (s specialBytes) isInLongText(b []byte) bool {
 	for at := 0; at+8 < len(b); at += 8 {
 		if s.hasSpecial(binary.LittleEndian.Uint64(b[at:])) {

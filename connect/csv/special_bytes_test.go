@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// The encoder looks at texts eight bytes at a time. Byte by byte gives the same.
+// TestEncodedTexts checks that the encoder's word-at-a-time scan agrees with a byte-by-byte scan.
 func TestEncodedTexts(t *testing.T) {
 	rng := rand.New(rand.NewPCG(3, 4))
 	texts := []string{"", ",", "\"", "a,b", "é", "a\x00b", "exactly12byt", "exactly12by,", "thirteen byte", "thirteen byt\n", "sixteen bytes ok", "\x7f", strings.Repeat("x", 100) + ","}

@@ -13,7 +13,8 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// TestStrayQuotes puts one quote out of place into a file that is read by the usual rules, at any offset: the error names its line, and what is wrong there.
+// TestStrayQuotes inserts one misplaced quote at a random offset in a file that is read without
+// layout detection, and checks the line number and the message of the error.
 func TestStrayQuotes(t *testing.T) {
 	r := rand.New(rand.NewPCG(61, 62))
 	for n := range 150 {
@@ -29,11 +30,11 @@ func TestStrayQuotes(t *testing.T) {
 				at = line
 			}
 			line += strings.Count(row, "\n")
-			if text.WriteString(row); i == bad && kind == 3 { // what follows would be a part of it
+			if text.WriteString(row); i == bad && kind == 3 { // later rows would be part of the unterminated field
 				break
 			}
 		}
-		want := fmt.Sprintf("t:%d: %s", at, []string{"a quote opens within a field", "text follows a closing quote within a field", "a quote opens within a field", "a quote that opens here is never closed"}[kind])
+		want := fmt.Sprintf("t:%d: %s", at, []string{"unexpected quote in the middle of a field", "unexpected text after a closing quote", "unexpected quote in the middle of a field", "unterminated quoted field"}[kind])
 		for _, size := range []int64{0, 1000 + int64(r.IntN(5000))} {
 			src, err := csv.Open(t.Context(), conntest.File{Data: []byte(text.String())}, "t", "csv", connect.Options{PlanningNotes: connect.PlanningNotes{UsualLayout: true}})
 			if err == nil {

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/connect/infer"
 )
 
-// styleOf describes a file for a writer that replaces it. text is its decoded head.
+// styleOf returns the style of a file, for use by a writer that replaces it. text is the decoded
+// start of the file.
 func styleOf(l layout.Layout, hasBOM bool, text []byte, o connect.Options) *connect.CSVStyle {
 	above, _ := endOfLines(text, l.Above)
 	firstLine, _, ended := bytes.Cut(text[above:], []byte{'\n'})
@@ -29,9 +30,9 @@ func styleOf(l layout.Layout, hasBOM bool, text []byte, o connect.Options) *conn
 		{l.Blanks || l.Padded, "removes the padding around the fields"},
 		{l.Encoding != layout.UTF8, "converts the text to UTF-8"},
 		{l.Escape != 0, "doubles quotes instead of escaping them"},
-		{l.Returns, "changes the line ends from CR to LF"},
+		{l.Returns, "changes the line endings from CR to LF"},
 		{l.Delimiter == ' ', "changes the delimiter, which is detected only if all fields are quoted"},
-		{l.Header && !slices.Equal(l.Names, infer.UsableNames(slices.Clone(l.Names))), "renames empty and repeated column names"},
+		{l.Header && !slices.Equal(l.Names, infer.UsableNames(slices.Clone(l.Names))), "renames columns with empty or duplicate names"},
 	} {
 		if c.applies {
 			s.Changes = append(s.Changes, c.change)

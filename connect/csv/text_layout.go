@@ -11,25 +11,26 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// layoutToFollow tells how to read text that is added to a file of this layout. whole means that no quote is open above the table; foreign,
-// that some text is not UTF-8, and no option names its encoding: columns without such text can be read.
-// The error says why none can be read on with.
+// layoutToFollow returns the layout for reading text that is appended to a file with layout l, or
+// an error if the file cannot be streamed. whole indicates that all quotes above the table are
+// closed. foreign indicates that some text is not UTF-8 and no encoding was specified, in which
+// case only the columns without such text can be read.
 func layoutToFollow(l layout.Layout, whole, foreign bool) (*connect.TextLayout, error) {
 	fault := func(msg, hint string) (*connect.TextLayout, error) {
-		return nil, &connect.Error{Msg: msg + ", which FOLLOW cannot read", Hint: hint}
+		return nil, &connect.Error{Msg: msg + ", which FOLLOW does not support", Hint: hint}
 	}
-	const apart = "write it without; a query without FOLLOW reads it"
+	const apart = "change how the file is written, or query it without FOLLOW"
 	switch {
 	case l.Encoding != layout.UTF8 && !foreign:
-		return fault("is not written in UTF-8", "have it written in UTF-8; a query without FOLLOW reads it")
+		return fault("the file uses an encoding other than UTF-8", "write the file in UTF-8, or query it without FOLLOW")
 	case l.Padded:
-		return fault("has fields that NUL bytes fill up", apart)
+		return fault("the file has fields padded with NUL bytes", apart)
 	case l.Returns:
-		return fault("has lines that end in CR alone", apart)
+		return fault("the file has lines that end in CR without LF", apart)
 	case !whole:
-		return fault("has a quote above its table that nothing closes", apart)
+		return fault("the file has an unclosed quote above the table", apart)
 	case l.Short:
-		return fault("has a header with one name fewer than its rows have fields", fmt.Sprintf("header = false, skip = %d and columns = (name TYPE, …) name them all", l.Above+1))
+		return fault("the header has one field fewer than the rows", fmt.Sprintf("use header = false, skip = %d and columns = (name TYPE, …) to name all columns", l.Above+1))
 	}
 	w := &connect.TextLayout{Header: l.Header, Skip: l.Above, Foreign: foreign}
 	if w.Odd = l.Odd && l.Within || l.Blanks || l.Escape != 0; w.Odd {
@@ -42,7 +43,7 @@ func layoutToFollow(l layout.Layout, whole, foreign bool) (*connect.TextLayout, 
 	return w, nil
 }
 
-// formatByte returns "" for 0.
+// formatByte returns c as a string, or "" if c is 0.
 func formatByte(c byte) string {
 	if c == 0 {
 		return ""
@@ -57,7 +58,8 @@ func parseByte(text string) byte {
 	return text[0]
 }
 
-// rewrittenLayout is the layout of text that has to be rewritten. Its table begins with the file.
+// rewrittenLayout returns the layout for text that must be normalized. The table is assumed to
+// start at the beginning of the file.
 func rewrittenLayout(w *connect.TextLayout, format string) layout.Layout {
 	l := layout.Layout{
 		Encoding: layout.UTF8, Delimiter: parseByte(w.Delimiter), Quote: parseByte(w.Quote), Escape: parseByte(w.Escape), Comment: parseByte(w.Comment),
@@ -71,14 +73,15 @@ func rewrittenLayout(w *connect.TextLayout, format string) layout.Layout {
 	return l
 }
 
-// findRewrittenTable is find for such text: a followed file, or a slice of it.
-func (d *dialect) findRewrittenTable(in scan.Input, display, format string, w *connect.TextLayout) (tablePlace, error) {
+// findRewrittenTable is like findTable for a streamed file, or a slice of one, whose text must be
+// normalized.
+func (d *dialect) findRewrittenTable(in scan.Input, display, format string, w *connect.TextLayout) (tableInfo, error) {
 	l := rewrittenLayout(w, format)
 	first, start, _, err := firstRowOfRewritten(in, display, l)
 	if err != nil {
-		return tablePlace{}, err
+		return tableInfo{}, err
 	}
-	t := tablePlace{width: len(first), careful: true}
+	t := tableInfo{width: len(first), careful: true}
 	if l.Width = t.width; l.Header {
 		t.names = first
 	}
@@ -93,8 +96,8 @@ func (d *dialect) findRewrittenTable(in scan.Input, display, format string, w *c
 	return t, nil
 }
 
-// firstRowOfRewritten returns the fields of the first row, which is the header if there is one, and where the text begins and that row ends; fields are
-// nil if it has not ended.
+// firstRowOfRewritten returns the fields of the first row, which may be the header, along with the
+// start of the text and the end of that row. fields is nil if the row is incomplete.
 func firstRowOfRewritten(in scan.Input, display string, l layout.Layout) (fields []string, start, end int64, err error) {
 	if start, err = scan.TextStart(in, display); err != nil {
 		return nil, 0, 0, err
@@ -111,7 +114,7 @@ func firstRowOfRewritten(in scan.Input, display string, l layout.Layout) (fields
 	}
 }
 
-// WholeRowsEndRewritten is scan.RowEndFinder.Cut for text that has to be rewritten.
+// WholeRowsEndRewritten is like scan.RowEndFinder.LastRowEnd for text that must be normalized.
 func WholeRowsEndRewritten(ctx context.Context, in scan.Input, from, maxBytes int64, display, format string, w *connect.TextLayout) (to int64, err error) {
 	l, begin := rewrittenLayout(w, format), from
 	if from == 0 {
@@ -129,7 +132,8 @@ func WholeRowsEndRewritten(ctx context.Context, in scan.Input, from, maxBytes in
 	})
 }
 
-// hasClosedQuotes tells whether as many quotes close as open: the quick reader counts them from the beginning of the file.
+// hasClosedQuotes reports whether text has an even number of quotes. The fast reader requires this
+// because it counts quotes from the start of the file.
 func hasClosedQuotes(text []byte, quote byte) bool {
 	return quote == 0 || bytes.Count(text, []byte{quote})%2 == 0
 }

@@ -13,14 +13,15 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestUsualLayout reads texts that are written by the usual rules, of which nothing is guessed: their first row, wherever it ends, and what is wrong with it.
+// TestUsualLayout reads text without layout detection. It covers the ways in which the first row
+// can end or be malformed.
 func TestUsualLayout(t *testing.T) {
 	two := types.Schema{{Name: "a", Type: types.STRING}, {Name: "b", Type: types.STRING}}
 	no := false
 	for _, c := range []struct {
 		text   string
 		header *bool
-		want   string // names and rows, or the beginning of the error
+		want   string // the names and rows, or a prefix of the error
 	}{
 		{"a,b", nil, "a b []"}, {"a,b\r", nil, "a b []"}, {"a,b\r\n", nil, "a b []"}, {"\"a\",\"b\"\r", nil, "a b []"}, {"\"a\",b\n1,2\r\n", nil, "a b [[1 2]]"}, {"\uFEFFa,b\n1,2", nil, "a b [[1 2]]"}, {"a,\"b\"\r\n1,\"\"\r\n", nil, "a b [[1 ]]"},
 		{"\"a\"\"\",\"x\ny\"\n1,2\n", nil, "a\" x\ny [[1 2]]"}, {"a\rb,c\n1,2\n", nil, "a\rb c [[1 2]]"},
@@ -49,7 +50,7 @@ func TestUsualLayout(t *testing.T) {
 	}
 }
 
-// TestUsualLayoutBelowLongLines skips lines that are longer than the first look at a file.
+// TestUsualLayoutBelowLongLines skips lines that are longer than the initial read.
 func TestUsualLayoutBelowLongLines(t *testing.T) {
 	text := "title\n" + strings.Repeat("x", 100_000) + "\na,b\n1,2\n"
 	notes := connect.PlanningNotes{UsualLayout: true, Reading: &connect.Reading{Written: &connect.TextLayout{Delimiter: ",", Header: true, Skip: 2}}}

@@ -11,19 +11,19 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// walker finds rows and fields over the masks of a chunk.
+// walker uses the masks of a chunk to find rows and fields.
 type walker struct {
 	dialect
-	width int   // fields a row must have
-	cols  []int // those to locate, ascending
-	// special is the first byte of fields that are not plain, 256 if there are none.
+	width int   // required number of fields per row
+	cols  []int // indexes of the columns to locate, ascending
+	// special is the first byte of fields that are not plain, or 256 if all fields are plain.
 	special int
 	m       *byteMasks
 	data    []byte
 	last    bool
-	pos     int         // where the next row begins
-	bad     int         // the place of fault; beyond every byte if there is none
-	fault   *scan.Fault // a quote that is out of place
+	pos     int         // offset of the next row
+	bad     int         // offset of fault; math.MaxInt if there is none
+	fault   *scan.Fault // error for a misplaced quote
 }
 
 func newWalker(d dialect, width int, cols []int) *walker {
@@ -34,7 +34,7 @@ func newWalker(d dialect, width int, cols []int) *walker {
 	return w
 }
 
-// Close gives the masks back.
+// Close returns the masks to the pool.
 func (w *walker) Close() {
 	if w.m != nil {
 		maskPool.Put(w.m)
@@ -42,7 +42,7 @@ func (w *walker) Close() {
 	}
 }
 
-// At is where the next row begins.
+// At returns the offset of the next row.
 func (w *walker) At() int { return w.pos }
 
 // Begin classifies the chunk.
@@ -50,11 +50,11 @@ func (w *walker) Begin(c scan.Chunk) scan.ChunkSummary {
 	w.data, w.last = c.Data, c.Last
 	w.fault, w.bad = nil, math.MaxInt
 	n := len(c.Data)
-	blocks := n/blockBytes + 1 // one byte more, for the newline that a last line may lack
+	blocks := n/blockBytes + 1 // one extra byte for a missing final newline
 	w.m.resize(blocks)
 	quote := w.quote
 	if !w.quoting {
-		quote = '\n' // any byte: the mask is not looked at
+		quote = '\n' // any byte works because the mask is unused
 	}
 	sum := classify(c.Data[:blocks*blockBytes], w.sep, quote, w.m)
 	r := quoteResolver{walker: w, start: 0}
@@ -75,8 +75,8 @@ func (w *walker) Begin(c scan.Chunk) scan.ChunkSummary {
 	return scan.ChunkSummary{Start: r.start, High: sum.high != 0, InQuote: r.inQuote}
 }
 
-// findEnd returns where the row that begins at p ends, its newline, and how
-// many separators it has; ok is false if the chunk does not hold its end.
+// findEnd returns the offset of the newline that ends the row at p, and the number of separators in
+// the row. ok is false if the row does not end in this chunk.
 func (w *walker) findEnd(p int) (end, seps int, ok bool) {
 	b := p / blockBytes
 	from := ^uint64(0) << (p % blockBytes)
@@ -93,10 +93,10 @@ func (w *walker) findEnd(p int) (end, seps int, ok bool) {
 	return b*blockBytes + k, seps + bits.OnesCount64(sep&(1<<k-1)), true
 }
 
-// Rows locates the wanted fields of up to max rows.
+// Rows locates the requested fields of up to max rows.
 func (w *walker) Rows(out *column.Spans, max, limit int) (more bool, err error) {
 	out.Rows = 0
-	for even := w.width <= maxFieldEnds/8; even && out.Rows < max; { // in a wider table few fields may be wanted of many
+	for even := w.width <= maxFieldEnds/8; even && out.Rows < max; { // in wider tables, finding every field end may be wasteful
 		even = w.locateEvenRows(out, max, limit)
 	}
 	p := w.pos
@@ -128,7 +128,7 @@ func (w *walker) Rows(out *column.Spans, max, limit int) (more bool, err error) 
 	return true, nil
 }
 
-// faultOfRow returns the fault that lies in the row at hand, if any.
+// faultOfRow returns the error in the current row, if any.
 func (w *walker) faultOfRow() error {
 	if w.fault != nil {
 		return w.fault
@@ -136,7 +136,7 @@ func (w *walker) faultOfRow() error {
 	return nil
 }
 
-// Count passes over all rows before limit.
+// Count counts and skips all rows that start before limit.
 func (w *walker) Count(out *column.Spans, limit int) (rows int, err error) {
 	p := w.pos
 	for p < limit && p < len(w.data) {
@@ -160,8 +160,8 @@ func (w *walker) Count(out *column.Spans, limit int) (rows int, err error) {
 	return rows, err
 }
 
-// fixRowWidth deals with a row that has the wrong number of fields: keep says
-// that it is to be padded or cut, otherwise it is left out.
+// fixRowWidth applies the error policy to a row that has the wrong number of fields. If keep is
+// true, the row must be padded or truncated; otherwise it is skipped.
 func (w *walker) fixRowWidth(out *column.Spans, p, end, seps int) (keep bool, err error) {
 	if rest := bytes.TrimLeft(w.data[p:end], " \t"); len(rest) == 0 || len(rest) == 1 && rest[0] == '\r' {
 		return false, nil // a blank line
@@ -174,15 +174,15 @@ func (w *walker) fixRowWidth(out *column.Spans, p, end, seps int) (keep bool, er
 		out.Nulled++
 		return true, nil
 	}
-	hint := "on_error = 'skip' leaves such rows out, on_error = 'null' fills them up"
+	hint := "use on_error = 'skip' to skip such rows or on_error = 'null' to pad them"
 	if w.quoting && bytes.IndexByte(w.data[p:end], w.quote) >= 0 {
-		hint += ", quote = '' turns quoting off"
+		hint += ", or use quote = '' to disable quoting"
 	}
 	if w.data[p] == '#' {
-		hint = "comment = '#' passes over lines that begin so, on_error = 'skip' over rows such as this, on_error = 'null' fills them up"
+		hint = "use comment = '#' to skip comment lines, on_error = 'skip' to skip such rows, or on_error = 'null' to pad them"
 	}
 	if w.width == 1 && w.other != "" {
-		hint = fmt.Sprintf("if %s separates the fields, write (delimiter = '%[1]s') behind the file's name", w.other)
+		hint = fmt.Sprintf("if the fields are separated by %s, add (delimiter = '%[1]s') after the file name", w.other)
 	}
 	return false, &scan.Fault{At: p, Err: connect.Error{
 		Msg: fmt.Sprintf("row has %s, expected %d", plural(seps+1-w.spare, "field"), w.width-w.spare), Hint: hint,
@@ -196,8 +196,8 @@ func plural(n int, what string) string {
 	return fmt.Sprintf("%d %ss", n, what)
 }
 
-// locate notes the wanted fields of the row from p to its newline at end,
-// which has as many as it should.
+// locate records the requested fields of the row from p to the newline at end. The row must have
+// the expected number of fields.
 func (w *walker) locate(out *column.Spans, p, end int) {
 	row := out.Rows
 	out.Starts[row] = uint32(p)
@@ -233,7 +233,8 @@ func (w *walker) locate(out *column.Spans, p, end int) {
 		}
 		stop := b*blockBytes + bits.TrailingZeros64(sep)
 		sep &= sep - 1
-		// The common case of field, in place: a call for each costs a tenth of the scan.
+		// The common case of w.field is inlined here. A call per field would add 10% to the scan
+		// time.
 		if start < stop && int(data[start]) != w.special && w.null == nil {
 			out.Cols[k][row] = column.NewSpan(start, stop, column.Plain)
 		} else {
@@ -243,7 +244,7 @@ func (w *walker) locate(out *column.Spans, p, end int) {
 	}
 }
 
-// field makes the span of data[start:end].
+// field returns the span for data[start:end].
 func (w *walker) field(start, end int) column.Span {
 	if start == end {
 		return column.Missing
@@ -261,7 +262,8 @@ func (w *walker) field(start, end int) column.Span {
 	return column.NewSpan(start, end, column.Plain)
 }
 
-// padOrCutRow locates the fields of a row with too few or too many: missing ones are NULL, surplus ones are passed over.
+// padOrCutRow locates the fields of a row that has too few or too many. Missing fields are NULL,
+// and extra fields are ignored.
 func (w *walker) padOrCutRow(out *column.Spans, p, end int) {
 	row := out.Rows
 	out.Starts[row] = uint32(p)
@@ -286,7 +288,7 @@ func (w *walker) padOrCutRow(out *column.Spans, p, end int) {
 	}
 }
 
-// nextSep returns the first separator from p on, or end.
+// nextSep returns the offset of the first separator at or after p, or end if there is none.
 func (w *walker) nextSep(p, end int) int {
 	b := p / blockBytes
 	sep := w.m.sep[b] & (^uint64(0) << (p % blockBytes))

@@ -13,13 +13,13 @@ type cellKinds uint8
 
 const (
 	numberCell    cellKinds = 1 << iota
-	fractionCell            // a number cell that is not whole
+	fractionCell            // a number cell that is not an integer
 	wholeTextCell           // text such as 12, which a FLOAT column would print as 12.0
-	exactTextCell           // text such as 1.10 or 3E5, which no other type prints the same way
+	exactTextCell           // text such as 1.10 or 3E5, which no other type would preserve
 )
 
-// AddNumberCell notes a spreadsheet cell that is stored as a number. Its point is always a decimal
-// point, whatever notation the text cells use.
+// AddNumberCell records a spreadsheet cell that is stored as a number. A period in it is always a
+// decimal point, regardless of the notation of the text cells.
 func (g *ColumnGuess) AddNumberCell(b []byte) {
 	notation := g.notation
 	g.Add(b)
@@ -29,16 +29,16 @@ func (g *ColumnGuess) AddNumberCell(b []byte) {
 	}
 }
 
-// AddTextCell notes a spreadsheet cell that is stored as text. The column can still become a number
-// or a BOOL, but only if that type prints the cell exactly as it is written.
+// AddTextCell records a spreadsheet cell that is stored as text. The column can still be inferred
+// as a number or a BOOL, but only if that type prints the cell exactly as it is written.
 func (g *ColumnGuess) AddTextCell(b []byte) {
-	if g.lost {
+	if g.plainText {
 		return
 	}
 	g.Add(b)
 	var printed []byte
 	var buffer [32]byte
-	switch formsOf(b) { //nolint:exhaustive // the other forms are dates, or text in any case
+	switch formsOf(b) { //nolint:exhaustive // the other forms are dates or strings
 	case isInt, isWide, isBig:
 		if g.typed |= wholeTextCell; string(b) != "-0" {
 			return
@@ -68,7 +68,7 @@ func (g *ColumnGuess) keepsText() bool {
 func (g *ColumnGuess) storedTextAdvice() *ParsingAdvice {
 	untyped := *g
 	untyped.typed = 0
-	t, holds, column := untyped.Type(), "numbers stored as text", itself
+	t, holds, column := untyped.Type(), "numbers stored as text", columnPlaceholder
 	if t.Kind == types.String {
 		return nil
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// OverrideTypes gives columns the types that the option columns names. It goes by
-// name, exactly or else in another case, and need not name all.
+// OverrideTypes applies the types in the columns option to schema. Names are matched exactly, or
+// else case-insensitively. The option need not list every column.
 func OverrideTypes(schema types.Schema, o connect.Options) error {
 	named := map[int]bool{}
 	for _, g := range o.Columns {
@@ -21,13 +21,13 @@ func OverrideTypes(schema types.Schema, o connect.Options) error {
 			continue
 		case !ok:
 			return &connect.Error{
-				Msg:  fmt.Sprintf("columns = (…) names %q, which is not there", g.Name),
+				Msg:  fmt.Sprintf("column %q in columns = (…) does not exist", g.Name),
 				Hint: connect.Suggest(g.Name, schema.Names()), Err: errkind.UndefinedColumn.New(g.Name),
 			}
 		case ambiguous:
-			return &connect.Error{Msg: fmt.Sprintf("columns = (…) names %q, which fits several columns", g.Name), Hint: "write the name as the file has it"}
+			return &connect.Error{Msg: fmt.Sprintf("column %q in columns = (…) is ambiguous", g.Name), Hint: "write the name exactly as it appears in the file"}
 		case named[i]:
-			return &connect.Error{Msg: fmt.Sprintf("columns = (…) names %q twice", g.Name)}
+			return &connect.Error{Msg: fmt.Sprintf("column %q appears twice in columns = (…)", g.Name)}
 		}
 		named[i] = true
 		schema[i].Type = g.Type
@@ -35,8 +35,8 @@ func OverrideTypes(schema types.Schema, o connect.Options) error {
 	return nil
 }
 
-// UsableNames makes the names of a header usable: an empty one becomes column0 by
-// its position, and one that is there already gets _1, _2 and so on.
+// UsableNames returns unique, non-empty column names for a header. An empty name is replaced by a
+// positional one such as column0, and duplicates get the suffixes _1, _2 and so on.
 func UsableNames(header []string) []string {
 	out := slices.Clone(header)
 	taken := make(map[string]bool, len(out))
@@ -44,7 +44,7 @@ func UsableNames(header []string) []string {
 		taken[n] = true
 	}
 	given := make(map[string]bool, len(out))
-	suffixes := map[string]int{} // the last one tried for each stem, so that duplicates take linear time
+	suffixes := map[string]int{} // last suffix tried for each stem; keeps this loop linear
 	for i, original := range header {
 		stem := original
 		if stem == "" {

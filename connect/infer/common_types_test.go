@@ -15,11 +15,12 @@ func typeOf(t *testing.T, text string) types.Type {
 	return typ
 }
 
-// TestCommonTypes has the types that hold the values of two columns, for text and for JSON, in either order. The columns of a STRUCT come in that of the first.
+// TestCommonTypes checks CommonType and CommonJSON with their arguments in both orders. STRUCT
+// fields keep the order of the first argument.
 func TestCommonTypes(t *testing.T) {
 	scalars := []string{"BOOL", "INT", "DECIMAL(38,0)", "FLOAT", "DATE", "TIMESTAMP", "STRING", "BYTES", "INTERVAL"}
 	wider := map[[2]string]string{{"INT", "DECIMAL(38,0)"}: "DECIMAL(38,0)", {"INT", "FLOAT"}: "FLOAT", {"DATE", "TIMESTAMP"}: "TIMESTAMP"}
-	isQuoted := map[string]bool{"DATE": true, "TIMESTAMP": true, "STRING": true, "BYTES": true, "INTERVAL": true} // in JSON
+	isQuoted := map[string]bool{"DATE": true, "TIMESTAMP": true, "STRING": true, "BYTES": true, "INTERVAL": true} // types that JSON represents as strings
 	for i, a := range scalars {
 		for k, b := range scalars {
 			text := wider[[2]string{scalars[min(i, k)], scalars[max(i, k)]}]
@@ -57,7 +58,6 @@ func TestCommonTypes(t *testing.T) {
 	}
 }
 
-// TestTypeWithValue widens the type of a column by one value that it does not hold.
 func TestTypeWithValue(t *testing.T) {
 	for _, c := range []struct{ typ, value, want string }{
 		{"INT", "1.5", "FLOAT"}, {"INT", "9223372036854775808", "DECIMAL(38,0)"}, {"INT", "x", "STRING"}, {"DATE", "2026-01-31 10:00:00", "TIMESTAMP"}, {"FLOAT", "n/a", "STRING"},

@@ -11,29 +11,30 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// Places in a form of strptime for a date of numbers, whose order the whole column tells.
+// Placeholders in a strptime format for a numeric date. The order of its fields is determined later
+// from the whole column.
 const (
-	longDate  = "\x00" // with a year of four digits
-	shortDate = "\x01" // of two
+	longDate  = "\x00" // date with a four-digit year
+	shortDate = "\x01" // date with a two-digit year
 )
 
-// maxDateForms is how many forms the dates of a column may have.
+// maxDateForms is the maximum number of date formats in one column.
 const maxDateForms = 4
 
-// addForm notes the form of a date that is text, as strptime has it.
+// addForm records the strptime format of a non-ISO date.
 func (g *ColumnGuess) addForm(form string) {
 	if !slices.Contains(g.forms, form) {
 		g.forms = append(g.forms[:len(g.forms):len(g.forms)], form)
 	}
 }
 
-// dateFormat returns the format of a date or a time that is not ISO 8601.
+// dateFormat returns the strptime format of a date or time that is not ISO 8601.
 func dateFormat(b []byte) (form string, ways text.DateSpelling, ok bool) {
 	if len(b) > 40 || !hasDigit(b) {
 		return "", 0, false
 	}
 	if ways, clock := text.DateSpellings(b); ways != 0 {
-		if bytes.IndexFunc(b[:min(len(b), 4)], unicode.IsLetter) >= 0 { // the month has a name
+		if bytes.IndexFunc(b[:min(len(b), 4)], unicode.IsLetter) >= 0 { // the month is spelled out
 			form, ok = namedMonthFormat(b)
 			return form, ways, ok
 		}
@@ -51,7 +52,8 @@ func dateFormat(b []byte) (form string, ways text.DateSpelling, ok bool) {
 	return form, text.AllSpellings, ok
 }
 
-// numericDateFormat is dateFormat for dates of numbers whose year has two digits, or whose time of day has a decimal comma.
+// numericDateFormat implements dateFormat for numeric dates that have a two-digit year or a time
+// with a decimal comma.
 func numericDateFormat(b []byte) (string, text.DateSpelling, bool) {
 	end := bytes.IndexAny(b, " T")
 	if end < 0 {
@@ -79,7 +81,7 @@ func yearFirst(date []byte, mark byte) text.DateSpelling {
 	return ways & text.SpellingNamed("y"+string(mark)+"m"+string(mark)+"d")
 }
 
-// clockFormat returns the format of the time of day behind a date.
+// clockFormat returns the strptime format of the time of day that follows a date.
 func clockFormat(b []byte) (string, bool) {
 	if len(b) == 0 {
 		return "", true
@@ -88,7 +90,7 @@ func clockFormat(b []byte) (string, bool) {
 	return string(b[:1]) + form, ok && len(rest) == 0
 }
 
-// cutClock reads a time of day at the head of b, such as 9:05, 10:33:56,110 or 1:05 PM.
+// cutClock parses a time of day at the start of b, such as 9:05, 10:33:56,110 or 1:05 PM.
 func cutClock(b []byte) (form string, rest []byte, ok bool) {
 	digits := func() int {
 		n := 0
@@ -123,11 +125,12 @@ func cutClock(b []byte) (form string, rest []byte, ok bool) {
 	return form, b, len(b) == 0 || b[0] == ' ' || b[0] == '+' || b[0] == '-'
 }
 
-// namedMonthFormat is dateFormat for dates that name the month in English, and for others that begin with the year.
+// namedMonthFormat implements dateFormat for dates with an English month name, and for other dates
+// that start with the year.
 func namedMonthFormat(b []byte) (string, bool) {
 	var form strings.Builder
 	var clock bool
-	var year, month, day int // 0: none has come
+	var year, month, day int // 0 until the field is seen
 	for len(b) > 0 {
 		if f, rest, ok := cutClock(b); ok && !clock {
 			form.WriteString(f)
@@ -149,7 +152,7 @@ func namedMonthFormat(b []byte) (string, bool) {
 				year = number
 			case n > 2:
 				return "", false
-			case year > 0 && month == 0: // behind the year
+			case year > 0 && month == 0: // the month follows the year
 				form.WriteString("%m")
 				month = number
 			case day == 0:
@@ -192,11 +195,12 @@ func namedMonthFormat(b []byte) (string, bool) {
 	return form.String(), year > 0 && month > 0 && day > 0 && date.Day() == day && date.Month() == time.Month(month)
 }
 
-// nameDirective returns the directive of strptime for the English name of a month, which it also numbers, or of a day of the week.
+// nameDirective returns the strptime directive for an English month or weekday name. For a month,
+// it also returns the month's number.
 func nameDirective(name []byte) (directive string, month int) {
 	for m := time.January; m <= time.December; m++ {
 		switch full := m.String(); {
-		case strings.EqualFold(string(name), full[:3]): // May is either
+		case strings.EqualFold(string(name), full[:3]): // "May" matches both forms
 			return "%b", int(m)
 		case strings.EqualFold(string(name), full):
 			return "%B", int(m)
@@ -213,7 +217,8 @@ func nameDirective(name []byte) (directive string, month int) {
 	return "", 0
 }
 
-// languages are the beginnings of the names of months in other languages, all of one length.
+// languages lists the prefixes of the month names in languages other than English. Within a
+// language, the prefixes have the same length.
 var languages = [...]string{
 	"jan feb mär apr mai jun jul aug sep okt nov dez",            // German
 	"ene feb mar abr may jun jul ago sep oct nov dic",            // Spanish
@@ -223,7 +228,7 @@ var languages = [...]string{
 	"jan feb maa apr mei jun jul aug sep okt nov dec",            // Dutch
 }
 
-// monthLanguages returns the languages, a bit each, in which b is a date such as 3. März 2026.
+// monthLanguages returns a bit mask of the languages in which b is a date such as 3. März 2026.
 func monthLanguages(b []byte) (fit uint8) {
 	words := strings.FieldsFunc(string(b), func(r rune) bool { return r == ' ' || r == '.' || r == '-' })
 	if len(words) > 2 && words[1] == "de" {
@@ -244,11 +249,11 @@ func monthNamed(names, word string) bool {
 	if strings.ContainsFunc(word, func(r rune) bool { return !unicode.IsLetter(r) }) {
 		return false
 	}
-	return slices.Contains(strings.Fields(names), beginning(names, strings.ToLower(word)))
+	return slices.Contains(strings.Fields(names), monthPrefix(names, strings.ToLower(word)))
 }
 
-// beginning is as much of a word as the names have.
-func beginning(names, word string) string {
+// monthPrefix truncates word to the length of the prefixes in names.
+func monthPrefix(names, word string) string {
 	long := len([]rune(strings.Fields(names)[0]))
 	r := []rune(word)
 	return string(r[:min(len(r), long)])

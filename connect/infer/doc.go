@@ -1,13 +1,13 @@
-// Package infer guesses the type of a column from its text, the same way for
-// every format: by the narrowest type that all values of a sample read as
-// without losing a digit.
+// Package infer infers the type of a column from its text, in the same way for every format. It
+// chooses the narrowest type that represents all sampled values without losing digits.
 //
 // # Guesses
 //
-// connect/csv/layout finds out how a csv is written, and rewrites text that the fast reader does not know, as one stream.
-// Types come from a sample (scan.Format.Infer). A reader that meets something the guess excludes fails with
-// connect.ErrGuess; then engine/wrong_guesses.go has the statement planned again from the whole source. While that may
-// happen, the first rows of a result wait in engine/statement_result.go. On a cluster the error is dag.ErrChanged: if no
-// file has changed, the guesses were wrong. connect.Reading takes along with the graph what planning has learned of the
-// text.
+// Package connect/csv/layout detects the layout of a CSV file. Text that the fast reader does not
+// support is normalized as a single stream. Types are inferred from a sample (scan.Format.Infer).
+// If a reader later finds data that contradicts these guesses, it fails with connect.ErrGuess, and
+// engine/wrong_guesses.go replans the statement using the whole source. While replanning is still
+// possible, engine/statement_result.go buffers the first rows of the result. On a cluster, the
+// error is dag.ErrChanged, which indicates a wrong guess if no file has changed. connect.Reading
+// carries the detected properties of the text along with the stage graph.
 package infer

@@ -11,62 +11,64 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// SampleRows is how many rows of a file are looked at.
+// SampleRows is the number of rows that are sampled from a file.
 const SampleRows = 20480
 
-// ColumnGuess gathers what the values of one column look like. The zero value has seen none.
+// A ColumnGuess accumulates information about the values of one column. The zero value has seen no
+// values.
 type ColumnGuess struct {
-	seen  valueForms
-	ruled text.DateSpelling // ways to write dates that some value excludes
-	lost  bool              // the column is text as any other, so that further values do not matter
-	n     int               // values with a form
-	words exceptions
-	typed cellKinds // of a spreadsheet
+	seen      valueForms
+	ruledOut  text.DateSpelling // date formats that some value has ruled out
+	plainText bool              // the column is plain text, regardless of further values
+	n         int               // number of values with a recognized form
+	words     exceptions
+	typed     cellKinds // cell kinds seen, for spreadsheets
 
-	// Of numbers and dates that are text, for advice on how to read them.
+	// The following fields describe numbers and dates that are read as strings. They are used to
+	// suggest how to parse them.
 	notation numberNotation
-	forms    []string // of dates, as strptime has them
-	unit     string   // of all numbers that have one
-	marks    string   // characters that numbers have besides
-	months   uint8    // languages that some name of a month excludes
-	example  string   // the first of them
-	blank    bool     // there are empty texts in quotes, too
-	finer    bool     // a time has digits past microseconds
+	forms    []string // strptime formats of the dates
+	unit     string   // unit shared by all numbers that have one
+	marks    string   // other characters that appear in the numbers
+	months   uint8    // languages that some month name has ruled out
+	example  string   // the first such value
+	blank    bool     // the column contains quoted empty strings
+	finer    bool     // some timestamp has sub-microsecond digits
 }
 
-// valueForms is a set of forms that values had.
+// valueForms is a set of the forms that a value can take.
 type valueForms uint32
 
 const (
 	isBool      valueForms = 1 << iota
-	isInt                  // that FLOAT holds exactly, too
-	isWide                 // INT that FLOAT would round
-	isBig                  // a whole number past 64 bits, which a DECIMAL holds
-	isPlus                 // a whole number behind a plus sign
+	isInt                  // an integer that FLOAT also represents exactly
+	isWide                 // an INT that FLOAT would round
+	isBig                  // an integer that needs a DECIMAL
+	isPlus                 // an integer with a plus sign
 	isFloat                // any other number
-	isDate                 // ISO 8601
-	isTimestamp            // likewise
-	isSpelled              // a date written otherwise
+	isDate                 // an ISO 8601 date
+	isTimestamp            // an ISO 8601 timestamp
+	isSpelled              // a date in another format
 	isSpelledTime
-	isNumber  // 1.234,5 or 5 €: a number to people, and text here
-	isShort   // a date with a year of two digits
-	isWorded  // a date or time written otherwise, which strptime reads
-	isForeign // a date that names the month in another language than English
+	isNumber  // a formatted number such as 1.234,5 or 5 €, read as a string
+	isShort   // a date with a two-digit year
+	isWorded  // another date or time format that strptime can parse
+	isForeign // a date with a non-English month name
 	isString
 )
 
-// most is how many digits a DECIMAL has.
-const most = 38
+// maxDigits is the maximum precision of a DECIMAL.
+const maxDigits = 38
 
-// Whole is the type of whole numbers past 64 bits.
-var Whole = types.DecimalOf(most, 0)
+// Whole is the type of integers that do not fit in 64 bits.
+var Whole = types.DecimalOf(maxDigits, 0)
 
-// Seen reports whether there was a value that is not NULL.
+// Seen reports whether any non-NULL value was added.
 func (g *ColumnGuess) Seen() bool { return g.seen != 0 }
 
-// Add notes a value, not NULL.
+// Add records a non-NULL value.
 func (g *ColumnGuess) Add(b []byte) {
-	if g.lost {
+	if g.plainText {
 		return
 	}
 	l := formsOf(b)
@@ -85,10 +87,11 @@ func (g *ColumnGuess) Add(b []byte) {
 	g.finer = g.finer || l == isTimestamp && text.HasNanoseconds(b)
 }
 
-// LosesDigits reports whether the column is a TIMESTAMP that loses digits past microseconds.
+// LosesDigits reports whether the column is a TIMESTAMP whose sub-microsecond digits will be
+// truncated.
 func (g *ColumnGuess) LosesDigits() bool { return g.finer && g.Type().Kind == types.Timestamp }
 
-// addText notes text that may be a number or a date to people.
+// addText records a string that may be a formatted number or date, and returns its form.
 func (g *ColumnGuess) addText(b []byte) valueForms {
 	if !hasDigit(b) {
 		return isString
@@ -105,7 +108,7 @@ func (g *ColumnGuess) addText(b []byte) valueForms {
 		default:
 			l = isWorded
 		}
-		g.ruled |= text.AllSpellings &^ ways
+		g.ruledOut |= text.AllSpellings &^ ways
 		g.addForm(form)
 	} else if how, unit, ok := notationOf(b); ok && (unit == "" || g.unit == "" || unit == g.unit) {
 		g.notation |= how
@@ -129,17 +132,17 @@ func TrimPadding(b []byte) []byte {
 	return bytes.Trim(b, " \t")
 }
 
-// AddBlank notes an empty text in quotes, which is NULL for every type but STRING.
+// AddBlank records a quoted empty string, which is NULL for every type except STRING.
 func (g *ColumnGuess) AddBlank() { g.blank = true }
 
-// AddString notes a value that is a STRING whatever it looks like.
-func (g *ColumnGuess) AddString() { g.seen, g.lost = g.seen|isString, true }
+// AddString records a value that is a STRING regardless of its contents.
+func (g *ColumnGuess) AddString() { g.seen, g.plainText = g.seen|isString, true }
 
-// IsText reports that the column is text whatever further values are.
-func (g *ColumnGuess) IsText() bool { return g.lost && g.seen&isString != 0 }
+// IsText reports whether the column is a STRING regardless of any further values.
+func (g *ColumnGuess) IsText() bool { return g.plainText && g.seen&isString != 0 }
 
-// AddTemporal notes a value in quotes of a format whose numbers and booleans
-// have none: it is a DATE or TIMESTAMP if it looks like one, else a STRING.
+// AddTemporal records a quoted value from a format that does not quote numbers or booleans. The
+// value is a DATE or TIMESTAMP if it looks like one, and otherwise a STRING.
 func (g *ColumnGuess) AddTemporal(b []byte) {
 	if g.seen&isString != 0 {
 		return
@@ -152,16 +155,16 @@ func (g *ColumnGuess) AddTemporal(b []byte) {
 	g.AddString()
 }
 
-// LostDigitsNotice tells of such a column.
+// LostDigitsNotice returns the notice for a column for which LosesDigits is true.
 func LostDigitsNotice(name string) string {
-	return fmt.Sprintf("column %q has times with digits past microseconds, which are cut off: columns = (%[1]q STRING) keeps them", name)
+	return fmt.Sprintf("column %q has timestamps with sub-microsecond digits, which are truncated: use columns = (%[1]q STRING) to keep them", name)
 }
 
-// Merge adds what another Guess has seen of the same column.
+// Merge adds the observations of another ColumnGuess for the same column.
 func (g *ColumnGuess) Merge(o ColumnGuess) {
 	g.seen |= o.seen
-	g.ruled |= o.ruled
-	g.lost = g.lost || o.lost
+	g.ruledOut |= o.ruledOut
+	g.plainText = g.plainText || o.plainText
 	g.n += o.n
 	g.words.merge(o.words)
 	g.typed |= o.typed
@@ -221,7 +224,7 @@ func formsOfNumber(b []byte) valueForms {
 		return isWide
 	}
 	if text.IsWhole(b) {
-		if _, ok := text.ParseDecimal(b, most, 0); ok {
+		if _, ok := text.ParseDecimal(b, maxDigits, 0); ok {
 			return isBig
 		}
 		return isString
@@ -232,7 +235,7 @@ func formsOfNumber(b []byte) valueForms {
 	return isString
 }
 
-// Type returns the narrowest type for all values seen; STRING if there were none.
+// Type returns the narrowest type for all values seen, or STRING if there were none.
 func (g *ColumnGuess) Type() types.Type {
 	only := func(some valueForms) bool { return g.seen != 0 && g.seen&^some == 0 }
 	switch {
@@ -258,7 +261,8 @@ func (g *ColumnGuess) Type() types.Type {
 	return types.STRING
 }
 
-// TypeWithValue returns the type that holds all of a type and a value besides, which it does not hold; STRING if nothing else does.
+// TypeWithValue returns a wider type that can represent all values of t as well as v, which is not
+// valid for t. It returns STRING if there is no other such type.
 func TypeWithValue(t types.Type, v []byte) types.Type {
 	seen := map[types.Kind]valueForms{types.Bool: isBool, types.Int64: isInt, types.Decimal: isBig, types.Float64: isFloat, types.Date: isDate, types.Timestamp: isTimestamp}[t.Kind]
 	if seen == 0 || t.Kind == types.Decimal && t.Scale > 0 {
@@ -272,7 +276,7 @@ func TypeWithValue(t types.Type, v []byte) types.Type {
 	return types.STRING
 }
 
-// CommonType returns the type that holds all values of columns of two types, by which no digit is lost.
+// CommonType returns a type that can represent all values of types a and b without losing digits.
 func CommonType(a, b types.Type) types.Type {
 	if a.Equal(b) {
 		return a
@@ -291,7 +295,8 @@ func CommonType(a, b types.Type) types.Type {
 	return g.Type()
 }
 
-// CommonJSON is Common for columns that may be JSON where values differ in kind.
+// CommonJSON is like CommonType, but returns JSON where the two types hold different kinds of JSON
+// value.
 func CommonJSON(a, b types.Type) types.Type {
 	switch {
 	case a.Equal(b):
@@ -314,15 +319,15 @@ func CommonJSON(a, b types.Type) types.Type {
 	}
 	common := CommonType(a, b)
 	if numeric := func(t types.Type) bool { return t.IsNumeric() || t.Kind == types.Bool }; common.Kind == types.String && (numeric(a) || numeric(b)) {
-		return types.JSON // text alone stays text, also dates beside other text
+		return types.JSON // dates mixed with other strings remain STRING instead
 	}
 	return common
 }
 
-func (g *ColumnGuess) possibleSpellings() text.DateSpelling { return text.AllSpellings &^ g.ruled }
+func (g *ColumnGuess) possibleSpellings() text.DateSpelling { return text.AllSpellings &^ g.ruledOut }
 
-// Spelling is how the dates of the column are written where that is not ISO 8601, or all the ways in which they could
-// be read; 0 where they are no such dates.
+// Spelling returns the set of non-ISO 8601 formats that match all dates in the column. It returns 0
+// if the column does not consist of such dates.
 func (g *ColumnGuess) Spelling() text.DateSpelling {
 	if g.seen == 0 || g.seen&^(isSpelled|isSpelledTime) != 0 {
 		return 0
@@ -330,7 +335,7 @@ func (g *ColumnGuess) Spelling() text.DateSpelling {
 	return g.possibleSpellings()
 }
 
-// FitsValue reports whether one more value leaves the column a type that says something, as it has.
+// FitsValue reports whether HasType would be true after adding b.
 func (g *ColumnGuess) FitsValue(b []byte) bool {
 	if g.seen&isString != 0 {
 		return false
@@ -340,13 +345,14 @@ func (g *ColumnGuess) FitsValue(b []byte) bool {
 	return with.HasType()
 }
 
-// HasType reports whether the values are more than text.
+// HasType reports whether the values look like anything other than plain strings.
 func (g *ColumnGuess) HasType() bool {
 	comma := g.notation&decimalComma != 0 && g.notation&^(commas|commaEither) == 0 && g.isPartlyNumeric()
 	return g.Type().Kind != types.String || g.Spelling() != 0 || g.seen&isString == 0 && comma
 }
 
-// Resembles reports whether one more value is a number or a date to people as all others are.
+// Resembles reports whether b and all values seen so far are formatted numbers, or are all
+// formatted dates.
 func (g *ColumnGuess) Resembles(b []byte) bool {
 	with := *g
 	with.Add(b)

@@ -6,7 +6,7 @@ import (
 	"github.com/rainsql/rainsql/connect/infer"
 )
 
-// No type is guessed that would lose a digit, a zero or a plus.
+// TestType checks that an inferred type never loses a digit, a leading zero or a plus sign.
 func TestType(t *testing.T) {
 	for name, tc := range map[string]struct {
 		values []string

@@ -11,17 +11,17 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// numberNotation is a set of ways in which numbers are written.
+// numberNotation is a set of number formatting conventions.
 type numberNotation uint16
 
 const (
 	decimalComma numberNotation = 1 << iota // 2,5
 	decimalPoint                            // 2.5
-	commaEither                             // 1,234, which may have either
+	commaEither                             // 1,234: decimal or thousands separator
 	pointEither                             // 1.234
 	commaGroups                             // 1,234,567 or 1,234.5
 	pointGroups                             // 1.234.567 or 1.234,5
-	otherGroups                             // 1'234 or 1 234, also with a no-break space
+	otherGroups                             // 1'234 or 1 234, including no-break spaces
 	affixed                                 // 5 €, $5, 45 %
 	accounted                               // (5) or 5-
 	longMinus                               // −5
@@ -29,14 +29,14 @@ const (
 )
 
 const (
-	commas = decimalComma | pointGroups // the comma is the decimal sign
+	commas = decimalComma | pointGroups // the comma is the decimal separator
 	points = decimalPoint | commaGroups
 )
 
-// currencies are the letters that stand beside amounts, besides codes of three capitals.
+// currencies lists the alphabetic currency symbols other than three-letter codes.
 var currencies = []string{"kr", "Kr", "KR", "zł", "Kč", "Ft", "lei", "Rs", "US$", "R$", "C$", "CA$", "A$", "AU$", "NZ$", "HK$", "S$"}
 
-// isAffix reports what may stand before or behind a number: a currency, or percent.
+// isAffix reports whether b is a currency or percent sign, which may precede or follow a number.
 func isAffix(b []byte) bool {
 	b = bytes.TrimSpace(b)
 	r, size := utf8.DecodeRune(b)
@@ -54,17 +54,18 @@ func isAffix(b []byte) bool {
 	return false
 }
 
-// isUnit reports what may stand behind a number if it is the same for all: kg, °C, km/h.
+// isUnit reports whether b looks like a unit such as kg, °C or km/h. All numbers in a column must
+// have the same unit.
 func isUnit(b []byte) bool {
 	return utf8.RuneCount(b) <= 5 && !bytes.ContainsFunc(b, func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.Is(unicode.So, r) && !strings.ContainsRune("°/²³", r)
 	})
 }
 
-// wide is how far full-width digits and signs are from those of ASCII.
+// wide is the offset from ASCII digits and punctuation to their full-width forms.
 const wide = '０' - '0'
 
-// notationOf tells how a value is written that is a number to people, and what unit it has.
+// notationOf returns the notation and the unit of a formatted number.
 func notationOf(b []byte) (n numberNotation, unit string, ok bool) {
 	b = bytes.TrimSpace(b)
 	if bytes.ContainsFunc(b, func(r rune) bool { return r >= '０' && r <= '９' }) {
@@ -113,13 +114,13 @@ func notationOf(b []byte) (n numberNotation, unit string, ok bool) {
 	return n | how, unit, ok
 }
 
-// separatorsOf tells how the digits of a number are parted.
+// separatorsOf determines the decimal and thousands separators of a number.
 func separatorsOf(b []byte) (numberNotation, bool) {
 	if text.HasNeedlessZero(b) {
 		return 0, false
 	}
 	var marks []rune
-	var long []int // digits before the first mark, and behind each
+	var long []int // digit counts before the first separator and after each one
 	n := 0
 	for _, r := range string(b) {
 		if r >= '0' && r <= '9' {
@@ -148,7 +149,7 @@ func separatorsOf(b []byte) (numberNotation, bool) {
 	if end > 0 && !grouped {
 		return 0, false
 	}
-	if end > 0 && last == marks[0] || last != ',' && last != '.' { // all of them part thousands
+	if end > 0 && last == marks[0] || last != ',' && last != '.' { // all separators are thousands separators
 		if long[end+1] != 3 || !grouped {
 			return 0, false
 		}
@@ -179,16 +180,18 @@ func groupNotation(mark rune) numberNotation {
 	return otherGroups
 }
 
-// isPartlyNumeric reports a column of numbers some of which are text.
+// isPartlyNumeric reports whether the column contains numbers, some of which are formatted and
+// therefore read as strings.
 func (g *ColumnGuess) isPartlyNumeric() bool {
 	return g.seen&isNumber != 0 && g.seen&^(isNumber|isInt|isWide|isBig|isPlus|isFloat|isString) == 0
 }
 
-// decimalSigns tells whether the columns of a file show that its decimal sign is the comma, or the point. Neither is, if there are both.
+// decimalSigns reports whether the columns of a file use a decimal comma or a decimal point. If
+// they use both, it returns false for both.
 func decimalSigns(columns []ColumnGuess) (comma, point bool) {
 	var all numberNotation
 	for _, g := range columns {
-		if g.seen&^(isNumber|isInt|isWide|isBig|isPlus|isFloat|isString) == 0 && !g.lost {
+		if g.seen&^(isNumber|isInt|isWide|isBig|isPlus|isFloat|isString) == 0 && !g.plainText {
 			all |= g.notation
 		}
 	}
@@ -196,14 +199,16 @@ func decimalSigns(columns []ColumnGuess) (comma, point bool) {
 	return comma && !point, point && !comma
 }
 
-// Grouped reports a column that looks like FLOAT, though in a file with decimal commas its points part thousands.
+// Grouped reports whether the column looks like FLOAT but its periods could be thousands separators
+// in a file with decimal commas.
 func (g *ColumnGuess) Grouped() bool {
 	return g.typed&numberCell == 0 && g.notation&pointEither != 0 && g.notation&points == 0 && g.seen&^(isInt|isWide|isPlus|isFloat) == 0
 }
 
-// readNumber returns the expression that reads the numbers of a column as FLOAT, where comma is their decimal sign or not.
+// readNumber returns an expression that parses the column's numbers as FLOAT. comma indicates that
+// they use a decimal comma.
 func (g *ColumnGuess) readNumber(comma bool) string {
-	x := itself
+	x := columnPlaceholder
 	if g.notation&wideDigits != 0 {
 		x = "translate(" + x + ", '０１２３４５６７８９．，－', '0123456789.,-')"
 	}
@@ -215,7 +220,7 @@ func (g *ColumnGuess) readNumber(comma bool) string {
 		x = "replace(replace(" + x + ", '.', ''), ',', '.')"
 	case simple:
 		x = "replace(" + x + ", ',', '')"
-	case comma: // the first character becomes the decimal point, the others go
+	case comma: // map the comma to a period and delete the other characters
 		x = "translate(" + x + ", " + characters(",."+g.marks) + ", '.')"
 	default:
 		x = "translate(" + x + ", " + characters(","+g.marks) + ", '')"
@@ -232,7 +237,8 @@ func (g *ColumnGuess) readNumber(comma bool) string {
 	return x + "::FLOAT"
 }
 
-// marksOf adds to the marks of a column those of a value: all but digits and what a number may have in itself.
+// marksOf adds to marks each new character of b that is not a digit, a sign, a parenthesis, a comma
+// or a period.
 func marksOf(marks string, b []byte) string {
 	for _, r := range string(b) {
 		if !unicode.IsDigit(r) && !strings.ContainsRune(",.-−+()，．－＋（）", r) && !strings.ContainsRune(marks, r) {
@@ -242,15 +248,16 @@ func marksOf(marks string, b []byte) string {
 	return marks
 }
 
-// characters writes some as a text of RQL, where one sees which blanks there are.
+// characters returns an RQL expression for a string. Whitespace other than the space character is
+// written with chr() to make it visible.
 func characters(list string) string {
-	text, blanks := "", ""
+	text, spaces := "", ""
 	for _, r := range list {
 		if r != ' ' && unicode.IsSpace(r) {
-			blanks += fmt.Sprintf(" || chr(%d)", r)
+			spaces += fmt.Sprintf(" || chr(%d)", r)
 			continue
 		}
 		text += string(r)
 	}
-	return "'" + strings.ReplaceAll(text, "'", "''") + "'" + blanks
+	return "'" + strings.ReplaceAll(text, "'", "''") + "'" + spaces
 }

@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestNumberAdvice: the advice on numbers that a CAST does not read says what they are, and how they are read.
+// TestNumberAdvice checks the description and the parsing expression for numbers that CAST cannot
+// parse.
 func TestNumberAdvice(t *testing.T) {
 	for values, want := range map[string]string{
 		"1,5|2,25":                "numbers with a decimal comma: replace(replace(x, '.', ''), ',', '.')::FLOAT",

@@ -8,12 +8,13 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// exceptions are the values that make text of a column: a total below it, or words for missing values.
+// exceptions tracks the few values that force a column to STRING, such as a "Total" row or
+// placeholders for missing values.
 type exceptions struct {
 	first string
-	other int  // that are not like it
-	code  bool // some may be codes, which are values
-	dirty bool // some hold numbers besides text, which NULL would lose
+	other int  // number of exceptions that differ from first
+	code  bool // some may be codes, which are real data
+	dirty bool // some contain numbers that converting to NULL would lose
 }
 
 func (e *exceptions) merge(o exceptions) {
@@ -29,17 +30,18 @@ func (e *exceptions) merge(o exceptions) {
 
 func hasDigit(b []byte) bool { return bytes.ContainsFunc(b, unicode.IsDigit) }
 
-// isErrorCell reports what spreadsheets write for a fault, such as #DIV/0!.
+// isErrorCell reports whether b is a spreadsheet error value such as #DIV/0!.
 func isErrorCell(b []byte) bool { return b[0] == '#' && (b[len(b)-1] == '!' || b[len(b)-1] == '?') }
 
-// isCode reports a value of letters and digits alone, such as 12a, 017 or +4930123.
+// isCode reports whether b looks like an alphanumeric code such as 12a, 017 or +4930123.
 func isCode(b []byte) bool {
 	return !bytes.ContainsFunc(b, func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '-' && r != '+' && r != '_'
 	})
 }
 
-// addException notes a value that is text. The column is lost once they are the rule.
+// addException records a plain string value. Once there are too many of them, the column is treated
+// as plain text.
 func (g *ColumnGuess) addException(b []byte) {
 	g.seen |= isString
 	if e := &g.words; e.first == "" {
@@ -51,13 +53,14 @@ func (g *ColumnGuess) addException(b []byte) {
 		g.words.code = g.words.code || isCode(b)
 		g.words.dirty = true
 	}
-	g.lost = g.words.other > 2+g.n/16
+	g.plainText = g.words.other > 2+g.n/16
 }
 
-// withoutExceptions is the column without its exceptions. ok is false if they are many, or might be values.
+// withoutExceptions returns the guess for the column without its exceptions. ok is false if the
+// exceptions are numerous or could be real data.
 func (g *ColumnGuess) withoutExceptions() (rest ColumnGuess, ok bool) {
 	e := g.words
-	if g.lost || e.first == "" || g.n < 3 || g.n < 4*e.other || strings.TrimSpace(e.first) == "" { // blanks are written for nothing
+	if g.plainText || e.first == "" || g.n < 3 || g.n < 4*e.other || strings.TrimSpace(e.first) == "" { // whitespace-only values are not reported
 		return rest, false
 	}
 	rest = *g
@@ -66,7 +69,8 @@ func (g *ColumnGuess) withoutExceptions() (rest ColumnGuess, ok bool) {
 	return rest, dates || !e.code
 }
 
-// Exception returns a value that makes text of a column, where there are few such, and the type that the others have. alone says that it is the only one.
+// Exception returns one of the few values that force the column to STRING, along with the type of
+// the other values. alone is true if all the exceptions are equal.
 func (g *ColumnGuess) Exception() (value string, t types.Type, alone, ok bool) {
 	rest, ok := g.withoutExceptions()
 	if t = rest.Type(); !ok || t.Kind == types.String || g.isPartlyNumbers(t) {
@@ -75,8 +79,9 @@ func (g *ColumnGuess) Exception() (value string, t types.Type, alone, ok bool) {
 	return g.words.first, t, g.words.other == 0, true
 }
 
-// HasUnusualDates reports a column with dates that are not ISO 8601.
+// HasUnusualDates reports whether the column has dates that are not ISO 8601.
 func (g *ColumnGuess) HasUnusualDates() bool { return g.seen&(isSpelled|isSpelledTime) != 0 }
 
-// isPartlyNumbers reports a column of numbers where some have text beside them.
+// isPartlyNumbers reports whether the column is numeric except for some values that mix digits with
+// text.
 func (g *ColumnGuess) isPartlyNumbers(t types.Type) bool { return g.words.dirty && t.IsNumeric() }

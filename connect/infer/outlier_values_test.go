@@ -19,7 +19,7 @@ func TestException(t *testing.T) {
 		"1,2,3,017":                              "", // a code
 		"1,2,3,−4":                               "", // a number that NULL would lose
 		"1,2,3, ":                                "",
-		"1,2,n/a":                                "", // too few
+		"1,2,n/a":                                "", // too few values
 		"31.12.2025,30.12.2025,29.12.2025,Total": "Total DATE",
 		"2026-01-01,2026-01-02,2026-01-03,0000-00-00": "0000-00-00 DATE",
 	} {
@@ -37,7 +37,7 @@ func TestException(t *testing.T) {
 	}
 }
 
-// The name of a month leaves one reading, whatever the day.
+// TestNamedMonths checks that a month name makes a date unambiguous for any day.
 func TestNamedMonths(t *testing.T) {
 	for values, want := range map[string]string{
 		"31 Jan 2025,1 february 2025": "DATE",
@@ -59,7 +59,8 @@ func TestNamedMonths(t *testing.T) {
 	}
 }
 
-// TestDateForms: the advice on dates that a CAST does not read has their form, and there is none on what is no date.
+// TestDateForms checks that the advice for dates that CAST cannot parse includes their format, and
+// that non-dates get no advice.
 func TestDateForms(t *testing.T) {
 	for value, want := range map[string]string{
 		"Wed, 1 Jan 2025":          "strptime(x, '%a, %d %b %Y')",
@@ -94,7 +95,8 @@ func TestDateForms(t *testing.T) {
 	}
 }
 
-// What several splits of a file have seen is what one look at all of it would.
+// TestMerge checks that merging the guesses of several splits gives the same result as a single
+// pass.
 func TestMerge(t *testing.T) {
 	var parts [2]ColumnGuess
 	for i, values := range []string{"1,2,n/a,3", "4,5,6,n/a"} {
@@ -108,14 +110,15 @@ func TestMerge(t *testing.T) {
 	}
 }
 
-// TestMergeAnything: columns of few kinds of values are guessed alike from several splits, wherever these are cut, and from one look at all.
+// TestMergeAnything checks that merged guesses match a single pass for random columns with a few
+// kinds of values, wherever the splits fall.
 func TestMergeAnything(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	pool := []string{
 		"1", "-5", "+7", "0.5", "1e9", "9007199254740993", "9223372036854775808", "true", "false", "t", "2026-01-05", "2026-01-05 10:00:00", "2026-01-05T10:00:00.1234567Z",
 		"31.12.2025", "01.02.2025", "12/31/2025", "1/2/2025 9:05", "31.12.25", "3 Jan 2025", "3. März 2025", "3 mars 2025", "10:05 PM", "1,5", "1.234,5", "1,234.5", "5 kg", "7 kg", "8 m", "€9", "12%", "(5)", "7-",
 	}
-	// described is all that a guess tells.
+	// described formats all the results of a guess.
 	described := func(g *ColumnGuess) string {
 		value, typ, alone, ok := g.Exception()
 		advice := ""
@@ -138,7 +141,7 @@ func TestMergeAnything(t *testing.T) {
 			}
 		}
 		merged.Merge(part)
-		if whole.words.first != "" { // how many exceptions there are depends on which comes first
+		if whole.words.first != "" { // the exception count depends on which exception comes first
 			continue
 		}
 		if got, want := described(&merged), described(&whole); got != want {

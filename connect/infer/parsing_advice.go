@@ -7,29 +7,29 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// ParsingAdvice is advice on a column of text that holds numbers or dates.
+// ParsingAdvice explains how to parse a string column that contains numbers or dates.
 type ParsingAdvice struct {
-	Holds   string     // what they are
-	Example string     // one of them
-	Reads   string     // the expression that reads them, with itself for the column; "": there is none
-	Type    types.Type // of the expression
-	If      string     // what that takes for granted; "": nothing
-	Plain   bool       // a CAST alone reads them
-	Null    string     // a value that it makes NULL, as others that are no numbers or dates; "": there is none
+	Holds   string     // description of the values
+	Example string     // an example value
+	Reads   string     // parsing expression, with columnPlaceholder for the column; may be empty
+	Type    types.Type // result type of the expression
+	If      string     // assumption that the expression makes, if any
+	Plain   bool       // a plain CAST is enough
+	Null    string     // example of an unparsable value that becomes NULL, if any
 }
 
-// isPartlyDates reports a column of dates or times some of which are text.
+// isPartlyDates reports whether the column contains dates or times, some of which are not ISO 8601.
 func (g *ColumnGuess) isPartlyDates() bool {
 	const dates = isSpelled | isSpelledTime | isShort | isWorded | isForeign
 	return g.seen&dates != 0 && g.seen&^(dates|isDate|isTimestamp|isString) == 0
 }
 
-// Expression returns the expression for a column that a query writes in some way; "": there is none.
+// Expression returns the parsing expression for the given column reference, or "" if there is none.
 func (c *ParsingAdvice) Expression(column string) string {
-	return strings.ReplaceAll(c.Reads, itself, column)
+	return strings.ReplaceAll(c.Reads, columnPlaceholder, column)
 }
 
-// ExpressionWithNotes is As with what it takes for granted.
+// ExpressionWithNotes is like Expression but appends the expression's assumption.
 func (c *ParsingAdvice) ExpressionWithNotes(column string) string {
 	if c.If == "" {
 		return c.Expression(column)
@@ -37,10 +37,11 @@ func (c *ParsingAdvice) ExpressionWithNotes(column string) string {
 	return c.Expression(column) + " if " + c.If
 }
 
-// itself stands in an expression for the column.
-const itself = "\x02"
+// columnPlaceholder marks the position of the column in an expression.
+const columnPlaceholder = "\x02"
 
-// ParsingAdviceFor returns the advice on those columns of a file whose values are read by an expression; nil for the others.
+// ParsingAdviceFor returns the advice for each column of a file. The entry is nil for columns that
+// need no advice.
 func ParsingAdviceFor(columns []ColumnGuess) []*ParsingAdvice {
 	comma, point := decimalSigns(columns)
 	list := make([]*ParsingAdvice, len(columns))
@@ -51,9 +52,9 @@ func ParsingAdviceFor(columns []ColumnGuess) []*ParsingAdvice {
 		}
 		switch t := rest.Type(); {
 		case few && g.isPartlyNumbers(t):
-			list[i] = &ParsingAdvice{Holds: "numbers and other text", Reads: "TRY_CAST(" + itself + " AS " + t.String() + ")", Type: t}
+			list[i] = &ParsingAdvice{Holds: "numbers and other text", Reads: "TRY_CAST(" + columnPlaceholder + " AS " + t.String() + ")", Type: t}
 		case comma && g.Grouped():
-			list[i] = &ParsingAdvice{Holds: "numbers with points, which part thousands where others have decimal commas", Reads: "replace(" + itself + ", '.', '')::FLOAT", Type: types.FLOAT}
+			list[i] = &ParsingAdvice{Holds: "numbers whose periods may be thousands separators, since other columns use decimal commas", Reads: "replace(" + columnPlaceholder + ", '.', '')::FLOAT", Type: types.FLOAT}
 		case g.keepsText():
 			list[i] = g.storedTextAdvice()
 		case g.isPartlyNumeric():
@@ -73,29 +74,29 @@ func (g *ColumnGuess) numberAdvice(comma, point bool) *ParsingAdvice {
 	own := g.notation&commas != 0
 	switch {
 	case own && g.notation&points != 0:
-		c.Holds = "numbers some of which have a decimal comma and some a decimal point"
+		c.Holds = "numbers with a mix of decimal commas and decimal points"
 		return c
 	case own, g.notation&points != 0:
 	case g.notation&(commaEither|pointEither) == commaEither|pointEither:
-		c.Holds = "numbers with commas and points that may be decimal signs"
+		c.Holds = "numbers with commas and periods that could be decimal separators"
 		return c
 	case g.notation&commaEither != 0:
 		if own = comma; !comma && !point {
-			c.If = "commas part thousands"
+			c.If = "the commas are thousands separators"
 		}
 	case g.notation&pointEither != 0:
 		if own = comma; !comma && !point {
-			c.If = "points are decimal signs"
+			c.If = "the periods are decimal points"
 		}
 	}
-	if own && g.typed&fractionCell != 0 { // removing the points would multiply these numbers
+	if own && g.typed&fractionCell != 0 { // removing the periods would change the values of the number cells
 		c.Holds, c.If = "number cells and text with a decimal comma", ""
 		return c
 	}
 	if g.notation != 0 && g.notation&(affixed|accounted|otherGroups|longMinus|wideDigits) == 0 {
 		switch c.Example = ""; {
 		case own && g.notation&(decimalComma|commaEither) == 0:
-			c.Holds = "numbers with points between thousands"
+			c.Holds = "numbers with periods as thousands separators"
 		case own:
 			c.Holds = "numbers with a decimal comma"
 		default:
@@ -108,7 +109,7 @@ func (g *ColumnGuess) numberAdvice(comma, point bool) *ParsingAdvice {
 
 func (g *ColumnGuess) dateAdvice() *ParsingAdvice {
 	c := &ParsingAdvice{Holds: "dates", Example: g.example, Type: types.TIMESTAMP}
-	name, try := itself, ""
+	name, try := columnPlaceholder, ""
 	if g.seen&isString != 0 {
 		try = "try_"
 	} else if g.blank {
@@ -168,7 +169,7 @@ func (g *ColumnGuess) dateAdvice() *ParsingAdvice {
 	return c
 }
 
-// readForeign returns the expression that reads dates such as 3. März 2026.
+// readForeign returns an expression that parses dates such as 3. März 2026.
 func (g *ColumnGuess) readForeign(name string) string {
 	for i, names := range languages {
 		if g.months&(1<<i) != 0 {

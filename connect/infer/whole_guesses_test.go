@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// describeGuess tells all that is known of a column: its type, how it writes dates, its exception, and how to read it where it is text.
+// describeGuess formats everything that is known about a column: its type, date format, exception
+// and parsing advice.
 func describeGuess(g ColumnGuess, advice *ParsingAdvice) string {
 	out := g.Type().String()
 	add := func(is bool, format string, args ...any) {
@@ -34,7 +35,8 @@ func describeGuess(g ColumnGuess, advice *ParsingAdvice) string {
 	return out
 }
 
-// TestWholeGuesses has columns of values, and all that they tell. A file may have two columns, which tell the decimal sign of each other.
+// TestWholeGuesses checks the complete inference results for sample columns. In files with two
+// columns, each column can determine the decimal separator of the other.
 func TestWholeGuesses(t *testing.T) {
 	for _, tt := range []struct{ file, want string }{
 		{"1 2 -3", `INT`},
@@ -272,7 +274,8 @@ func TestWholeGuesses(t *testing.T) {
 	}
 }
 
-// valuesOf parts a column at blanks. An underscore stands for a blank in a value, and alone for an empty text.
+// valuesOf splits a column at spaces. An underscore represents a space within a value or, by
+// itself, an empty string.
 func valuesOf(column string) (values []string) {
 	for _, v := range strings.Split(column, " ") {
 		if v != "" {
@@ -293,7 +296,7 @@ func guessOf(values []string) (g ColumnGuess) {
 	return g
 }
 
-// TestOneMoreValue: whether a value fits a column, as one below a header does, and whether it looks like the others to people.
+// TestOneMoreValue checks FitsValue and Resembles, which header detection uses.
 func TestOneMoreValue(t *testing.T) {
 	for _, tt := range []struct{ column, want string }{
 		{"1 2", `"7" fits true, looks like them false; "3.5" fits true, looks like them false; "3,5" fits true, looks like them true; "7 kg" fits false, looks like them true; `},
@@ -319,7 +322,8 @@ func TestOneMoreValue(t *testing.T) {
 	}
 }
 
-// TestTexts: values in quotes are dates, or text that no further value changes.
+// TestTexts checks that quoted values are either dates, or strings whose type no later value can
+// change.
 func TestTexts(t *testing.T) {
 	for values, want := range map[string]string{
 		"2026-01-02": "DATE, text false", "2026-01-02 2026-01-02T03:04:05Z": "TIMESTAMP, text false", "2026-01-02T03:04:05.1234567Z": "TIMESTAMP, loses digits, text false",

@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/connect/json"
 )
 
-// TestRandomArrays reads rows that are arrays of any length, with blanks wherever JSON allows them, on lines and not.
+// TestRandomArrays reads rows that are arrays of random lengths, with whitespace wherever JSON
+// allows it, as both JSONL and JSON.
 func TestRandomArrays(t *testing.T) {
 	r := rand.New(rand.NewPCG(51, 52))
 	blank := func() string { return []string{"", "", " ", "\t", "  "}[r.IntN(5)] }
@@ -27,7 +28,7 @@ func TestRandomArrays(t *testing.T) {
 		width := 1 + r.IntN(4)
 		kinds := make([]int, width)
 		for i := range kinds {
-			kinds[i] = r.IntN(3 + min(i, 1)) // a line that begins with [[ has several rows
+			kinds[i] = r.IntN(3 + min(i, 1)) // a line that starts with [[ would be read as several rows
 		}
 		var lines []string
 		var want [][]string

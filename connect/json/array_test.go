@@ -75,8 +75,8 @@ func TestDocumentErrors(t *testing.T) {
 		"[{\"a\":1}\n{\"a\":2}]":      "t.json:2: not valid JSON: expected , or ]",
 		"[{\"a\":1}]\n]":              "t.json:2: not valid JSON: a value is missing before ]",
 		"[{\"a\":1},\n\n{\"a\":tru}]": "t.json:3: not valid JSON: expected a value at byte 6 of the row",
-		"[1, {\"a\":2}]":              "a row must be one object",
-		"[{\"a\":1}, {\"a\":\"x]":     "a string is not closed",
+		"[1, {\"a\":2}]":              "a row must be a single object",
+		"[{\"a\":1}, {\"a\":\"x]":     "unterminated string",
 	} {
 		_, err := readDocument(t, data, 0, connect.Options{})
 		if err == nil || !strings.Contains(err.Error(), want) {
@@ -85,7 +85,7 @@ func TestDocumentErrors(t *testing.T) {
 	}
 }
 
-// A value may be longer than what is read at once, and begin anywhere.
+// TestLongValues reads values that are longer than one read and start at arbitrary offsets.
 func TestLongValues(t *testing.T) {
 	var b strings.Builder
 	b.WriteByte('[')
@@ -110,7 +110,8 @@ func TestLongValues(t *testing.T) {
 	}
 }
 
-// FuzzJSON compares with encoding/json: which arrays are accepted, and their length.
+// FuzzJSON checks that the reader agrees with encoding/json on which arrays are valid and on their
+// lengths.
 func FuzzJSON(f *testing.F) {
 	for _, s := range []string{`[{"a":1},{"a":"x"}]`, `[ {"a":[{}]} ]`, `[{"a":"\u00e9]"}`, `{"a":1}`, `[{}{}]`, `[,]`, `[{"a":1},]`} {
 		f.Add(s)
@@ -126,7 +127,7 @@ func FuzzJSON(f *testing.F) {
 			if !isSequence(data) {
 				t.Fatalf("accepted %q", data)
 			}
-			return // its rows are no objects, or there are several arrays
+			return // the rows are not objects, or there are several arrays
 		}
 		if err != nil && ok && !strings.Contains(err.Error(), "fits several") && !strings.Contains(err.Error(), "not text") {
 			t.Fatalf("refused %q: %v", data, err)
@@ -137,7 +138,8 @@ func FuzzJSON(f *testing.F) {
 	})
 }
 
-// isSequence reports whether a text consists of JSON values, or of the words that Python writes for numbers.
+// isSequence reports whether text is a sequence of JSON values. It accepts the literals that Python
+// writes for non-finite numbers.
 func isSequence(text string) bool {
 	d := stdjson.NewDecoder(strings.NewReader(strings.NewReplacer("-Infinity", "0", "Infinity", "0", "NaN", "0").Replace(text)))
 	for {

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// events are rows with objects and lists of objects.
+// events generates rows that contain objects and lists of objects.
 func events(rows int) []byte {
 	var b bytes.Buffer
 	for i := range rows {
@@ -31,7 +31,7 @@ func events(rows int) []byte {
 	return b.Bytes()
 }
 
-// BenchmarkEvents reads parts of events, and all of them.
+// BenchmarkEvents reads selected fields of the events, and whole events.
 func BenchmarkEvents(b *testing.B) {
 	data := events(20_000)
 	src, err := json.Open(b.Context(), conntest.File{Data: data}, "t", "jsonl", connect.Options{})
@@ -64,13 +64,13 @@ func BenchmarkEvents(b *testing.B) {
 	}
 }
 
-// one is a STRUCT with one field.
+// one returns a STRUCT type with a single STRING field.
 func one(name string) *types.Type {
 	t := types.StructOf(types.Field{Name: name, Type: types.STRING})
 	return &t
 }
 
-// BenchmarkOpen looks at the first rows for their keys and types.
+// BenchmarkOpen measures schema inference from the sampled rows.
 func BenchmarkOpen(b *testing.B) {
 	data := events(20_480)
 	b.SetBytes(int64(len(data)))

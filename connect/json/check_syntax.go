@@ -5,14 +5,15 @@ import (
 	"unicode/utf8"
 )
 
-// tokenEnds has by the place of a value or key in a row where it ends. So a row that was checked can be walked through level by level, without a look
-// at the text between.
+// tokenEnds maps the start offset of each key and value in a row to its end offset. It lets a
+// validated row be traversed level by level without rescanning nested text.
 type tokenEnds struct{ at []uint32 }
 
-// maxNotedEnds is how long rows are whose ends are noted: each byte of a row takes four.
+// maxNotedEnds is the length of the longest row for which token ends are recorded. They take four
+// bytes per input byte.
 const maxNotedEnds = 1 << 20
 
-func (e *tokenEnds) note(p, end int) {
+func (e *tokenEnds) record(p, end int) {
 	if e != nil && end >= 0 {
 		e.at[p] = uint32(end)
 	}
@@ -22,7 +23,8 @@ func (e *tokenEnds) token(b []byte, p int) token {
 	return token{start: p, end: int(e.at[p]), kind: b[p], ends: e}
 }
 
-// eachMember calls each with the keys and values of an object, a token of b that has been checked.
+// eachMember calls each for every key and value of the object t, which must be a validated token of
+// b.
 func (t token) eachMember(b []byte, each func(key, value token)) {
 	if t.ends == nil {
 		_, _ = scanObject(b, t.start, 0, each)
@@ -36,7 +38,7 @@ func (t token) eachMember(b []byte, each func(key, value token)) {
 	}
 }
 
-// eachElement is eachMember for an array.
+// eachElement is like eachMember for an array.
 func (t token) eachElement(b []byte, each func(value token)) {
 	if t.ends == nil {
 		_, _ = scanArray(b, t.start, 0, each)
@@ -49,7 +51,7 @@ func (t token) eachElement(b []byte, each func(value token)) {
 	}
 }
 
-// nextValue returns where the next value or the closing bracket is.
+// nextValue returns the offset of the next value or of the closing bracket.
 func nextValue(b []byte, i int) int {
 	if i = skipSpace(b, i); b[i] == ',' {
 		return skipSpace(b, i+1)
@@ -57,13 +59,13 @@ func nextValue(b []byte, i int) int {
 	return i
 }
 
-// checker checks rows one by one, for a look at their keys and values.
+// checker validates rows one at a time so that their keys and values can be inspected.
 type checker struct {
 	cursor
 	noted tokenEnds
 }
 
-// checkRow returns the object that a row is.
+// checkRow validates a row and returns the token of its top-level object.
 func (c *checker) checkRow(row []byte) (top token, err *syntaxError) {
 	start := skipSpace(row, 0)
 	if start < len(row) && row[start] == '{' && cap(row) >= len(row)+blockBytes && len(row) <= maxNotedEnds {
@@ -80,7 +82,7 @@ func (c *checker) checkRow(row []byte) (top token, err *syntaxError) {
 		return top, err
 	}
 	if !utf8.Valid(row) {
-		return top, &syntaxError{0, "the text is not UTF-8"}
+		return top, &syntaxError{0, "the text is not valid UTF-8"}
 	}
 	return token{start: start, end: len(row), kind: '{'}, nil
 }

@@ -6,35 +6,35 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// chunkPosition is the common part of walkers over values: their place in the chunk.
+// chunkPosition tracks a position in a chunk. It is shared by the walkers over JSON values.
 type chunkPosition struct {
 	frames valueFinder
 	data   []byte
 	last   bool
-	pos    int // where the next value is looked for
-	from   int // where the value at hand begins
+	pos    int // offset at which to look for the next value
+	from   int // offset of the current value
 }
 
-// Begin starts on a chunk.
+// Begin starts walking a chunk.
 func (w *chunkPosition) Begin(c scan.Chunk) (b scan.ChunkSummary) {
 	w.data, w.last = c.Data, c.Last
 	b, w.pos = scan.FindFirstLineOnly(c)
 	return b
 }
 
-// At is where the next row begins.
+// At returns the offset of the next row.
 func (w *chunkPosition) At() int { return w.pos }
 
-// Close has nothing to give back.
+// Close does nothing.
 func (w *chunkPosition) Close() {}
 
-// nextValue passes over the next value and returns it; it is empty where a line is
-// blank. more is false if the chunk has no further one.
+// nextValue consumes and returns the next value, which is empty for a blank line. more is false if
+// the chunk has no more values.
 func (w *chunkPosition) nextValue(limit int) (value []byte, more bool, err error) {
 	f, fault := w.frames.next(w.data, w.pos, limit, w.last)
 	w.pos = f.next
 	if fault != nil {
-		return nil, false, &scan.Fault{At: fault.at, Err: connect.Error{Msg: "not valid JSON: " + fault.msg}}
+		return nil, false, &scan.Fault{At: fault.at, Err: connect.Error{Msg: "invalid JSON: " + fault.msg}}
 	}
 	if !f.whole {
 		return nil, false, nil
@@ -47,7 +47,7 @@ func (w *chunkPosition) nextValue(limit int) (value []byte, more bool, err error
 	return value, true, nil
 }
 
-// rawWalker gives each value as it stands, in a single column, for a sample.
+// rawWalker returns the raw text of each value in a single column. It is used for sampling.
 type rawWalker struct{ chunkPosition }
 
 // Rows locates up to max values.
@@ -68,5 +68,5 @@ func (w *rawWalker) Rows(out *column.Spans, max, limit int) (more bool, err erro
 	return true, nil
 }
 
-// Count is not asked for: a sample reads its values.
+// Count is never called, because sampling always reads the values.
 func (w *rawWalker) Count(*column.Spans, int) (rows int, err error) { return 0, nil }

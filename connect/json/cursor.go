@@ -7,22 +7,23 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// cursor finds the ends of values. The text that it is in begins outside of strings and is covered by the marks.
+// cursor finds the ends of values. Its text must start outside a string and must be covered by
+// marks.
 type cursor struct {
 	marks  marks
-	padded []byte     // the text with at least blockBytes behind it
-	end    int        // of the value that is looked through
-	ends   *tokenEnds // check notes them; nil: nobody asks
+	padded []byte     // the text, followed by at least blockBytes of padding
+	end    int        // end offset of the value being scanned
+	ends   *tokenEnds // if not nil, checkValue records token ends here
 }
 
-// begin takes a text, which has at least blockBytes more bytes in its capacity.
+// begin sets the text, which must have at least blockBytes of spare capacity.
 func (c *cursor) begin(data []byte) {
 	c.padded = data[:len(data)+blockBytes]
 	c.marks.begin(data)
 }
 
-// skipValue returns where the value that begins at p ends; -1 if it is not JSON. Of what is in a nested value just strings and brackets
-// are looked at.
+// skipValue returns the end of the value that starts at p, or -1 if it is not valid JSON. Inside a
+// nested value, only strings and brackets are examined.
 func (c *cursor) skipValue(p int) int {
 	var end int
 	switch c.padded[p] {
@@ -42,7 +43,7 @@ func (c *cursor) skipValue(p int) int {
 	return end + 1
 }
 
-// checkValue returns where the value at p ends; -1 if any of it is not JSON.
+// checkValue fully validates the value at p and returns its end, or -1 if it is not valid JSON.
 func (c *cursor) checkValue(p, depth int) (end int) {
 	switch c.padded[p] {
 	case '"':
@@ -52,16 +53,16 @@ func (c *cursor) checkValue(p, depth int) (end int) {
 	default:
 		end = c.scalarEnd(p)
 	}
-	c.ends.note(p, end)
+	c.ends.record(p, end)
 	return end
 }
 
 func (c *cursor) checkNested(p, depth int) int {
-	object, close := c.padded[p] == '{', c.padded[p]+2 // { and }, [ and ] are two apart
+	object, close := c.padded[p] == '{', c.padded[p]+2 // each closing bracket is its opening bracket plus 2 in ASCII
 	if depth == maxDepth {
 		return -1
 	}
-	if p = c.skipBlanks(p + 1); c.padded[p] == close && p < c.end {
+	if p = c.skipWhitespace(p + 1); c.padded[p] == close && p < c.end {
 		return p + 1
 	}
 	for {
@@ -73,16 +74,16 @@ func (c *cursor) checkNested(p, depth int) int {
 			if end < 0 {
 				return -1
 			}
-			c.ends.note(p, end)
-			if p = c.skipBlanks(end); c.padded[p] != ':' {
+			c.ends.record(p, end)
+			if p = c.skipWhitespace(end); c.padded[p] != ':' {
 				return -1
 			}
-			p = c.skipBlanks(p + 1)
+			p = c.skipWhitespace(p + 1)
 		}
 		if p = c.checkValue(p, depth+1); p < 0 {
 			return -1
 		}
-		p = c.skipBlanks(p)
+		p = c.skipWhitespace(p)
 		switch {
 		case p >= c.end:
 			return -1
@@ -91,19 +92,20 @@ func (c *cursor) checkNested(p, depth int) int {
 		case c.padded[p] != ',':
 			return -1
 		}
-		p = c.skipBlanks(p + 1)
+		p = c.skipWhitespace(p + 1)
 	}
 }
 
-// skipBlanks returns where the next byte is that is no blank.
-func (c *cursor) skipBlanks(p int) int {
+// skipWhitespace returns the offset of the next non-whitespace byte.
+func (c *cursor) skipWhitespace(p int) int {
 	if c.padded[p] <= ' ' {
 		return skipSpace(c.padded[:c.end], p)
 	}
 	return p
 }
 
-// stringEnd returns where the string that begins at p ends, and whether it has escapes; -1 if it is not JSON.
+// stringEnd returns the end of the string that starts at p, or -1 if it is invalid, and whether the
+// string contains escapes.
 func (c *cursor) stringEnd(p int) (end int, escaped bool) {
 	end, escaped = c.marks.stringEnd(p + 1)
 	if end >= c.end || c.padded[end] != '"' {
@@ -118,9 +120,9 @@ func (c *cursor) stringEnd(p int) (end int, escaped bool) {
 	return end + 1, true
 }
 
-// scalarEnd returns where a number or word ends; -1 if it is none.
+// scalarEnd returns the end of the number or literal at p, or -1 if there is none.
 func (c *cursor) scalarEnd(p int) int {
-	if first := c.padded[p]; first-'0' <= 9 { // a number without sign and exponent, as nearly always; any other is left to scanValue
+	if first := c.padded[p]; first-'0' <= 9 { // fast path for numbers without a sign or an exponent
 		end := digits(c.padded, p)
 		fits := first != '0' || end == p+1
 		if c.padded[end] == '.' {
@@ -138,7 +140,8 @@ func (c *cursor) scalarEnd(p int) int {
 	return -1
 }
 
-// textValue returns the value at p as a text, and where it ends: a string without its quotes, anything else as it is written.
+// textValue returns the value at p as a string span, along with its end. A string loses its quotes,
+// and any other value is returned verbatim.
 func (c *cursor) textValue(p int) (s column.Span, end int) {
 	if c.padded[p] == '"' {
 		end, escaped := c.stringEnd(p)
@@ -156,7 +159,7 @@ func (c *cursor) textValue(p int) (s column.Span, end int) {
 	return column.NewSpan(p, end, column.Plain), end
 }
 
-// jsonValue returns the value at p for a column of type JSON, and where it ends.
+// jsonValue returns the span of the value at p for a JSON column, along with its end.
 func (c *cursor) jsonValue(p int, null bool) (s column.Span, end int) {
 	if end = c.checkValue(p, 0); end < 0 || c.padded[p] == 'n' && !null {
 		return column.Missing, end
@@ -168,7 +171,7 @@ func (c *cursor) jsonValue(p int, null bool) (s column.Span, end int) {
 	return column.NewSpan(p, end, kind), end
 }
 
-// isUTF8 reports whether the text from a place on to the end is valid.
+// isUTF8 reports whether the text from at to c.end is valid UTF-8.
 func (c *cursor) isUTF8(at int) bool {
 	for at = c.marks.nextHigh(at, c.end); at < c.end; at = c.marks.nextHigh(at, c.end) {
 		for at < c.end && c.padded[at] >= utf8.RuneSelf {

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/connect/json"
 )
 
-// TestCutRows ends a file within its last row, behind each byte in turn. That row is an error, and never a shorter one.
+// TestCutRows truncates a file at each byte of its last row. The row must always cause an error and
+// never be read as a shorter row.
 func TestCutRows(t *testing.T) {
 	for _, row := range []string{`{"a":[1, 2],"b":{"c":[]},"d":{}}`, `[1, "x", [], 2]`} {
 		whole, _, err := read(t, row, 0, connect.Options{})
@@ -26,7 +27,8 @@ func TestCutRows(t *testing.T) {
 	}
 }
 
-// TestLastWholeValueEnd: a value that is still being written is left for later. Text that cannot become JSON is not, so that its error is told.
+// TestLastWholeValueEnd checks that an incomplete value is deferred, but that text that can never
+// become valid JSON is included so that its error is reported.
 func TestLastWholeValueEnd(t *testing.T) {
 	for data, want := range map[string]string{
 		`[{"a":1},{"a":`:    `[{"a":1}`,

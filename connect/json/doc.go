@@ -1,18 +1,25 @@
-// Package json reads and writes objects, their keys the columns: one a line
-// (jsonl), or as the elements of an array (json). It reads any other sequence of
-// values, too. JSON is read strictly, as RFC 8259 has it.
+// Package json reads and writes JSON objects whose keys are the columns, either one per line
+// (jsonl) or as the elements of an array (json). It also reads any other sequence of JSON values.
+// Parsing strictly follows RFC 8259.
 //
 // # Reading
 //
-// connect/json/marks.go marks quotes, brackets and backslashes, 64 bytes at a time, a little ahead of the walker (object.go,
-// read_values.go). This goes down one tree of the keys that the scan asks for, and expects each key behind the one that it
-// followed last. All else is passed over by the marks of brackets: a value that the query does not read is not looked into,
-// unless on_error leaves rows out. Where a row seems odd, syntax.go checks it from its beginning, for the error. Lists and
-// structs are noted part by part (connect/column/nested_tree.go), so each part is converted as a column of its own. Rule
-// nested-fields has a scan make only the fields that are read, at any depth (connect.Column). A key that a struct lacks
-// which is read whole is a wrong guess.
+// connect/json/marks.go builds bit masks of quotes, brackets and backslashes, 64 bytes at a time,
+// slightly ahead of the walker (object.go, read_values.go). The walker descends a tree of the keys
+// that the scan requests, and predicts that keys appear in the same order as in the previous row.
+// It skips everything else using the bracket masks, so a value that the query does not read is not
+// validated, unless on_error skips rows. If a row looks malformed, syntax.go reparses it from the
+// start to produce the error.
 //
-// Layouts of JSON. The first 4 KB tell whether each value of a file has a line of its own: if not, one task reads it. They
-// also tell whether its rows are objects, arrays or scalars (connect/json/layout.go). A later line that holds a part of a
-// value, or several, is a wrong guess as above.
+// Lists and structs are recorded leaf by leaf (connect/column/nested_tree.go), so that each leaf is
+// converted as a separate column. The nested-fields rule makes a scan produce only the fields that
+// the query reads, at any depth (connect.Column). If a struct is read in full, a key that is
+// missing from its type counts as a wrong guess.
+//
+// # Layouts
+//
+// The first 4 KB of a file determine whether each value is on its own line. If not, a single task
+// reads the file. They also determine whether the rows are objects, arrays or scalars
+// (connect/json/layout.go). A later line that contains a partial value or several values also
+// counts as a wrong guess.
 package json

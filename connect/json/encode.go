@@ -11,24 +11,24 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Encoder writes a row as an object on a line, in the format json within an
-// array. It implements write.Encoder and write.Footer.
+// Encoder writes each row as a JSON object on its own line. For the json format, it wraps the
+// objects in an array. It implements write.Encoder and write.Footer.
 type Encoder struct {
-	keys     [][]byte // each with the colon behind it
-	optional []bool   // columns whose key a row with NULL lacks
+	keys     [][]byte // quoted keys, each followed by a colon
+	optional []bool   // columns whose key is omitted if the value is NULL
 	array    bool
 	any      bool // a row has been written
 }
 
-// NewEncoder returns an encoder for the format json or jsonl. Column names
-// become keys, so they must differ. A row with NULL in a column of optional lacks its key.
+// NewEncoder returns an encoder for the json or jsonl format. Column names become keys, so they
+// must be unique. For the columns in optional, the key is omitted if the value is NULL.
 func NewEncoder(format string, schema types.Schema, optional []string) (*Encoder, error) {
 	e := &Encoder{array: format == "json"}
 	seen := map[string]bool{}
 	for _, f := range schema {
 		if seen[f.Name] {
 			return nil, &connect.Error{
-				Msg:  fmt.Sprintf("%s cannot hold two columns named %q", format, f.Name),
+				Msg:  fmt.Sprintf("%s cannot store two columns named %q", format, f.Name),
 				Hint: "RENAME one of them, or write csv",
 			}
 		}
@@ -55,7 +55,7 @@ func (e *Encoder) Footer(dst []byte) []byte {
 	return dst
 }
 
-// Row returns the function that appends a row.
+// Row returns a function that appends row i of cols to dst.
 func (e *Encoder) Row(cols []arrow.Array) (func(dst []byte, i int) ([]byte, error), error) {
 	return func(dst []byte, i int) ([]byte, error) {
 		dst = append(e.appendSeparator(dst), '{')

@@ -2,47 +2,48 @@ package json
 
 import "bytes"
 
-// valueFinder finds where the values of a file begin and end, without looking into
-// them. It is used by one goroutine at a time, front to back.
+// A valueFinder finds the boundaries of the values in a file without parsing them. It is used by
+// one goroutine at a time and reads sequentially.
 type valueFinder interface {
-	// next finds the first value at or after pos, which may be blank space. last
-	// says that the file ends with data. Values that begin at limit or behind
-	// it belong to another split.
-	next(data []byte, pos, limit int, last bool) (valuePlace, *syntaxError)
+	// next finds the first value at or after pos. The value may be only whitespace. last indicates
+	// that data extends to the end of the file. Values that start at or after limit belong to
+	// another split.
+	next(data []byte, pos, limit int, last bool) (valueRange, *syntaxError)
 }
 
-// valuePlace is the place of a value in a chunk.
-type valuePlace struct {
-	start, end int  // of the value
-	next       int  // where to look for the one after it
-	whole      bool // false if the chunk holds no further value, or not all of it
+// valueRange is the location of a value in a chunk.
+type valueRange struct {
+	start, end int  // offsets of the value
+	next       int  // offset at which to look for the next value
+	whole      bool // false if the chunk has no further complete value
 }
 
-// lineFinder finds the lines of a jsonl file, each of which is a value or blank.
+// lineFinder finds the lines of a JSONL file. Each line is either a value or blank.
 type lineFinder struct{}
 
-func (lineFinder) next(data []byte, pos, limit int, last bool) (valuePlace, *syntaxError) {
+func (lineFinder) next(data []byte, pos, limit int, last bool) (valueRange, *syntaxError) {
 	if pos >= limit {
-		return valuePlace{next: pos}, nil
+		return valueRange{next: pos}, nil
 	}
 	n := bytes.IndexByte(data[pos:], '\n')
 	switch {
 	case n >= 0:
-		return valuePlace{start: pos, end: pos + n, next: pos + n + 1, whole: true}, nil
+		return valueRange{start: pos, end: pos + n, next: pos + n + 1, whole: true}, nil
 	case last && pos < len(data):
-		return valuePlace{start: pos, end: len(data), next: len(data), whole: true}, nil
+		return valueRange{start: pos, end: len(data), next: len(data), whole: true}, nil
 	}
-	return valuePlace{next: pos}, nil
+	return valueRange{next: pos}, nil
 }
 
-// lineFilter finds the lines with one of some texts, and passes over the others without a look at them.
+// lineFilter finds the lines that contain any of the given strings, and skips the other lines
+// without parsing them.
 type lineFilter struct {
 	lineFinder
 	texts [][]byte
-	found []int // for each text, where it was found last in the chunk; its length if it is not there any more
+	found []int // last match offset of each string; the chunk length if there are no more
 }
 
-// search returns how far behind pos the first of the texts is; -1: there is none.
+// search returns the distance from pos to the first match of any string, or -1 if there is none.
 func (s *lineFilter) search(data []byte, pos int) int {
 	first := len(data)
 	for i, text := range s.texts {
@@ -61,80 +62,81 @@ func (s *lineFilter) search(data []byte, pos int) int {
 	return first - pos
 }
 
-func (s *lineFilter) next(data []byte, pos, limit int, last bool) (valuePlace, *syntaxError) {
+func (s *lineFilter) next(data []byte, pos, limit int, last bool) (valueRange, *syntaxError) {
 	if pos >= limit {
-		return valuePlace{next: pos}, nil
+		return valueRange{next: pos}, nil
 	}
 	if n := s.search(data, pos); n >= 0 {
 		if at := pos + bytes.LastIndexByte(data[pos:pos+n], '\n') + 1; at < limit {
 			return s.lineFinder.next(data, at, limit, last)
 		}
 	}
-	// The next row is looked for at the first line at limit or behind it, or at the one that the chunk does not end.
+	// Resume at the first line that starts at or after limit, or else at the incomplete last line
+	// of the chunk.
 	if limit <= len(data) {
 		if n := bytes.IndexByte(data[limit-1:], '\n'); n >= 0 {
-			return valuePlace{next: limit + n}, nil
+			return valueRange{next: limit + n}, nil
 		}
 	}
 	if last {
-		return valuePlace{next: len(data)}, nil
+		return valueRange{next: len(data)}, nil
 	}
-	return valuePlace{next: pos + bytes.LastIndexByte(data[pos:], '\n') + 1}, nil
+	return valueRange{next: pos + bytes.LastIndexByte(data[pos:], '\n') + 1}, nil
 }
 
-// documentFinder finds the values of a file in which they stand one behind the other, on any number of lines. The elements of
-// an array at the top are values themselves. Such a file is a single split: where a value begins follows from all that is
-// before it.
+// documentFinder finds consecutive values that may span any number of lines. The elements of a
+// top-level array count as separate values. Such a file is a single split, because the start of a
+// value depends on everything before it.
 type documentFinder struct {
 	state documentState
-	lists bool // an array of neither objects nor arrays is a value, as on a line of a jsonl
-	slice bool // the values are a part of the file, so an array may end behind them
+	lists bool // an array of scalars is a single value, as in JSONL
+	slice bool // the input is a slice of the file, so an array may be left open
 }
 
 type documentState uint8
 
 const (
-	between     documentState = iota // values at the top
-	beforeFirst                      // behind the [ of an array
-	beforeValue                      // behind a comma
-	behindValue                      // of an array: a comma or ] comes
-	resumed                          // behind a value that an earlier slice had: of an array or at the top
+	between     documentState = iota // between top-level values
+	beforeFirst                      // after the [ of an array
+	beforeValue                      // after a comma
+	afterValue                       // after an array element; expecting a comma or ]
+	resumed                          // after a value from an earlier slice, in an array or at the top level
 )
 
-func (f *documentFinder) next(data []byte, pos, _ int, last bool) (valuePlace, *syntaxError) {
+func (f *documentFinder) next(data []byte, pos, _ int, last bool) (valueRange, *syntaxError) {
 	for {
 		pos = skipSpace(data, pos)
 		if pos == len(data) {
 			if last && !f.slice && f.state != between {
-				return valuePlace{next: pos}, &syntaxError{pos, "the array is not closed"}
+				return valueRange{next: pos}, &syntaxError{pos, "the array is not closed"}
 			}
-			return valuePlace{next: pos}, nil
+			return valueRange{next: pos}, nil
 		}
 		c := data[pos]
 		if f.state == resumed {
 			f.state = between
 			if c == ',' || c == ']' {
-				f.state = behindValue
+				f.state = afterValue
 			}
 		}
 		switch {
 		case f.state == between && c == '[':
 			opens, ok := f.opens(data, pos, last)
 			if !ok {
-				return valuePlace{next: pos}, nil
+				return valueRange{next: pos}, nil
 			}
 			if !opens {
 				return f.value(data, pos, last)
 			}
 			f.state = beforeFirst
 		case f.state == between && (c == ']' || c == '}' || c == ','):
-			return valuePlace{next: pos}, &syntaxError{pos, "a value is missing before " + string(c)}
-		case f.state == beforeFirst && c == ']', f.state == behindValue && c == ']':
+			return valueRange{next: pos}, &syntaxError{pos, "a value is missing before " + string(c)}
+		case f.state == beforeFirst && c == ']', f.state == afterValue && c == ']':
 			f.state = between
-		case f.state == behindValue && c == ',':
+		case f.state == afterValue && c == ',':
 			f.state = beforeValue
-		case f.state == behindValue:
-			return valuePlace{next: pos}, &syntaxError{pos, "expected , or ] in an array"}
+		case f.state == afterValue:
+			return valueRange{next: pos}, &syntaxError{pos, "expected , or ] in an array"}
 		default:
 			return f.value(data, pos, last)
 		}
@@ -142,7 +144,8 @@ func (f *documentFinder) next(data []byte, pos, _ int, last bool) (valuePlace, *
 	}
 }
 
-// opens reports whether the elements of the array at pos are values of the file. ok is false if the chunk does not tell yet.
+// opens reports whether the elements of the array at pos are separate values. ok is false if more
+// data is needed to decide.
 func (f *documentFinder) opens(data []byte, pos int, last bool) (opens, ok bool) {
 	if !f.lists {
 		return true, true
@@ -153,19 +156,19 @@ func (f *documentFinder) opens(data []byte, pos int, last bool) (opens, ok bool)
 	return data[pos] == '{' || data[pos] == '[' || data[pos] == ']', true
 }
 
-func (f *documentFinder) value(data []byte, pos int, last bool) (valuePlace, *syntaxError) {
+func (f *documentFinder) value(data []byte, pos int, last bool) (valueRange, *syntaxError) {
 	end, ok := valueEnd(data, pos)
 	if !ok && !last {
-		return valuePlace{next: pos}, nil
+		return valueRange{next: pos}, nil
 	}
 	if f.state != between {
-		f.state = behindValue
+		f.state = afterValue
 	}
-	return valuePlace{start: pos, end: end, next: end, whole: true}, nil
+	return valueRange{start: pos, end: end, next: end, whole: true}, nil
 }
 
-// valueEnd returns where the value that begins at i ends, going by brackets and
-// quotes alone. ok is false if data ends before it surely does.
+// valueEnd returns the end of the value that starts at i, using only brackets and quotes. ok is
+// false if the value may continue past the end of data.
 func valueEnd(data []byte, i int) (end int, ok bool) {
 	if c := data[i]; c != '{' && c != '[' && c != '"' {
 		n := bytes.IndexAny(data[i+1:], ",]}{[\" \t\r\n")
@@ -196,7 +199,7 @@ func valueEnd(data []byte, i int) (end int, ok bool) {
 	return len(data), false
 }
 
-// closingQuote returns where the first quote is that no backslash escapes, or -1.
+// closingQuote returns the offset of the first unescaped quote, or -1.
 func closingQuote(b []byte) int {
 	for at := 0; ; {
 		n := bytes.IndexByte(b[at:], '"')

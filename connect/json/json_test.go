@@ -91,7 +91,7 @@ func TestErrors(t *testing.T) {
 		want       []string
 	}{
 		{"late value", long + `{"a":"x"}`, []string{"t.jsonl:21001:", `column "a"`, "'x' is not INT", "columns = (a STRING)"}},
-		{"late text", long + `{"a":"7"}`, []string{"t.jsonl:21001:", "'7' is not INT"}}, // it would come out as a number
+		{"late text", long + `{"a":"7"}`, []string{"t.jsonl:21001:", "'7' is not INT"}}, // would otherwise be converted to a number
 		{"late number", strings.Repeat(`{"a":"x"}`+"\n", 21000) + `{"a":7}`, []string{"t.jsonl:21001:", "'7' is not STRING"}},
 		{"late nested", long + `{"l":[1.5]}`, []string{"t.jsonl:21001:", `column "l"`, "'[1.5]' is not LIST<INT>"}},
 		{"late syntax", long + `{"a":01}`, []string{"t.jsonl:21001:", "not valid JSON", "byte 7"}},
@@ -123,7 +123,8 @@ func TestErrors(t *testing.T) {
 	}
 }
 
-// FuzzJSONL compares with encoding/json: what is accepted, and the strings.
+// FuzzJSONL checks that the reader agrees with encoding/json on which lines are valid and on the
+// decoded strings.
 func FuzzJSONL(f *testing.F) {
 	for _, s := range []string{`{"a":"\u00e9\ud83d\ude00"}`, `{"a":[1,{"b":null}],"c":-0.5e-3}`, `{"a":"x","a":"y"}`, `{"a":tru}`, "{\"a\":\"\x01\"}", ` { } `, `{"a":"\ud800"}`} {
 		f.Add(s)

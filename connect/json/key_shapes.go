@@ -8,51 +8,52 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// maxTypeDepth is how far nested values become LIST and STRUCT; what lies
-// deeper is JSON.
+// maxTypeDepth is the maximum nesting depth of LIST and STRUCT types. Deeper values have type JSON.
 const maxTypeDepth = 64
 
-// An object with more than maxFields keys, of which an object has one in rareFields on average, has data in its keys, such as
-// ids: it is JSON and not a STRUCT.
+// Objects are inferred as JSON rather than STRUCT if they have more than maxFields distinct keys
+// and, on average, each object uses fewer than one in rareFields of them. The keys of such objects
+// are data, such as IDs.
 const maxFields, rareFields = 100, 10
 
-// valueShape gathers what the values of a key look like, over the sample.
+// valueShape accumulates information about the sampled values of one key.
 type valueShape struct {
 	scalar infer.ColumnGuess
-	bare   bool        // some scalars stood without quotes
-	quoted bool        // some stood in quotes
-	list   *valueShape // of the elements, if there were arrays
+	bare   bool        // some scalars were unquoted
+	quoted bool        // some scalars were quoted
+	list   *valueShape // shape of the elements, if any values were arrays
 	object *keyShapes
-	deep   bool // some were nested too deep for a type
+	deep   bool // some values exceeded maxTypeDepth
 }
 
-// keyShapes are the keys of objects in the order in which they were first seen.
+// keyShapes holds the keys of objects in the order in which they were first seen.
 type keyShapes struct {
 	names  []string
 	shapes []*valueShape
 	index  map[string]int
-	next   int // the key that is expected
-	values int // of all keys
+	next   int // index of the key that is expected next
+	values int // total number of values across all keys
 	rows   int
 
-	room      *keyBudget // shared by all objects of a sample
-	depth     int        // 0 for the keys of rows
+	budget    *keyBudget // shared by all objects of a sample
+	depth     int        // 0 for top-level keys
 	truncated bool       // some keys were not recorded
 }
 
-// maxNestedKeys bounds the memory of a sample: a key takes a few bytes in the file and hundreds
-// here. A key counts once for each level of nesting, because every enclosing type repeats it.
-// Objects with keys beyond the limit have the type JSON.
+// maxNestedKeys limits the memory of a sample, because a key takes a few bytes in the file but
+// hundreds in memory. A key counts once for each level of nesting, because every enclosing type
+// repeats it. Objects with keys beyond the limit have type JSON.
 const maxNestedKeys = 200_000
 
-// keyBudget limits the keys that a sample records.
+// keyBudget limits the number of keys that a sample records.
 type keyBudget struct {
-	left int   // of maxNestedKeys
-	keys int   // recorded so far, at any depth
-	err  error // the process has no memory for more
+	left int   // remaining share of maxNestedKeys
+	keys int   // keys recorded so far, at any depth
+	err  error // set if there is no memory for more keys
 }
 
-// take reports whether another key may be recorded at a depth.
+// take reports whether another key may be recorded at the given depth, and charges the budget if
+// so.
 func (b *keyBudget) take(depth int) bool {
 	const keysPerClaim = 2048
 	if b.err != nil || b.left < depth {
@@ -65,15 +66,15 @@ func (b *keyBudget) take(depth int) bool {
 	return true
 }
 
-// newFields returns the shapes for the keys of rows.
+// newFields returns an empty set of top-level keys.
 func newFields() *keyShapes {
-	return &keyShapes{index: map[string]int{}, room: &keyBudget{left: maxNestedKeys}}
+	return &keyShapes{index: map[string]int{}, budget: &keyBudget{left: maxNestedKeys}}
 }
 
-// objectShapes returns the shapes for the keys of the values that are objects.
+// objectShapes returns the shapes of the keys of object values, creating them if necessary.
 func (s *valueShape) objectShapes(room *keyBudget, depth int) *keyShapes {
 	if s.object == nil {
-		s.object = &keyShapes{index: map[string]int{}, room: room, depth: depth}
+		s.object = &keyShapes{index: map[string]int{}, budget: room, depth: depth}
 	}
 	return s.object
 }
@@ -81,11 +82,11 @@ func (s *valueShape) objectShapes(room *keyBudget, depth int) *keyShapes {
 // add records the value of a key.
 func (f *keyShapes) add(name, b []byte, t token, depth int) {
 	if s := f.shapeOf(name); s != nil {
-		s.add(b, t, depth, f.room)
+		s.add(b, t, depth, f.budget)
 	}
 }
 
-// shapeOf returns the shape of a key, or nil if there is no room for another key.
+// shapeOf returns the shape for a key, or nil if the key is new and the budget is exhausted.
 func (f *keyShapes) shapeOf(name []byte) *valueShape {
 	if f.next < len(f.names) && f.names[f.next] == string(name) { // objects tend to have their keys in the same order
 		f.next++
@@ -94,7 +95,7 @@ func (f *keyShapes) shapeOf(name []byte) *valueShape {
 	i, ok := f.index[string(name)]
 	f.next = i + 1
 	if !ok {
-		if len(f.names) == scan.MaxColumns || !f.room.take(f.depth) {
+		if len(f.names) == scan.MaxColumns || !f.budget.take(f.depth) {
 			f.truncated = true
 			return nil
 		}
@@ -115,7 +116,8 @@ func (f *keyShapes) schema() types.Schema {
 	return s
 }
 
-// schemaFrom is schema with the types of known columns, which come first. unseen tells of which there was no value.
+// schemaFrom is like schema, but starts with the known columns and keeps their types. unseen marks
+// the columns that had no non-null value.
 func (f *keyShapes) schemaFrom(known types.Schema) (s types.Schema, unseen []bool) {
 	s = slices.Clone(known)
 	unseen = make([]bool, len(s))
@@ -133,7 +135,8 @@ func (f *keyShapes) schemaFrom(known types.Schema) (s types.Schema, unseen []boo
 	return s, unseen
 }
 
-// notices tell of keys whose times lose digits, unless their types are given.
+// notices returns a notice for each key whose timestamps would be truncated, unless its type is in
+// given.
 func (f *keyShapes) notices(given types.Schema) (list []string) {
 	for i, n := range f.names {
 		if _, ok, _ := given.Index(n); !ok && f.shapes[i].list == nil && f.shapes[i].object == nil && f.shapes[i].scalar.LosesDigits() {
@@ -145,7 +148,7 @@ func (f *keyShapes) notices(given types.Schema) (list []string) {
 
 func (s *valueShape) seen() bool { return s.list != nil || s.object != nil || s.scalar.Seen() }
 
-// add notes a value, a token of b that has been checked.
+// add records a value. t must be a validated token of b.
 func (s *valueShape) add(b []byte, t token, depth int, room *keyBudget) {
 	switch t.kind {
 	case 'n':
@@ -183,7 +186,7 @@ func (s *valueShape) add(b []byte, t token, depth int, room *keyBudget) {
 	}
 }
 
-// isNotFinite reports the texts by which files have the numbers that JSON lacks.
+// isNotFinite reports whether v is one of the strings that represent non-finite numbers in JSON.
 func isNotFinite(v []byte) bool {
 	switch string(v) {
 	case "NaN", "inf", "-inf":
@@ -192,7 +195,8 @@ func isNotFinite(v []byte) bool {
 	return false
 }
 
-// typ returns the narrowest type for all values seen. Values of several kinds, objects without any key and those with data in their keys are JSON.
+// typ returns the narrowest type for all values seen. It returns JSON for values of mixed kinds,
+// objects without keys, and objects whose keys are data.
 func (s *valueShape) typ() types.Type {
 	scalars := s.scalar.Seen()
 	switch {
@@ -211,7 +215,7 @@ func (s *valueShape) typ() types.Type {
 	return types.JSON
 }
 
-// hasKeysThatAreData reports an object whose keys are no names of fields.
+// hasKeysThatAreData reports whether the keys look like data rather than field names.
 func (f *keyShapes) hasKeysThatAreData() bool {
 	return f.truncated || len(f.names) == 0 || len(f.names) > maxFields && f.values < f.rows*len(f.names)/rareFields
 }

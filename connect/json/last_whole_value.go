@@ -6,8 +6,9 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// LastWholeValueEnd returns where the last whole value ends of those of a json file that begin at from or behind it; from, if none is whole yet. maxBytes is as
-// scan.RowEndFinder.Cut has it. from is 0 or the end of a value, as an earlier call gave it.
+// LastWholeValueEnd returns the end of the last complete value in a JSON file that starts at or
+// after from, or from itself if there is no such value yet. maxBytes has the same meaning as for
+// scan.RowEndFinder.LastRowEnd. from must be 0 or an offset that an earlier call returned.
 func LastWholeValueEnd(ctx context.Context, in scan.Input, from, maxBytes int64, display string) (to int64, err error) {
 	f, base, err := documentFinderAt(in, from, display)
 	if err != nil {
@@ -25,12 +26,14 @@ func LastWholeValueEnd(ctx context.Context, in scan.Input, from, maxBytes int64,
 		}
 	})
 	if broken && err == nil {
-		return in.Size(), nil // the reader of the rows reports it
+		return in.Size(), nil // let the reader report the syntax error
 	}
 	return to, err
 }
 
-// documentFinderAt returns a finder of the values from a place on, and where these begin: behind a byte order mark, or at from, where a value has ended.
+// documentFinderAt returns a finder for the values that start at or after from, and the offset at
+// which to start. That offset is either just after the byte order mark or from itself, which must
+// be the end of a value.
 func documentFinderAt(in scan.Input, from int64, display string) (f *documentFinder, begin int64, err error) {
 	start, err := scan.TextStart(in, display)
 	if err != nil || from <= start {

@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestKeysBehindSample reads a file whose columns are known from earlier rows. A further value is a wrong guess only if the query takes all columns.
+// TestKeysBehindSample reads a file whose columns are already known. An additional key is a wrong
+// guess only if the query reads all columns.
 func TestKeysBehindSample(t *testing.T) {
 	for _, c := range []struct {
 		known, data string
@@ -37,7 +38,8 @@ func TestKeysBehindSample(t *testing.T) {
 	}
 }
 
-// TestKeysOfLaterFiles: one file of many shows the keys of all its rows if the query asks for that.
+// TestKeysOfLaterFiles checks that SampleAllRows finds the keys of all rows in a later file of a
+// multi-file source.
 func TestKeysOfLaterFiles(t *testing.T) {
 	data := strings.Repeat(`{"a":1}`+"\n", 30_000) + `{"b":2}`
 	known := types.Schema{{Name: "a", Type: types.INT}}

@@ -9,27 +9,28 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// layout is how the values of a file stand in it, and what a row is made of.
+// layout describes how values are arranged in a file and what kind of value forms a row.
 type layout struct {
-	lines  bool // each value has a line of its own, so the file can be read in parallel
+	lines  bool // one value per line, so the file can be read in parallel
 	kind   rowKind
-	names  []string // of the columns, if the first array has them
-	inside bool     // the rows begin behind that one
+	names  []string // column names from the first array, if it is a header
+	inside bool     // the rows start after the header array
 }
 
-// rowKind is the kind of values that are the rows of a file.
+// rowKind is the kind of JSON value that forms a row.
 type rowKind uint8
 
 const (
-	objects rowKind = iota // their keys are the columns
+	objects rowKind = iota // objects: the keys are the columns
 	lists                  // arrays: the columns are column0, column1, …
-	values                 // scalars or a mixture: there is one column, value
+	values                 // scalars or mixed kinds: a single column named value
 )
 
-// maxLayoutBytes is how much of a file is looked at for its layout; if its first line is longer, it is as much as a chunk.
+// maxLayoutBytes is the number of bytes that are examined to detect the layout. If the first line
+// is longer, a whole chunk is examined.
 const maxLayoutBytes = 4 << 10
 
-// framer returns a framer for the values of a file.
+// framer returns the valueFinder for this layout.
 func (l layout) framer(format string, slice bool) valueFinder {
 	if l.lines {
 		return lineFinder{}
@@ -41,7 +42,8 @@ func (l layout) framer(format string, slice bool) valueFinder {
 	return f
 }
 
-// findLayout looks at the first values of a file. spread tells that later ones have shown that they do not have a line each.
+// findLayout detects the layout from the first values of a file. spread indicates that later values
+// are already known not to be one per line.
 func findLayout(in scan.Input, start int64, format string, spread bool) (layout, error) {
 	head, eof, err := scan.ReadHead(in, start, maxLayoutBytes)
 	if err == nil && !eof && bytes.IndexByte(head[skipSpace(head, 0):], '\n') < 0 {
@@ -58,7 +60,8 @@ func findLayout(in scan.Input, start int64, format string, spread bool) (layout,
 	return l, nil
 }
 
-// hasLines reports whether the first value of a jsonl has a line for itself, or is no JSON on any number of lines either.
+// hasLines reports whether a JSONL file should be read line by line. This is true if its first
+// value is alone on its line, or is invalid even when read across lines.
 func hasLines(head []byte, eof bool) bool {
 	head = head[skipSpace(head, 0):]
 	if len(head) == 0 {
@@ -76,7 +79,8 @@ func hasLines(head []byte, eof bool) bool {
 	return err != nil && (eof || !err.mayBeCut(head))
 }
 
-// rowKindOf returns what the rows of a file are made of, by those that its head holds. A few that are no objects among objects are faults.
+// rowKindOf determines the kind of the rows from the start of a file. If any row is an object, the
+// rows are objects and the other values are errors.
 func rowKindOf(head []byte, eof bool, f valueFinder) (kind rowKind) {
 	for pos, rows := 0, 0; ; {
 		found, fault := f.next(head, pos, len(head), eof)
@@ -90,7 +94,7 @@ func rowKindOf(head []byte, eof bool, f valueFinder) (kind rowKind) {
 		pos = found.next
 		v, err := scanValue(row, skipSpace(row, 0), 0)
 		switch {
-		case err != nil: // no JSON, or a blank line
+		case err != nil: // invalid JSON or a blank line
 			continue
 		case v.kind == '{':
 			return objects
@@ -103,7 +107,7 @@ func rowKindOf(head []byte, eof bool, f valueFinder) (kind rowKind) {
 	}
 }
 
-// rowKindOfCutRow is rowKindOf for a row that the head does not end, by its first byte.
+// rowKindOfCutRow determines the kind of an incomplete row from its first byte.
 func rowKindOfCutRow(first byte) rowKind {
 	switch first {
 	case '[':
@@ -114,22 +118,24 @@ func rowKindOfCutRow(first byte) rowKind {
 	return objects
 }
 
-// layoutForFollowing returns what a scan.Format wants as Written: only lines with objects, and any values of a json, are followed.
+// layoutForFollowing returns the function for scan.Format.Written. A file can be streamed only if
+// its rows are objects and, for JSONL, each is on its own line.
 func (l layout) layoutForFollowing(format string) func() (*connect.TextLayout, error) {
 	switch {
 	case l.kind != objects:
 		return func() (*connect.TextLayout, error) {
-			return nil, &connect.Error{Msg: "has rows that are no objects", Hint: "leave FOLLOW out, or have its program write objects"}
+			return nil, &connect.Error{Msg: "the rows are not JSON objects", Hint: "remove FOLLOW, or write the rows as objects"}
 		}
 	case !l.lines && format == "jsonl":
 		return func() (*connect.TextLayout, error) {
-			return nil, &connect.Error{Msg: "does not have a line for each value", Hint: "write (format = 'json') behind the name"}
+			return nil, &connect.Error{Msg: "the file does not have one value per line", Hint: "add (format = 'json') after the file name"}
 		}
 	}
 	return nil
 }
 
-// keys returns the keys of the first rows. If these are not laid out as the head of the file let expect, it changes l.
+// keys samples the first rows and returns their keys. It updates s.layout if the rows contradict
+// the layout that was detected from the start of the file.
 func (s *sampler) keys(ctx context.Context, format string) (*keyShapes, error) {
 	l := s.layout
 	keys, err := s.sample(ctx)
@@ -144,16 +150,17 @@ func (s *sampler) keys(ctx context.Context, format string) (*keyShapes, error) {
 	switch {
 	case isReadFailure(fault):
 		return nil, fault
-	case fault == nil && (!s.faults || l.lines): // if both have faults, lines lose fewer rows
+	case fault == nil && (!s.faults || l.lines): // if both layouts have errors, reading by line loses fewer rows
 		return other, nil
-	case fault != nil && l.lines: // a line tells best what is wrong with it
+	case fault != nil && l.lines: // reading by line produces the better error message
 		return nil, fault
 	}
 	l.lines = !l.lines
 	return keys, err
 }
 
-// isReadFailure reports an error that is no fault of the text, so that another layout would not mend it.
+// isReadFailure reports whether err is unrelated to the file's syntax, so that trying another
+// layout would not help.
 func isReadFailure(err error) bool {
 	e, ok := errors.AsType[*connect.Error](err)
 	return err != nil && (!ok || e.Err != nil)

@@ -73,7 +73,8 @@ func TestLayouts(t *testing.T) {
 	}
 }
 
-// A value on several lines behind the sample, in whatever split it is met first, has the file planned anew, and then read.
+// TestLateLayout checks that a multi-line value after the sample triggers replanning, in whichever
+// split it appears, and that the file can then be read.
 func TestLateLayout(t *testing.T) {
 	var b strings.Builder
 	for i := range 30_000 {
@@ -88,7 +89,7 @@ func TestLateLayout(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err = conntest.Read(src, 20_011, memory.DefaultAllocator, conntest.Columns(src), 0); !errors.Is(err, connect.ErrOdd) {
-		t.Errorf("error %v, want one that has the file planned anew", err)
+		t.Errorf("error %v, want one that triggers replanning", err)
 	}
 	src, err = json.Open(context.Background(), in, "t", "jsonl", connect.Options{PlanningNotes: connect.PlanningNotes{SampleAllRows: true, Reading: &connect.Reading{Careful: true}}})
 	if err != nil {
@@ -98,7 +99,7 @@ func TestLateLayout(t *testing.T) {
 	if err != nil || len(r.Rows) != 32_000 {
 		t.Errorf("%d rows, %v", len(r.Rows), err)
 	}
-	// Another process, which reads the rows, is told of it.
+	// The detected layout must carry over to another process that reads the rows.
 	found := src.CompleteReading(connect.Reading{})
 	src, err = json.Open(context.Background(), in, "t", "jsonl", connect.Options{PlanningNotes: connect.PlanningNotes{KnownColumns: src.Schema(), Reading: &found}})
 	if err != nil {
@@ -109,7 +110,8 @@ func TestLateLayout(t *testing.T) {
 	}
 }
 
-// Lines that are no JSON, of which some are cut off, stay lines: those beside them are read.
+// TestBrokenLines checks that invalid or truncated lines do not disable line mode, so that the
+// surrounding lines are still read.
 func TestBrokenLines(t *testing.T) {
 	data := strings.Repeat("{\"a\":1}\n", 1000) + "{\"a\":2,\n{\"a\":3}\npanic: [\n{\"a\":4}\n"
 	for _, reading := range []*connect.Reading{nil, {Careful: true}} {
@@ -123,7 +125,8 @@ func TestBrokenLines(t *testing.T) {
 	}
 }
 
-// TestNamesInFirstArray: an array of texts above one of other values seems to have the names of the columns, which a notice says.
+// TestNamesInFirstArray checks the notice for a first array that looks like a header because it
+// contains strings and the next array does not.
 func TestNamesInFirstArray(t *testing.T) {
 	yes, no := true, false
 	for _, tt := range []struct {
@@ -156,7 +159,8 @@ func TestNamesInFirstArray(t *testing.T) {
 	}
 }
 
-// TestLongFirstValue has a first value on several lines, which the look for the layout cuts at each byte of each kind of token.
+// TestLongFirstValue uses a multi-line first value and makes layout detection truncate it at each
+// byte of each kind of token.
 func TestLongFirstValue(t *testing.T) {
 	const head, rest = "{\n \"pad\": \"", "\",\n \"a\": \"\\u00e9\\n\",\n \"b\": [true, null, -Infinity, -1.5e+3]\n}\n"
 	for cut := -3; cut < len(rest); cut++ {
@@ -168,7 +172,7 @@ func TestLongFirstValue(t *testing.T) {
 	}
 }
 
-// TestLayoutOfFormat: where the columns are fixed, the format alone tells the layout.
+// TestLayoutOfFormat checks that the format alone determines the layout when the columns are fixed.
 func TestLayoutOfFormat(t *testing.T) {
 	schema := types.Schema{{Name: "a", Type: types.INT}}
 	o := connect.Options{OnError: "skip", PlanningNotes: connect.PlanningNotes{KnownColumns: schema, FixedColumns: true}}

@@ -4,15 +4,15 @@ import "github.com/rainsql/rainsql/expr/vec"
 
 const (
 	bytesPerValue = 32       // a span and a converted value, in buffers that grow by doubling
-	freeListBytes = 16 << 20 // more than the lists of a chunk of ordinary size and density take
-	listBytesStep = 1 << 20  // how much is requested at a time
+	freeListBytes = 16 << 20 // more than the lists in a typical chunk need
+	listBytesStep = 1 << 20  // bytes requested at a time
 )
 
-// listBudget counts the list elements of a chunk against the query's memory budget. An element
-// such as {} takes three bytes in the file, and in memory a value for each field of its type.
+// listBudget charges the list elements of a chunk to the query's memory budget. An element such as
+// {} takes three bytes in the file, but in memory it needs a value for each field of its type.
 type listBudget struct {
-	mem     *vec.MeteredAllocator // nil: there is no budget
-	pending int64                 // bytes not requested yet; starts at -freeListBytes
+	mem     *vec.MeteredAllocator // nil if there is no budget
+	pending int64                 // bytes not yet requested; starts at -freeListBytes
 	err     error
 }
 

@@ -10,14 +10,15 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestLostDigits: a notice tells of keys whose times have more digits than a TIMESTAMP, and of no others.
+// TestLostDigits checks that a notice is produced only for keys whose timestamps are more precise
+// than TIMESTAMP.
 func TestLostDigits(t *testing.T) {
 	given := types.Schema{{Name: "t", Type: types.STRING}}
 	const nanos, micros = `{"t": "2026-01-31T10:00:00.123456789Z"}`, `{"t": "2026-01-31T10:00:00.123456Z"}`
 	for _, c := range []struct {
 		text    string
 		columns types.Schema
-		told    bool
+		noticed bool
 	}{
 		{nanos, nil, true}, {micros + nanos, nil, true}, {micros, nil, false}, {nanos, given, false}, {nanos + `{"t": ["x"]}`, nil, false}, {nanos + `{"t": {"x": 1}}`, nil, false}, {nanos + `{"t": "soon"}`, nil, false}, {nanos + `{"t": null}`, nil, true},
 	} {
@@ -25,8 +26,8 @@ func TestLostDigits(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if told := strings.Join(src.UserNotices(), "|"); (told != "") != c.told || c.told && !strings.HasPrefix(told, `column "t" has times with digits past microseconds`) {
-			t.Errorf("%s: %q", c.text, told)
+		if notices := strings.Join(src.UserNotices(), "|"); (notices != "") != c.noticed || c.noticed && !strings.HasPrefix(notices, `column "t" has times with digits past microseconds`) {
+			t.Errorf("%s: %q", c.text, notices)
 		}
 		if err := src.Close(); err != nil {
 			t.Error(err)

@@ -5,32 +5,34 @@ import (
 	"math/bits"
 )
 
-// blockBytes is how many bytes a block of marks speaks of.
+// blockBytes is the number of input bytes that one blockMarks covers.
 const blockBytes = 64
 
-// blockMarks marks the places in 64 bytes that say how JSON is built: bit i speaks of byte i.
+// blockMarks holds bit masks of the structural characters in 64 bytes of JSON. Bit i corresponds to
+// byte i.
 type blockMarks struct {
-	quote uint64 // opens or closes a string; or is a control character in one, which ends it by mistake
+	quote uint64 // a string delimiter, or an invalid control character inside a string
 	slash uint64 // a backslash
-	open  uint64 // { or [ outside of strings
-	close uint64 // } or ] outside of strings
-	high  uint64 // beyond ASCII
+	open  uint64 // { or [ outside strings
+	close uint64 // } or ] outside strings
+	high  uint64 // a non-ASCII byte
 }
 
-// blockState is what a block has to know of the byte before it.
+// blockState is the state that is carried from one block to the next.
 type blockState struct {
-	inside  uint64 // all bits if it is within a string, else none
-	escapes uint64 // 1 if it is a backslash that escapes the next one
+	inside  uint64 // all ones if the previous block ended inside a string, otherwise 0
+	escapes uint64 // 1 if the previous block ended with an unescaped backslash
 }
 
-// marks are the blocks of a part of a chunk. They are made a little ahead of the walker, while the bytes are in the cache.
+// marks holds the bit masks for part of a chunk. They are computed slightly ahead of the walker,
+// while the bytes are in the CPU cache.
 type marks struct {
-	data   []byte // the chunk, with at least blockBytes more bytes in its capacity
-	from   int    // the first byte of the blocks
-	to     int    // what is behind the last
+	data   []byte // the chunk, with at least blockBytes of spare capacity
+	from   int    // offset of the first marked byte
+	to     int    // offset after the last marked byte
 	blocks []blockMarks
-	room   []blockMarks
-	ahead  int // bytes to mark at once
+	buf    []blockMarks
+	ahead  int // number of bytes to mark at a time
 }
 
 const (
@@ -38,20 +40,21 @@ const (
 	maxMarkedBytes = 32 << 10
 )
 
-// begin forgets the chunk before.
+// begin resets the marks for a new chunk.
 func (m *marks) begin(data []byte) { m.data, m.from, m.to, m.ahead = data, 0, 0, maxMarkedBytes }
 
-// markValue makes sure that there are marks for a value, which begins outside of strings.
+// markValue ensures that the value in [start, end) is covered by marks. The value must start
+// outside a string.
 func (m *marks) markValue(start, end int) {
 	if start >= m.from && end <= m.to {
 		switch m.data[start] {
-		case '"': // which may have been taken for a closing one
+		case '"': // may have been marked as a closing quote
 			m.ahead = 0
 		case '{', '[':
 			if m.blocks[(start-m.from)/blockBytes].open>>(start%blockBytes)&1 != 0 {
 				return
 			}
-			m.ahead = minMarkedBytes // the value before has a quote too many
+			m.ahead = minMarkedBytes // the previous value has an unbalanced quote
 		default:
 			return
 		}
@@ -61,14 +64,15 @@ func (m *marks) markValue(start, end int) {
 	m.from = start &^ (blockBytes - 1)
 	n := (end - m.from + blockBytes - 1) / blockBytes
 	m.to = m.from + n*blockBytes
-	if n > cap(m.room) {
-		m.room = make([]blockMarks, max(n, maxMarkedBytes/blockBytes+1))
+	if n > cap(m.buf) {
+		m.buf = make([]blockMarks, max(n, maxMarkedBytes/blockBytes+1))
 	}
-	m.blocks = m.room[:n]
+	m.blocks = m.buf[:n]
 	mark(m.data[m.from:m.to:cap(m.data)], ^uint64(0)<<(start%blockBytes), m.blocks, &blockState{})
 }
 
-// nextHigh returns where the first byte beyond ASCII is at i or behind it; end, or what is behind it, if there is none before.
+// nextHigh returns the offset of the first non-ASCII byte at or after i. If there is none before
+// end, the result is at least end.
 func (m *marks) nextHigh(i, end int) int {
 	among := ^uint64(0) << (i % blockBytes)
 	last := min(len(m.blocks), (end-m.from+blockBytes-1)/blockBytes)
@@ -81,14 +85,15 @@ func (m *marks) nextHigh(i, end int) int {
 	return end
 }
 
-// stringEnd returns where the first quote is at i or behind it, len(m.data) if there is none, and whether there is a backslash before.
+// stringEnd returns the offset of the first quote at or after i, or len(m.data) if there is none,
+// and whether a backslash occurs before that quote.
 func (m *marks) stringEnd(i int) (end int, slash bool) {
 	b, at := uint(i-m.from)/blockBytes, uint(i)%blockBytes
 	if b >= uint(len(m.blocks)) {
 		return len(m.data), false
 	}
 	quotes, slashes := m.blocks[b].quote>>at, m.blocks[b].slash>>at
-	if quotes != 0 { // as nearly always
+	if quotes != 0 { // the common case
 		return i + bits.TrailingZeros64(quotes), slashes&(quotes&-quotes-1) != 0
 	}
 	for b++; b < uint(len(m.blocks)); b++ {
@@ -102,8 +107,8 @@ func (m *marks) stringEnd(i int) (end int, slash bool) {
 	return len(m.data), false
 }
 
-// closingBracket returns where the bracket is that closes the one at i; len(m.data) if there is none. It does not tell braces from
-// brackets.
+// closingBracket returns the offset of the bracket that closes the one at i, or len(m.data) if
+// there is none. It does not distinguish braces from square brackets.
 func (m *marks) closingBracket(i int) int {
 	first := (i - m.from) / blockBytes
 	if at, _ := findClosingBracket(m.blocks[first:], ^uint64(0)<<(i%blockBytes), 0); at >= 0 {
@@ -112,8 +117,9 @@ func (m *marks) closingBracket(i int) int {
 	return len(m.data)
 }
 
-// findClosingBracket returns where in the blocks the bracket is that closes all those before it, of which there are depth before the blocks; -1 if there is none, with the depth at
-// their end. among has the bits of the first block that count.
+// findClosingBracket returns the offset within blocks of the bracket that brings the nesting depth
+// to zero, starting from depth. If there is none, it returns -1 and the depth at the end of the
+// blocks. among selects the bits to use in the first block.
 func findClosingBracket(blocks []blockMarks, among uint64, depth int) (at, left int) {
 	for b := range blocks {
 		open, closed := blocks[b].open&among, blocks[b].close&among
@@ -134,7 +140,8 @@ func findClosingBracket(blocks []blockMarks, among uint64, depth int) (at, left 
 	return -1, depth
 }
 
-// markWords is the portable mark, with eight bytes in a word. first has the bits of the first block that count.
+// markWords is the portable implementation of mark. It processes eight bytes at a time. first
+// selects the bits to use in the first block.
 func markWords(data []byte, first uint64, out []blockMarks, before *blockState) {
 	const ones = 0x0101010101010101
 	for b := range out {
@@ -161,24 +168,27 @@ func markWords(data []byte, first uint64, out []blockMarks, before *blockState) 
 	}
 }
 
-// escapedBytes returns which bytes the backslashes of a block escape, and whether the last one escapes what follows. before is 1 if the block before ends so.
+// escapedBytes returns the mask of the bytes that are escaped by the backslashes in a block. after
+// is 1 if the block ends with an unescaped backslash, and before is the same value for the previous
+// block.
 func escapedBytes(slash, before uint64) (escaped, after uint64) {
 	const odd = 0xaaaaaaaaaaaaaaaa
-	// The carry of the subtraction runs along each row of backslashes, so that every second one is an escape. simdjson does it so.
+	// The subtraction propagates a borrow along each run of backslashes, so that every second one
+	// is an escape. The technique comes from simdjson.
 	free := slash &^ before
 	ends := ((free<<1 | odd) - free) ^ odd
 	return ends ^ (slash | before), ends & slash >> 63
 }
 
-// zeroBytes returns a bit for each byte of w that is zero, lowest first.
+// zeroBytes returns a mask in which bit i is set if byte i of w is zero.
 func zeroBytes(w uint64) uint64 {
 	const low7 = 0x7f7f7f7f7f7f7f7f
 	t := ^((w&low7 + low7) | w | low7) // the top bit of each zero byte
 	return (t >> 7) * 0x0102040810204080 >> 56
 }
 
-// prefixXor returns the mask whose bit i is the parity of the bits of m up to
-// and with i: between an opening quote, included, and its closing one, excluded.
+// prefixXor returns a mask whose bit i is the parity of bits 0 through i of m. For a quote mask,
+// the result covers each opening quote and everything up to, but not including, its closing quote.
 func prefixXor(m uint64) uint64 {
 	m ^= m << 1
 	m ^= m << 2

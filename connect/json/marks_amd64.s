@@ -1,7 +1,8 @@
 #include "textflag.h"
 #include "go_asm.h"
 
-// FIND sets a bit of AX for each byte of the block, which is in a and b, that equals those of with. It spoils DX, Y10 and Y11.
+// FIND compares the 64-byte block in a and b with the byte broadcast in with, and sets a bit of AX
+// for each match. It clobbers DX, Y10 and Y11.
 #define FIND(with, a, b) \
 	VPCMPEQB with, a, Y10 \
 	VPCMPEQB with, b, Y11 \
@@ -10,7 +11,7 @@
 	SHLQ $32, DX          \
 	ORQ DX, AX
 
-// func markAVX2(data *byte, blocks int, first uint64, out *block, before *state)
+// func markAVX2(data *byte, blocks int, first uint64, out *blockMarks, before *blockState)
 TEXT ·markAVX2(SB), NOSPLIT, $0-40
 	MOVQ data+0(FP), SI
 	MOVQ blocks+8(FP), CX
@@ -58,7 +59,7 @@ loop:
 	ANDQ R8, AX
 
 	MOVQ BX, R11
-	ORQ R9, R11 // backslashes, and what the block before escapes
+	ORQ R9, R11 // backslashes, plus an escape carried over from the previous block
 	JZ plain
 	ANDNQ BX, R9, R12      // R12: free
 	LEAQ (R12)(R12*1), DX
@@ -75,7 +76,7 @@ plain:
 	VMOVQ AX, X9
 	VPCLMULQDQ $0, X6, X9, X9
 	VMOVQ X9, BX
-	XORQ R10, BX           // BX: within strings
+	XORQ R10, BX           // BX: inside strings
 	MOVQ BX, R10
 	SARQ $63, R10
 	MOVQ AX, R11           // R11: quotes
@@ -93,7 +94,7 @@ plain:
 	MOVQ AX, blockMarks_quote(DI)
 
 	NOTQ BX
-	ANDQ R8, BX            // BX: outside of strings
+	ANDQ R8, BX            // BX: outside strings
 	MOVQ $-1, R8
 	VPOR Y4, Y7, Y7
 	VPOR Y4, Y8, Y8

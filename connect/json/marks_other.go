@@ -2,7 +2,8 @@
 
 package json
 
-// mark fills out, which has a block for each 64 bytes of data. first has the bits of the first block that count.
+// mark fills out, which must have one element for each 64 bytes of data. first selects the bits to
+// use in the first block.
 func mark(data []byte, first uint64, out []blockMarks, before *blockState) {
 	markWords(data, first, out, before)
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// naiveMarks goes byte by byte.
+// naiveMarks is a byte-by-byte reference implementation of mark.
 func naiveMarks(data []byte, start int, out []blockMarks) {
 	inside, escaped := false, false
 	for i, c := range data {

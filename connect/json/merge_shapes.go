@@ -1,10 +1,10 @@
 package json
 
-// merge adds what later rows have. It copies their shapes, so that they count against f.room.
+// merge adds the shapes of later rows. It copies them so that they are charged to f.budget.
 func (f *keyShapes) merge(later *keyShapes) {
 	for i, name := range later.names {
 		if s := f.shapeOf([]byte(name)); s != nil {
-			s.merge(later.shapes[i], f.room)
+			s.merge(later.shapes[i], f.budget)
 		}
 	}
 	f.values += later.values

@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestMerge: it does not matter how many goroutines look at the rows of a file.
+// TestMerge checks that the inferred schema does not depend on how the rows are divided between
+// goroutines.
 func TestMerge(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(3, 4))
 	var value func(depth int) string
@@ -27,16 +28,16 @@ func TestMerge(t *testing.T) {
 	}
 	var c checker
 	for range 3000 {
-		var few []string // so that columns often have one type
+		var few []string // few rows, so that columns often have a single type
 		for range 1 + rnd.IntN(3) {
 			few = append(few, fmt.Sprintf(`{"a":%s,"b%d":%s}`, value(3), rnd.IntN(3), value(2)))
 		}
-		if rnd.IntN(10) == 0 { // keys that are data
+		if rnd.IntN(10) == 0 { // keys that are data rather than field names
 			for i := range 150 {
 				few = append(few, fmt.Sprintf(`{"a":{"id%d":1}}`, i))
 			}
 		}
-		if rnd.IntN(100) == 0 { // too deep for a type
+		if rnd.IntN(100) == 0 { // exceed maxTypeDepth
 			few = append(few, `{"deep":`+strings.Repeat("[", maxTypeDepth)+strings.Repeat("]", maxTypeDepth)+"}")
 			few = append(few, `{"deep":`+strings.Repeat("[", maxTypeDepth+1)+strings.Repeat("]", maxTypeDepth+1)+"}")
 		}
@@ -61,7 +62,8 @@ func TestMerge(t *testing.T) {
 	}
 }
 
-// TestMergeWideObjects: many keys that each row has stay fields, though each part has seen few rows.
+// TestMergeWideObjects checks that an object with many keys that appear in every row remains a
+// STRUCT, even if each merged part saw only a few rows.
 func TestMergeWideObjects(t *testing.T) {
 	var members []string
 	for i := range maxFields + 1 {

@@ -7,8 +7,9 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// readHeader takes the names of the columns from the first array of a file if the option header says so, and returns where the
-// rows begin. If the option is not given and the array seems to have names, a notice tells of it.
+// readHeader reads the column names from the first array of a file if the header option is true,
+// and returns the offset of the first row. If the option is not set and the array looks like a
+// header, it returns a notice.
 func (l *layout) readHeader(in scan.Input, start int64, format string, option *bool) (rows int64, notices []string, err error) {
 	if option != nil && !*option {
 		return start, nil, nil
@@ -21,7 +22,7 @@ func (l *layout) readHeader(in scan.Input, start int64, format string, option *b
 	first, end := nextList(f, head, 0, eof)
 	if option == nil {
 		if second, _ := nextList(f, head, end, eof); isHeaderRow(first, second) {
-			notices = []string{"the first array seems to have the names of the columns: write (header = true) behind the file's name"}
+			notices = []string{"the first array looks like column names: add (header = true) after the file name to use them"}
 		}
 		return start, notices, nil
 	}
@@ -39,13 +40,14 @@ func (l *layout) readHeader(in scan.Input, start int64, format string, option *b
 	return start + int64(end), nil, nil
 }
 
-// headerValue is a value of an array, a string without its quotes.
+// headerValue is an array element. For a string, text excludes the quotes.
 type headerValue struct {
 	kind byte
 	text []byte
 }
 
-// nextList returns the elements of the next row, and where the one after it is looked for; nil if there is none.
+// nextList returns the elements of the next row, or nil if there is none, and the offset at which
+// to continue.
 func nextList(f valueFinder, head []byte, pos int, eof bool) (list []headerValue, next int) {
 	for {
 		found, fault := f.next(head, pos, len(head), eof)
@@ -63,7 +65,8 @@ func nextList(f valueFinder, head []byte, pos int, eof bool) (list []headerValue
 	}
 }
 
-// isHeaderRow reports whether a row of texts stands above one of other values.
+// isHeaderRow reports whether first contains only non-numeric strings and second contains other
+// kinds of values.
 func isHeaderRow(first, second []headerValue) bool {
 	other := false
 	for i, v := range first {

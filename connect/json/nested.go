@@ -12,8 +12,8 @@ import (
 // Column implements scan.NestedWalker.
 func (w *walker) Column(at int, alloc memory.Allocator) column.Converter {
 	n := w.columns[at]
-	n.nested = column.NewNested(alloc, n.field.Type, n.how, at)
-	n.parts(n.nested.Tree, n.field.Name, n.stored, n.how.Guessed)
+	n.nested = column.NewNested(alloc, n.field.Type, n.details, at)
+	n.parts(n.nested.Tree, n.field.Name, n.stored, n.details.Guessed)
 	w.nested = append(w.nested, n)
 	n.nested.Again = func(s column.Span) bool {
 		start, end := s.Bounds()
@@ -27,11 +27,11 @@ func (w *walker) Column(at int, alloc memory.Allocator) column.Converter {
 	return n.nested
 }
 
-// parts gives the fields or elements their nodes. stored is the type that the file has there, as far as it is known. Only a struct that is read with all
-// of its fields can refuse unknown keys.
+// parts creates the nodes for the fields or elements of n. stored is the type of the value in the
+// file, as far as it is known. Only a struct whose fields are all read can reject unknown keys.
 func (n *valueNode) parts(t *column.Tree, path string, stored types.Type, refuseUnknownKeys bool) {
 	n.kind, n.tree = t.Type.Kind, t
-	switch n.kind { //nolint:exhaustive // the others have no parts
+	switch n.kind { //nolint:exhaustive // other kinds have no children
 	case types.List:
 		n.elements, n.elementBytes = &valueNode{}, int64(t.Type.Elem.ValuesPerRow())*bytesPerValue
 		n.elements.parts(t.Parts[0], path, *stored.Elem, refuseUnknownKeys)

@@ -7,35 +7,36 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// wantedObject is what is wanted of the objects in one place of a row, by their keys.
+// wantedObject describes, by key, which values to extract from the objects at one position in a
+// row.
 type wantedObject struct {
 	keys   map[string]*wantedKey
-	first  wantedKey // stands before the first key
-	closed bool      // a key that is not among keys is a fault, unless its value is null
+	first  wantedKey // sentinel that precedes the first key
+	closed bool      // an unknown key is an error unless its value is null
 	path   string
 }
 
-// wantedKey is a key of an object. Objects tend to have the same keys in the same order, so each key remembers which ones came behind
-// it, and these are compared before any other.
+// wantedKey is a key of an object. Objects tend to have the same keys in the same order, so each
+// key records its recent successors, which are tried before the map lookup.
 type wantedKey struct {
 	name        string
-	wanted      *valueNode // nil: its value is passed over
-	novel       bool       // it is a fault
-	next, other *wantedKey // which came behind it last, and before that
+	wanted      *valueNode // nil if the value is skipped
+	novel       bool       // the key is unknown and causes an error
+	next, other *wantedKey // the two most recent successors
 
-	text  string    // as it stands in the text, with its quotes and colon; "": it is not to be expected
+	text  string    // raw text including quotes and colon; empty if not predicted
 	words [2]uint64 // the first bytes of text
-	masks [2]uint64 // which bits of words count
+	masks [2]uint64 // the valid bits of words
 }
 
-// maxRememberedKeys bounds what is remembered of objects with very many keys.
-const maxRememberedKeys = 4096
+// maxCachedKeys limits the number of keys that are cached for one object position.
+const maxCachedKeys = 4096
 
 func newObject(path string, refuseUnknownKeys bool) *wantedObject {
 	return &wantedObject{keys: map[string]*wantedKey{}, closed: refuseUnknownKeys, path: path}
 }
 
-// addKey returns the key, also if it was there.
+// addKey returns the key with the given name, adding it if necessary.
 func (o *wantedObject) addKey(name string) *wantedKey {
 	k := o.keys[name]
 	if k == nil {
@@ -45,20 +46,20 @@ func (o *wantedObject) addKey(name string) *wantedKey {
 	return k
 }
 
-// addNode has a node get the values of a key, beside those that get them already.
+// addNode adds n to the nodes that receive the values of a key.
 func (o *wantedObject) addNode(name string, n *valueNode) {
 	k := o.addKey(name)
 	n.more, k.wanted = k.wanted, n
 }
 
-// matches reports whether the key stands at the head of text, which has at least 16 bytes.
+// matches reports whether text starts with the key. text must be at least 16 bytes long.
 func (k *wantedKey) matches(text []byte) bool {
 	head, tail := binary.LittleEndian.Uint64(text), binary.LittleEndian.Uint64(text[8:16])
 	return k != nil && (head^k.words[0])&k.masks[0]|(tail^k.words[1])&k.masks[1] == 0 &&
 		(len(k.text) <= 16 || len(k.text) <= len(text) && string(text[16:len(k.text)]) == k.text[16:]) && k.text != ""
 }
 
-// setExpectedText has the key compared in the form in which it was found.
+// setExpectedText records the raw text of the key for later comparisons.
 func (k *wantedKey) setExpectedText(text []byte) {
 	if k.text != "" {
 		return
@@ -72,7 +73,8 @@ func (k *wantedKey) setExpectedText(text []byte) {
 	}
 }
 
-// findKey returns the key that begins at p, and where its value begins; -1 if that is not JSON. last is the key before it.
+// findKey returns the key that starts at p and the offset of its value, or -1 if the syntax is
+// invalid. last is the previous key.
 func (w *walker) findKey(o *wantedObject, last *wantedKey, p int) (k *wantedKey, at int) {
 	rest := w.padded[p:]
 	if k = last.next; k.matches(rest) {
@@ -96,7 +98,7 @@ func (w *walker) findKey(o *wantedObject, last *wantedKey, p int) (k *wantedKey,
 	k = o.keys[string(name)]
 	if k == nil {
 		k = &wantedKey{name: string(name), novel: o.closed}
-		if len(o.keys) < maxRememberedKeys && !k.novel {
+		if len(o.keys) < maxCachedKeys && !k.novel {
 			o.keys[k.name] = k
 		}
 	}
@@ -104,18 +106,18 @@ func (w *walker) findKey(o *wantedObject, last *wantedKey, p int) (k *wantedKey,
 		k.setExpectedText(w.data[p : at+1])
 		last.next, last.other = k, last.next
 	}
-	if at = w.skipBlanks(at); at >= w.end || w.data[at] != ':' {
+	if at = w.skipWhitespace(at); at >= w.end || w.data[at] != ':' {
 		return nil, -1
 	}
 	return k, at + 1
 }
 
-// readObject walks through an object, from behind its opening brace, and returns where it ends; -1 if it is not JSON. Within a nested column the values are
-// those of a struct.
+// readObject reads an object, starting after its opening brace. It returns the end offset, or -1 if
+// the syntax is invalid. Inside a nested column, within is the struct that receives the values.
 func (w *walker) readObject(o *wantedObject, within *column.Tree, p int) int {
 	data := w.padded
 	last := &o.first
-	if p = w.skipBlanks(p); data[p] == '}' && p < w.end {
+	if p = w.skipWhitespace(p); data[p] == '}' && p < w.end {
 		return p + 1
 	}
 	for p < w.end {
@@ -123,10 +125,10 @@ func (w *walker) readObject(o *wantedObject, within *column.Tree, p int) int {
 		if at < 0 {
 			return -1
 		}
-		at = w.skipBlanks(at)
+		at = w.skipWhitespace(at)
 		switch n := k.wanted; {
 		case n == nil:
-			if k.novel && data[at] != 'n' { // without a value it makes no column
+			if k.novel && data[at] != 'n' { // a null value would not add a column
 				w.novel = o.path + k.name
 			}
 			p = w.skipValue(at)
@@ -138,7 +140,7 @@ func (w *walker) readObject(o *wantedObject, within *column.Tree, p int) int {
 		if p < 0 {
 			return -1
 		}
-		p = w.skipBlanks(p)
+		p = w.skipWhitespace(p)
 		switch {
 		case p >= w.end:
 			return -1
@@ -147,7 +149,7 @@ func (w *walker) readObject(o *wantedObject, within *column.Tree, p int) int {
 		case data[p] != ',':
 			return -1
 		}
-		p = w.skipBlanks(p + 1)
+		p = w.skipWhitespace(p + 1)
 		last = k
 	}
 	return -1

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestObjectTypes: an object is a STRUCT unless its keys are many and rare, and nesting has types down to 64 levels.
+// TestObjectTypes checks that an object is a STRUCT unless it has many rare keys, and that nested
+// types are inferred up to 64 levels deep.
 func TestObjectTypes(t *testing.T) {
 	keys := func(n int, between string) string {
 		list := make([]string, n)

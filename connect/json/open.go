@@ -12,11 +12,13 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Open returns a source over in, which it owns unless it fails; display is the
-// file as the query names it. format is jsonl, whose values have a line each, or json: arrays of values, or
-// values one behind the other. A jsonl that holds such is read as one. The columns are the keys of the first rows, in
-// the order in which they appear. One that is not among them is an error that matches connect.ErrGuess where a query takes them all, and else
-// ignored, unless the option columns names it: that adds it as well.
+// Open returns a source that reads from in, and takes ownership of in on success. display is the
+// file name as written in the query. format is "jsonl" for one value per line, or "json" for arrays
+// or sequences of values. A JSONL file that turns out to have the latter layout is read as JSON.
+//
+// The columns are the keys of the sampled rows, in order of first appearance. If a query reads all
+// columns, any other key causes an error that matches connect.ErrGuess; otherwise the key is
+// ignored. Naming a key in the columns option adds it as a column.
 func Open(ctx context.Context, in scan.Input, display, format string, o connect.Options) (*scan.Source, error) {
 	o = o.Normalized()
 	policy, err := o.ErrorPolicy()
@@ -41,7 +43,7 @@ func Open(ctx context.Context, in scan.Input, display, format string, o connect.
 		}
 	}
 	frames := func() valueFinder { return l.framer(format, o.Growing) }
-	behind := frames // those of a slice begin behind others
+	behind := frames // a slice starts in the middle of the document
 	if slice, ok := in.(scan.Slice); ok && format == "json" {
 		f, _, err := documentFinderAt(in, slice.From(), display)
 		if err != nil {
@@ -54,11 +56,11 @@ func Open(ctx context.Context, in scan.Input, display, format string, o connect.
 	if schema == nil || o.HasOtherColumns {
 		s := sampler{in: in, display: display, start: start, frames: frames, layout: &l, policy: policy, whole: o.SampleAllRows, rows: infer.SampleRows}
 		if o.HasOtherColumns && !o.SampleAllRows {
-			s.rows = maxRowsOfOneTask
+			s.rows = laterFileSampleRows
 		}
 		keys, err := s.cachedKeys(ctx, format, o)
 		if o.Header != nil && l.kind != lists && (err != nil || len(keys.names) > 0) {
-			return nil, &connect.Error{File: display, Msg: "option header is for rows that are arrays", Hint: "the keys of objects name the columns"}
+			return nil, &connect.Error{File: display, Msg: "option header applies only to rows that are arrays", Hint: "for objects, the keys are the column names"}
 		}
 		if err != nil {
 			return nil, err
@@ -70,11 +72,12 @@ func Open(ctx context.Context, in scan.Input, display, format string, o connect.
 		rowless = !s.found
 		notices = append(notices, keys.notices(o.Columns)...)
 	}
-	// Keys may be absent from the sample, so unlike a csv's columns a given one may be new.
+	// A key may be absent from the sample, so unlike for CSV, the columns option can add new
+	// columns.
 	for _, c := range o.Columns {
 		if _, ok, _ := schema.Index(c.Name); !ok {
 			schema = append(schema, c)
-			if unseen != nil { // its type is said, so it counts as seen
+			if unseen != nil { // a column with a declared type counts as seen
 				unseen = append(unseen, false)
 			}
 		}
@@ -83,7 +86,7 @@ func Open(ctx context.Context, in scan.Input, display, format string, o connect.
 		return nil, connect.WithFile(err, display)
 	}
 	if len(schema) == 0 && rowless {
-		return nil, &connect.Error{File: display, Msg: "has no rows with keys, so its columns are not known", Hint: "columns = (name TYPE, …) would tell them", Err: connect.ErrEmpty}
+		return nil, &connect.Error{File: display, Msg: "cannot determine the columns because no row has any keys", Hint: "declare them with columns = (name TYPE, …)", Err: connect.ErrEmpty}
 	}
 	return scan.NewSource(in, scan.Format{
 		Display: display, Schema: schema, How: columnDetails(schema, o), Unseen: unseen, Notices: notices, DataStart: start, Quote: -1, Policy: policy, Zone: o.TimeZone, Whole: !l.lines, Values: format == "jsonl" && !l.lines,
@@ -100,10 +103,11 @@ func Open(ctx context.Context, in scan.Input, display, format string, o connect.
 	}), nil
 }
 
-// maxRowsOfOneTask is how many rows are looked at in each file but the first of many, for keys that it lacks.
-const maxRowsOfOneTask = 256
+// laterFileSampleRows is the number of rows that are sampled for additional keys in each file after
+// the first of a multi-file source.
+const laterFileSampleRows = 256
 
-// columnDetails tells of each column whether its type is a guess.
+// columnDetails returns the details of each column, including whether its type was inferred.
 func columnDetails(schema types.Schema, o connect.Options) []column.ColumnDetails {
 	list := make([]column.ColumnDetails, len(schema))
 	for i, c := range schema {
@@ -115,7 +119,7 @@ func columnDetails(schema types.Schema, o connect.Options) []column.ColumnDetail
 	return list
 }
 
-// sampler looks at the rows of a file for its columns.
+// sampler infers the columns of a file from its rows.
 type sampler struct {
 	in      scan.Input
 	display string
@@ -124,23 +128,23 @@ type sampler struct {
 	layout  *layout
 	policy  connect.OnError
 	rows    int
-	whole   bool // all rows count
+	whole   bool // sample all rows
 
-	loaded int64 // up to where the file was read
+	loaded int64 // number of bytes of the file that were read
 
-	found  bool // there are rows
-	faults bool // some rows were no JSON
-	parts  bool // and seem to be parts of values that have several lines, or several values
+	found  bool // at least one row was found
+	faults bool // some rows were not valid JSON
+	parts  bool // some invalid rows look like partial or multiple values
 }
 
-// sampledRows is what a sample has shown.
+// sampledRows is the cached result of a sample.
 type sampledRows struct {
 	keys   *keyShapes
 	layout layout
 	found  bool
 }
 
-// cachedKeys is keys, without a look at the rows where it is known what they have.
+// cachedKeys is like keys but uses the sample cache.
 func (s *sampler) cachedKeys(ctx context.Context, format string, o connect.Options) (*keyShapes, error) {
 	if known, ok := o.Samples.Find(s.in, s.display, o); ok {
 		rows := known.(sampledRows)
@@ -148,30 +152,30 @@ func (s *sampler) cachedKeys(ctx context.Context, format string, o connect.Optio
 		return rows.keys, nil
 	}
 	keys, err := s.keys(ctx, format)
-	if err == nil && keys.room.keys <= scan.MaxCachedColumns {
+	if err == nil && keys.budget.keys <= scan.MaxCachedColumns {
 		o.Samples.Add(s.in, s.display, o, s.loaded, sampledRows{keys, *s.layout, s.found})
 	}
 	return keys, err
 }
 
-// sample returns the keys with the forms of their values.
+// sample reads the sample and returns its keys with the shapes of their values.
 func (s *sampler) sample(ctx context.Context) (*keyShapes, error) {
 	src := scan.NewSource(s.in, scan.Format{
 		Display: s.display, Schema: types.Schema{{Name: "row", Type: types.BYTES}}, DataStart: s.start, Quote: -1, Probe: true, Once: s.whole,
 		Walker: func([]int, bool) scan.Walker { return &rawWalker{chunkPosition{frames: s.frames()}} },
 	})
-	defer src.Close() //nolint:errcheck // the input stays the caller's
+	defer src.Close() //nolint:errcheck // the caller still owns the input
 	r, err := src.Sample(ctx, []connect.Column{{Index: 0}})
 	if err != nil {
 		return nil, err
 	}
-	defer r.Close() //nolint:errcheck // a sample is only read
+	defer r.Close() //nolint:errcheck // read-only
 	s.found, s.faults, s.parts = false, false, false
 	defer func() { s.loaded = max(s.loaded, scan.BytesLoaded(r)) }()
 	return s.readKeys(r)
 }
 
-// addRow notes the keys and values of a row, if it is JSON.
+// addRow validates a row and records its keys and values.
 func (f *keyShapes) addRow(row []byte, l layout, c *checker) *syntaxError {
 	if l.kind != objects {
 		return f.addPlainRow(row, l)

@@ -5,10 +5,10 @@ import (
 	"unicode/utf8"
 )
 
-// valueColumn is the column of rows that are neither objects nor arrays.
+// valueColumn is the name of the column for rows that are neither objects nor arrays.
 const valueColumn = "value"
 
-// column returns the name of the column of an element.
+// column returns the column name for element i.
 func (l layout) column(i int) string {
 	switch {
 	case l.kind == values:
@@ -19,21 +19,22 @@ func (l layout) column(i int) string {
 	return listColumn(i)
 }
 
-// listColumn returns the name of the column of an element, as a csv without a header has it.
+// listColumn returns the default column name for element i, the same as for CSV without a header.
 func listColumn(i int) string { return "column" + strconv.Itoa(i) }
 
-// scanPlainRow checks a row that is no object, and calls each with its columns: the elements of an array, or the value itself.
+// scanPlainRow validates a row that is not an object. It calls each for every element of an array,
+// or once for a single value.
 func scanPlainRow(row []byte, kind rowKind, each func(i int, v token)) *syntaxError {
 	i := skipSpace(row, 0)
 	if kind == lists && (i == len(row) || row[i] != '[') {
-		return &syntaxError{i, "a row must be an array, as the first ones are"}
+		return &syntaxError{i, "expected an array, like the first rows"}
 	}
 	v, err := scanValue(row, i, 0)
 	if err != nil {
 		return err
 	}
 	if i = skipSpace(row, v.end); i < len(row) {
-		return &syntaxError{i, "there is more after the value"}
+		return &syntaxError{i, "unexpected text after the value"}
 	}
 	if kind == values {
 		each(0, v)
@@ -44,7 +45,7 @@ func scanPlainRow(row []byte, kind rowKind, each func(i int, v token)) *syntaxEr
 	return err
 }
 
-// findSyntaxError tells what is wrong with a row; nil: nothing is.
+// findSyntaxError returns the syntax error in a row, or nil if the row is valid.
 func (w *walker) findSyntaxError(row []byte) *syntaxError {
 	if w.layout.kind == objects {
 		return scanRow(row, nil)
@@ -52,7 +53,8 @@ func (w *walker) findSyntaxError(row []byte) *syntaxError {
 	return scanPlainRow(row, w.layout.kind, func(int, token) {})
 }
 
-// readPlainRow finds the columns of a row that is no object, and returns where it ends; -1 if it is not as it should be.
+// readPlainRow locates the columns of a row that is not an object. It returns the end offset, or -1
+// if the row is invalid.
 func (w *walker) readPlainRow(p int) (end int) {
 	if w.layout.kind == values {
 		return w.readElement(valueColumn, p)
@@ -82,7 +84,7 @@ func (w *walker) readPlainRow(p int) (end int) {
 	return -1
 }
 
-// readElement gives the value at p to its column, and returns where it ends.
+// readElement assigns the value at p to the named column and returns the end offset.
 func (w *walker) readElement(name string, p int) (end int) {
 	k := w.root.keys[name]
 	if k != nil && k.wanted != nil {
@@ -94,10 +96,10 @@ func (w *walker) readElement(name string, p int) (end int) {
 	return w.skipValue(p)
 }
 
-// addPlainRow notes the values of a row that is no object.
+// addPlainRow records the values of a row that is not an object.
 func (f *keyShapes) addPlainRow(row []byte, l layout) *syntaxError {
 	if !utf8.Valid(row) {
-		return &syntaxError{0, "the text is not UTF-8"}
+		return &syntaxError{0, "the text is not valid UTF-8"}
 	}
 	if err := scanPlainRow(row, l.kind, func(int, token) {}); err != nil {
 		return err

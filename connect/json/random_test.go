@@ -20,10 +20,10 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// documents makes random rows of a random schema, written in random ways.
+// documents generates random rows for a random schema, with random formatting.
 type documents struct {
 	*rand.Rand
-	wrong bool // some values do not fit their types
+	wrong bool // generate some values that do not match their types
 }
 
 func (d documents) oneIn(n int) bool { return d.IntN(n) == 0 }
@@ -98,7 +98,7 @@ func (d documents) object(fields types.Schema) string {
 	if d.oneIn(5) {
 		order = d.Perm(len(fields))
 	}
-	if d.oneIn(10) { // the last of equal keys wins
+	if d.oneIn(10) { // for duplicate keys, the last one wins
 		order = append(order, order[0])
 	}
 	var list []string
@@ -112,7 +112,7 @@ func (d documents) object(fields types.Schema) string {
 	return "{" + d.blank() + strings.Join(list, ",") + "}"
 }
 
-// part is a type with fewer fields, or JSON.
+// part returns t with some fields removed or replaced by JSON.
 func (d documents) part(t types.Type) types.Type {
 	switch {
 	case d.oneIn(8):
@@ -148,7 +148,8 @@ func (d documents) column(s types.Schema) connect.Column {
 	return c
 }
 
-// expected is what a column has of a value of encoding/json.
+// expected converts a value decoded by encoding/json to the value that a column of type t should
+// hold.
 func expected(t types.Type, v any) any {
 	switch v := v.(type) {
 	case stdjson.Number:
@@ -181,7 +182,7 @@ func expected(t types.Type, v any) any {
 	return v
 }
 
-// got is a value of an Arrow array.
+// got returns element i of an Arrow array as a Go value.
 func got(t *testing.T, typ types.Type, a arrow.Array, i int) any {
 	if a.IsNull(i) {
 		return nil
@@ -225,7 +226,7 @@ func got(t *testing.T, typ types.Type, a arrow.Array, i int) any {
 	return nil
 }
 
-// TestRandomDocuments compares columns and parts of columns with what encoding/json finds.
+// TestRandomDocuments compares whole and partial columns with the results of encoding/json.
 func TestRandomDocuments(t *testing.T) {
 	d := documents{Rand: rand.New(rand.NewPCG(7, 8))}
 	for range 400 {
@@ -255,7 +256,8 @@ func TestRandomDocuments(t *testing.T) {
 	}
 }
 
-// find is what a column has of a row; nil and false if a value does not fit.
+// find returns the expected value of column c in a row, or nil and false if the value does not
+// match the type.
 func find(c connect.Column, schema types.Schema, row map[string]any) (v any, fits bool) {
 	v = any(row)
 	for i, name := range append([]string{schema[c.Index].Name}, c.Path...) {
@@ -278,14 +280,14 @@ func find(c connect.Column, schema types.Schema, row map[string]any) (v any, fit
 	return expected(typ, v), true
 }
 
-// isOut reports a row with a value that does not fit.
+// isOut reports whether any scanned value of the row does not match its type.
 func isOut(scan connect.Scan, schema types.Schema, row map[string]any) bool {
 	return slices.ContainsFunc(scan.Columns, func(c connect.Column) bool { _, fits := find(c, schema, row); return !fits })
 }
 
 const nullValue = "the value null"
 
-// fit reports whether a value has no part that is text where the type has none.
+// fit reports whether v contains strings only where type t allows them.
 func fit(t types.Type, v any) bool {
 	switch v := v.(type) {
 	case string:

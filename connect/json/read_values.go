@@ -7,31 +7,32 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// valueNode is what becomes of the values in one place of a row.
+// A valueNode describes what to do with the values at one position in a row.
 type valueNode struct {
-	kind   types.Kind    // of what is made of them; Struct or List: by their parts
-	more   *valueNode    // which gets the same values
-	object *wantedObject // of a Struct, or of one whose fields are columns of their own
+	kind   types.Kind    // kind of the output; Struct and List are built from child nodes
+	more   *valueNode    // next node that receives the same values
+	object *wantedObject // keys of a Struct, or of an object whose fields are separate columns
 
-	// of a column
+	// The following fields apply to the node of a column.
 	slot    int
-	fields  []*valueNode // the columns of a struct that is none itself; nil: it is one
+	fields  []*valueNode // columns nested in this object; nil if the node is itself a column
 	field   types.Field
-	how     column.ColumnDetails
-	stored  types.Type // what the file has, of which this may be a part
-	written bool       // null is a value
+	details column.ColumnDetails
+	stored  types.Type // type in the file, of which field may be a subset
+	written bool       // keep JSON null as a value
 	nested  *column.Nested
-	row     int // the last one that had a value here
-	stray   int // where that is no object though fields of it are wanted
+	row     int // last row that had a value at this position
+	stray   int // offset of a non-object value where an object was expected
 
-	// of a part of a nested column, and of its top
+	// The following fields apply to every node of a nested column, including its root.
 	tree         *column.Tree
 	elements     *valueNode
 	elementBytes int64 // estimated memory of one list element
-	odd          int   // parts of the last value that are of another type
+	odd          int   // number of type mismatches in the last value
 }
 
-// readValue gives the value at p to columns, and returns where it ends; -1 if it is not JSON.
+// readValue assigns the value at p to its columns. It returns the end offset, or -1 if the syntax
+// is invalid.
 func (w *walker) readValue(n *valueNode, p int) (end int) {
 	for ; n != nil; n = n.more {
 		switch {
@@ -56,9 +57,9 @@ func (w *walker) readValue(n *valueNode, p int) (end int) {
 	return end
 }
 
-// readFields looks for columns among the fields of the value at p.
+// readFields extracts columns from the fields of the value at p.
 func (w *walker) readFields(n *valueNode, p int) (end int) {
-	if n.row == w.row { // the last of equal keys wins
+	if n.row == w.row { // for duplicate keys, the last one wins
 		w.clearColumns([]*valueNode{n})
 	}
 	n.row = w.row
@@ -73,7 +74,7 @@ func (w *walker) readFields(n *valueNode, p int) (end int) {
 	return w.skipValue(p)
 }
 
-// clearColumns forgets what the row at hand has for columns.
+// clearColumns discards the current row's values for the given columns.
 func (w *walker) clearColumns(list []*valueNode) {
 	for _, n := range list {
 		switch {
@@ -89,7 +90,8 @@ func (w *walker) clearColumns(list []*valueNode) {
 	}
 }
 
-// replaceNested is note for a value that takes the place of an earlier one, if there are more than so many: the last of equal keys wins.
+// replaceNested is like addNested, but first discards any values beyond the first before. This
+// makes the last of several duplicate keys win.
 func (w *walker) replaceNested(n *valueNode, before, p int) (end int) {
 	if n.tree.Len > before {
 		n.tree.Cut(before)
@@ -101,9 +103,10 @@ func (w *walker) replaceNested(n *valueNode, before, p int) (end int) {
 	return end
 }
 
-// addNested adds the value at p to a part of a nested column, and returns where it ends; -1 if it is not JSON.
+// addNested adds the value at p to a node of a nested column. It returns the end offset, or -1 if
+// the syntax is invalid.
 func (w *walker) addNested(n *valueNode, p int) (end int) {
-	switch c := w.padded[p]; n.kind { //nolint:exhaustive // the others are texts to the walker
+	switch c := w.padded[p]; n.kind { //nolint:exhaustive // the walker treats all other kinds as text
 	case types.Struct:
 		if c == '{' {
 			if end = w.readObject(n.object, n.tree, p+1); end >= 0 {
@@ -136,17 +139,18 @@ func (w *walker) addNested(n *valueNode, p int) (end int) {
 	return w.skipValue(p)
 }
 
-// readList notes the elements of an array, from behind its opening bracket, and returns where it ends; -1 if it is not JSON.
+// readList records the elements of an array, starting after its opening bracket. It returns the end
+// offset, or -1 if the syntax is invalid.
 func (w *walker) readList(n *valueNode, p int) int {
 	data := w.padded
-	if p = w.skipBlanks(p); data[p] == ']' && p < w.end {
+	if p = w.skipWhitespace(p); data[p] == ']' && p < w.end {
 		return p + 1
 	}
 	for p < w.end && w.lists.add(n.elementBytes) {
 		if p = w.addNested(n.elements, p); p < 0 {
 			return -1
 		}
-		p = w.skipBlanks(p)
+		p = w.skipWhitespace(p)
 		switch {
 		case p >= w.end:
 			return -1
@@ -155,7 +159,7 @@ func (w *walker) readList(n *valueNode, p int) int {
 		case data[p] != ',':
 			return -1
 		}
-		p = w.skipBlanks(p + 1)
+		p = w.skipWhitespace(p + 1)
 	}
 	return -1
 }

@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// FuzzRows compares the walker with the strict scanner and with encoding/json: which lines are rows, and where their values are.
+// FuzzRows checks that the walker agrees with the strict scanner and with encoding/json on which
+// lines are rows and where their values are.
 func FuzzRows(f *testing.F) {
 	for _, s := range []string{
 		`{"a":"x\"y","b":{"c":[1,{"d":null}]}}` + "\n" + `{"b":{"c":[]},"a":7}`, `{"a":"` + "\n" + `{"a":"é","b":[]}` + "\n\n" + `{"b":{"c":[{"d":"\\"}]}}`,
@@ -32,7 +33,7 @@ func FuzzRows(f *testing.F) {
 		}
 		for _, policy := range []connect.OnError{connect.SkipRows, connect.Fail} {
 			var valid [][]byte
-			strict := true // whether the row that the walker stops at is a fault
+			strict := true // false if the walker is expected to stop at an invalid row
 			for _, line := range bytes.Split([]byte(text), []byte{'\n'}) {
 				if skipSpace(line, 0) == len(line) {
 					continue
@@ -64,7 +65,7 @@ func FuzzRows(f *testing.F) {
 			}
 			for i, line := range valid {
 				if strings.Contains(string(line), "NaN") || strings.Contains(string(line), "Infinity") {
-					continue // which encoding/json does not have
+					continue // not supported by encoding/json
 				}
 				var want map[string]stdjson.RawMessage
 				if err := stdjson.Unmarshal(line, &want); err != nil {

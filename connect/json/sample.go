@@ -11,11 +11,12 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// readKeys returns the keys of the rows with the forms of their values. Each batch has a goroutine, so that a query does not wait
-// long for its plan; what they find is put together in the order of the rows.
+// readKeys returns the keys of the sampled rows with the shapes of their values. To reduce planning
+// latency, each batch is processed in a separate goroutine, and the results are merged in row
+// order.
 func (s *sampler) readKeys(r connect.Reader) (*keyShapes, error) {
 	keys := newFields()
-	rows, coming, ended := 0, 0, false // rows are those that are JSON, coming those of pending
+	rows, coming, ended := 0, 0, false // rows counts valid rows; coming counts the rows in pending
 	var pending []*sampledKeys
 	for {
 		enough := ended || !s.whole && rows+coming >= s.rows
@@ -26,7 +27,7 @@ func (s *sampler) readKeys(r connect.Reader) (*keyShapes, error) {
 			s.found, s.faults, s.parts = s.found || first.good > 0, s.faults || first.faults, s.parts || first.parts
 			if first.err == nil {
 				keys.merge(first.keys)
-				first.err = cmp.Or(first.keys.room.err, keys.room.err)
+				first.err = cmp.Or(first.keys.budget.err, keys.budget.err)
 			}
 			if first.err != nil {
 				for _, p := range pending {
@@ -43,7 +44,7 @@ func (s *sampler) readKeys(r connect.Reader) (*keyShapes, error) {
 		b, err := r.Next()
 		if err != nil {
 			ended = true
-			if !errors.Is(err, io.EOF) { // it is told if the rows before are in order
+			if !errors.Is(err, io.EOF) { // report it only if the earlier rows have no error
 				pending = append(pending, &sampledKeys{err: err})
 			}
 			continue
@@ -63,21 +64,21 @@ func (s *sampler) readKeys(r connect.Reader) (*keyShapes, error) {
 	}
 }
 
-// sampledKeys is what the rows of a batch show.
+// sampledKeys is the result of sampling one batch.
 type sampledKeys struct {
-	rows int // to look at
+	rows int // number of rows to examine
 	keys *keyShapes
-	good int // rows that are JSON
+	good int // number of valid rows
 	err  error
-	done chan struct{} // nil: there is nothing to wait for
+	done chan struct{} // nil if there is no goroutine to wait for
 
-	panicked any // of the goroutine; it goes on in the one that waits
+	panicked any // recovered panic, which wait raises again
 
-	faults bool // some rows were no JSON
-	parts  bool // and seem to be parts of values that have several lines, or several values
+	faults bool // some rows were not valid JSON
+	parts  bool // some invalid rows look like partial or multiple values
 }
 
-// add notes the keys and values of the rows.
+// add records the keys and values of the rows in b.
 func (k *sampledKeys) add(b *connect.Batch, l layout, policy connect.OnError) {
 	col := b.Columns[0].(*array.BinaryView)
 	var c checker

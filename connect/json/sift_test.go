@@ -16,7 +16,8 @@ import (
 	"github.com/rainsql/rainsql/internal/logline"
 )
 
-// TestSifted: of rows that were passed over none has the text, however the file is cut.
+// TestSifted checks that the line filter never skips a row that contains the search string, for any
+// split size.
 func TestSifted(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(4, 5))
 	pieces := []string{"ab", "a", "b", "ä", `"`, `\`, "\n", " ", "\x7f"}
@@ -41,7 +42,7 @@ func TestSifted(t *testing.T) {
 			file = file[:max(0, len(file)-1)]
 		}
 		sought := text(5)
-		oneOf := []string{text(6), text(6), text(6)} // some are in the file
+		oneOf := []string{text(6), text(6), text(6)} // some of these occur in the file
 		fits := func(m string) bool { return strings.Contains(m, sought) }
 		scan := connect.Scan{Columns: []connect.Column{{Index: 0}}, Alloc: memory.DefaultAllocator}
 		if rnd.IntN(2) == 0 {
@@ -77,11 +78,12 @@ func TestSifted(t *testing.T) {
 		}
 	}
 	if passed < 1000 {
-		t.Errorf("only %d rows were passed over", passed)
+		t.Errorf("only %d rows were skipped", passed)
 	}
 }
 
-// TestSiftedLongRows: rows that no chunk holds whole are passed over, too, and the ones behind them are found.
+// TestSiftedLongRows checks that the line filter skips rows that are longer than a chunk and still
+// finds the rows after them.
 func TestSiftedLongRows(t *testing.T) {
 	var file []byte
 	var want []string
@@ -117,7 +119,8 @@ func TestSiftedLongRows(t *testing.T) {
 	}
 }
 
-// TestSiftedScalars: a row that is the sought text and no more is found, also as the first of a chunk.
+// TestSiftedScalars checks that a row that consists only of the search string is found, even at the
+// start of a chunk.
 func TestSiftedScalars(t *testing.T) {
 	o := connect.Options{PlanningNotes: connect.PlanningNotes{Canonical: true}}
 	for format, data := range map[string]string{"jsonl": "\"a\"\n\"a\"\n\"b\"\n\"a\"\n", "json": "[\"a\",\n\"a\", \"b\",\n\"a\"]"} {

@@ -10,37 +10,40 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// maxDepth bounds nesting, so that hostile text cannot exhaust the stack.
+// maxDepth limits nesting so that malicious input cannot exhaust the stack.
 const maxDepth = 1000
 
-// syntaxError is a place where text is not JSON.
+// syntaxError describes invalid JSON.
 type syntaxError struct {
-	at  int // the byte in the row, from 0
+	at  int // 0-based byte offset in the row
 	msg string
 }
 
-const unclosedString = "a string is not closed"
+const unclosedString = "unterminated string"
 
-// IsSyntaxError reports whether an error is about a row that is not JSON. Formats that are rewritten to JSON describe such rows themselves.
+// IsSyntaxError reports whether e is about a row that is not valid JSON. Formats that are rewritten
+// to JSON use it to substitute their own messages.
 func IsSyntaxError(e *connect.Error) bool { return e.Malformed }
 
 func (e *syntaxError) Error() string {
-	return fmt.Sprintf("not valid JSON: %s at byte %d of the row", e.msg, e.at+1)
+	return fmt.Sprintf("invalid JSON: %s at byte %d of the row", e.msg, e.at+1)
 }
 
-// mayBeCut reports whether the error may come from the end of text alone. That of a cut string, word or escape points to its beginning.
+// mayBeCut reports whether the error could be caused merely by text being truncated. For a
+// truncated string, literal or escape, the error points to its start.
 func (e *syntaxError) mayBeCut(text []byte) bool {
-	return e.msg == unclosedString || len(text)-e.at < len("Infinity") // the longest word
+	return e.msg == unclosedString || len(text)-e.at < len("Infinity") // the longest literal
 }
 
-// token has the kind of a value by its first byte: { [ " t f n, or 0 for a number.
+// A token is the location of a JSON value. Its kind is the value's first byte, one of { [ " t f n,
+// or 0 for a number.
 type token struct {
 	start, end int
 	kind       byte
-	ends       *tokenEnds // of the values that it has; nil: it must be scanned for them
+	ends       *tokenEnds // ends of the nested values; if nil, they must be scanned
 }
 
-// The kinds of token; the others are their own first byte.
+// number is the token kind of numbers. Every other kind is the token's first byte.
 const number = 0
 
 func skipSpace(b []byte, i int) int {
@@ -50,7 +53,7 @@ func skipSpace(b []byte, i int) int {
 	return i
 }
 
-// scanValue finds the value that begins at i, and checks it down to the last byte.
+// scanValue fully validates the value that starts at i and returns its token.
 func scanValue(b []byte, i, depth int) (token, *syntaxError) {
 	if i >= len(b) {
 		return token{}, &syntaxError{i, "a value is missing"}
@@ -70,7 +73,7 @@ func scanValue(b []byte, i, depth int) (token, *syntaxError) {
 		t.end, err = scanWord(b, i, "false")
 	case 'n':
 		t.end, err = scanWord(b, i, "null")
-	case 'N': // no JSON, but what Python and others write
+	case 'N': // not valid JSON, but written by Python and other tools
 		t.kind = number
 		t.end, err = scanWord(b, i, "NaN")
 	case 'I':
@@ -110,7 +113,7 @@ func scanNumber(b []byte, i int) (int, *syntaxError) {
 	if i < len(b) && b[i] == '.' {
 		from := i + 1
 		if i = digits(b, from); i == from {
-			return 0, &syntaxError{i, "a number lacks digits after its point"}
+			return 0, &syntaxError{i, "expected digits after the decimal point"}
 		}
 	}
 	if i < len(b) && b[i]|0x20 == 'e' {
@@ -120,7 +123,7 @@ func scanNumber(b []byte, i int) (int, *syntaxError) {
 		}
 		from := i
 		if i = digits(b, from); i == from {
-			return 0, &syntaxError{i, "a number lacks digits in its exponent"}
+			return 0, &syntaxError{i, "expected digits in the exponent"}
 		}
 	}
 	return i, nil
@@ -133,8 +136,7 @@ func digits(b []byte, i int) int {
 	return i
 }
 
-// scanString finds the end of the string whose quote is at i. Escapes are
-// checked.
+// scanString returns the end of the string whose opening quote is at i. It validates escapes.
 func scanString(b []byte, i int) (end int, err *syntaxError) {
 	start := i
 	for i = plainEnd(b, i+1); i < len(b); i = plainEnd(b, i+1) {
@@ -146,7 +148,7 @@ func scanString(b []byte, i int) (end int, err *syntaxError) {
 		case c == '\\':
 			n := escapeLen(b[i:])
 			if n == 0 {
-				return 0, &syntaxError{i, "unknown escape in a string"}
+				return 0, &syntaxError{i, "invalid escape sequence in a string"}
 			}
 			i += n - 1
 		}
@@ -154,14 +156,15 @@ func scanString(b []byte, i int) (end int, err *syntaxError) {
 	return 0, &syntaxError{start, unclosedString}
 }
 
-// plainEnd returns where the first quote, backslash or control character is from i on, or a place behind which fewer than eight bytes are left. It looks at
-// eight bytes at a time.
+// plainEnd returns the offset of the first quote, backslash or control character at or after i. It
+// scans eight bytes at a time, and stops early when fewer than eight bytes remain.
 func plainEnd(b []byte, i int) int {
 	const ones, tops = 0x0101010101010101, 0x8080808080808080
 	for ; i+8 <= len(b); i += 8 {
 		x := binary.LittleEndian.Uint64(b[i:])
 		quote, slash := x^ones*'"', x^ones*'\\'
-		// A top bit is set for each byte that is sought. Above the lowest one there may be others by a borrow.
+		// The top bit of each matching byte is set. Borrows can cause false matches, but only above
+		// the lowest true one.
 		if found := ((quote-ones)&^quote | (slash-ones)&^slash | (x-ones*' ')&^x) & tops; found != 0 {
 			return i + bits.TrailingZeros64(found)/8
 		}
@@ -169,7 +172,7 @@ func plainEnd(b []byte, i int) int {
 	return i
 }
 
-// escapeLen returns the length of the escape at the head of b, 0 if it is none.
+// escapeLen returns the length of the escape sequence at the start of b, or 0 if it is invalid.
 func escapeLen(b []byte) int {
 	if len(b) < 2 {
 		return 0
@@ -204,11 +207,11 @@ func parseHex4(b []byte) (rune, bool) {
 	return r, true
 }
 
-// scanObject checks the object that begins at i and calls each, if not nil,
-// with every key (its string token) and value.
+// scanObject validates the object that starts at i. If each is not nil, it is called with every key
+// and value.
 func scanObject(b []byte, i, depth int, each func(key, value token)) (end int, err *syntaxError) {
 	if depth >= maxDepth {
-		return 0, &syntaxError{i, fmt.Sprintf("nesting deeper than %d", maxDepth)}
+		return 0, &syntaxError{i, fmt.Sprintf("more than %d levels of nesting", maxDepth)}
 	}
 	i = skipSpace(b, i+1)
 	if i < len(b) && b[i] == '}' {
@@ -244,11 +247,11 @@ func scanObject(b []byte, i, depth int, each func(key, value token)) (end int, e
 	}
 }
 
-// scanArray checks the array that begins at i and calls each, if not nil, with
-// every element.
+// scanArray validates the array that starts at i. If each is not nil, it is called with every
+// element.
 func scanArray(b []byte, i, depth int, each func(value token)) (end int, err *syntaxError) {
 	if depth >= maxDepth {
-		return 0, &syntaxError{i, fmt.Sprintf("nesting deeper than %d", maxDepth)}
+		return 0, &syntaxError{i, fmt.Sprintf("more than %d levels of nesting", maxDepth)}
 	}
 	i = skipSpace(b, i+1)
 	if i < len(b) && b[i] == ']' {
@@ -273,25 +276,25 @@ func scanArray(b []byte, i, depth int, each func(value token)) (end int, err *sy
 	}
 }
 
-// scanRow checks a row, which is one object and nothing else, and calls each
-// with its keys and values.
+// scanRow validates a row, which must consist of exactly one object, and calls each with its keys
+// and values.
 func scanRow(b []byte, each func(key, value token)) *syntaxError {
 	i := skipSpace(b, 0)
 	if i >= len(b) || b[i] != '{' {
-		return &syntaxError{i, "a row must be one object"}
+		return &syntaxError{i, "a row must be a single object"}
 	}
 	end, err := scanObject(b, i, 0, each)
 	if err != nil {
 		return err
 	}
 	if i = skipSpace(b, end); i < len(b) {
-		return &syntaxError{i, "there is more after the object"}
+		return &syntaxError{i, "unexpected text after the object"}
 	}
 	return nil
 }
 
-// text returns the text of a token: a string without quotes and escapes,
-// anything else as it is written.
+// text returns the contents of a token. A string is unquoted and unescaped, and any other value is
+// returned verbatim.
 func (t token) text(b []byte) []byte {
 	if t.kind != '"' {
 		return b[t.start:t.end]

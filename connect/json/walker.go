@@ -10,26 +10,27 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// walker finds rows and the values in them that a scan asks for. It walks down one tree of wanted keys, and passes over the rest by marks of
-// the quotes and brackets. Where that finds something odd, the row is checked from its beginning, for the error.
+// walker finds rows and the values in them that a scan requests. It descends a tree of requested
+// keys and skips everything else using the quote and bracket masks. If a row looks malformed, it is
+// reparsed from the start to produce the error.
 type walker struct {
 	chunkPosition
 	cursor
 	layout  layout
 	policy  connect.OnError
 	root    *wantedObject
-	columns []*valueNode // in the order of the scan
-	nested  []*valueNode // those that are LIST or STRUCT
+	columns []*valueNode // in scan order
+	nested  []*valueNode // the LIST and STRUCT columns
 
 	lists listBudget
 	spans []column.Span
-	rows  int // of the block that are done
-	row   int // counts all rows
+	rows  int // completed rows in the current block
+	row   int // total number of rows read
 
-	// of the row at hand
-	novel  string       // a key that is not known; "": there is none
-	odd    int          // parts of nested columns that are of another type
-	strays []*valueNode // that have a value which is no object though fields of it are wanted
+	// State of the current row.
+	novel  string       // path of an unknown key, if any
+	odd    int          // number of type mismatches in nested columns
+	strays []*valueNode // nodes that expected an object but got another value
 }
 
 func newWalker(frames valueFinder, l layout, policy connect.OnError, schema types.Schema, wanted []scan.WantedColumn, refuseUnknownKeys bool) *walker {
@@ -38,14 +39,15 @@ func newWalker(frames valueFinder, l layout, policy connect.OnError, schema type
 		w.root.addKey(f.Name)
 	}
 	for i, c := range wanted {
-		n := &valueNode{kind: c.Field.Type.Kind, slot: i, field: c.Field, how: c.How, written: c.From.AsWritten}
+		n := &valueNode{kind: c.Field.Type.Kind, slot: i, field: c.Field, details: c.How, written: c.From.AsWritten}
 		w.columns = append(w.columns, n)
 		w.placeColumn(n, schema[c.From.Index], c.From.Path)
 	}
 	return w
 }
 
-// placeColumn puts a column where its values are: at a key of rows, or at the end of a path from there.
+// placeColumn attaches a column to the tree of requested keys, either at a top-level key or at the
+// end of a path below it.
 func (w *walker) placeColumn(n *valueNode, at types.Field, path []string) {
 	o, way := w.root, at.Name
 	var above *valueNode
@@ -54,7 +56,7 @@ func (w *walker) placeColumn(n *valueNode, at types.Field, path []string) {
 		for in = o.addKey(at.Name).wanted; in != nil && in.fields == nil; in = in.more {
 		}
 		if in == nil {
-			in = &valueNode{kind: types.Struct, how: n.how, field: types.Field{Name: way, Type: at.Type}, object: newObject(way+".", false)}
+			in = &valueNode{kind: types.Struct, details: n.details, field: types.Field{Name: way, Type: at.Type}, object: newObject(way+".", false)}
 			o.addNode(at.Name, in)
 			if above != nil {
 				above.fields = append(above.fields, in)
@@ -88,7 +90,7 @@ func (w *walker) Begin(c scan.Chunk) scan.ChunkSummary {
 	return b
 }
 
-// Rows locates the wanted values of up to max objects.
+// Rows locates the requested values of up to max rows.
 func (w *walker) Rows(out *column.Spans, max, limit int) (more bool, err error) {
 	w.rows = 0
 	for _, n := range w.nested {
@@ -98,7 +100,7 @@ func (w *walker) Rows(out *column.Spans, max, limit int) (more bool, err error) 
 	for more = true; more && err == nil && w.rows < max; {
 		var found bool
 		found, more, err = w.readNextRow(out, limit)
-		if w.lists.err != nil { // the row looked malformed only because it was cut short
+		if w.lists.err != nil { // the row only looked malformed because parsing was aborted
 			out.Rows = 0
 			return false, w.lists.err
 		}
@@ -115,7 +117,7 @@ func (w *walker) Rows(out *column.Spans, max, limit int) (more bool, err error) 
 	return more && err == nil, err
 }
 
-// Count passes over all objects before limit.
+// Count counts and skips all rows that start before limit.
 func (w *walker) Count(out *column.Spans, limit int) (rows int, err error) {
 	for {
 		found, more, err := w.readNextRow(out, limit)
@@ -128,8 +130,8 @@ func (w *walker) Count(out *column.Spans, limit int) (rows int, err error) {
 	}
 }
 
-// readNextRow reads one row. found is false if there is none: a line is blank, or what
-// it holds is left out because it is not JSON.
+// readNextRow reads one row. found is false if the line is blank or is skipped because it is
+// invalid.
 func (w *walker) readNextRow(out *column.Spans, limit int) (found, more bool, err error) {
 	row, more, err := w.nextValue(limit)
 	if !more || len(row) == 0 {
@@ -143,7 +145,7 @@ func (w *walker) readNextRow(out *column.Spans, limit int) (found, more bool, er
 		return false, false, &scan.Fault{At: w.from, Err: unsampledKeyError(w.novel)}
 	case fault == nil && len(w.strays) == 0:
 		return true, true, nil
-	case fault == nil && w.policy == connect.Nullify: // the columns among its fields are
+	case fault == nil && w.policy == connect.Nullify: // the columns nested in the mismatched value are NULL
 		out.Nulled++
 		return true, true, nil
 	}
@@ -153,11 +155,11 @@ func (w *walker) readNextRow(out *column.Spans, limit int) (found, more bool, er
 		w.pos = w.from
 		if fault != nil {
 			return false, false, &scan.Fault{At: w.from, Err: connect.Error{
-				Msg: fault.Error(), Hint: "on_error = 'skip' leaves such rows out", Malformed: true,
+				Msg: fault.Error(), Hint: "use on_error = 'skip' to skip such rows", Malformed: true,
 			}}
 		}
 		n := w.strays[0]
-		return false, false, &scan.Fault{At: w.from, Err: column.MisfitError(n.field, n.how, w.data[n.stray:w.skipValue(n.stray)], false)}
+		return false, false, &scan.Fault{At: w.from, Err: column.MisfitError(n.field, n.details, w.data[n.stray:w.skipValue(n.stray)], false)}
 	case connect.SkipRows:
 		out.Skipped++
 		return false, true, nil
@@ -167,7 +169,7 @@ func (w *walker) readNextRow(out *column.Spans, limit int) (found, more bool, er
 	return true, true, nil
 }
 
-// readRow finds the wanted values of a row.
+// readRow locates the requested values of a row.
 func (w *walker) readRow(row []byte) *syntaxError {
 	for i := range w.spans {
 		w.spans[i] = column.Missing
@@ -179,7 +181,7 @@ func (w *walker) readRow(row []byte) *syntaxError {
 	w.marks.markValue(start, w.end)
 	end := -1
 	switch {
-	case w.policy != connect.Fail && w.checkValue(start, 0) < 0: // whether a row is left out must not depend on the columns that are read
+	case w.policy != connect.Fail && w.checkValue(start, 0) < 0: // skipping a row must not depend on which columns are read
 	case w.layout.kind != objects:
 		end = w.readPlainRow(start)
 	case w.data[start] != '{':
@@ -195,13 +197,13 @@ func (w *walker) readRow(row []byte) *syntaxError {
 		return &syntaxError{0, "the row cannot be read; this is a bug, please report it"}
 	}
 	if !w.isUTF8(start) {
-		return &syntaxError{0, "the text is not UTF-8"}
+		return &syntaxError{0, "the text is not valid UTF-8"}
 	}
 	w.addMissingNulls()
 	return nil
 }
 
-// addMissingNulls notes NULL for the nested columns that the row lacks.
+// addMissingNulls records NULL for each nested column that is missing from the row.
 func (w *walker) addMissingNulls() {
 	for _, n := range w.nested {
 		if n.tree.Len == w.rows {
@@ -211,7 +213,7 @@ func (w *walker) addMissingNulls() {
 	}
 }
 
-// dropRow forgets the values of the row at hand.
+// dropRow discards the values of the current row.
 func (w *walker) dropRow() {
 	for i := range w.spans {
 		w.spans[i] = column.Missing
@@ -222,11 +224,11 @@ func (w *walker) dropRow() {
 }
 
 func unsampledKeyError(path string) connect.Error {
-	e := connect.Error{Column: path, Msg: "is a key that no row before has", Err: connect.ErrGuess}
+	e := connect.Error{Column: path, Msg: "this key does not appear in any earlier row", Err: connect.ErrGuess}
 	if top, _, within := strings.Cut(path, "."); within {
-		e.Hint = fmt.Sprintf("columns = (%s JSON) reads all keys", column.QuoteName(top))
+		e.Hint = fmt.Sprintf("use columns = (%s JSON) to read all keys", column.QuoteName(top))
 	} else {
-		e.Hint = fmt.Sprintf("columns = (%q STRING) adds it to the columns", path)
+		e.Hint = fmt.Sprintf("use columns = (%q STRING) to add it as a column", path)
 	}
 	return e
 }

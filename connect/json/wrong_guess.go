@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// lineWalker is a walker over lines. Where one holds no whole value, or several, it tells that the guess is wrong by which
-// the file is read, so that planning looks at all of it.
+// lineWalker is a walker for one value per line. If a line contains a partial value or several
+// values, it reports a wrong guess so that the planner samples the whole file.
 type lineWalker struct {
 	*walker
 	text []byte
@@ -46,19 +46,19 @@ func (w *lineWalker) asWrongGuess(err error) error {
 		return &doubted
 	}
 	doubted.Err.Err = connect.ErrOdd
-	doubted.Err.Hint = "(format = 'json') behind the name reads values that do not have a line each"
+	doubted.Err.Hint = "add (format = 'json') after the file name to read values that are not one per line"
 	return &doubted
 }
 
-// rowHint returns what helps where a row is no object.
+// rowHint returns the hint for a row that is not an object.
 func rowHint(row []byte) string {
 	if scanPlainRow(row, values, func(int, token) {}) == nil {
-		return "(format = 'text') reads each line as a text, on_error = 'skip' leaves such rows out"
+		return "use (format = 'text') to read each line as a string, or on_error = 'skip' to skip such rows"
 	}
-	return "on_error = 'skip' leaves such rows out"
+	return "use on_error = 'skip' to skip such rows"
 }
 
-// isPartOfValue reports whether a line seems to be a part of a value, or more than one.
+// isPartOfValue reports whether a line appears to contain part of a value or more than one value.
 func isPartOfValue(text []byte) bool {
 	i := skipSpace(text, 0)
 	if i == len(text) {
@@ -69,7 +69,7 @@ func isPartOfValue(text []byte) bool {
 	}
 	v, err := scanValue(text, i, 0)
 	if err != nil {
-		return skipSpace(text, err.at) == len(text) // it may go on in the next line
+		return skipSpace(text, err.at) == len(text) // the value may continue on the next line
 	}
 	rest := skipSpace(text, v.end)
 	return rest < len(text) && bytes.IndexByte([]byte("{[:,]}\""), text[rest]) >= 0

@@ -14,21 +14,21 @@ import (
 // Encoder writes the strings of a single column as lines. It implements write.Encoder.
 type Encoder struct{}
 
-// NewEncoder returns an encoder; the schema must be one STRING column.
+// NewEncoder returns an encoder. The schema must consist of one STRING column.
 func NewEncoder(schema types.Schema) (Encoder, error) {
 	if len(schema) == 1 && schema[0].Type.Kind == types.String {
 		return Encoder{}, nil
 	}
 	return Encoder{}, &connect.Error{
-		Msg:  "format text takes exactly one STRING column, not " + describe(schema),
-		Hint: "TRANSFORM to one column, or write csv",
+		Msg:  "format text requires exactly one STRING column, not " + describe(schema),
+		Hint: "use TRANSFORM to produce one column, or write csv",
 	}
 }
 
-// Header appends nothing.
+// Header returns dst unchanged, because the format has no header.
 func (Encoder) Header(dst []byte) []byte { return dst }
 
-// Row returns the function that appends a line; NULL is an empty one.
+// Row returns a function that appends row i as a line. NULL is written as an empty line.
 func (Encoder) Row(cols []arrow.Array) (func(dst []byte, i int) ([]byte, error), error) {
 	col := cols[0]
 	return func(dst []byte, i int) ([]byte, error) {

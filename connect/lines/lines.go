@@ -1,4 +1,5 @@
-// Package lines is the format text: every line is a row of one column, line.
+// Package lines implements the text format, in which each line is a row with a single column named
+// line.
 package lines
 
 import (
@@ -12,9 +13,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Open returns a source over in, which it owns unless it fails; display is the
-// file as the query names it. The only option that matters is columns, which
-// may give line another type, such as BYTES.
+// Open returns a source that reads from in, and takes ownership of in on success. display is the
+// file name as written in the query. The columns option can give the line column another type, such
+// as BYTES.
 func Open(_ context.Context, in scan.Input, display string, o connect.Options) (*scan.Source, error) {
 	o = o.Normalized()
 	policy, err := o.ErrorPolicy()
@@ -34,7 +35,7 @@ func Open(_ context.Context, in scan.Input, display string, o connect.Options) (
 		return nil, connect.WithFile(err, display)
 	}
 	if schema[0].Type.IsNested() {
-		return nil, &connect.Error{File: display, Column: "line", Msg: "text cannot hold " + schema[0].Type.String(), Hint: "read it as STRING"}
+		return nil, &connect.Error{File: display, Column: "line", Msg: "format text cannot store " + schema[0].Type.String(), Hint: "read the column as STRING"}
 	}
 	return scan.NewSource(in, scan.Format{
 		Display: display, Schema: schema, DataStart: start, Quote: -1, Policy: policy, RawBytes: true,
@@ -49,7 +50,7 @@ type walker struct {
 	pos  int
 }
 
-// NewWalker returns a walker over lines, for formats that look into them.
+// NewWalker returns a walker over lines, for use by line-based formats.
 func NewWalker() scan.Walker { return &walker{} }
 
 func (w *walker) Begin(c scan.Chunk) (b scan.ChunkSummary) {
@@ -61,8 +62,8 @@ func (w *walker) Begin(c scan.Chunk) (b scan.ChunkSummary) {
 func (w *walker) At() int { return w.pos }
 func (w *walker) Close()  {}
 
-// next returns the end of the line that begins at p and where the next begins;
-// ok is false if the chunk does not hold all of it.
+// next returns the end of the line that starts at p and the start of the next line. ok is false if
+// the line does not end in this chunk.
 func (w *walker) next(p int) (end, next int, ok bool) {
 	n := bytes.IndexByte(w.data[p:], '\n')
 	if n >= 0 {
@@ -98,8 +99,8 @@ func (w *walker) Count(_ *column.Spans, limit int) (rows int, err error) {
 	if limit = min(limit, len(w.data)); w.pos >= limit {
 		return 0, nil
 	}
-	// Every newline before limit-1 ends a row that begins before limit and
-	// begins another; what remains is the row that limit falls into.
+	// Each newline before limit-1 ends one row and starts another, both of which start before
+	// limit. The last of these rows is handled separately.
 	rows = bytes.Count(w.data[w.pos:limit-1], []byte{'\n'})
 	if rows > 0 {
 		w.pos = w.pos + bytes.LastIndexByte(w.data[w.pos:limit-1], '\n') + 1

@@ -13,7 +13,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestRowsAreLines reads and counts short texts in splits of every size: each line is a row once, the last one also without its end.
+// TestRowsAreLines reads and counts short inputs with every split size. Each line must be returned
+// exactly once, including a last line without a newline.
 func TestRowsAreLines(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 300 {
@@ -48,7 +49,7 @@ func listOfEach(values []string) (rows [][]string) {
 	return rows
 }
 
-// TestOneTextAsLines: only a single column of texts is written as lines.
+// TestOneTextAsLines checks that the encoder accepts only a single STRING column.
 func TestOneTextAsLines(t *testing.T) {
 	text, number := types.Field{Name: "a", Type: types.STRING}, types.Field{Name: "b", Type: types.INT}
 	for _, tc := range []struct {

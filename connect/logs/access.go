@@ -14,7 +14,8 @@ var accessColumns = types.Schema{
 	{Name: "status", Type: types.INT}, {Name: "bytes", Type: types.INT}, {Name: "referer", Type: types.STRING}, {Name: "agent", Type: types.STRING},
 }
 
-// accessLine reads the combined log format of Apache and nginx, or the common one, which ends before the referer:
+// accessLine parses a line in the combined log format of Apache and nginx, or in the common log
+// format, which ends before the referer:
 //
 //	1.2.3.4 - anna [05/Jan/2026:10:00:00 +0100] "GET /a HTTP/1.1" 200 512 "https://example.org/" "curl/8"
 func accessLine(dst, line []byte) ([]byte, bool) {
@@ -22,7 +23,7 @@ func accessLine(dst, line []byte) ([]byte, bool) {
 	ident, rest, _ := bytes.Cut(rest, blank)
 	user, rest, _ := bytes.Cut(rest, []byte(" ["))
 	when, rest, ok := bytes.Cut(rest, []byte("] \""))
-	if !ok { // as where one before is missing
+	if !ok { // also false if an earlier separator is missing
 		return dst, false
 	}
 	at, err := time.Parse("02/Jan/2006:15:04:05 -0700", string(when))
@@ -56,11 +57,11 @@ func accessLine(dst, line []byte) ([]byte, bool) {
 	return append(dst, '}'), true
 }
 
-// IsAccess tells whether the line that begins at some place of a file is one of an access log.
+// IsAccess reports whether the line at offset at is an access log entry.
 func IsAccess(in scan.Input, at int64) bool {
 	const enough = 8 << 10
 	head := make([]byte, enough)
-	n, _ := in.ReadAt(head, at) // where it cannot be read, reading it will say so
+	n, _ := in.ReadAt(head, at) // a read error is reported later, when the file is scanned
 	line, _, whole := bytes.Cut(head[:n], []byte{'\n'})
 	_, ok := accessLine(nil, bytes.TrimSuffix(line, []byte{'\r'}))
 	return ok && (whole || n < enough)
@@ -68,7 +69,8 @@ func IsAccess(in scan.Input, at int64) bool {
 
 var blank = []byte{' '}
 
-// appendRequest parts GET /a HTTP/1.1; what has another form is a path.
+// appendRequest splits a request line such as "GET /a HTTP/1.1". Any other text is stored as the
+// path.
 func appendRequest(dst, request []byte) []byte {
 	first, last := bytes.IndexByte(request, ' '), bytes.LastIndexByte(request, ' ')
 	if first <= 0 || first == last || !bytes.HasPrefix(request[last+1:], []byte("HTTP/")) {
@@ -79,7 +81,8 @@ func appendRequest(dst, request []byte) []byte {
 	return member(dst, "protocol", request[last+1:])
 }
 
-// quoted reads text up to the quote that closes it, and undoes the escapes \" \\ \t \n and \xNN.
+// quoted reads text up to the closing quote and decodes the escapes \" \\
+// \r and \xNN.
 func quoted(b []byte) (value, rest []byte, ok bool) {
 	end := bytes.IndexAny(b, `"\`)
 	if end < 0 {
@@ -119,7 +122,7 @@ func quoted(b []byte) (value, rest []byte, ok bool) {
 	return nil, nil, false
 }
 
-// hex is the value of the digit at i; 255: there is none.
+// hex returns the value of the hexadecimal digit b[i], or 255 if there is none.
 func hex(b []byte, i int) byte {
 	if i >= len(b) {
 		return 255

@@ -6,7 +6,8 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// logfmtLine reads pairs such as level=info msg="all is well" took=12. A key alone is true.
+// logfmtLine parses key-value pairs such as level=info msg="all is well" took=12. A key without a
+// value is true.
 func logfmtLine(dst, line []byte) ([]byte, bool) {
 	dst = append(dst, '{')
 	pairs := 0
@@ -43,7 +44,8 @@ func logfmtLine(dst, line []byte) ([]byte, bool) {
 	return append(dst, '}'), pairs > 0
 }
 
-// appendPlain writes a value without quotes: a number or a word of JSON if it is one, else text.
+// appendPlain appends an unquoted value as a JSON number or literal if possible, and otherwise as a
+// string.
 func appendPlain(dst, value []byte) []byte {
 	switch string(value) {
 	case "":

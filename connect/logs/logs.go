@@ -1,7 +1,8 @@
-// Package logs reads log files whose lines have a known form: access logs of web servers, logfmt and syslog.
+// Package logs reads log files in known line formats: web server access logs, logfmt and syslog.
 //
-// Each line becomes a line of JSON as the file is read, so that package json gives the columns, and learns about keys
-// and types, as for any other file. A line of another form becomes one that is no JSON, which is passed over and counted.
+// Each line is converted to a line of JSON as the file is read, so that package json builds the
+// columns and infers keys and types as it does for any other file. A line that does not match the
+// format is converted to invalid JSON, which is skipped and counted.
 package logs
 
 import (
@@ -19,10 +20,11 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// logFormat is how the lines of a log are taken apart.
+// logFormat describes how to parse the lines of a log.
 type logFormat struct {
-	columns types.Schema // nil: those that the lines have
-	// line appends an object for a line to dst, without the newline; ok is false if it has another form.
+	columns types.Schema // nil if the columns are inferred from the lines
+	// line appends the JSON object for a line to dst, without a newline. ok is false if the line
+	// does not match the format.
 	line func(dst, line []byte) (_ []byte, ok bool)
 }
 
@@ -34,15 +36,17 @@ func formats() map[string]logFormat {
 	}
 }
 
-// Names lists the formats.
+// Names returns the names of the log formats.
 func Names() []string { return []string{"combined", "logfmt", "syslog"} }
 
-// LineAsObject returns a line of a format as a JSON object; ok is false if the line has another form.
+// LineAsObject converts a line in the named format to a JSON object. ok is false if the line does
+// not match the format.
 func LineAsObject(name string, line []byte) (_ []byte, ok bool) {
 	return formats()[name].line(nil, line)
 }
 
-// Open returns a source over in, which it owns unless it fails. name is one of Names.
+// Open returns a source that reads from in, and takes ownership of in on success. name must be one
+// of Names.
 func Open(ctx context.Context, in scan.Input, display, name string, o connect.Options) (*scan.Source, error) {
 	o = o.Normalized()
 	f := formats()[name]
@@ -51,7 +55,7 @@ func Open(ctx context.Context, in scan.Input, display, name string, o connect.Op
 		return nil, err
 	}
 	if o.OnError == "" {
-		o.OnError = "skip" // logs hold lines of other programs, too
+		o.OnError = "skip" // logs often contain lines from other programs
 	}
 	if f.columns != nil && o.KnownColumns == nil {
 		o.KnownColumns = slices.Clone(f.columns)
@@ -73,17 +77,17 @@ func Open(ctx context.Context, in scan.Input, display, name string, o connect.Op
 	return src, nil
 }
 
-// objectReader gives the lines of a log as objects.
+// objectReader converts the lines of a log to JSON objects.
 type objectReader struct {
 	in   *bufio.Reader
 	line func(dst, line []byte) ([]byte, bool)
-	long []byte // a line that is longer than the room of in
+	long []byte // holds a line that exceeds the reader's buffer
 	out  []byte
-	from int // of out, not given out yet
+	from int // offset of the unread part of out
 	err  error
 }
 
-// misfit stands for a line of another form: it is no JSON.
+// misfit replaces a line that does not match the format. It is deliberately invalid JSON.
 const misfit = "?"
 
 // Read implements io.Reader.
@@ -129,7 +133,7 @@ func (o *objectReader) next() {
 	o.out = append(o.out, '\n')
 }
 
-// member appends a key with a value that is text; "-" stands for none.
+// member appends a key with a string value. It appends nothing if the value is empty or "-".
 func member(dst []byte, key string, value []byte) []byte {
 	if len(value) == 0 || string(value) == "-" {
 		return dst
@@ -137,7 +141,7 @@ func member(dst []byte, key string, value []byte) []byte {
 	return text.AppendJSONString(name(dst, key), value)
 }
 
-// numberMember is member for digits.
+// numberMember is like member for an integer value.
 func numberMember(dst []byte, key string, value []byte) []byte {
 	if !text.IsWhole(value) {
 		return dst

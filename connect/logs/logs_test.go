@@ -20,7 +20,7 @@ func TestLines(t *testing.T) {
 	s := &syslog{now: time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)}
 	for _, tc := range []struct {
 		parse      func(dst, line []byte) ([]byte, bool)
-		line, want string // "": it has another form
+		line, want string // want is empty if the line should be rejected
 	}{
 		{accessLine, `::1 - anna [05/Jan/2026:10:00:00 +0100] "GET /a?q=\"x\" HTTP/2.0" 200 12 "-" "curl \x41"`,
 			`{"ip":"::1","user":"anna","time":"2026-01-05T09:00:00Z","method":"GET","path":"/a?q=\"x\"","protocol":"HTTP/2.0","status":200,"bytes":12,"agent":"curl A"}`},
@@ -67,17 +67,17 @@ func FuzzLines(f *testing.F) {
 	s := &syslog{now: time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)}
 	f.Fuzz(func(t *testing.T, line string) {
 		if line == "" {
-			return // blank lines are passed over
+			return // blank lines never reach the parsers
 		}
 		for _, parse := range []func(dst, line []byte) ([]byte, bool){accessLine, logfmtLine, s.line} {
 			if row, ok := parse(nil, []byte(line)); ok && utf8.ValidString(line) && !json.Valid(row) {
-				t.Errorf("%q gives %q", line, row)
+				t.Errorf("%q parses to %q", line, row)
 			}
 		}
 	})
 }
 
-// TestIsAccess judges a line only if its end is in sight.
+// TestIsAccess checks that a line is recognized only if it ends within the bytes that are read.
 func TestIsAccess(t *testing.T) {
 	const line = `::1 - - [05/Jan/2026:10:00:00 +0000] "GET / HTTP/1.1" 200 5`
 	for text, want := range map[string]bool{line: true, line + "\r\n": true, line + " " + strings.Repeat("x", 10_000) + "\n": false, "a,b\n": false} {
@@ -98,7 +98,8 @@ func TestLineEndsOfWindows(t *testing.T) {
 	}
 }
 
-// TestLinesOfOtherForms: with on_error = 'fail' such a line is told in the terms of the log, within the sample and behind it, read or counted.
+// TestLinesOfOtherForms checks that, with on_error = 'fail', the error for a nonmatching line
+// refers to the log format. It covers lines within and after the sample, both read and counted.
 func TestLinesOfOtherForms(t *testing.T) {
 	const access = `::1 - - [05/Jan/2026:10:00:00 +0000] "GET / HTTP/1.1" 200 5`
 	known := connect.PlanningNotes{KnownColumns: types.Schema{{Name: "n", Type: types.INT}}}
@@ -120,7 +121,8 @@ func TestLinesOfOtherForms(t *testing.T) {
 	}
 }
 
-// TestKeyBehindSample: a new key is a wrong guess, not a line of another form.
+// TestKeyBehindSample checks that a new key is reported as a wrong guess, not as a nonmatching
+// line.
 func TestKeyBehindSample(t *testing.T) {
 	o := connect.Options{PlanningNotes: connect.PlanningNotes{KnownColumns: types.Schema{{Name: "n", Type: types.INT}}}}
 	src, err := Open(t.Context(), conntest.File{Data: []byte("n=1 m=2\n")}, "t", "logfmt", o)

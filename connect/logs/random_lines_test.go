@@ -10,13 +10,13 @@ import (
 	"time"
 )
 
-// quote writes a text as web servers and logfmt do.
+// quote escapes a string as web servers and logfmt do.
 func quote(s string) string {
 	return strings.NewReplacer(`"`, `\"`, `\`, `\\`, "\t", `\t`, "\n", `\n`, "\r", `\r`, "\x01", `\x01`, "K", `\x4b`, "O", `\x4F`).Replace(s)
 }
 
-// TestRandomLines writes lines of each format from random fields, and gets them back. The beginning of a line is a line of its own, or refused, and never
-// something else than JSON.
+// TestRandomLines generates lines of each format from random fields and parses them back. Every
+// prefix of a line must either be rejected or produce valid JSON.
 func TestRandomLines(t *testing.T) {
 	r := rand.New(rand.NewPCG(17, 18))
 	now := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
@@ -50,7 +50,7 @@ func TestRandomLines(t *testing.T) {
 		number := func() float64 { return float64(r.IntN(100_000)) }
 		var line string
 		var parse func(dst, line []byte) ([]byte, bool)
-		whole := 0 // what is shorter is no line
+		whole := 0 // shorter prefixes must be rejected
 		switch r.IntN(4) {
 		case 0:
 			parse = accessLine
@@ -107,11 +107,11 @@ func TestRandomLines(t *testing.T) {
 		got, ok := parse(nil, []byte(line))
 		var fields map[string]any
 		if err := json.Unmarshal(got, &fields); err != nil || !ok || !reflect.DeepEqual(fields, want) {
-			t.Fatalf("%q gives %s, %t, %v; want %v", line, got, ok, err, want)
+			t.Fatalf("%q parses to %s, %t, %v; want %v", line, got, ok, err, want)
 		}
 		for n := 1; n < len(line); n += 1 + r.IntN(9) {
 			if got, ok := parse(nil, []byte(line[:n])); ok && (n < whole || !json.Valid(got)) {
-				t.Fatalf("%q of %q gives %s", line[:n], line, got)
+				t.Fatalf("%q of %q parses to %s", line[:n], line, got)
 			}
 		}
 	}

@@ -13,7 +13,8 @@ var syslogColumns = types.Schema{
 	{Name: "facility", Type: types.INT}, {Name: "severity", Type: types.INT}, {Name: "message", Type: types.STRING},
 }
 
-// syslog reads the lines of syslog: those of RFC 5424, and those of RFC 3164 as files have them, with its time or that of ISO 8601.
+// syslog parses RFC 5424 lines, and RFC 3164 lines as they appear in log files, with either the
+// traditional or an ISO 8601 timestamp.
 type syslog struct{ now time.Time }
 
 func (s *syslog) line(dst, line []byte) ([]byte, bool) {
@@ -46,7 +47,7 @@ func (s *syslog) line(dst, line []byte) ([]byte, bool) {
 	if modern {
 		app, rest, _ = bytes.Cut(rest, blank)
 		pid, rest, _ = bytes.Cut(rest, blank)
-		_, rest, _ = bytes.Cut(rest, blank) // the kind of message
+		_, rest, _ = bytes.Cut(rest, blank) // skip the message ID
 		rest = bytes.TrimPrefix(rest, []byte("- "))
 	} else if tag, behind, ok := bytes.Cut(rest, []byte(": ")); ok && bytes.IndexByte(tag, ' ') < 0 {
 		app, rest = tag, behind
@@ -65,7 +66,8 @@ func (s *syslog) line(dst, line []byte) ([]byte, bool) {
 	return append(member(dst, "message", rest), '}'), true
 }
 
-// time reads what a line begins with. That of RFC 3164 has no year: it is taken to lie in the twelve months before now.
+// time parses the timestamp at the start of a line. An RFC 3164 timestamp has no year, so it is
+// assumed to be within the last twelve months.
 func (s *syslog) time(line []byte) (at time.Time, rest []byte, ok bool) {
 	if len(line) > 16 && line[0] >= 'A' {
 		at, err := time.ParseInLocation(time.Stamp, string(line[:15]), time.UTC)

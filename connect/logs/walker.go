@@ -9,14 +9,14 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// objectWalker is the walker of package json.
+// objectWalker is the interface of the walker in package json.
 type objectWalker interface {
 	scan.Walker
 	scan.NestedWalker
 	scan.RowFilter
 }
 
-// walker has faults speak of the log, not of the JSON that it was made into.
+// walker rewrites errors so that they refer to the log rather than to the intermediate JSON.
 type walker struct {
 	objectWalker
 	format string
@@ -32,14 +32,15 @@ func (w *walker) Count(out *column.Spans, limit int) (rows int, err error) {
 	return rows, describeMisfit(err, w.format)
 }
 
-// describeMisfit rewrites the error about a line of another form, from a walker or from the sample. Other errors stay as they are.
+// describeMisfit rewrites an error, from a walker or from sampling, about a line that does not
+// match the format. Other errors are returned unchanged.
 func describeMisfit(err error, format string) error {
 	e, ok := errors.AsType[*connect.Error](err)
 	if f, isFault := errors.AsType[*scan.Fault](err); isFault {
 		e, ok = &f.Err, true
 	}
 	if ok && json.IsSyntaxError(e) {
-		e.Msg, e.Hint = "the line is not one of format "+format, "on_error = 'skip' passes over such lines, and counts them"
+		e.Msg, e.Hint = "the line does not match format "+format, "use on_error = 'skip' to skip and count such lines"
 	}
 	return err
 }

@@ -1,7 +1,8 @@
 package layout
 
-// FirstRow returns the fields of the first row behind the lines to skip, and where it ends; nil if it does not end in the text. last says that the
-// text is all there is.
+// FirstRow returns the fields and the end offset of the first row after the skipped lines. fields
+// is nil if the row does not end within text. last indicates that text extends to the end of the
+// file.
 func (l *Layout) FirstRow(text []byte, last bool) (fields []string, end int) {
 	skipped := len(text) - len(skipLines(text, l.Skip))
 	l.eachRow(text[skipped:], last, func(r *row, _, next int) bool {
@@ -11,7 +12,8 @@ func (l *Layout) FirstRow(text []byte, last bool) (fields []string, end int) {
 	return fields, end
 }
 
-// WholeRows returns where the last whole row of a text ends that goes on; 0 if none does.
+// WholeRows returns the end offset of the last complete row in text, or 0 if there is none. It
+// assumes that more text may follow.
 func (l *Layout) WholeRows(text []byte) (end int) {
 	return l.eachRow(text, false, func(*row, int, int) bool { return true })
 }

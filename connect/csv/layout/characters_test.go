@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestCharFrequency: how usual a character is, by its kind. Those of GB 18030 are encoded by its tables.
+// TestCharFrequency checks the score of each class of character. The GBK cases use the GB 18030
+// tables.
 func TestCharFrequency(t *testing.T) {
 	byName := map[Encoding]*wideEncoding{}
 	for i := range wide {
@@ -18,31 +19,31 @@ func TestCharFrequency(t *testing.T) {
 	}{
 		{ShiftJIS, "\x83\x41", "1"},    // ア
 		{ShiftJIS, "\x82\xA0", "1"},    // あ
-		{ShiftJIS, "\xB1", "0"},        // ｱ, which other text holds as well
+		{ShiftJIS, "\xB1", "0"},        // ｱ, a byte that is also common in other encodings
 		{ShiftJIS, "\x93\xFA", "1"},    // 日
-		{ShiftJIS, "\x81\x40", "0.7"},  // a wide blank
+		{ShiftJIS, "\x81\x40", "0.7"},  // ideographic space
 		{ShiftJIS, "\x81\x41", "0.7"},  // 、
 		{ShiftJIS, "\x82\x60", "0.7"},  // Ａ
-		{ShiftJIS, "\xA1", "0"},        // ｡, the first narrow one
-		{ShiftJIS, "\x81", "none"},     // cut
+		{ShiftJIS, "\xA1", "0"},        // ｡, the first half-width character
+		{ShiftJIS, "\x81", "none"},     // truncated
 		{EUCJP, "\xA5\xA2", "1"},       // ア
 		{GBK, "\xA5\xA2", "0"},         // ア, which is not Chinese
 		{GBK, "\xB5\xC4", "1"},         // 的
-		{GBK, "\xB0\xA1", "0.5"},       // 啊, the first one of level 1
-		{GBK, "\xD7\xF9", "0.5"},       // 座, at its end
-		{GBK, "\xD8\xA1", "0"},         // 亍, behind it
-		{GBK, "\xA7\xA1", "0"},         // А, before it
+		{GBK, "\xB0\xA1", "0.5"},       // 啊, the first level 1 character
+		{GBK, "\xD7\xF9", "0.5"},       // 座, the last level 1 character
+		{GBK, "\xD8\xA1", "0"},         // 亍, just after level 1
+		{GBK, "\xA7\xA1", "0"},         // А, before level 1
 		{GBK, "\x81\x39\xA4\x33", "0"}, // 〠
-		{GBK, "\x84\x31\x95\x33", "0"}, // a mark of byte order
-		{GBK, "\xAA\xA1", "none"},      // for private use
+		{GBK, "\x84\x31\x95\x33", "0"}, // byte order mark
+		{GBK, "\xAA\xA1", "none"},      // private use
 		{Big5, "\xA4\x40", "1"},        // 一
 		{Big5, "\xA4\x41", "0.5"},      // 乙
 		{EUCKR, "\xB0\xA1", "1"},       // 가
 		{EUCKR, "\xC8\xFE", "0.5"},     // 힝
-		{EUCKR, "\xC9\xA1", "none"},    // not assigned
+		{EUCKR, "\xC9\xA1", "none"},    // unassigned
 	} {
 		got := "none"
-		if n, ok := byName[tt.encoding].charFrequency(others[tt.encoding].NewDecoder(), []byte(tt.char)); ok {
+		if n, ok := byName[tt.encoding].charFrequency(xtextEncodings[tt.encoding].NewDecoder(), []byte(tt.char)); ok {
 			got = fmt.Sprint(n)
 		}
 		if got != tt.want {
@@ -69,7 +70,8 @@ func TestCharFrequency(t *testing.T) {
 	}
 }
 
-// TestLetterFrequency: letters count that a language has, those out of place against them, and signs beside numbers do not.
+// TestLetterFrequency checks that letters of a language raise the score, misplaced letters lower
+// it, and symbols next to numbers are ignored.
 func TestLetterFrequency(t *testing.T) {
 	for _, tt := range []struct {
 		encoding Encoding
@@ -79,23 +81,23 @@ func TestLetterFrequency(t *testing.T) {
 		{Windows1252, "plain", 1},
 		{Windows1252, "K\xF6ln", 1},
 		{Windows1252, "K\xF6ln\x94 \x80", 1},        // ” and €
-		{Windows1252, "M\xF6ller\xA0x", 1},          // a no-break space behind a word
+		{Windows1252, "M\xF6ller\xA0x", 1},          // a no-break space after a word
 		{Windows1252, "\x94\xF6de", 1},              // a quotation mark before ö
-		{Windows1252, "caf\xE9\x94", (1 - 0.7) / 2}, // one behind é, as in a word
+		{Windows1252, "caf\xE9\x94", (1 - 0.7) / 2}, // a quotation mark after é counts as part of the word
 		{Windows1252, "K\xD6LN", 1},
 		{Windows1252, "Kn\xD6ln", (1 - 0.7) / 1},        // a capital within a word
-		{Windows1252, "K\xF6\xF6ln", (2 - 0.7) / 2},     // two that lie together
+		{Windows1252, "K\xF6\xF6ln", (2 - 0.7) / 2},     // two adjacent non-ASCII letters
 		{Windows1252, "5\xB0", 1},                       // no letter at all
-		{Windows1252, "x\xB0y", 0},                      // a sign within a word, so that less than nothing is left
-		{Windows1252, "\xFE \xFD \xF0 \xF6", 0.25},      // þ ý ð ö: Icelandic has vowels with accents besides
-		{Windows1252, "\xFE \xFD \xF0 \xE1", 1},         // as here
+		{Windows1252, "x\xB0y", 0},                      // a symbol within a word; the negative score is clamped
+		{Windows1252, "\xFE \xFD \xF0 \xF6", 0.25},      // þ ý ð ö: real Icelandic would also have accented vowels
+		{Windows1252, "\xFE \xFD \xF0 \xE1", 1},         // with an accented vowel
 		{CP850, "\x80a \x80a", 1},                       // Ç
-		{CP850, "\x80a", 0},                             // a single letter says nothing
+		{CP850, "\x80a", 0},                             // a single letter is inconclusive
 		{Windows1251, "id \xCC\xEE\xF1\xEA\xE2\xE0", 1}, // Москва
-		{Windows1251, "x\xCC\xEE", (2 - 0.7) / 2},       // Мо behind a Latin letter
+		{Windows1251, "x\xCC\xEE", (2 - 0.7) / 2},       // Мо after a Latin letter
 		{Windows1251, "\xF4\xF4", 0.5},                  // ф is rare
-		{Windows1251, "\xE4\xEC", 1},                    // д and м are not
-		{Windows1251, "\xEF\xF3", (0.5 + 0.5 + 1) / 2},  // п and у, at the border
+		{Windows1251, "\xE4\xEC", 1},                    // д and м are common
+		{Windows1251, "\xEF\xF3", (0.5 + 0.5 + 1) / 2},  // п and у, around the cutoff for common letters
 	} {
 		if got := letterFrequency([]byte(tt.text), tt.encoding); got < tt.want-1e-9 || got > tt.want+1e-9 {
 			t.Errorf("%x in %s: %v, not %v", tt.text, tt.encoding.Legacy(), got, tt.want)
@@ -103,7 +105,7 @@ func TestLetterFrequency(t *testing.T) {
 	}
 }
 
-// TestCharactersOfText: what text may hold, what tells it from bytes of another kind, and what fills fields up.
+// TestCharactersOfText checks isText, isStray and HasPadding.
 func TestCharactersOfText(t *testing.T) {
 	for text, want := range map[string]bool{"a é\n\t": true, "soft\u00ADhyphen": true, "zero\u200Bwidth": true, "\x01": false, "\x7F": false, "\uFFFD": false, "": true} {
 		if got := isText([]byte(text)); got != want {
@@ -126,7 +128,7 @@ func TestCharactersOfText(t *testing.T) {
 	}
 }
 
-// TestEncodingOfOddText has texts that are nearly of another encoding.
+// TestEncodingOfOddText checks inputs that are easily mistaken for another encoding.
 func TestEncodingOfOddText(t *testing.T) {
 	for _, tt := range []struct {
 		text string
@@ -135,26 +137,26 @@ func TestEncodingOfOddText(t *testing.T) {
 	}{
 		{"", false, UTF8},
 		{"K\xC3", false, Windows1252},
-		{"\xC3", true, UTF8}, // cut
+		{"\xC3", true, UTF8}, // truncated
 		{"K\xE2\x82", true, UTF8},
 		{"K\xF0\x9F\x98", true, UTF8},
 		{"\xF6K", true, Windows1252},
-		{"\x00\x00\x00\x00\x00\x00\x00\x00", false, UTF8}, // zeros alone
+		{"\x00\x00\x00\x00\x00\x00\x00\x00", false, UTF8}, // only zeros
 		{"a\x00", false, UTF8},
 		{"a\x00b\x00", false, UTF16LE},
 		{"\x00a\x00b", false, UTF16BE},
-		{"ab\n\x00cd\n\x00", false, UTF8},                      // padding, though each pair of bytes is a character of Chinese
+		{"ab\n\x00cd\n\x00", false, UTF8},                      // NUL padding, although each byte pair is a Chinese character
 		{"P\x02\n\x00", false, UTF8},                           // not the letter ɐ
 		{"\x1C\x048\x04@\x04 \x005\x00\n\x00", false, UTF16LE}, // Мир 5
-		{"\x1C\x048\x04@\x04 \x005\x00", false, UTF8},          // a line without its end is too little
+		{"\x1C\x048\x04@\x04 \x005\x00", false, UTF8},          // one unterminated line is not enough evidence
 		{"price\n5\xA0000 \x80\n", false, Windows1252},         // a no-break space
-		{"a\x81", false, Unknown},                              // a byte that Windows-1252 lacks
+		{"a\x81", false, Unknown},                              // undefined in Windows-1252
 	} {
 		if got, mark := EncodingOf([]byte(tt.text), !tt.more); got != tt.want || mark != 0 {
 			t.Errorf("%q: %d, not %d", tt.text, got, tt.want)
 		}
 	}
-	// The decoder gives the text so far, without a last character that is cut.
+	// The decoder returns the text so far and holds back an incomplete final character.
 	for _, tt := range []struct {
 		encoding Encoding
 		text     string

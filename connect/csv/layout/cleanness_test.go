@@ -2,7 +2,8 @@ package layout
 
 import "testing"
 
-// TestCleanness has fields that look whole, and others in which a delimiter or quote is left over: these speak against the dialect that gives them.
+// TestCleanness checks that intact fields score 1 and that fields with a leftover delimiter or
+// quote score lower.
 func TestCleanness(t *testing.T) {
 	var l Layout
 	for text, want := range map[string]float64{

@@ -7,15 +7,16 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// mark is the character that comments begin with where no option names another.
+// mark is the default comment character.
 const mark = '#'
 
-// mayBeComment reports a row that may be a comment.
+// mayBeComment reports whether the row starts with an unquoted comment character.
 func (r *numberedRow) mayBeComment() bool {
 	return len(r.fields[0]) > 0 && r.fields[0][0] == mark && !r.quoted[0]
 }
 
-// isComment reports a comment as people write them: no letter or digit follows the mark.
+// isComment reports whether the row looks like a handwritten comment, in which no letter or digit
+// directly follows the comment character.
 func (r *row) isComment() bool {
 	f := r.fields[0]
 	if len(f) < 2 {
@@ -25,13 +26,15 @@ func (r *row) isComment() bool {
 	return c-'0' > 9 && (c < 'a' || c > 'z') && c < 0x80
 }
 
-// couldBeRow tells whether a line that the mark begins could be a row of a table of that width, whole or damaged.
+// couldBeRow reports whether a line that starts with the comment character could be a row, possibly
+// malformed, of a table with the given width.
 func (r *row) couldBeRow(width int) bool {
 	return len(r.fields) == width || len(r.fields) > 1 && !r.isComment()
 }
 
-// findComments counts the comments above the table, and tells whether there are others in it, all of which differ from its rows. A table of one column
-// has no such difference, so there they are rows.
+// findComments counts the comment lines above the table. inTable reports whether the table itself
+// contains comments, all of which are distinguishable from rows. In a single-column table they are
+// never distinguishable, so such lines are treated as rows.
 func (l *Layout) findComments(rows []numberedRow) (above int, inTable bool) {
 	width := l.widthBeside(rows)
 	plain := slices.IndexFunc(rows, func(r numberedRow) bool { return !r.mayBeComment() })
@@ -42,7 +45,7 @@ func (l *Layout) findComments(rows []numberedRow) (above int, inTable bool) {
 	for above < plain && (width > 1 && len(rows[above].fields) != width || named && rows[above].isComment()) {
 		above++
 	}
-	if width == 1 || above < plain { // the header begins with the mark, too
+	if width == 1 || above < plain { // the header also starts with the comment character
 		return above, false
 	}
 	for _, r := range rows[plain:] {
@@ -56,7 +59,8 @@ func (l *Layout) findComments(rows []numberedRow) (above int, inTable bool) {
 	return above, inTable
 }
 
-// widthBeside is the most frequent width of the rows that no comment mark begins.
+// widthBeside returns the most common width among the rows that do not start with the comment
+// character.
 func (l *Layout) widthBeside(rows []numberedRow) (usualWidth int) {
 	widths := map[int]int{}
 	for _, r := range rows {
@@ -72,17 +76,19 @@ func (l *Layout) widthBeside(rows []numberedRow) (usualWidth int) {
 	return usualWidth
 }
 
-// noticeComments names the options by which comments are rows. Those that people write as comments need no word.
+// noticeComments adds a notice that explains how to read the skipped comment lines as rows. Lines
+// that clearly look like comments need no notice.
 func (l *Layout) noticeComments(rows []numberedRow, above int) {
 	for _, r := range rows {
 		if r.mayBeComment() && !r.isComment() {
-			l.notice("passed over lines that begin with %c, such as line %d; comment = '%[1]c' says so, (comment = '', on_error = 'null') reads them as rows", mark, above+r.line+1)
+			l.notice("skipped lines that start with %c, such as line %d; specify comment = '%[1]c' to confirm, or (comment = '', on_error = 'null') to read them as rows", mark, above+r.line+1)
 			return
 		}
 	}
 }
 
-// checkCommentLine returns an error about a line that the comment begins, but which could be a row, where no option says what begins comments.
+// checkCommentLine returns an error if a line starts with the comment character but could be a row,
+// and the comment character was detected rather than specified.
 func (l *Layout) checkCommentLine(text []byte, line int64) error {
 	var r row
 	if !l.CommentGuessed {
@@ -92,7 +98,7 @@ func (l *Layout) checkCommentLine(text []byte, line int64) error {
 		return nil
 	}
 	return &connect.Error{
-		Line: line, Msg: fmt.Sprintf("this row begins with %c as comments above it do", l.Comment),
-		Hint: fmt.Sprintf("comment = '%c' passes over it, too; (comment = '', on_error = 'skip') reads it, and passes over the others", l.Comment),
+		Line: line, Msg: fmt.Sprintf("this row starts with %c, like the comments above it", l.Comment),
+		Hint: fmt.Sprintf("use comment = '%c' to skip it too, or (comment = '', on_error = 'skip') to read it and skip the others", l.Comment),
 	}
 }

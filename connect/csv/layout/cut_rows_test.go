@@ -8,13 +8,14 @@ import (
 	"testing"
 )
 
-// oddRows are rows as programs write them in various ways, and some that are broken.
+// oddRows are rows in various nonstandard styles, including some malformed ones.
 var oddRows = []string{
 	"a,b\r\n1,2\r\n", "\"a\"\"b\",c\n", "\"a\\\"b\",c\\\n\"\\\\\",\\\"\n", "\"a\" ,\"b\"\t\r\n\"c\" x,d\n", "a, \"b\" , c \n", "\"two\nlines\",x\r\n\"\r\n\"\r\n", "\"open,b\nc\n", "x,\"open\n\"y\",z\n",
 	"\"a\"b\",c\n", "\"\",\"\"\n\"\"\n\n,\n", "a\rb,\"c\"\r,d\"\n", "\"x\"\ry\n", " \"a\"\n\t\"b\"\t,\t\n", "\"a\"\t\"b\"\nc\t d\n", "'a','b''c'\n", "\"a \" \",b\n\"c\"  \n",
 }
 
-// TestCutRows: a text that ends anywhere has the rows that the whole text has, but for those that it may not hold all of.
+// TestCutRows checks that text truncated at any point yields the same rows as the full text, except
+// for rows that may be incomplete.
 func TestCutRows(t *testing.T) {
 	for _, l := range []Layout{
 		{Delimiter: ',', Quote: '"'}, {Delimiter: ',', Quote: '"', Escape: '\\'}, {Delimiter: ',', Quote: '"', Blanks: true}, {Delimiter: '\t', Quote: '"', Blanks: true},
@@ -38,7 +39,8 @@ func TestCutRows(t *testing.T) {
 	}
 }
 
-// TestPieces: rows are whole wherever the piece ends that is read at once, also between the CR and the LF of a line end.
+// TestPieces checks that rows are intact wherever a read ends, even between the CR and the LF of a
+// line ending.
 func TestPieces(t *testing.T) {
 	for _, end := range []string{"\r\n", "\r", "\n"} {
 		for before := -3; before <= 1; before++ {
@@ -53,7 +55,8 @@ func TestPieces(t *testing.T) {
 	}
 }
 
-// TestParse has single rows, their fields, of which those in quotes have a star, and what is odd about each.
+// TestParse parses single rows and checks their fields and any nonstandard syntax. Quoted fields
+// are marked with an asterisk.
 func TestParse(t *testing.T) {
 	plain, escape, blanks, tabs := Layout{Delimiter: ',', Quote: '"'}, Layout{Delimiter: ',', Quote: '"', Escape: '\\'}, Layout{Delimiter: ',', Quote: '"', Blanks: true}, Layout{Delimiter: '\t', Quote: '"', Blanks: true}
 	for _, tt := range []struct {

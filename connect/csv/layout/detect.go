@@ -7,17 +7,19 @@ import (
 	"unicode"
 )
 
-// How much of the head is looked at to tell dialects apart, and for the rest.
+// Limits on the input that is examined. mostCompared is the number of bytes used to choose a
+// dialect, and the other limits apply to the rest of the detection.
 const (
 	mostCompared = 16 << 10
 	mostRows     = 1000
-	mostFields   = 1 << 20 // of all those rows together
+	mostFields   = 1 << 20 // total across those rows
 )
 
-// sepLine is the first line in which Excel reads and writes the delimiter.
+// sepLine is the prefix of the optional first line that Excel uses to declare the delimiter.
 var sepLine = []byte("sep=")
 
-// Detect finds out how text, the head of a file in UTF-8, is written. ok is false if the first row does not end in it.
+// Detect infers the layout of a file from text, which is the start of the file in UTF-8. ok is
+// false if the first row does not end within text.
 func Detect(text []byte, atEOF bool, g GivenLayout) (l Layout, ok bool) {
 	l = Layout{Encoding: UTF8, Delimiter: g.Delimiter, Quote: '"', Padded: g.Padded, Odd: g.Padded}
 	for _, c := range []struct{ to, from *byte }{{&l.Quote, g.Quote}, {&l.Escape, g.Escape}, {&l.Comment, g.Comment}} {
@@ -29,7 +31,7 @@ func Detect(text []byte, atEOF bool, g GivenLayout) (l Layout, ok bool) {
 	if n := max(g.Skip, 0); n > 0 {
 		l.Skip = n
 		if body = skipLines(text, n); len(body) == 0 && !atEOF {
-			return l, false // these lines, or the next, go on behind the text
+			return l, false // the skipped lines or the next line extend past the end of text
 		}
 	}
 	if n, sep := sepLineOf(body); n > 0 && (g.Delimiter == 0 || g.Delimiter == sep) && g.Skip < 0 {
@@ -51,7 +53,7 @@ func Detect(text []byte, atEOF bool, g GivenLayout) (l Layout, ok bool) {
 	return l, true
 }
 
-// skipLines is the text without its first n lines.
+// skipLines returns text without its first n lines.
 func skipLines(text []byte, n int) []byte {
 	for ; n > 0; n-- {
 		i := bytes.IndexByte(text, '\n')
@@ -63,7 +65,7 @@ func skipLines(text []byte, n int) []byte {
 	return text
 }
 
-// sepLineOf reads a first line such as sep=; and returns how long it is.
+// sepLineOf parses a first line such as "sep=;" and returns its length and its delimiter.
 func sepLineOf(text []byte) (n int, sep byte) {
 	if len(text) < 6 || !bytes.EqualFold(text[:4], sepLine) || unicode.IsLetter(rune(text[4])) || unicode.IsDigit(rune(text[4])) {
 		return 0, 0
@@ -77,7 +79,8 @@ func sepLineOf(text []byte) (n int, sep byte) {
 	return 0, 0
 }
 
-// chooseDialect finds the dialect by which the text is most like a table, among those that the query allows.
+// chooseDialect selects the dialect that makes the text look most like a table, among the dialects
+// that the options allow.
 func (l *Layout) chooseDialect(text []byte, atEOF bool, g GivenLayout) {
 	if len(text) > mostCompared {
 		cut := bytes.LastIndexByte(text[:mostCompared], '\n') + 1
@@ -96,7 +99,7 @@ func (l *Layout) chooseDialect(text []byte, atEOF bool, g GivenLayout) {
 				delimiters = append(delimiters, c)
 			}
 		}
-		if bytes.HasPrefix(text, []byte{'"'}) && bytes.Contains(text, []byte(`" "`)) { // as R writes tables
+		if bytes.HasPrefix(text, []byte{'"'}) && bytes.Contains(text, []byte(`" "`)) { // R's write.table format
 			delimiters = append(delimiters, ' ')
 		}
 	}
@@ -133,7 +136,7 @@ func (l *Layout) chooseDialect(text []byte, atEOF bool, g GivenLayout) {
 	}
 }
 
-// hasOpeningQuote tells whether a quote stands where a field begins.
+// hasOpeningQuote reports whether the quote character appears at the start of any field.
 func hasOpeningQuote(text []byte, delimiter, quote byte) bool {
 	return len(text) > 0 && text[0] == quote || bytes.Contains(text, []byte{'\n', quote}) || bytes.Contains(text, []byte{delimiter, quote})
 }
@@ -146,7 +149,8 @@ func (l *Layout) countBrokenFields(text []byte, atEOF bool) (n int) {
 	return n
 }
 
-// eachRow passes over comments, and calls f with each row that is not blank, the place where it begins and that where the next does.
+// eachRow calls f for each row that is neither blank nor a comment, with the offsets of that row
+// and of the next.
 func (l *Layout) eachRow(text []byte, atEOF bool, f func(r *row, at, next int) bool) (at int) {
 	var r row
 	for at < len(text) {
@@ -171,8 +175,8 @@ func (l *Layout) eachRow(text []byte, atEOF bool, f func(r *row, at, next int) b
 	return at
 }
 
-// score says how much like a table the text is: rows of equal width, of many fields, that hold no delimiters or
-// quotes left over.
+// score rates how much the text looks like a table. It favors rows of equal width that have many
+// fields and no leftover delimiters or quotes.
 func (l *Layout) score(text []byte, atEOF bool, usual byte, worth float64) float64 {
 	widths := map[int]int{}
 	rows, cells, broken := 0, 0, 0
@@ -190,18 +194,19 @@ func (l *Layout) score(text []byte, atEOF bool, usual byte, worth float64) float
 	if rows == 0 {
 		return 0
 	}
-	if l.Delimiter != usual && 2*widths[1] >= rows { // most rows do without it
+	if l.Delimiter != usual && 2*widths[1] >= rows { // most rows do not contain the delimiter
 		return 0
 	}
 	pattern := 0.0
-	for _, width := range slices.Sorted(maps.Keys(widths)) { // in any other order it would be rounded otherwise, and a tie decided by chance
+	for _, width := range slices.Sorted(maps.Keys(widths)) { // a fixed order keeps rounding, and therefore ties, deterministic
 		pattern += float64(widths[width]) * float64(width-1) / float64(width)
 	}
 	pattern /= float64(rows * len(widths))
 	return worth * (pattern + 0.001) * (clean / float64(cells)) / (1 + float64(broken)/float64(rows))
 }
 
-// cleanness is near 1 for a field that looks whole, and less if the dialect may have cut it in the wrong place.
+// cleanness returns 1 for a field that looks intact, and less if the dialect may have split it in
+// the wrong place.
 func (l *Layout) cleanness(f []byte, quoted bool) float64 {
 	if quoted || len(f) == 0 {
 		return 1
@@ -221,7 +226,7 @@ func (l *Layout) cleanness(f []byte, quoted bool) float64 {
 			continue
 		}
 		if i+1 < len(f) && f[i+1] == ' ' {
-			worth = min(worth, 0.9) // in a sentence
+			worth = min(worth, 0.9) // probably punctuation in a sentence
 		} else {
 			worth = min(worth, 0.4)
 		}
@@ -229,15 +234,15 @@ func (l *Layout) cleanness(f []byte, quoted bool) float64 {
 	return worth
 }
 
-// numberedRow is a row of the head.
+// numberedRow is a sampled row with its position.
 type numberedRow struct {
 	row
-	line    int // how many lines are above it
-	next    int // where in the text the one behind it begins
-	nextRow int // how many lines are above that
+	line    int // number of lines before this row
+	next    int // offset of the next row
+	nextRow int // number of lines before the next row
 }
 
-// rows reads those of the head, and tells blanks around their fields.
+// rows parses the sampled rows and detects whitespace padding around their fields.
 func (l *Layout) rows(text []byte, atEOF bool) (list []numberedRow, ended bool) {
 	read := func() {
 		list = nil
@@ -259,7 +264,7 @@ func (l *Layout) rows(text []byte, atEOF bool) (list []numberedRow, ended bool) 
 	}
 	if trim, leading := l.findPadding(list); trim {
 		if !leading {
-			l.notice("its values are padded with spaces, which are removed from all fields that have no quotes")
+			l.notice("the values are padded with spaces, which were trimmed from all unquoted fields")
 		}
 		l.Blanks = true
 		read()

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// noticeDialect reports a detected delimiter or escape for which the text allows another reading.
+// noticeDialect adds a notice if the detected delimiter or escape character is ambiguous.
 func (l *Layout) noticeDialect(rows []numberedRow, g GivenLayout) {
 	if len(rows) == 0 {
 		return
@@ -15,7 +15,7 @@ func (l *Layout) noticeDialect(rows []numberedRow, g GivenLayout) {
 			n := bytes.Count(rows[0].fields[0], []byte{other})
 			differs := func(r numberedRow) bool { return r.quoted[0] || bytes.Count(r.fields[0], []byte{other}) != n }
 			if n > 0 && !slices.ContainsFunc(rows, differs) {
-				l.notice("the delimiter %q only ends its lines; delimiter = %q splits the values", l.Delimiter, other)
+				l.notice("the delimiter %q appears only at the end of each line; use delimiter = %q to split the values", l.Delimiter, other)
 				break
 			}
 		}
@@ -34,8 +34,9 @@ func (l *Layout) noticeDialect(rows []numberedRow, g GivenLayout) {
 	}
 }
 
-// noticeDetachedOffset reports timestamps such as 2015-03-15 15:02:37 +0800. They are not ISO 8601,
-// so the user may expect text, and not a TIMESTAMP that shows another time of day.
+// noticeDetachedOffset adds a notice for timestamps such as 2015-03-15 15:02:37 +0800. They are not
+// ISO 8601, so the user may expect a string rather than a TIMESTAMP that displays a different time
+// of day.
 func (l *Layout) noticeDetachedOffset(rows []numberedRow) {
 	const dateAndTime = len("2015-03-15 15:02")
 	for i, f := range rows[len(rows)-1].fields {

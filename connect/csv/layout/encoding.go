@@ -16,10 +16,11 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// Encoding is how bytes stand for characters.
+// Encoding is a character encoding.
 type Encoding uint8
 
-// The encodings. Windows1252 is that of ISO 8859-1, too, whose printable characters it has, and GBK that of GB 18030, which adds characters to it.
+// The supported encodings. Windows1252 is also used for ISO 8859-1, whose printable characters it
+// includes. GBK is also used for its superset GB 18030.
 const (
 	Unknown Encoding = iota
 	UTF8
@@ -43,18 +44,19 @@ const (
 	Macintosh
 )
 
-// others are the encodings that golang.org/x/text reads.
-var others = map[Encoding]encoding.Encoding{
+// xtextEncodings are the encodings that are decoded by golang.org/x/text.
+var xtextEncodings = map[Encoding]encoding.Encoding{
 	Windows1250: charmap.Windows1250, Windows1251: charmap.Windows1251, Windows1253: charmap.Windows1253, Windows1254: charmap.Windows1254,
 	GBK: simplifiedchinese.GB18030, Big5: traditionalchinese.Big5, ShiftJIS: japanese.ShiftJIS, EUCKR: korean.EUCKR,
 	EUCJP: japanese.EUCJP, ISO8859_2: charmap.ISO8859_2, KOI8R: charmap.KOI8R, CP850: charmap.CodePage850, CP852: charmap.CodePage852, CP866: charmap.CodePage866,
 	Macintosh: charmap.Macintosh,
 }
 
-// EncodingNamed is an encoding by a name of connect.Encodings. UTF-16 is that of Windows where no mark says otherwise.
+// EncodingNamed returns the encoding for a name from connect.Encodings. "utf-16" means
+// little-endian, as on Windows, unless a byte order mark overrides it.
 func EncodingNamed(name string) Encoding { return names[name] }
 
-// names are those of connect.Encodings.
+// names maps the names in connect.Encodings to encodings.
 var names = map[string]Encoding{
 	"utf-8": UTF8, "utf-16": UTF16LE, "utf-16le": UTF16LE, "utf-16be": UTF16BE, "windows-1252": Windows1252, "latin1": Windows1252,
 	"windows-1250": Windows1250, "windows-1251": Windows1251, "windows-1253": Windows1253, "windows-1254": Windows1254,
@@ -62,15 +64,16 @@ var names = map[string]Encoding{
 	"iso-8859-2": ISO8859_2, "koi8-r": KOI8R, "cp850": CP850, "cp852": CP852, "cp866": CP866, "macintosh": Macintosh,
 }
 
-// Marks of encodings before the first character.
+// Byte order marks.
 var (
 	markUTF8    = []byte("\xEF\xBB\xBF")
 	markUTF16LE = []byte("\xFF\xFE")
 	markUTF16BE = []byte("\xFE\xFF")
 )
 
-// EncodingOf tells the encoding of a text by its first bytes. mark is how many bytes come before the text. The encoding is Unknown if the text could be
-// none but Windows-1252, which lacks some bytes of it.
+// EncodingOf detects the encoding of a file from its first bytes. mark is the length of the byte
+// order mark. The result is Unknown if Windows-1252 is the only candidate but the text contains
+// bytes that are undefined in it.
 func EncodingOf(head []byte, atEOF bool) (e Encoding, mark int) {
 	switch {
 	case bytes.HasPrefix(head, markUTF8):
@@ -83,7 +86,7 @@ func EncodingOf(head []byte, atEOF bool) (e Encoding, mark int) {
 	if e := detectUTF16WithoutMark(head); e != Unknown {
 		return e, 0
 	}
-	if !atEOF { // the last character may be cut
+	if !atEOF { // the last character may be truncated
 		for i := 1; i < utf8.UTFMax && i <= len(head); i++ {
 			if c := head[len(head)-i]; utf8.RuneStart(c) {
 				if c >= utf8.RuneSelf {
@@ -99,7 +102,7 @@ func EncodingOf(head []byte, atEOF bool) (e Encoding, mark int) {
 	return detectLegacy(head), 0
 }
 
-// Legacy is the name of an encoding that is guessed, for messages; "" for UTF-8 and UTF-16.
+// Legacy returns the name of a legacy encoding for use in messages, or "" for UTF-8 and UTF-16.
 func (e Encoding) Legacy() string {
 	for name, named := range names {
 		if named == e && e != UTF8 && e != UTF16LE && e != UTF16BE && name != "latin1" && name != "gb18030" {
@@ -109,7 +112,8 @@ func (e Encoding) Legacy() string {
 	return ""
 }
 
-// detectUTF16WithoutMark finds text in which nearly every second byte is zero.
+// detectUTF16WithoutMark recognizes UTF-16 without a byte order mark by checking whether nearly
+// every other byte is zero.
 func detectUTF16WithoutMark(head []byte) Encoding {
 	head = head[:min(len(head), 4096)&^1]
 	var zeros [2]int
@@ -129,7 +133,8 @@ func detectUTF16WithoutMark(head []byte) Encoding {
 	return detectNonASCIIUTF16(head)
 }
 
-// detectNonASCIIUTF16 finds UTF-16 without a mark that is mostly not ASCII: all of its characters are characters of text, and some are ASCII.
+// detectNonASCIIUTF16 recognizes mostly non-ASCII UTF-16 without a byte order mark. Every decoded
+// character must be plausible in text, and some must be ASCII.
 func detectNonASCIIUTF16(head []byte) Encoding {
 	if bytes.IndexByte(head, 0) < 0 || isText(bytes.ReplaceAll(head, []byte{0}, nil)) {
 		return Unknown
@@ -143,7 +148,8 @@ func detectNonASCIIUTF16(head []byte) Encoding {
 	return Unknown
 }
 
-// isStray reports a character that text in an alphabet or script of today hardly has, but bytes of another kind do.
+// isStray reports whether r is rare in modern scripts but likely to result from decoding other data
+// as UTF-16.
 func isStray(r rune) bool {
 	return r >= 0x180 && !unicode.IsOneOf([]*unicode.RangeTable{
 		unicode.Han, unicode.Hiragana, unicode.Katakana, unicode.Hangul, unicode.Cyrillic, unicode.Greek, unicode.Arabic, unicode.Hebrew, unicode.Thai,
@@ -151,14 +157,16 @@ func isStray(r rune) bool {
 	}, r) && (r < 0xFF00 || r > 0xFFEF) && r != 'ー'
 }
 
-// isText tells whether all characters of UTF-8 have a place in text.
+// isText reports whether text is valid UTF-8 and contains only graphic, whitespace and format
+// characters.
 func isText(text []byte) bool {
 	return !bytes.ContainsFunc(text, func(r rune) bool {
 		return r == utf8.RuneError || !unicode.IsGraphic(r) && !unicode.IsSpace(r) && !unicode.Is(unicode.Cf, r)
 	})
 }
 
-// HasPadding tells whether NUL bytes fill the fields of a text up, as programs with fields of fixed width leave them.
+// HasPadding reports whether the fields in text are padded with NUL bytes, as written by tools that
+// use fixed-width fields.
 func HasPadding(text []byte) bool {
 	for i, c := range text {
 		if c == 0 && i+1 < len(text) && text[i+1] != 0 && text[i+1] != '"' && !isFieldBoundary(text[i+1]) {
@@ -168,13 +176,13 @@ func HasPadding(text []byte) bool {
 	return isText(bytes.ReplaceAll(text[:bytes.LastIndexByte(text, '\n')+1], []byte{0}, nil))
 }
 
-// decode appends the text of src in UTF-8 to dst, and returns how many bytes of src it took: a character that is cut
-// at the end waits for the rest of it, unless last says that there is none.
+// decode appends src to dst, converted to UTF-8, and returns the number of bytes of src that it
+// consumed. An incomplete character at the end of src is not consumed unless last is set.
 func (e Encoding) decode(dst, src []byte, last bool) (_ []byte, took int) {
 	if e == UTF16LE || e == UTF16BE {
 		return e.decode16(dst, src, last)
 	}
-	if other := others[e]; other != nil {
+	if other := xtextEncodings[e]; other != nil {
 		return decodeBy(other.NewDecoder(), dst, src, last)
 	}
 	for took < len(src) {
@@ -225,7 +233,7 @@ func (e Encoding) decode16(dst, src []byte, last bool) (_ []byte, took int) {
 	for took+1 < len(src) {
 		r := unit(took)
 		took += 2
-		if r&0xFC00 == 0xD800 { // half of a pair
+		if r&0xFC00 == 0xD800 { // high surrogate
 			switch {
 			case took+1 < len(src) && unit(took)&0xFC00 == 0xDC00:
 				r = 0x10000 + (r&0x3FF)<<10 | unit(took)&0x3FF
@@ -244,7 +252,8 @@ func (e Encoding) decode16(dst, src []byte, last bool) (_ []byte, took int) {
 	return dst, took
 }
 
-// upper1252 is what the bytes from 0x80 to 0x9F stand for; 0: themselves.
+// upper1252 maps the Windows-1252 bytes 0x80 to 0x9F to runes. A zero entry means that the byte is
+// undefined and maps to itself.
 var upper1252 = [32]rune{
 	'€', 0, '‚', 'ƒ', '„', '…', '†', '‡', 'ˆ', '‰', 'Š', '‹', 'Œ', 0, 'Ž', 0,
 	0, '‘', '’', '“', '”', '•', '–', '—', '˜', '™', 'š', '›', 'œ', 0, 'ž', 'Ÿ',

@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// findTable finds where in the head the table begins: lines above it, its header, how wide it is.
+// findTable locates the table in the sampled rows. It determines the number of lines above the
+// table, its header and its width.
 func (l *Layout) findTable(rows []numberedRow, g GivenLayout) {
 	if len(rows) == 0 {
 		return
@@ -19,7 +20,7 @@ func (l *Layout) findTable(rows []numberedRow, g GivenLayout) {
 			rows = slices.DeleteFunc(slices.Clone(rows), func(r numberedRow) bool { return r.mayBeComment() })
 		}
 	}
-	first, narrow := 0, 0 // narrow are the titles that have fewer fields than the table
+	first, narrow := 0, 0 // narrow counts the title lines that have fewer fields than the table
 	if g.Skip < 0 {
 		narrow = l.countTitles(rows, g)
 		first = narrow
@@ -28,7 +29,7 @@ func (l *Layout) findTable(rows []numberedRow, g GivenLayout) {
 		if narrow > 0 && isHeaderOfPaddedRows(rows[narrow-1], rows[narrow:]) {
 			first, narrow = narrow-1, 0
 		} else if narrow == 0 && lead > 0 && !all[lead-1].isComment() && isHeaderOfPaddedRows(all[lead-1], rows) {
-			lead-- // its first name begins with the comment mark
+			lead-- // the first column name starts with the comment character
 			rows = append([]numberedRow{all[lead]}, rows...)
 		} else if padded, certain := l.findPaddedTitles(rows[first:]); certain {
 			first, narrow = first+padded, 0
@@ -86,7 +87,7 @@ func (l *Layout) findTable(rows []numberedRow, g GivenLayout) {
 			l.Names = append(l.Names, make([]string, l.Width-len(l.Names))...)
 		} else {
 			l.Names = append([]string{""}, l.Names...)
-			l.notice("the header has one name fewer than the rows have fields: the first column has none")
+			l.notice("the header has one field fewer than the rows, so the first column is unnamed")
 		}
 	}
 }

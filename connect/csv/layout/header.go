@@ -9,8 +9,9 @@ import (
 	"github.com/rainsql/rainsql/connect/infer"
 )
 
-// isHeaderOfNamedRows tells whether a line is the header of rows that have one field more: names of rows, which have none of
-// their own, or nothing behind a last delimiter.
+// isHeaderOfNamedRows reports whether head is the header of rows that have one extra field. The
+// extra field is either an unnamed column of row names or an empty field after a trailing
+// delimiter.
 func isHeaderOfNamedRows(head numberedRow, rows []numberedRow) bool {
 	if len(rows) == 0 || len(head.fields) < 2 || len(rows[0].fields) != len(head.fields)+1 {
 		return false
@@ -27,8 +28,9 @@ func isHeaderOfNamedRows(head numberedRow, rows []numberedRow) bool {
 	return !hasTypedColumn(rows[1:]) || !l.isHeader(rows[0], rows[1:], false)
 }
 
-// isHeaderOfPaddedRows reports whether a line is the header of rows that end with more delimiters than
-// it does: it names every column that has values, and the first row is not a header itself.
+// isHeaderOfPaddedRows reports whether head is the header of rows that have more trailing
+// delimiters than it does. It must name every column that has values, and the first row must not be
+// a header itself.
 func isHeaderOfPaddedRows(head numberedRow, rows []numberedRow) bool {
 	named := slices.IndexFunc(head.fields, func(f []byte) bool { return len(f) == 0 })
 	if named < 0 {
@@ -49,8 +51,9 @@ func isHeaderOfPaddedRows(head numberedRow, rows []numberedRow) bool {
 	return rows[0].line == head.nextRow
 }
 
-// hasShapeOfRows reports whether a name looks like one more value of its column: all values have its
-// length and its punctuation, as codes and times do, or all are email addresses or URLs like it.
+// hasShapeOfRows reports whether any name in head looks like a value of its column. This is the
+// case if the name and all values have the same length and punctuation, as codes and times do, or
+// if they are all email addresses or URLs.
 func hasShapeOfRows(head numberedRow, rows []numberedRow) bool {
 	if len(rows) < 3 {
 		return false
@@ -71,8 +74,8 @@ func hasShapeOfRows(head numberedRow, rows []numberedRow) bool {
 	return false
 }
 
-// shapeOf replaces each letter with a and each digit with 0. In a value with punctuation, digits become
-// a as well, because the parts of a code may mix both.
+// shapeOf replaces each letter with 'a' and each digit with '0'. In a value with punctuation,
+// digits also become 'a', because the parts of a code may mix letters and digits.
 func shapeOf(f []byte) []byte {
 	digit := '0'
 	if bytes.ContainsAny(f, "-:/.") {
@@ -89,7 +92,7 @@ func shapeOf(f []byte) []byte {
 	}, f)
 }
 
-// distinct reports fields that may be names: none is empty or there twice.
+// distinct reports whether all fields are non-empty and unique, as column names are.
 func distinct(fields [][]byte) bool {
 	seen := make(map[string]bool, len(fields))
 	for _, f := range fields {
@@ -105,7 +108,7 @@ func emptyColumn(rows []numberedRow, at int) bool {
 	return !slices.ContainsFunc(rows, func(r numberedRow) bool { return at < len(r.fields) && len(r.fields[at]) > 0 })
 }
 
-// guessTypes gives the types of the columns.
+// guessTypes infers the types of the columns.
 func guessTypes(rows []numberedRow) []infer.ColumnGuess {
 	var list []infer.ColumnGuess
 	for _, r := range rows {
@@ -125,8 +128,9 @@ func hasTypedColumn(rows []numberedRow) bool {
 	return slices.ContainsFunc(guessTypes(rows), func(g infer.ColumnGuess) bool { return g.HasType() })
 }
 
-// isHeader tells whether a line holds the names of the columns: its values do not fit those of the rows below. Where those are nothing but text it does,
-// unless it cannot.
+// isHeader reports whether head contains column names, based on whether its values differ in type
+// from the rows below it. If all columns are strings, head is assumed to be a header unless that is
+// implausible.
 func (l *Layout) isHeader(head numberedRow, rows []numberedRow, behindTitles bool) bool {
 	columns := guessTypes(rows)
 	text, empty, years := true, false, 0
@@ -157,7 +161,7 @@ func (l *Layout) isHeader(head numberedRow, rows []numberedRow, behindTitles boo
 	}
 	filled := head.countFilledFields()
 	switch {
-	case len(rows) == 0: // a header without rows, or a row without a header
+	case len(rows) == 0: // either a header without rows or a row without a header
 		return !slices.ContainsFunc(head.fields, func(f []byte) bool { return len(f) > 0 && f[0]-'0' <= 9 })
 	case empty:
 		return isName(head.fields[0]) && filled >= len(head.fields)-emptyColumns(columns)
@@ -165,7 +169,8 @@ func (l *Layout) isHeader(head numberedRow, rows []numberedRow, behindTitles boo
 	return !behindTitles || 2*filled >= len(head.fields)
 }
 
-// repeatsName tells whether a name is among the values below it, but not all names together, as where files with a header have been joined.
+// repeatsName reports whether a column name also appears as a value in its column. It returns false
+// if the whole header is repeated, as it is in concatenated files.
 func repeatsName(head numberedRow, rows []numberedRow) bool {
 	some := false
 	for _, r := range rows {
@@ -183,7 +188,8 @@ func repeatsName(head numberedRow, rows []numberedRow) bool {
 	return some
 }
 
-// looksLikeRows tells whether the names hold a number or a date as people write them, as all rows below do.
+// looksLikeRows reports whether head contains a number or a date in the same human-readable format
+// as all the values below it.
 func looksLikeRows(head numberedRow, rows []numberedRow) bool {
 	for i, g := range guessTypes(rows) {
 		if i < len(head.fields) && g.Resembles(head.fields[i]) {
@@ -202,7 +208,7 @@ func emptyColumns(columns []infer.ColumnGuess) (n int) {
 	return n
 }
 
-// isName reports text that begins as names do.
+// isName reports whether f starts with a letter, an underscore or a non-ASCII character.
 func isName(f []byte) bool {
 	return len(f) > 0 && (f[0]|0x20 >= 'a' && f[0]|0x20 <= 'z' || f[0] == '_' || f[0] >= 0x80)
 }
@@ -212,28 +218,29 @@ func isYear(f []byte) bool {
 	return err == nil && len(f) == 4 && n >= 1800 && n <= 2100
 }
 
-// yearsBelow tells whether a column holds years itself.
+// yearsBelow reports whether all values in column at are years.
 func yearsBelow(rows []numberedRow, at int) bool {
 	return !slices.ContainsFunc(rows, func(r numberedRow) bool { return at < len(r.fields) && len(r.fields[at]) > 0 && !isYear(r.fields[at]) })
 }
 
-// noticeHeader tells the user which row is taken for the header, the first of the rows, if that might surprise.
+// noticeHeader adds a notice if the decision whether the first row is a header might surprise the
+// user.
 func (l *Layout) noticeHeader(rows []numberedRow) {
 	head, below := rows[0], rows[1:]
 	titles, _ := l.findPaddedTitles(rows)
 	switch first := head.fields[0]; {
 	case titles > 0:
 		skip := l.Skip + rows[titles].line - head.line
-		l.notice("the names of its columns may be in line %d: skip = %d passes over what is above", skip+1, skip)
+		l.notice("the column names may be on line %d; use skip = %d to skip the lines above it", skip+1, skip)
 	case l.Header && head.countFilledFields() == 1 && len(head.fields) > 2:
-		l.notice("its first line names one of %d columns; if that is a title, skip = %d passes over it", len(head.fields), l.Skip+1)
+		l.notice("the first line names only one of %d columns; if it is a title, use skip = %d to skip it", len(head.fields), l.Skip+1)
 	case l.Header && head.mayBeComment() && len(below) > 0 && (head.isComment() || len(head.fields) == 1):
-		l.notice("its first line was taken for the names of the columns; skip = %d passes over it, header = false reads it as a row", l.Skip+1)
+		l.notice("the first line was used as the header; use skip = %d to skip it, or header = false to read it as a row", l.Skip+1)
 	case l.Header && (indexColumns(head, below) > 0 && !hasRowNumbers(below) || looksLikeRows(head, below) || repeatsName(head, below) || hasShapeOfRows(head, below)):
-		l.notice("its first line was taken for the names of the columns; header = false reads it as a row")
+		l.notice("the first line was used as the header; use header = false to read it as a row")
 	case !l.Header:
-		l.notice("its first line is a row like those below, so the columns are column0, column1, …; header = true takes it for their names")
+		l.notice("the first line looks like data, so the columns are named column0, column1, …; use header = true to read it as the header")
 	case len(below) > 0 && len(first) > 0 && first[0]-'0' <= 9 && !isYear(first):
-		l.notice("its first line was taken for the names of the columns; header = false reads it as a row")
+		l.notice("the first line was used as the header; use header = false to read it as a row")
 	}
 }

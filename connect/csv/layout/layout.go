@@ -1,49 +1,51 @@
-// Package layout finds out how a csv is written, from its head, and reads text that is written oddly.
+// Package layout detects the layout of a CSV file from its first bytes, and normalizes nonstandard
+// CSV.
 //
-// The reader of package csv is quick because it knows one way to write a csv: quotes around whole fields,
-// doubled inside, in UTF-8. This package rewrites all others in that way as they are read.
+// The reader in package csv is fast because it supports only standard CSV: UTF-8, with quotes
+// around whole fields and doubled quotes inside them. This package rewrites all other variants into
+// that form as they are read.
 package layout
 
 import "github.com/rainsql/rainsql/connect"
 
-// Layout is how a file is written.
+// Layout describes the encoding, the syntax and the table position of a CSV file.
 type Layout struct {
 	Encoding       Encoding
-	Likelier       Encoding // than a guessed one, by the letters that it gives; Unknown: none is
+	Likelier       Encoding // a more likely encoding based on letter frequencies, or Unknown
 	Delimiter      byte
-	Quote          byte // around fields that hold anything; 0: quotes are characters like others
-	Escape         byte // makes a character of the quote behind it, besides a quote itself; 0: none does
-	Comment        byte // begins lines that are no rows; 0: none are
-	CommentGuessed bool // no option names it
-	Blanks         bool // blanks around a field do not belong to it
-	Padded         bool // NUL bytes at the end of a field do not belong to it
-	Returns        bool // lines end in CR alone
+	Quote          byte // quote character; 0 disables quoting
+	Escape         byte // escapes a quote, in addition to doubling; 0 if none
+	Comment        byte // starts a comment line; 0 if none
+	CommentGuessed bool // Comment was detected rather than specified
+	Blanks         bool // trim whitespace around fields
+	Padded         bool // trim trailing NUL bytes from fields
+	Returns        bool // lines end in CR without LF
 
-	Skip   int      // lines above the header, or the first row where there is none
-	Header bool     // a line of names is above the rows
-	Names  []string // that line; the place of an absent name is empty
-	Short  bool     // it has fewer names than the rows have fields
-	Width  int      // fields of a row; 0: the head has no row
-	Above  int      // lines above the header or the first row, blank ones among them
-	Below  int      // where in the text the line behind the header begins
+	Skip   int      // lines to skip before the header or the first row
+	Header bool     // the table has a header line
+	Names  []string // names from the header; empty for unnamed columns
+	Short  bool     // the header has fewer fields than the rows
+	Width  int      // fields per row; 0 if the sample has no rows
+	Above  int      // lines before the header or the first row, including blank lines
+	Below  int      // offset of the line after the header
 
-	Fault   *connect.Error // why no reading is taken: another would give other rows
-	Odd     bool           // the text has to be rewritten to be read
-	Within  bool           // what makes it odd is in the header or below it
-	Notices []string       // what was found where something else was possible
+	Fault   *connect.Error // set if the layout is ambiguous in a way that affects the rows
+	Odd     bool           // the text must be normalized before it can be read
+	Within  bool           // nonstandard syntax occurs in or below the header
+	Notices []string       // detection results that could have gone another way
 }
 
-// GivenLayout is the part of the layout that a query sets. It is obeyed.
+// GivenLayout holds the parts of the layout that the query specifies. They override detection.
 type GivenLayout struct {
 	Encoding  Encoding
-	Delimiter byte // 0: not said
+	Delimiter byte // 0 if not specified
 	Quote     *byte
 	Escape    *byte
 	Comment   *byte
-	Skip      int // -1: not said
+	Skip      int // -1 if not specified
 	Padded    bool
 	Header    *bool
 
-	Usual byte // the delimiter that the format has by its name
-	Names int  // how many columns the query names; 0: it does not say all
+	Usual byte // default delimiter of the format
+	Names int  // number of columns that the query names; 0 if it does not name all of them
 }

@@ -30,7 +30,7 @@ func TestDetect(t *testing.T) {
 		text      string
 		delimiter byte
 		skip      int
-		names     []string // nil: no header
+		names     []string // nil if there is no header
 		width     int
 	}{
 		"plain":                      {"a,b\n1,2\n", ',', 0, []string{"a", "b"}, 2},
@@ -103,11 +103,12 @@ func TestIsComment(t *testing.T) {
 	}
 }
 
-// TestSameLayoutAgain: what is as likely as another reading is not left to chance, or two reads of a file could differ.
+// TestSameLayoutAgain checks that ties between layouts are broken deterministically, so that two
+// reads of a file agree.
 func TestSameLayoutAgain(t *testing.T) {
 	for _, text := range []string{
 		"2024, b, 2025\n2026-01-02 03:04,true,5 €,false\n's',true,NULL,8 %\n8 %,\"q\",NULL,[1,2]\n\n's',\"q\",NULL,8 %",
-		"a,b,c\n1,2\n1,2\n1,2\n1,2\n1,2,3,4,5\n", // rows of two weigh as much as that of five
+		"a,b,c\n1,2\n1,2\n1,2\n1,2\n1,2,3,4,5\n", // the 2-field rows tie with the 5-field row
 	} {
 		first := describe(detect(t, text, GivenLayout{Skip: -1}))
 		for range 100 {
@@ -118,7 +119,7 @@ func TestSameLayoutAgain(t *testing.T) {
 	}
 }
 
-// Options win over whatever the text looks like.
+// TestGiven checks that options override detection.
 func TestGiven(t *testing.T) {
 	no, none := false, byte(0)
 	if l := detect(t, "a;b\n1;2\n", GivenLayout{Delimiter: ',', Skip: -1}); l.Width != 1 {
@@ -138,7 +139,7 @@ func TestGiven(t *testing.T) {
 			t.Errorf("delimiter %c below sep=; %+v", delimiter, l)
 		}
 	}
-	for _, usual := range []byte{',', ';'} { // each parts the rows into two
+	for _, usual := range []byte{',', ';'} { // either delimiter splits the rows into two fields
 		if l := detect(t, "a,b;c\nx,y;z\nu,v;w\n", GivenLayout{Usual: usual, Skip: -1}); l.Delimiter != usual || l.Width != 2 {
 			t.Errorf("usually %c: %+v", usual, l)
 		}
@@ -176,7 +177,8 @@ func TestEncodings(t *testing.T) {
 	}
 }
 
-// Encodings that are said, wherever a read cuts the text. The bytes are those of Python's codecs.
+// TestNamedEncodings decodes explicitly named encodings with reads that end at any byte. The inputs
+// were produced by Python's codecs.
 func TestNamedEncodings(t *testing.T) {
 	known := map[string][2]string{
 		"windows-1250": {"\xA3\xF3\x64\x9F", "Łódź"},
@@ -213,7 +215,8 @@ func TestNamedEncodings(t *testing.T) {
 	}
 }
 
-// rewrite gives the rows of rewritten text, as the standard library reads them, and how many lines it has.
+// rewrite runs the Rewriter and returns the rows as parsed by encoding/csv, along with the number
+// of lines.
 func rewrite(t *testing.T, in io.Reader, l Layout) (rows [][]string, lines int) {
 	t.Helper()
 	text, err := io.ReadAll(NewRewriter(in, l))
@@ -244,7 +247,8 @@ func TestRewriter(t *testing.T) {
 	}
 }
 
-// FuzzLayout: whatever a text holds, finding out how it is written ends, and what is rewritten has as many lines.
+// FuzzLayout checks that detection terminates on any input and that rewriting preserves the number
+// of lines.
 func FuzzLayout(f *testing.F) {
 	for _, s := range []string{"a,b\n1,2\n", "sep=;\na;b\n", "# x\n\na\tb\n1\t\"2\n3\"\n", "'a','b'\n'c\\'',1", "\"a\"\n\"b\"c\n\"", "\xff\xfea\x00", "a\rb\r"} {
 		f.Add([]byte(s))

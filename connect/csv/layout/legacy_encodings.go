@@ -9,17 +9,21 @@ import (
 	"golang.org/x/text/encoding"
 )
 
-// maxLegacyBytes is how many characters beyond ASCII are looked at to tell an encoding.
+// maxLegacyBytes is the maximum number of non-ASCII characters that are examined to detect an
+// encoding.
 const maxLegacyBytes = 2000
 
-// What the share of usual characters must be where an encoding is sure, and how far the next one must lie behind.
+// An encoding is considered certain if its share of common characters is at least sureShare and
+// exceeds that of the runner-up by at least sureMargin.
 const (
 	sureShare  = 0.7
 	sureMargin = 0.12
 )
 
-// detectLegacy tells the encoding of text that is not UTF-8. One with several bytes for a character shows by how usual its characters are. All others are
-// Windows-1252, which has a character for nearly every byte; where it has none, the letters decide, and if they are not sure it is Unknown.
+// detectLegacy detects the encoding of text that is not UTF-8. A multibyte encoding is recognized
+// by how common the decoded characters are. Otherwise the result is Windows-1252, which defines
+// nearly every byte. If the text contains an undefined byte, letter frequencies determine the
+// encoding, and the result is Unknown if they are inconclusive.
 func detectLegacy(text []byte) Encoding {
 	if e, share, lead := detectWide(text); share >= sureShare && lead >= sureMargin {
 		return e
@@ -30,8 +34,8 @@ func detectLegacy(text []byte) Encoding {
 	return EncodingByLetters(text)
 }
 
-// detectWide returns the encoding with several bytes for a character that gives the most usual ones, their share, and how far the next encoding and
-// Windows-1252 lie behind.
+// detectWide returns the multibyte encoding that yields the highest share of common characters,
+// that share, and its lead over the other multibyte encodings and Windows-1252.
 func detectWide(text []byte) (best Encoding, most, lead float64) {
 	next := letterFrequency(text, Windows1252)
 	for _, e := range wide {
@@ -44,7 +48,8 @@ func detectWide(text []byte) (best Encoding, most, lead float64) {
 	return best, most, most - next
 }
 
-// GuessLegacyEncoding returns an encoding that is likelier than Windows-1252, though not certain; Unknown: there is none.
+// GuessLegacyEncoding returns an encoding that is more likely than Windows-1252, though not
+// certain, or Unknown if there is none.
 func GuessLegacyEncoding(text []byte) Encoding {
 	if e := EncodingByLetters(text); e != Unknown {
 		return e
@@ -55,8 +60,8 @@ func GuessLegacyEncoding(text []byte) Encoding {
 	return Unknown
 }
 
-// EncodingByLetters tells which encoding, of those with a byte for each character, gives text the letters of a language; Unknown: none does more than
-// Windows-1252.
+// EncodingByLetters returns the single-byte encoding under which the letters of text best match a
+// language. It returns Unknown if no encoding is clearly better than Windows-1252.
 func EncodingByLetters(text []byte) Encoding {
 	best, most := Unknown, letterFrequency(text, Windows1252)
 	for _, e := range []Encoding{Windows1250, Windows1251, Windows1253, Windows1254, CP850, Macintosh, CP866, KOI8R} {
@@ -67,12 +72,12 @@ func EncodingByLetters(text []byte) Encoding {
 	return best
 }
 
-// wideEncoding is one whose characters have several bytes.
+// wideEncoding describes a multibyte encoding.
 type wideEncoding struct {
 	encoding Encoding
-	long     func(text []byte) int // bytes of the character at the head
-	first    [2]byte               // the first bytes of usual characters, from and to
-	usual    string                // the most frequent ones
+	long     func(text []byte) int // returns the length of the first character in bytes
+	first    [2]byte               // range of lead bytes of common characters
+	usual    string                // the most frequent characters
 	kana     bool
 }
 
@@ -85,7 +90,7 @@ var wide = []wideEncoding{
 }
 
 func longShiftJIS(text []byte) int {
-	if text[0] >= 0xA1 && text[0] <= 0xDF { // narrow katakana
+	if text[0] >= 0xA1 && text[0] <= 0xDF { // half-width katakana
 		return 1
 	}
 	return 2
@@ -105,9 +110,10 @@ func gbCharLength(text []byte) int {
 	return 2
 }
 
-// textFrequency is how frequent the decoded characters are in their languages, from 0 to 1; 0 if the text cannot be of this encoding.
+// textFrequency scores how common the decoded characters are, from 0 to 1. It returns 0 if the text
+// is invalid in this encoding.
 func (w *wideEncoding) textFrequency(text []byte) float64 {
-	d := others[w.encoding].NewDecoder()
+	d := xtextEncodings[w.encoding].NewDecoder()
 	n, sum := 0, 0.0
 	for i := 0; i < len(text) && n < maxLegacyBytes; {
 		if text[i] < utf8.RuneSelf {
@@ -142,7 +148,7 @@ func (w *wideEncoding) charFrequency(d *encoding.Decoder, char []byte) (float64,
 		return 1, true
 	case strings.ContainsRune(w.usual, r):
 		return 1, true
-	case r >= 0x3000 && r < 0x3020 || r >= 0xFF00 && r < 0xFF60: // punctuation, wide letters and digits
+	case r >= 0x3000 && r < 0x3020 || r >= 0xFF00 && r < 0xFF60: // punctuation and full-width letters and digits
 		return 0.7, true
 	case len(char) > 1 && char[0] >= w.first[0] && char[0] <= w.first[1]:
 		return 0.5, true
@@ -150,15 +156,16 @@ func (w *wideEncoding) charFrequency(d *encoding.Decoder, char []byte) (float64,
 	return 0, true
 }
 
-// icelandic has letters that Turkish text seems to have in its place.
+// icelandic lists the Icelandic letters. Turkish text that is decoded as Windows-1252 appears to
+// contain some of them.
 const icelandic = "áéíóúýþæöð"
 
-// The letters beyond ASCII of languages.
+// western lists the non-ASCII letters of each Western European language.
 var western = []string{"äöüß", "éèêëàâçôîïùûœ", "áéíóúñü", "áéíóúâêôãõàç", "àèéìòù", "åäöé", "æøåé", "ëïéöü", icelandic}
 
 const cyrillic = "оеаинтсрвлкмдпуяыьгзбчйхжшюцщэфъіїєґў"
 
-// alphabets are those of the languages that an encoding is for.
+// alphabets maps each encoding to the non-ASCII letters of the languages that use it.
 var alphabets = map[Encoding][]string{
 	Windows1252: western, CP850: western, Macintosh: western,
 	Windows1250: {"ąćęłńóśźż", "áčďéěíňóřšťúůýž", "áäčďéíĺľňóôŕšťúýž", "áéíóöőúüű", "ăâîşţ", "čćđšž"},
@@ -167,13 +174,14 @@ var alphabets = map[Encoding][]string{
 	Windows1253: {"αοιετσνηυρπκμλςωγδχθφβξζψάέήίόύώ"},
 }
 
-// frequent is how many of the first letters are the usual ones of an alphabet that has no ASCII letters.
+// frequent is the number of leading letters in a non-Latin alphabet that count as common.
 const frequent = 15
 
-// letterFrequency is how frequent the letters beyond ASCII are in the language that they fit best.
+// letterFrequency scores how well the non-ASCII letters of text fit the best-matching language for
+// encoding e.
 func letterFrequency(text []byte, e Encoding) (share float64) {
 	var letters []rune
-	crowded := 0.0 // letters beside others that are not ASCII, or capitals within words
+	crowded := 0.0 // penalizes implausible neighbors and capitals within words
 	own := e == Windows1253 || slices.Contains(alphabets[e], cyrillic)
 	var before rune
 	for _, c := range text {
@@ -184,7 +192,7 @@ func letterFrequency(text []byte, e Encoding) (share float64) {
 				break
 			}
 			switch inWord := unicode.IsLetter(before); {
-			case before < utf8.RuneSelf && !unicode.IsLetter(r) && (!inWord || unicode.IsPunct(r) || unicode.IsSpace(r)): // a sign, as in 5 €
+			case before < utf8.RuneSelf && !unicode.IsLetter(r) && (!inWord || unicode.IsPunct(r) || unicode.IsSpace(r)): // a symbol, as in 5 €
 			case !unicode.IsLetter(r), unicode.IsUpper(r) && unicode.IsLower(before), !own && before >= utf8.RuneSelf && inWord, own && before < utf8.RuneSelf && inWord:
 				crowded++
 				fallthrough
@@ -219,7 +227,7 @@ func letterFrequency(text []byte, e Encoding) (share float64) {
 	return share
 }
 
-// char is the character of a byte in an encoding that has one for each.
+// char decodes a byte in a single-byte encoding.
 func (e Encoding) char(c byte) rune {
 	if e == Windows1252 {
 		return fromWindows1252(c)

@@ -2,7 +2,8 @@ package layout
 
 import "testing"
 
-// The texts are encoded as they are named, and found again.
+// TestLegacyEncodings encodes each text in the given encoding and checks that the encoding is
+// detected.
 func TestLegacyEncodings(t *testing.T) {
 	for text, want := range map[string]Encoding{
 		"処理区分,件数\n点検,1\n":                               ShiftJIS,
@@ -42,7 +43,7 @@ func TestLegacyEncodings(t *testing.T) {
 			}
 		} else {
 			var err error
-			if data, err = others[want].NewEncoder().Bytes([]byte(text)); err != nil {
+			if data, err = xtextEncodings[want].NewEncoder().Bytes([]byte(text)); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -56,7 +57,8 @@ func TestLegacyEncodings(t *testing.T) {
 	}
 }
 
-// TestNarrowKatakana: of the characters beyond ASCII Shift JIS has only narrow katakana, from ｡ to ﾟ, in one byte.
+// TestNarrowKatakana checks that half-width katakana, from ｡ to ﾟ, are the only single-byte
+// non-ASCII characters in Shift JIS.
 func TestNarrowKatakana(t *testing.T) {
 	for first, want := range map[byte]int{0x81: 2, 0x9F: 2, 0xA1: 1, 0xB1: 1, 0xDF: 1, 0xE0: 2, 0xFC: 2} {
 		if got := longShiftJIS([]byte{first, 0x40}); got != want {

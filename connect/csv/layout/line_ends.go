@@ -2,14 +2,15 @@ package layout
 
 import "bytes"
 
-// lineEnds follows a text from piece to piece, and tells the line ends in it from those within quotes.
+// lineEnds tracks the quote state across chunks of text, to distinguish line endings from newlines
+// inside quotes.
 type lineEnds struct {
-	last   byte // the byte before; 0: the text begins
+	last   byte // previous byte; 0 at the start of the text
 	quoted bool
-	closes bool // the byte before is a quote that may close
+	closes bool // the previous byte may be a closing quote
 }
 
-// isFieldBoundary reports a byte behind which a field may begin, and before which one may end.
+// isFieldBoundary reports whether c can separate two fields.
 func isFieldBoundary(c byte) bool {
 	switch c {
 	case 0, '\r', '\n', ',', ';', '\t', '|', ' ':
@@ -18,12 +19,12 @@ func isFieldBoundary(c byte) bool {
 	return false
 }
 
-// nextIsQuoted takes the next byte, and tells whether it lies between quotes.
+// nextIsQuoted consumes the next byte and reports whether it is inside quotes.
 func (e *lineEnds) nextIsQuoted(c byte) bool {
 	last := e.last
 	e.last = c
 	if e.closes {
-		if e.closes = false; c == '"' { // a doubled one
+		if e.closes = false; c == '"' { // a doubled quote
 			return true
 		}
 		e.quoted = !isFieldBoundary(c)
@@ -38,7 +39,8 @@ func (e *lineEnds) nextIsQuoted(c byte) bool {
 	return e.quoted
 }
 
-// convert makes a LF of each CR that ends a line alone. One at the end of the text may belong to a CR LF unless last says that nothing follows.
+// convert replaces each lone CR that ends a line with LF. A CR at the end of text may be part of a
+// CRLF, so it is replaced only if last is set.
 func (e *lineEnds) convert(text []byte, last bool) {
 	for i, c := range text {
 		if !e.nextIsQuoted(c) && c == '\r' && (i+1 == len(text) && last || i+1 < len(text) && text[i+1] != '\n') {
@@ -47,7 +49,8 @@ func (e *lineEnds) convert(text []byte, last bool) {
 	}
 }
 
-// hasReturnLineEnds tells whether lines end in CR alone: all of them, or some where each line has as many fields as the others.
+// hasReturnLineEnds reports whether lines end in a lone CR. If the text also has LF line endings,
+// all the resulting lines must have the same number of fields.
 func hasReturnLineEnds(text []byte) bool {
 	if bytes.IndexByte(text, '\r') < 0 {
 		return false
@@ -66,7 +69,8 @@ func hasReturnLineEnds(text []byte) bool {
 	return alone > 0 && (others == 0 || haveEqualWidths(text))
 }
 
-// haveEqualWidths tells whether all lines have the same number of some delimiter, if each CR ends one, too.
+// haveEqualWidths reports whether all lines contain the same number of some delimiter when CR is
+// also treated as a line ending.
 func haveEqualWidths(text []byte) bool {
 	for _, d := range []byte(",;\t|") {
 		var e lineEnds

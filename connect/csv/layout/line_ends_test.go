@@ -2,7 +2,8 @@ package layout
 
 import "testing"
 
-// TestReturnsAsLineEnds: a CR alone ends a line where no LF does, or where the lines that it makes have as many fields as the others.
+// TestReturnsAsLineEnds checks that a lone CR ends a line if the text has no LF, or if all the
+// resulting lines have the same number of fields.
 func TestReturnsAsLineEnds(t *testing.T) {
 	for text, want := range map[string]bool{
 		"":                                 false,
@@ -10,21 +11,21 @@ func TestReturnsAsLineEnds(t *testing.T) {
 		"a,b\r\n1,2\r\n":                   false,
 		"a,b\r1,2\r":                       true,
 		"a,b\r1,2":                         true,
-		"a,b\r":                            false, // it may belong to a CR LF
+		"a,b\r":                            false, // may be the start of a CRLF
 		"name\rAnna\r":                     true,
 		"a,b\r1,2\n3,4\r\n5,6\n":           true,
 		"a;b\r1;2\n3;4\n":                  true,
 		"a\tb\r1\t2\n":                     true,
-		"a|b\r\r1|2\n\n":                   true, // blank lines are none
+		"a|b\r\r1|2\n\n":                   true, // blank lines are ignored
 		"a,b\r1,2\n3,4\r":                  true,
 		"a,b\r1\n3,4\n":                    false,
 		"a,one\rtwo\n1,2\n":                false,
 		"a,b\rc":                           true,
 		"a,b\rc\n":                         false,
-		"one\rtwo\nthree\n":                false, // there is no delimiter that tells
+		"one\rtwo\nthree\n":                false, // no delimiter, so widths cannot be compared
 		"a,b\n\"x\ry\",2\n":                false,
 		"\"a\rb\",c\n\"d\"\"\re\",\"f\"\n": false,
-		"a,5\" pipe\r1,2\n":                true, // a quote within a field opens none
+		"a,5\" pipe\r1,2\n":                true, // a quote in the middle of a field is literal
 		"\r,\n":                            false,
 	} {
 		if got := hasReturnLineEnds([]byte(text)); got != want {
@@ -44,7 +45,7 @@ func TestReturnsAsLineEnds(t *testing.T) {
 		}
 	}
 	var e lineEnds
-	for _, piece := range []struct{ text, want string }{{"a\r", "a\r"}, {"\nb\rc", "\nb\nc"}} { // a CR LF in two pieces
+	for _, piece := range []struct{ text, want string }{{"a\r", "a\r"}, {"\nb\rc", "\nb\nc"}} { // a CRLF split across two chunks
 		got := []byte(piece.text)
 		if e.convert(got, false); string(got) != piece.want {
 			t.Errorf("%q becomes %q, want %q", piece.text, got, piece.want)

@@ -10,9 +10,10 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// noticeLinesAbove names the lines that were passed over besides those that an option says.
+// noticeLinesAbove adds a notice about the lines that were skipped in addition to those that the
+// skip option specifies.
 func (l *Layout) noticeLinesAbove(declared int) {
-	l.notice("passed over %s above the table; skip = %d says so, skip = 0 keeps them", lines(l.Skip-declared), l.Skip)
+	l.notice("skipped %s above the table; specify skip = %d to confirm, or skip = 0 to keep them", lines(l.Skip-declared), l.Skip)
 }
 
 func lines(n int) string {
@@ -22,7 +23,8 @@ func lines(n int) string {
 	return strconv.Itoa(n) + " lines"
 }
 
-// countTitles returns how many of the rows come before the table: they are narrower than it.
+// countTitles returns the number of title rows, which precede the table and have fewer fields than
+// it.
 func (l *Layout) countTitles(rows []numberedRow, g GivenLayout) int {
 	widths := map[int]int{}
 	for _, r := range rows {
@@ -31,7 +33,7 @@ func (l *Layout) countTitles(rows []numberedRow, g GivenLayout) int {
 	own := len(rows[0].fields)
 	width, most := own, widths[own]*(own-1)
 	for _, w := range slices.Sorted(maps.Keys(widths)) {
-		if s := widths[w] * (w - 1); s > most || s == most && width > own { // of wider tables the widest
+		if s := widths[w] * (w - 1); s > most || s == most && width > own { // break ties in favor of the widest table
 			width, most = w, s
 		}
 	}
@@ -53,36 +55,37 @@ func (l *Layout) countTitles(rows []numberedRow, g GivenLayout) int {
 	switch {
 	case own == width-1 && own > 1 && first == 1 && isHeaderOfNamedRows(rows[0], rows[1:]):
 		return 0
-	case 10*alike < 9*len(rows[first:]): // not much of a table either
+	case 10*alike < 9*len(rows[first:]): // too irregular to be a table
 		return 0
-	case width == 2 && 2*above > alike, above > 2*alike: // the odd ones are those
+	case width == 2 && 2*above > alike, above > 2*alike: // the wide rows are the outliers
 		return 0
 	}
 	return first
 }
 
-// checkTitles returns an error where a line above the table, the first of the rows, may as well be its header, which would then be lost.
+// checkTitles returns an error if the line above rows[first] could be the header of the table,
+// which would be lost if it were skipped as a title.
 func (l *Layout) checkTitles(rows []numberedRow, first int, g GivenLayout) *connect.Error {
 	head, below, above := rows[first], rows[first+1:], rows[first-1]
 	filled, width := above.countFilledFields(), len(head.fields)
-	named := l.isHeader(head, below, true) && !slices.ContainsFunc(head.fields, isNumber) // 447,045 may be one number with a comma
+	named := l.isHeader(head, below, true) && !slices.ContainsFunc(head.fields, isNumber) // 447,045 may be a single number
 	switch {
-	case head.line > above.nextRow: // a blank line parts them
+	case head.line > above.nextRow: // a blank line separates the title from the table
 	case named && (first > 1 || hasTypedColumn(below)), !distinct(above.fields):
 	case filled < 2 && (width > 2 || g.Delimiter != 0):
 	case filled < 2:
 		return &connect.Error{
-			Line: int64(l.Skip), Msg: "a single field stands above rows of two, as a title or as the name of one column",
-			Hint: fmt.Sprintf("skip = %d passes over it, delimiter = '' reads one column", l.Skip),
+			Line: int64(l.Skip), Msg: "a line with one field precedes rows with two, so it could be a title or the header of a single column",
+			Hint: fmt.Sprintf("use skip = %d to skip it, or delimiter = '' to read one column", l.Skip),
 		}
 	default:
 		return &connect.Error{
-			Line: int64(l.Skip), Msg: fmt.Sprintf("%d fields stand above rows of %d, as a title or as a header that lacks names", filled, width),
-			Hint: fmt.Sprintf("skip = %d passes over them", l.Skip),
+			Line: int64(l.Skip), Msg: fmt.Sprintf("a line with %d fields precedes rows with %d, so it could be a title or an incomplete header", filled, width),
+			Hint: fmt.Sprintf("use skip = %d to skip it", l.Skip),
 		}
 	}
 	return nil
 }
 
-// isNumber reports a field of digits alone.
+// isNumber reports whether a field consists only of digits.
 func isNumber(field []byte) bool { return len(field) > 0 && len(bytes.Trim(field, "0123456789")) == 0 }

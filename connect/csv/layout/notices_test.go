@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// oddText makes a small table with lines above it, comments, and values that may be taken for others.
+// oddText generates a small table with title lines, comments and ambiguous values.
 func oddText(r *rand.Rand) string {
 	pick := func(list ...string) string { return list[r.IntN(len(list))] }
 	d, width := pick(",", ";", "\t", "|"), 1+r.IntN(4)
@@ -43,7 +43,9 @@ func oddText(r *rand.Rand) string {
 	return text.String()
 }
 
-// TestNoticesHold follows the advice of notices: the options that say what was found out find the same table, and the others give what the notice tells of them.
+// TestNoticesHold applies the options that notices suggest. Options that confirm the detected
+// layout must produce the same table, and the others must have the effect that the notice
+// describes.
 func TestNoticesHold(t *testing.T) {
 	number := func(notice, pattern string) (int, bool) {
 		m := regexp.MustCompile(pattern).FindStringSubmatch(notice)
@@ -72,25 +74,25 @@ func TestNoticesHold(t *testing.T) {
 				}
 			}
 			same := func(l Layout) bool {
-				unsure := len(found.Notices) > 1 // whether there is a header
+				unsure := len(found.Notices) > 1 // the presence of a header is uncertain
 				return l.Delimiter == found.Delimiter && l.Width == found.Width && (unsure || l.Below == found.Below && l.Header == found.Header && slices.EqualFunc(l.Names, found.Names, func(a, b string) bool { return strings.TrimSpace(a) == strings.TrimSpace(b) }))
 			}
-			if skip, ok := number(notice, `skip = (\d+) says so`); ok && strings.Contains(notice, "above the table") {
+			if skip, ok := number(notice, `skip = (\d+) to confirm`); ok && strings.Contains(notice, "above the table") {
 				check("skip", GivenLayout{Skip: skip}, same)
 			}
-			if strings.Contains(notice, "skip = 0 keeps them") {
+			if strings.Contains(notice, "skip = 0 to keep them") {
 				check("skip = 0", GivenLayout{Skip: 0}, func(l Layout) bool { return l.Skip == 0 })
 			}
-			if skip, ok := number(notice, `skip = (\d+) passes over`); ok {
+			if skip, ok := number(notice, `skip = (\d+) to skip`); ok {
 				check("skip", GivenLayout{Skip: skip}, func(l Layout) bool { return l.Skip >= skip && l.Below > bytes.IndexByte([]byte(text), '\n') })
 			}
-			if strings.Contains(notice, "header = false reads it as a row") {
+			if strings.Contains(notice, "header = false to read it as a row") {
 				check("header = false", GivenLayout{Skip: -1, Header: &no}, func(l Layout) bool { return !l.Header && l.Below < found.Below })
 			}
-			if strings.Contains(notice, "header = true takes it") {
+			if strings.Contains(notice, "header = true to read it") {
 				check("header = true", GivenLayout{Skip: -1, Header: &yes}, func(l Layout) bool { return l.Header && l.Below > found.Below && l.Width == found.Width })
 			}
-			if strings.Contains(notice, "comment = '#' says so") {
+			if strings.Contains(notice, "comment = '#' to confirm") {
 				check("comment", GivenLayout{Skip: -1, Comment: &mark}, func(l Layout) bool { return l.Width == found.Width && l.Comment == mark })
 			}
 			if at := strings.Index(notice, "delimiter = '"); at >= 0 {

@@ -10,12 +10,12 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// maxPaddedTitles is how many titles and empty rows may be above a header.
+// maxPaddedTitles is the maximum number of titles and empty rows above a header.
 const maxPaddedTitles = 20
 
-// findPaddedTitles returns how many of the rows may be titles although they are as wide as the table,
-// because a spreadsheet has padded them with delimiters. They have fewer values than the header below
-// them. Unless the result is certain, the first row could also be a header that omits names.
+// findPaddedTitles returns the number of leading rows that may be titles that a spreadsheet has
+// padded with delimiters to the width of the table. Such rows have fewer values than the header
+// below them. If certain is false, the first row could also be a header with missing names.
 func (l *Layout) findPaddedTitles(rows []numberedRow) (titles int, certain bool) {
 	width, most := len(rows[0].fields), 0
 	for _, r := range rows {
@@ -24,13 +24,13 @@ func (l *Layout) findPaddedTitles(rows []numberedRow) (titles int, certain bool)
 	if width == 1 || rows[0].countFilledFields() == most {
 		return 0, false
 	}
-	widest := 0 // of the rows above
+	widest := 0 // most filled fields in any earlier row
 	for i, r := range rows[:min(len(rows), maxPaddedTitles+1)] {
 		n, below := r.countFilledFields(), rows[i+1:]
 		if len(r.fields) > width {
 			break
 		}
-		// A header may lack the name of an index column, or of a column with a few remarks.
+		// A header may omit the name of an index column or of a sparse column of remarks.
 		full := n == most || n > widest && n > 1 && 2*n > most && len(r.fields) == width && namesTypedColumns(r, below)
 		if !full {
 			widest = max(widest, n)
@@ -44,7 +44,7 @@ func (l *Layout) findPaddedTitles(rows []numberedRow) (titles int, certain bool)
 		switch {
 		case !sparse && !separated:
 		case i > 2 && rows[0].countFilledFields() > 1 && namesTypedColumns(rows[0], rows[1:i]):
-			return i, false // the rows above are a table of their own
+			return i, false // the rows above form a separate table
 		case hasTypedColumn(below):
 			groups := widest > 1 && !separated && !hasDistinctNames(r) // the names are ambiguous without the row above
 			partialHeader := i == 1 && !separated && widest > 1 && hasOnlyNames(rows[0]) && !hasGaps(rows[0])
@@ -60,8 +60,9 @@ func (l *Layout) findPaddedTitles(rows []numberedRow) (titles int, certain bool)
 	return 0, false
 }
 
-// namesTypedColumns reports whether a row is clearly a header: it has a name for every column of
-// numbers or dates below it, and there is such a column. A row of data with n/a in one of them is not.
+// namesTypedColumns reports whether head is clearly a header. There must be at least one numeric or
+// date column below it, and head must name each such column. A data row with n/a in those columns
+// does not qualify.
 func namesTypedColumns(head numberedRow, rows []numberedRow) bool {
 	found, index := false, indexColumns(head, rows)
 	for i, g := range guessTypes(rows) {
@@ -80,7 +81,7 @@ func namesTypedColumns(head numberedRow, rows []numberedRow) bool {
 	return found
 }
 
-// couldBeName reports whether a value is short and plain enough to be taken for a column name.
+// couldBeName reports whether a value is short and simple enough to be a column name.
 func couldBeName(f []byte) bool {
 	return isName(f) && len(bytes.Fields(f)) <= 2 && !bytes.ContainsAny(f, ":0123456789")
 }
@@ -89,7 +90,8 @@ func hasOnlyNames(r numberedRow) bool {
 	return !slices.ContainsFunc(r.fields, func(f []byte) bool { return len(f) > 0 && !couldBeName(f) })
 }
 
-// hasGaps reports empty fields between filled ones, as below the merged cells of column groups.
+// hasGaps reports whether r has empty fields between filled ones, as the merged cells of column
+// groups produce.
 func hasGaps(r numberedRow) bool {
 	first := slices.IndexFunc(r.fields, func(f []byte) bool { return len(f) > 0 })
 	return slices.ContainsFunc(r.fields[first:first+r.countFilledFields()], func(f []byte) bool { return len(f) == 0 })
@@ -123,7 +125,7 @@ func isTitleOfText(first, next numberedRow, below []numberedRow) bool {
 	return common > 0 || 2*otherCase > len(next.fields)
 }
 
-// hasDistinctNames reports whether no value occurs twice in a row.
+// hasDistinctNames reports whether the non-empty values of r are unique.
 func hasDistinctNames(r numberedRow) bool {
 	return distinct(slices.DeleteFunc(slices.Clone(r.fields), func(f []byte) bool { return len(f) == 0 }))
 }

@@ -12,8 +12,8 @@ import (
 type columnPadding struct {
 	filled, leading, trailing int
 	width, trimmedWidth       sameWidth
-	hasSpaces                 bool // also in a value that has nothing else
-	hasOnlySpaces             bool // in some value
+	hasSpaces                 bool // some value is padded or consists only of spaces
+	hasOnlySpaces             bool // some value consists only of spaces
 }
 
 func countPadding(rows []numberedRow) (columns []columnPadding) {
@@ -46,7 +46,7 @@ func countPadding(rows []numberedRow) (columns []columnPadding) {
 	return columns
 }
 
-// sameWidth tracks whether all values have one width.
+// sameWidth tracks whether all values have the same width.
 type sameWidth struct {
 	first         int
 	seen, differs bool
@@ -59,13 +59,13 @@ func (w *sameWidth) add(width int) {
 	w.differs = w.differs || width != w.first
 }
 
-// isAligned reports whether spaces make values of different lengths equally wide.
+// isAligned reports whether values of different lengths are padded to the same width.
 func (c columnPadding) isAligned() bool { return !c.width.differs && c.trimmedWidth.differs }
 
-// findPadding reports whether the spaces around all fields are to be removed, and whether they are
-// the usual spaces after a delimiter. Numbers and dates are parsed with their padding anyway, so
-// padding in those columns alone is no reason to change text. But unless it is trimmed, a field of
-// spaces makes its column text.
+// findPadding reports whether to trim the spaces around all fields, and whether they are the
+// conventional spaces after a delimiter. Padded numbers and dates parse anyway, so padding in those
+// columns alone does not justify changing the strings. However, a field that contains only spaces
+// turns its column into strings unless it is trimmed.
 func (l *Layout) findPadding(rows []numberedRow) (trim, leading bool) {
 	all := countPadding(rows)
 	hasLeading := func(i int) bool { return i > 0 && 2*all[i].leading > all[i].filled }

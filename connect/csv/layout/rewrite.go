@@ -7,39 +7,42 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// Separator and Quote are those of rewritten text. Hardly any text holds the separator.
+// Separator and Quote are the delimiter and the quote character of rewritten text. The separator
+// almost never occurs in real data.
 const (
 	Separator = 0x1F
 	Quote     = '"'
 )
 
-// pieceBytes is how much is read at once.
+// pieceBytes is the size of a single read.
 const pieceBytes = 128 << 10
 
-// Rewriter reads text that is written as a Layout says, and gives its rows as the quick reader knows them: UTF-8, one
-// separator, quotes around whole fields. It keeps the number of lines, so that rows stay on theirs: a line that is no row is blank,
-// and so is the header. Rows of a single column have an empty field behind it, which tells them from blank lines.
+// A Rewriter reads text with a given Layout and produces the standard form that the fast reader
+// requires: UTF-8, a single separator, and quotes around whole fields. It preserves line numbers by
+// replacing the header and all other non-row lines with blank lines. In a single-column table, each
+// row gets an extra empty field to distinguish it from a blank line.
 type Rewriter struct {
 	src    io.Reader
 	layout Layout
 
-	raw   []byte // read and not decoded
-	text  []byte // decoded
-	at    int    // the next row in it
+	raw   []byte // input that is not yet decoded
+	text  []byte // decoded input
+	at    int    // offset of the next row in text
 	ends  lineEnds
-	cr    bool // the text goes on with a CR, which may belong to a CR LF
+	cr    bool // a trailing CR is held back because it may start a CRLF
 	ended bool
-	err   error // that of src, once all before it has been given out
+	err   error // error from src, returned after all earlier output
 
 	out   []byte
-	from  int // of out, not given out yet
+	from  int // offset of the unread part of out
 	row   row
-	lines int64 // that have been taken
-	skip  int   // lines to pass over
-	head  bool  // the header has not come yet
+	lines int64 // number of lines consumed
+	skip  int   // lines left to skip
+	head  bool  // the header has not been seen yet
 }
 
-// NewRewriter returns a reader of the text of src behind a mark of its encoding.
+// NewRewriter returns a Rewriter that reads from src, which must be positioned after any byte order
+// mark.
 func NewRewriter(src io.Reader, l Layout) *Rewriter {
 	return &Rewriter{src: src, layout: l, skip: l.Skip, head: l.Header}
 }
@@ -67,12 +70,12 @@ func (w *Rewriter) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// fill reads on.
+// fill reads and decodes more input.
 func (w *Rewriter) fill() {
 	w.text = w.text[:copy(w.text, w.text[w.at:])]
 	w.at = 0
 	have := len(w.raw)
-	w.raw = append(w.raw, make([]byte, max(pieceBytes, len(w.text)))...) // a long row is not parsed again for each piece
+	w.raw = append(w.raw, make([]byte, max(pieceBytes, len(w.text)))...) // grow geometrically to avoid reparsing a long row too often
 	var err error
 	for n := 0; have < len(w.raw) && err == nil; have += n { // io.ReadFull would hide whether src is truncated
 		n, err = w.src.Read(w.raw[have:])
@@ -100,7 +103,8 @@ func (w *Rewriter) fill() {
 	}
 }
 
-// next writes one row, or a blank line for one that is none. It gives false where the text does not hold all of it.
+// next writes one row, or a blank line in place of a non-row line. It returns false if the buffered
+// text does not contain the whole row.
 func (w *Rewriter) next() bool {
 	if w.at == len(w.text) {
 		return false
@@ -150,13 +154,14 @@ func (w *Rewriter) next() bool {
 	return true
 }
 
-// open ends the text where a quote opens that nothing closes, behind some of a row.
+// open stops the rewriter with an unterminated-quote error. before is the part of the row that
+// precedes the quote.
 func (w *Rewriter) open(before []byte) {
 	line := w.lines + int64(bytes.Count(before, newline)) + 1
-	w.fail(&connect.Error{Line: line, Msg: "a quote that opens here is never closed", Hint: "close it; quote = '' turns quoting off"})
+	w.fail(&connect.Error{Line: line, Msg: "unterminated quoted field", Hint: "add the closing quote, or use quote = '' to disable quoting"})
 }
 
-// fail ends the text, behind the rows before, with an error.
+// fail stops the rewriter. err is returned after the rows that have already been written.
 func (w *Rewriter) fail(err error) {
 	w.err, w.at, w.ended = err, len(w.text), true
 }
@@ -196,7 +201,8 @@ func needsQuotes(f []byte) bool {
 	return false
 }
 
-// Text returns the head of a file as Detect wants it, and completes the layout with how it is encoded. The head begins behind a mark.
+// Text converts the start of a file, after any byte order mark, to the form that Detect expects:
+// UTF-8 with LF line endings. returns is true if the lines ended in a lone CR.
 func Text(head []byte, e Encoding, atEOF bool) (text []byte, returns bool) {
 	text = head
 	if e != UTF8 {

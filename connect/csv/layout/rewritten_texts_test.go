@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestRewrittenTexts has small texts, options, all that is found out about them, and what the quick reader gets. ␟ parts its fields.
+// TestRewrittenTexts checks the detected layout and the rewritten output for small inputs with
+// various options. ␟ represents the field separator.
 func TestRewrittenTexts(t *testing.T) {
 	yes, none, percent, backslash := true, byte(0), byte('%'), byte('\\')
 	for _, tt := range []struct {

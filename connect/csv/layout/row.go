@@ -7,17 +7,17 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// row is the fields of one row. They point into the text, or into copies of it.
+// row holds the fields of one row. They point into the text or into copies of it.
 type row struct {
 	fields [][]byte
-	quoted []bool // by field
-	odd    bool   // the quick reader would take it otherwise
-	broken int    // quotes that are out of place
-	open   int    // where a quote opens that nothing closes; -1: none does
+	quoted []bool // whether each field was quoted
+	odd    bool   // the fast reader would parse the row differently
+	broken int    // number of misplaced quotes
+	open   int    // offset of an unclosed quote, or -1
 }
 
-// add keeps at most one field more than a table can have, which is enough to reject the row. That
-// last field is empty only if all surplus fields are.
+// add appends a field. It keeps at most one field more than the column limit, which is enough to
+// reject the row. That last field is empty only if all the extra fields are.
 func (r *row) add(field []byte, quoted bool) {
 	if len(r.fields) > scan.MaxColumns {
 		if len(field) > 0 {
@@ -28,7 +28,7 @@ func (r *row) add(field []byte, quoted bool) {
 	r.fields, r.quoted = append(r.fields, field), append(r.quoted, quoted)
 }
 
-// blank reports a line without anything.
+// blank reports whether the row is an empty line.
 func (r *row) blank() bool { return len(r.fields) == 1 && len(r.fields[0]) == 0 && !r.quoted[0] }
 
 func (r *row) countFilledFields() (n int) {
@@ -40,14 +40,15 @@ func (r *row) countFilledFields() (n int) {
 	return n
 }
 
-// parse reads the row that begins at i, and returns where the next does. ok is false if text may not hold all of it;
-// last says that nothing follows the text. Lines end in LF or CR LF.
+// parse parses the row that starts at i and returns the offset of the next row. ok is false if the
+// row may continue past the end of text. last indicates that text extends to the end of the file.
+// Lines end in LF or CRLF.
 func (l *Layout) parse(r *row, text []byte, i int, last bool) (next int, ok bool) {
 	*r = row{fields: r.fields[:0], quoted: r.quoted[:0], open: -1}
 	for {
 		at := i
 		if l.Blanks {
-			i = l.passBlanks(text, i)
+			i = l.skipSpaces(text, i)
 		}
 		var field []byte
 		quoted := false
@@ -58,7 +59,7 @@ func (l *Layout) parse(r *row, text []byte, i int, last bool) (next int, ok bool
 			}
 			if quoted {
 				r.odd = r.odd || i > at || end < len(text) && isBlank(text[end]) && text[end] != l.Delimiter
-				i = l.passBlanks(text, end) // they belong to no field, as endsField has it
+				i = l.skipSpaces(text, end) // endsField allows whitespace after a closing quote
 			}
 		}
 		if !quoted {
@@ -88,20 +89,20 @@ func (l *Layout) parse(r *row, text []byte, i int, last bool) (next int, ok bool
 		case text[i] == '\n':
 			return i + 1, true
 		}
-		i++ // the delimiter
+		i++ // skip the delimiter
 	}
 }
 
 func isBlank(c byte) bool { return c == ' ' || c == '\t' }
 
-func (l *Layout) passBlanks(text []byte, i int) int {
+func (l *Layout) skipSpaces(text []byte, i int) int {
 	for i < len(text) && isBlank(text[i]) && text[i] != l.Delimiter {
 		i++
 	}
 	return i
 }
 
-// fieldEnd returns where the field that begins at i ends, which has no quotes around it.
+// fieldEnd returns the end offset of the unquoted field that starts at i.
 func (l *Layout) fieldEnd(text []byte, i int) int {
 	for ; i < len(text); i++ {
 		if c := text[i]; c == l.Delimiter || c == '\n' {
@@ -111,13 +112,15 @@ func (l *Layout) fieldEnd(text []byte, i int) int {
 	return i
 }
 
-// quotedField reads what the quote at i opens. It is taken for a character, closed being false, if what it opens goes
-// on over the end of the line and does not end where a field may. A quote within a field that does end on its line is a character, too.
+// quotedField parses the field whose opening quote is at i. If the field would span lines and its
+// closing quote is not at a valid field end, the opening quote is treated as a literal character
+// and closed is false. A stray quote inside a field that closes on the same line is also treated as
+// literal.
 func (l *Layout) quotedField(r *row, text []byte, i int, last bool) (field []byte, end int, closed, ok bool) {
 	start := i + 1
 	lines, copied, before := false, false, r.broken
 	var own []byte
-	part := start // of the field that has not been copied
+	part := start // start of the part of the field that is not yet copied
 	for i = start; i < len(text); i++ {
 		c := text[i]
 		switch {
@@ -163,13 +166,13 @@ func (l *Layout) quotedField(r *row, text []byte, i int, last bool) (field []byt
 	return nil, 0, false, true
 }
 
-// mostQuoted is how far away the end of a quoted field may be.
+// mostQuoted is the maximum distance to search for a closing quote.
 const mostQuoted = 16 << 20
 
-// endsField tells whether a field may end at i, behind a closing quote.
+// endsField reports whether a field can end at i, which follows a closing quote.
 func (l *Layout) endsField(text []byte, i int) bool {
 	if i < len(text) && isBlank(text[i]) && text[i] != l.Delimiter {
-		if i = l.passBlanks(text, i); i >= len(text) || text[i] != l.Delimiter && text[i] != '\n' && text[i] != '\r' {
+		if i = l.skipSpaces(text, i); i >= len(text) || text[i] != l.Delimiter && text[i] != '\n' && text[i] != '\r' {
 			return false
 		}
 	}

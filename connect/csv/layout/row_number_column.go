@@ -2,8 +2,9 @@ package layout
 
 import "strconv"
 
-// indexColumns is how many columns of row numbers or row names come first, for which a line has no names, as pandas and R write them: the line
-// names all others. 0: it may be a row.
+// indexColumns returns the number of leading unnamed columns that hold row numbers or row names, as
+// pandas and R write them. head must name all the other columns. The result is 0 if head could be a
+// data row.
 func indexColumns(head numberedRow, rows []numberedRow) int {
 	n := 0
 	for n < len(head.fields) && len(head.fields[n]) == 0 {
@@ -29,7 +30,7 @@ func indexColumns(head numberedRow, rows []numberedRow) int {
 	return n
 }
 
-// hasRowNumbers tells whether the first column numbers the rows, from 0 or 1.
+// hasRowNumbers reports whether the first column numbers the rows, starting from 0 or 1.
 func hasRowNumbers(rows []numberedRow) bool {
 	first, err := strconv.Atoi(string(rows[0].fields[0]))
 	if err != nil || first > 1 || first < 0 {

@@ -5,10 +5,12 @@ import (
 	"slices"
 )
 
-// None is the delimiter of text whose rows are one field each, whatever they hold. Hardly any text holds it.
+// None is the delimiter for text in which every line is a single field, whatever it contains. The
+// byte almost never occurs in real data.
 const None = Separator
 
-// isSingleColumn tells whether the text is one column, though some of its values hold what seems to be a delimiter: the first line, its name, does not.
+// isSingleColumn reports whether the text is a single column even though some values contain an
+// apparent delimiter. The first line, which is the column name, must not contain one.
 func (l *Layout) isSingleColumn(rows []numberedRow, g GivenLayout) bool {
 	if g.Skip < 0 && g.Comment == nil {
 		lead, _ := l.findComments(rows)
@@ -24,7 +26,7 @@ func (l *Layout) isSingleColumn(rows []numberedRow, g GivenLayout) bool {
 		}
 		alike = alike && len(r.fields) == len(below[0].fields)
 	}
-	if len(rows[0].fields) > 1 { // a comment, which is a row if there is one column
+	if len(rows[0].fields) > 1 { // a comment, which counts as a row in a single-column table
 		return alone == len(below)
 	}
 	if g.Skip < 0 && l.countTitles(rows, g) > 0 && (len(below) > 1 && len(below[0].fields) > 2 || rows[1].line > rows[0].nextRow) {
@@ -38,14 +40,15 @@ func (l *Layout) isSingleColumn(rows []numberedRow, g GivenLayout) bool {
 	}
 	switch parted := slices.IndexFunc(rows, func(r numberedRow) bool { return len(r.fields) > 1 }); {
 	case parted >= 0 && alike:
-		l.notice("it was read as one column, whose values hold '%c'; delimiter = '%[1]c' parts them there", l.Delimiter)
+		l.notice("the file was read as a single column whose values contain '%c'; use delimiter = '%[1]c' to split them", l.Delimiter)
 	case parted >= 0 && !inText:
-		l.notice("it was read as one column; if a table begins further down, skip = %d says so", l.Skip+rows[parted].line)
+		l.notice("the file was read as a single column; if a table starts further down, use skip = %d", l.Skip+rows[parted].line)
 	}
 	return true
 }
 
-// hasDelimitersInText tells whether most delimiters of the rows seem to stand in sentences, or in numbers as decimal commas.
+// hasDelimitersInText reports whether most delimiters in the rows appear to be punctuation in
+// sentences or decimal commas.
 func (l *Layout) hasDelimitersInText(rows []numberedRow) bool {
 	parts, within := 0, 0
 	for _, r := range rows {

@@ -8,7 +8,7 @@ import (
 	"unicode/utf16"
 )
 
-// encode16 writes a text in UTF-16 without a mark.
+// encode16 encodes text as UTF-16 without a byte order mark.
 func encode16(text string, order binary.AppendByteOrder) (out []byte) {
 	for _, u := range utf16.Encode([]rune(text)) {
 		out = order.AppendUint16(out, u)
@@ -16,7 +16,8 @@ func encode16(text string, order binary.AppendByteOrder) (out []byte) {
 	return out
 }
 
-// TestUTF16WithoutMark: text in any script of today is told by its characters, and decoded wherever it is cut.
+// TestUTF16WithoutMark checks that UTF-16 text in modern scripts is detected without a byte order
+// mark, and is decoded correctly when split at any byte.
 func TestUTF16WithoutMark(t *testing.T) {
 	for _, text := range []string{
 		"name,city\nAnna,Ulm\n", "имя,город\nАнна,Москва\n", "όνομα,πόλη\nΆννα,Αθήνα\n", "שם,עיר\nדנה,חיפה\n", "الاسم,المدينة\nليلى,القاهرة\n", "ชื่อ,เมือง\nมานี,กรุงเทพ\n", "नाम,शहर\nआशा,दिल्ली\n",
@@ -41,7 +42,7 @@ func TestUTF16WithoutMark(t *testing.T) {
 			t.Errorf("%q is taken for UTF-16", text)
 		}
 	}
-	// Half of a pair alone stands for no character.
+	// An unpaired surrogate decodes to the replacement character.
 	for text, want := range map[string]string{"\x3D\xD8a\x00": "\uFFFDa", "\x3D\xD8": "\uFFFD", "\x00\xDEa\x00": "\uFFFDa", "a\x00b": "a"} {
 		if got, _ := UTF16LE.decode(nil, []byte(text), true); !strings.HasPrefix(string(got), want) {
 			t.Errorf("%q: %q, not %q", text, got, want)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// describe tells all that was found out about a text but its encoding.
+// describe formats everything in a detected layout except the encoding.
 func describe(l Layout) string {
 	delimiter := fmt.Sprintf("%q", l.Delimiter)
 	if l.Delimiter == None {
@@ -31,7 +31,7 @@ func describe(l Layout) string {
 	return strings.Join(out, "; ")
 }
 
-// TestWholeLayouts has small files as people and programs write them, and all that is to be found out about each.
+// TestWholeLayouts checks the complete detected layout of small, realistic files.
 func TestWholeLayouts(t *testing.T) {
 	for text, want := range map[string]string{
 		"# made by x\na,b\n1,2\n":                          "delimiter ',', 2 wide; skip 1; names [\"a\" \"b\"]",

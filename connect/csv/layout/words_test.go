@@ -2,7 +2,7 @@ package layout
 
 import "testing"
 
-// TestWords: what may be a year, a name, a number or a comment, by texts that are nearly so.
+// TestWords checks borderline cases for years, names, numbers and comments.
 func TestWords(t *testing.T) {
 	for text, want := range map[string]string{
 		"1800": "year number", "2100": "year number", "1799": "number", "2101": "number", "02024": "number", "+2024": "", "24": "number", "-5": "number", "-": "", "5.5": "", "": "",
