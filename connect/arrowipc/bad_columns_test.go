@@ -28,7 +28,8 @@ func le64(list ...int64) (b []byte) {
 	return b
 }
 
-// TestBadColumns changes the numbers by which a column finds its values, one layout after the other: each change that leads out of them is told.
+// TestBadColumns corrupts the offsets and indexes of each layout and checks that every
+// out-of-bounds reference is reported.
 func TestBadColumns(t *testing.T) {
 	const long = "a text of more than twelve bytes"
 	view := func(size, buf, off int32) []byte { return append(append(le32(size), long[:4]...), le32(buf, off)...) }
@@ -39,7 +40,7 @@ func TestBadColumns(t *testing.T) {
 		typ    arrow.DataType
 		values string
 		old    []byte
-		bad    map[string]string // numbers in the place of the old ones, and what is told
+		bad    map[string]string // maps replacement bytes to the expected error
 	}{
 		{text, `["aa", "bbb", "c"]`, le32(0, 2, 5, 6), map[string]string{
 			string(le32(0, 5, 2, 6)): ascend, string(le32(-1, 2, 5, 6)): ascend, string(le32(0, 2, 5, 99)): beyond, string(le32(0, 2, 5, 5)): "", string(le32(0, 0, 0, 0)): ""}},

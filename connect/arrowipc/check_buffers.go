@@ -15,7 +15,7 @@ func (r *fieldData) isNull(i int) bool {
 	return r.valid != nil && !bitutil.BitIsSet(r.valid.Bytes(), i)
 }
 
-// check looks at the buffers of a field that is not made of views or runs.
+// check validates the buffers of a field that does not use views or run-end encoding.
 func (r *fieldData) check() error {
 	switch r.f.layout {
 	case bits:
@@ -34,7 +34,8 @@ func (r *fieldData) check() error {
 	return nil
 }
 
-// offsetsOf returns the n+1 offsets of a field, checked to ascend up to maxOffset.
+// offsetsOf returns the n+1 offsets of a field, after checking that they are nondecreasing and at
+// most maxOffset.
 func offsetsOf[T int32 | int64](r *fieldData, maxOffset int64) ([]T, error) {
 	offs := recast.Slice[T](r.b[0].Bytes())
 	if r.n == 0 {
@@ -47,12 +48,12 @@ func offsetsOf[T int32 | int64](r *fieldData, maxOffset int64) ([]T, error) {
 	last := T(0)
 	for _, o := range offs {
 		if o < last {
-			return nil, fmt.Errorf("column %q has offsets that do not ascend", r.f.name)
+			return nil, fmt.Errorf("column %q has offsets that are not in ascending order", r.f.name)
 		}
 		last = o
 	}
 	if int64(last) > maxOffset {
-		return nil, fmt.Errorf("column %q has offsets beyond its values", r.f.name)
+		return nil, fmt.Errorf("column %q has offsets past the end of its values", r.f.name)
 	}
 	return offs, nil
 }
@@ -75,7 +76,7 @@ func checkText[T int32 | int64](r *fieldData) error {
 	return nil
 }
 
-// valueError is a value that its column must not hold.
+// A valueError reports a value that is invalid for its column.
 type valueError struct {
 	row int
 	msg string
@@ -83,9 +84,9 @@ type valueError struct {
 
 func (e *valueError) Error() string { return e.msg }
 
-// checkViews makes sure that every view is as the engine relies on: within its
-// buffer, beginning as it says, short ones padded with zeros and NULLs empty.
-// Views that only lack the latter are replaced.
+// checkViews enforces the engine's invariants for views: each view is within its buffer, its prefix
+// matches its data, inline values are zero-padded, and NULLs are empty. A view that is out of
+// bounds is an error. Views that violate only the other invariants are rewritten.
 func (r *fieldData) checkViews(mem memory.Allocator) error {
 	heads := recast.Slice[recast.View](r.b[0].Bytes())
 	if len(heads) < r.n {
@@ -134,12 +135,12 @@ func (r *fieldData) viewData(v *recast.View) ([]byte, error) {
 		return v.Inline()[:v.Size], nil
 	}
 	if v.Size < 0 || v.Buf < 0 || int(v.Buf) >= len(r.b)-1 || v.Off < 0 || int(v.Off)+int(v.Size) > r.b[v.Buf+1].Len() {
-		return nil, fmt.Errorf("column %q refers to bytes that are not there", r.f.name)
+		return nil, fmt.Errorf("column %q refers to bytes outside its buffers", r.f.name)
 	}
 	return r.b[v.Buf+1].Bytes()[v.Off : v.Off+v.Size], nil
 }
 
-// code returns the code of row i; -1 where it is out of range.
+// code returns the dictionary index of row i, or -1 if it is out of range.
 func (r *fieldData) code(i int) int {
 	d := r.f.dict
 	b := r.b[0].Bytes()[i*d.width:]
@@ -173,13 +174,13 @@ func (r *fieldData) checkCodes() error {
 	}
 	for i := range r.n {
 		if r.code(i) < 0 && !r.isNull(i) {
-			return fmt.Errorf("column %q has a code beyond its dictionary", r.f.name)
+			return fmt.Errorf("column %q has a dictionary index that is out of range", r.f.name)
 		}
 	}
 	return nil
 }
 
-// checkChildren makes sure that elements are there.
+// checkChildren verifies that the list elements that a field refers to exist.
 func (r *fieldData) checkChildren() (err error) {
 	switch r.f.layout {
 	case list32:
@@ -207,13 +208,13 @@ func checkListView[T int32 | int64](r *fieldData) error {
 	for i := range r.n {
 		o, s := int64(offs[i]), int64(sizes[i])
 		if !r.isNull(i) && (o < 0 || s < 0 || o > n || s > n-o) {
-			return fmt.Errorf("column %q has offsets beyond its values", r.f.name)
+			return fmt.Errorf("column %q has offsets past the end of its values", r.f.name)
 		}
 	}
 	return nil
 }
 
-// runEnd returns where run i ends.
+// runEnd returns the end position of run i.
 func (r *fieldData) runEnd(i int) int64 {
 	b := r.children[0].b[0].Bytes()
 	switch r.children[0].f.width {
@@ -230,7 +231,7 @@ func (r *fieldData) checkRuns() error {
 	last := int64(0)
 	for i := range ends.n {
 		if end := r.runEnd(i); end <= last || ends.nulls > 0 {
-			return fmt.Errorf("column %q has runs that do not ascend", r.f.name)
+			return fmt.Errorf("column %q has run ends that are not in ascending order", r.f.name)
 		} else {
 			last = end
 		}

@@ -13,11 +13,10 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// converter makes an array of fixed-width values that are not laid out as the
-// engine has them.
+// A converter builds an array from fixed-width values whose layout differs from the engine's.
 type converter func(mem memory.Allocator, r fieldRows) (arrow.Array, error)
 
-// convertValues converts values one by one; not ok means that one does not fit.
+// convertValues converts each value with f, which returns false if the value is out of range.
 func convertValues[T any, R vec.FixedWidth](mem memory.Allocator, r fieldRows, t types.Type, f func(T) (R, bool)) (arrow.Array, error) {
 	out := vec.NewFixedBuilder[R](mem, t.Arrow(), r.len())
 	out.Nulls = r.markNulls(mem)
@@ -31,7 +30,7 @@ func convertValues[T any, R vec.FixedWidth](mem memory.Allocator, r fieldRows, t
 		x, ok := f(v)
 		if !ok {
 			out.Release()
-			return nil, &valueError{row: i, msg: fmt.Sprintf("%v is stored where only %s can be", v, t)}
+			return nil, &valueError{row: i, msg: fmt.Sprintf("value %v is out of range for type %s", v, t)}
 		}
 		out.Values[i] = x
 	}
@@ -50,7 +49,7 @@ func intToDecimal[T int32 | int64](mem memory.Allocator, r fieldRows) (arrow.Arr
 	return convertValues(mem, r, r.f.typ, func(v T) (decimal128.Num, bool) { return decimal128.FromI64(int64(v)), true })
 }
 
-// wideToDecimal takes 256 bits, of which the upper half may only repeat the sign.
+// wideToDecimal converts 256-bit decimals. The upper 128 bits must be a sign extension.
 func wideToDecimal(mem memory.Allocator, r fieldRows) (arrow.Array, error) {
 	return convertValues(mem, r, r.f.typ, func(v [4]uint64) (decimal128.Num, bool) {
 		sign := uint64(int64(v[1]) >> 63)
@@ -99,7 +98,7 @@ func timestamps(unit int16) converter {
 	}
 }
 
-// timesOfDay makes text of times of day.
+// timesOfDay returns a converter that formats times of day as strings.
 func timesOfDay[T int32 | int64](unit int16) converter {
 	return func(mem memory.Allocator, r fieldRows) (arrow.Array, error) {
 		us, err := convertValues(mem, r, types.INT, func(v T) (int64, bool) {
@@ -135,7 +134,7 @@ func dayIntervals(mem memory.Allocator, r fieldRows) (arrow.Array, error) {
 	})
 }
 
-// asBytes makes views of values of one length.
+// asBytes converts fixed-size binary values to views.
 func asBytes(mem memory.Allocator, r fieldRows) (arrow.Array, error) {
 	w := r.f.width
 	heads := memory.NewResizableBuffer(mem)

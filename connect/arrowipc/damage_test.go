@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/damage"
 )
 
-// samples returns the files of testdata, and two of our own.
+// samples returns the files in testdata and two files written by this package.
 func samples(t testing.TB) (names []string, files map[string][]byte) {
 	t.Helper()
 	files = map[string][]byte{}
@@ -35,7 +35,8 @@ func samples(t testing.TB) (names []string, files map[string][]byte) {
 	return names, files
 }
 
-// A damaged file is an error or rows; it costs no panic, no leak and no absurd memory.
+// TestDamage checks that reading a damaged file returns either rows or an error, without a panic, a
+// leak or excessive memory use.
 func TestDamage(t *testing.T) {
 	names, files := samples(t)
 	r := rand.New(rand.NewPCG(7, 7))
@@ -51,7 +52,7 @@ func TestDamage(t *testing.T) {
 			t.Fatalf("file %s, try %d", name, i)
 		}
 	}
-	if failed < tries/8 { // there are no checksums
+	if failed < tries/8 { // the format has no checksums
 		t.Errorf("only %d of %d damaged files were noticed", failed, tries)
 	}
 }
@@ -63,6 +64,6 @@ func FuzzArrow(f *testing.F) {
 		f.Add(b)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		_, _ = damage.Read(t, Open, data) // what matters is what Read makes sure of
+		_, _ = damage.Read(t, Open, data) // Read itself checks the invariants
 	})
 }

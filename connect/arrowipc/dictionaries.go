@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// dictFields returns the fields whose codes refer to dictionary id, among those wanted.
+// dictFields appends the fields, including nested ones, that use dictionary id.
 func dictFields(fields []*field, id int64, to []*field) []*field {
 	for _, f := range fields {
 		if f.dict != nil && f.dict.id == id {
@@ -20,7 +20,7 @@ func dictFields(fields []*field, id int64, to []*field) []*field {
 	return to
 }
 
-// loadDictionaries reads those of a file that the wanted columns need.
+// loadDictionaries reads the dictionaries that the requested columns of a file need.
 func (r *reader) loadDictionaries() error {
 	r.dicts = map[int64]arrow.Array{}
 	for _, b := range r.src.dicts {
@@ -29,7 +29,7 @@ func (r *reader) loadDictionaries() error {
 			return err
 		}
 		if m == nil || m.kind != dictionaryMessage {
-			return errors.New("the index refers to something that is not a dictionary")
+			return errors.New("the index points to a message that is not a dictionary")
 		}
 		if err := r.addDictionary(m, false); err != nil {
 			return err
@@ -38,8 +38,8 @@ func (r *reader) loadDictionaries() error {
 	return nil
 }
 
-// addDictionary reads a dictionary, or more of one, if a wanted column needs it.
-// Only streams may replace one.
+// addDictionary reads a dictionary or a dictionary delta if a requested column needs it. Only
+// streams may replace a dictionary.
 func (r *reader) addDictionary(m *message, replace bool) error {
 	id, delta := m.header.Int64(0, 0), m.header.Bool(2)
 	var wanted []*field
@@ -56,7 +56,7 @@ func (r *reader) addDictionary(m *message, replace bool) error {
 	if err != nil {
 		return err
 	}
-	values := *users[0] // the dictionary's values, which are not codes
+	values := *users[0] // the same field without dictionary encoding
 	values.dict = nil
 	l := &loader{batchHead: h, mem: r.scan.Alloc, dicts: r.dicts, expansion: r.expansion}
 	defer l.close()
@@ -65,7 +65,7 @@ func (r *reader) addDictionary(m *message, replace bool) error {
 	}
 	raw, err := l.load(&values, -1)
 	if err != nil {
-		return fmt.Errorf("the dictionary of column %q: %w", values.name, err)
+		return fmt.Errorf("dictionary of column %q: %w", values.name, err)
 	}
 	defer raw.release()
 	if raw.n > maxElements {
@@ -96,7 +96,7 @@ func (r *reader) addDictionary(m *message, replace bool) error {
 		return err
 	case old != nil && !replace:
 		a.Release()
-		return fmt.Errorf("the dictionary of column %q is there twice", values.name)
+		return fmt.Errorf("column %q has a duplicate dictionary", values.name)
 	case old != nil:
 		old.Release()
 	}

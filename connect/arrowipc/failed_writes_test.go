@@ -12,12 +12,13 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// failedCommit is an output that takes all bytes and cannot publish them.
+// failedCommit is an output that accepts all writes but fails to commit.
 type failedCommit struct{ damage.Out }
 
 func (*failedCommit) Commit() error { return errFull }
 
-// TestFailedWrites has columns that are not those of the schema, and an output that fails last.
+// TestFailedWrites checks the errors for columns that do not match the schema and for an output
+// whose commit fails.
 func TestFailedWrites(t *testing.T) {
 	number, schema := numbersAs(arrow.PrimitiveTypes.Int64, 1), types.Schema{{Name: "a", Type: types.INT}}
 	for _, c := range []struct {

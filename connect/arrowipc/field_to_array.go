@@ -15,10 +15,10 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// maxElements bounds the elements of one column in one batch.
+// maxElements is the maximum number of elements in one column of a batch.
 const maxElements = 16 << 20
 
-// fieldRows is a range of the rows of a field.
+// fieldRows is a range of rows of a field.
 type fieldRows struct {
 	*fieldData
 	from, to int
@@ -26,7 +26,7 @@ type fieldRows struct {
 
 func (r fieldRows) len() int { return r.to - r.from }
 
-// nulls marks those of the range.
+// markNulls returns the NULL mask for the range.
 func (r fieldRows) markNulls(mem memory.Allocator) vec.Nulls {
 	n := vec.NewNulls(mem, r.len())
 	if r.valid != nil {
@@ -39,8 +39,8 @@ func (r fieldRows) markNulls(mem memory.Allocator) vec.Nulls {
 	return n
 }
 
-// shared returns the validity for an array that shares the field's buffers from
-// row r.from on.
+// shared returns the validity bitmap and the NULL count for an array that shares the field's
+// buffers, starting at row r.from.
 func (r fieldRows) shared() (*memory.Buffer, int) {
 	if r.valid == nil {
 		return nil, 0
@@ -48,8 +48,8 @@ func (r fieldRows) shared() (*memory.Buffer, int) {
 	return r.valid, r.len() - bitutil.CountSetBits(r.valid.Bytes(), r.from, r.len())
 }
 
-// array returns the rows in the engine's layout. Only columns that are not
-// within others may stay codes. The caller owns the array.
+// array returns the rows in the engine's layout. Only top-level columns may remain
+// dictionary-encoded. The caller owns the array.
 func (r fieldRows) array(mem memory.Allocator, mayCode bool) (arrow.Array, error) {
 	a, err := r.uncheckedArray(mem, mayCode)
 	if err != nil || r.f.typ.Kind != types.Json {
@@ -59,7 +59,7 @@ func (r fieldRows) array(mem memory.Allocator, mayCode bool) (arrow.Array, error
 	return recast.ToJSON(mem, a)
 }
 
-// uncheckedArray is array for JSON as the file has it, which is not checked yet.
+// uncheckedArray is like array but does not validate JSON values.
 func (r fieldRows) uncheckedArray(mem memory.Allocator, mayCode bool) (arrow.Array, error) {
 	if r.f.dict != nil {
 		return r.decodeDictionary(mem, mayCode)
@@ -88,7 +88,7 @@ func (r fieldRows) uncheckedArray(mem memory.Allocator, mayCode bool) (arrow.Arr
 	return r.list(mem)
 }
 
-// sharedArray returns an array over buffers of the field.
+// sharedArray returns an array that shares the field's buffers.
 func (r fieldRows) sharedArray(bufs ...*memory.Buffer) arrow.Array {
 	valid, nulls := r.shared()
 	d := array.NewData(r.f.typ.Arrow(), r.len(), append([]*memory.Buffer{valid}, bufs...), nil, nulls, r.from)
@@ -96,7 +96,7 @@ func (r fieldRows) sharedArray(bufs ...*memory.Buffer) arrow.Array {
 	return array.MakeFromData(d)
 }
 
-// newArray returns an array over a new buffer, which it takes over, with the field's NULLs.
+// newArray returns an array that has the field's NULLs and takes ownership of buf.
 func (r fieldRows) newArray(mem memory.Allocator, t types.Type, buf *memory.Buffer, more ...*memory.Buffer) arrow.Array {
 	defer buf.Release()
 	var valid *memory.Buffer
@@ -113,7 +113,7 @@ func (r fieldRows) newArray(mem memory.Allocator, t types.Type, buf *memory.Buff
 	return array.MakeFromData(d)
 }
 
-// textViews makes views into the bytes that offsets refer to.
+// textViews converts offset-based strings to views without copying their bytes.
 func textViews[T int32 | int64](mem memory.Allocator, r fieldRows, offs []T) (arrow.Array, error) {
 	heads := memory.NewResizableBuffer(mem)
 	heads.Resize(r.len() * 16)
@@ -154,7 +154,7 @@ func (r fieldRows) group(mem memory.Allocator) (arrow.Array, error) {
 	return vec.NewStruct(r.f.typ.Arrow().(*arrow.StructType), r.len(), fields, &nulls), nil
 }
 
-// element returns which elements list i of the field has.
+// element returns the start and the number of the elements of list i.
 func (r fieldRows) element(i int) (from, n int) {
 	if r.isNull(i) {
 		return 0, 0
@@ -174,7 +174,7 @@ func (r fieldRows) element(i int) (from, n int) {
 	return i * r.f.width, r.f.width
 }
 
-// list makes lists whose elements follow each other, as they mostly do already.
+// list builds a list array whose elements are contiguous and in order. They usually already are.
 func (r fieldRows) list(mem memory.Allocator) (arrow.Array, error) {
 	offs := make([]int32, 1, r.len()+1)
 	least, most, total, inOrder := math.MaxInt, 0, 0, true
@@ -191,7 +191,7 @@ func (r fieldRows) list(mem memory.Allocator) (arrow.Array, error) {
 	}
 	least = min(least, most)
 	if most-least > maxElements {
-		return nil, fmt.Errorf("column %q has lists that lie far apart", r.f.name)
+		return nil, fmt.Errorf("column %q has lists whose elements are too far apart", r.f.name)
 	}
 	elems, err := fieldRows{r.children[0], least, most}.array(mem, false)
 	if err != nil {
@@ -217,7 +217,7 @@ func (r fieldRows) list(mem memory.Allocator) (arrow.Array, error) {
 	return vec.NewList(mem, elems, offs, &nulls), nil
 }
 
-// expandRuns repeats the values of runs.
+// expandRuns decodes run-end encoded values.
 func (r fieldRows) expandRuns(mem memory.Allocator) (arrow.Array, error) {
 	ends, values := r.children[0], r.children[1]
 	first := 0
@@ -239,7 +239,8 @@ func (r fieldRows) expandRuns(mem memory.Allocator) (arrow.Array, error) {
 	return vec.Take(mem, part, idx)
 }
 
-// decodeDictionary replaces codes by the values, unless codes are what the engine likes best.
+// decodeDictionary replaces dictionary indexes with their values, unless the engine would benefit
+// from keeping the dictionary encoding.
 func (r fieldRows) decodeDictionary(mem memory.Allocator, mayCode bool) (arrow.Array, error) {
 	coded := mayCode && r.f.typ.Kind == types.String && r.dict.Len()*recast.DictShare <= r.len()
 	codes := make([]int32, r.len())
@@ -253,7 +254,7 @@ func (r fieldRows) decodeDictionary(mem memory.Allocator, mayCode bool) (arrow.A
 			continue
 		}
 		codes[i] = int32(r.code(r.from + i))
-		if absent.Null(int(codes[i])) { // NULL is to be told by the row
+		if absent.Null(int(codes[i])) { // move a NULL dictionary value to the row's validity
 			codes[i] = 0
 			nulls.Set(i)
 			if !coded {
@@ -268,7 +269,7 @@ func (r fieldRows) decodeDictionary(mem memory.Allocator, mayCode bool) (arrow.A
 	return vec.Take(mem, r.dict, codes)
 }
 
-// asBadRow gives errors about values the form that readers locate.
+// asBadRow converts a recast.Error to a valueError, to which the reader adds the row's location.
 func asBadRow(err error) error {
 	if e, ok := errors.AsType[*recast.Error](err); ok {
 		return &valueError{row: e.Row, msg: e.Msg}

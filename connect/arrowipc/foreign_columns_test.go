@@ -22,7 +22,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// streamOf returns the stream that Arrow's own library writes of some columns, named a, b and so on.
+// streamOf uses arrow-go to write the columns as a stream. The columns are named a, b and so on.
 func streamOf(t *testing.T, options []ipc.Option, cols ...arrow.Array) []byte {
 	t.Helper()
 	record := recordOf(cols...)
@@ -51,12 +51,13 @@ func columnOf(t *testing.T, typ arrow.DataType, values string) arrow.Array {
 	return col
 }
 
-// numbersAs returns numbers of eight bytes as a column of another type, whether that allows them or not.
+// numbersAs reinterprets 8-byte integers as a column of the given type, without validating them.
 func numbersAs(typ arrow.DataType, values ...int64) arrow.Array {
 	return array.MakeFromData(array.NewData(typ, len(values), []*memory.Buffer{nil, memory.NewBufferBytes(le64(values...))}, nil, 0, 0))
 }
 
-// TestValuesBeyondTheirType reads the last values that fit, and the first that do not: alone, and within each kind of column that holds others.
+// TestValuesBeyondTheirType reads values just inside and just outside the range of their type, both
+// as top-level columns and inside each kind of nested column.
 func TestValuesBeyondTheirType(t *testing.T) {
 	const day, seconds = 86_400_000_000, math.MaxInt64 / 1_000_000_000
 	clock, duration := arrow.FixedWidthTypes.Time64us, arrow.FixedWidthTypes.Duration_s
@@ -81,7 +82,7 @@ func TestValuesBeyondTheirType(t *testing.T) {
 	for _, c := range []struct {
 		typ   arrow.DataType
 		value int64
-		want  string // a part of the row; "": an error
+		want  string // substring of the row; empty if an error is expected
 	}{
 		{clock, 0, "00:00:00"}, {clock, day, "24:00:00"}, {clock, day + 1, ""}, {clock, -1, ""},
 		{duration, -seconds, "-"}, {duration, -seconds - 1, ""}, {duration, seconds + 1, ""},
@@ -95,7 +96,7 @@ func TestValuesBeyondTheirType(t *testing.T) {
 	}
 }
 
-// TestUnsignedCodes: a code of one byte without a sign may be above 127.
+// TestUnsignedCodes checks that an unsigned 8-bit dictionary index may exceed 127.
 func TestUnsignedCodes(t *testing.T) {
 	values := make([]int64, 256)
 	values[200] = 7
@@ -106,7 +107,8 @@ func TestUnsignedCodes(t *testing.T) {
 	}
 }
 
-// TestUncompressedBuffers: in a compressed record batch, a buffer whose size is given as -1 is stored as it is.
+// TestUncompressedBuffers checks that a buffer with a declared size of -1 in a compressed record
+// batch is read as uncompressed.
 func TestUncompressedBuffers(t *testing.T) {
 	cols := []arrow.Array{numbersAs(arrow.PrimitiveTypes.Int64, 1, 2), columnOf(t, arrow.BinaryTypes.String, `["ab", "c"]`)}
 	data := streamOf(t, []ipc.Option{ipc.WithLZ4(), ipc.WithMinSpaceSavings(0.99)}, cols...)
@@ -122,19 +124,21 @@ func TestUncompressedBuffers(t *testing.T) {
 	}
 }
 
-// TestColumnBehindUnion reads a column that follows one of a type that cannot be read. Unions of the two kinds have different numbers of buffers.
+// TestColumnBehindUnion reads a column that follows an unsupported union column. Sparse and dense
+// unions have different numbers of buffers.
 func TestColumnBehindUnion(t *testing.T) {
 	fields, codes := []arrow.Field{{Name: "n", Type: arrow.PrimitiveTypes.Int32, Nullable: true}}, []arrow.UnionTypeCode{0}
 	for _, typ := range []arrow.DataType{arrow.SparseUnionOf(fields, codes), arrow.DenseUnionOf(fields, codes)} {
 		data := streamOf(t, nil, columnOf(t, typ, "[[0, 5], [0, 6]]"), numbersAs(arrow.PrimitiveTypes.Int64, 1, 2))
-		src := open(t, data, connect.Options{Columns: types.Schema{{Name: "a", Type: types.INT}}}) // a type for the union is no error either
+		src := open(t, data, connect.Options{Columns: types.Schema{{Name: "a", Type: types.INT}}}) // declaring a type for the union is not an error
 		if got, err := conntest.Read(src, 0, checked(t), []connect.Column{{Index: 1}}, 0); err != nil || fmt.Sprint(got.Rows) != "[[1] [2]]" {
 			t.Errorf("%s: %v, %v", typ, got.Rows, err)
 		}
 	}
 }
 
-// TestTypesOfSchemas opens streams without rows. A column has a type, or is refused alone, or the whole stream is.
+// TestTypesOfSchemas opens streams without rows and checks that each Arrow type is mapped to a
+// type, is rejected as a column, or causes the whole stream to be rejected.
 func TestTypesOfSchemas(t *testing.T) {
 	nested := func(depth int) (typ arrow.DataType) {
 		for typ = arrow.PrimitiveTypes.Int64; depth > 0; depth-- {
@@ -165,22 +169,22 @@ func TestTypesOfSchemas(t *testing.T) {
 		src, err := Open(t.Context(), conntest.File{Data: out.Bytes()}, "f", connect.Options{})
 		got := fmt.Sprint(err)
 		if err == nil {
-			got = cmp.Or(src.(*Source).cols[0].refused, src.Schema()[0].Type.String())
+			got = cmp.Or(src.(*Source).cols[0].unsupported, src.Schema()[0].Type.String())
 		}
 		if !strings.HasPrefix(got, c.want) {
 			t.Errorf("%.60s: %.100s, want %s", c.typ, got, c.want)
 		}
 	}
-	const mapType = 17 // in Schema.fbs
+	const mapType = 17 // type number in Schema.fbs
 	if err := (&field{name: "a"}).setType(mapType, flat.Table{}); err == nil {
 		t.Error("a map without entries has a type")
 	}
 }
 
-// TestWrongBufferCounts changes what a record batch says of the buffers of a column.
+// TestWrongBufferCounts corrupts the buffer count that a record batch declares for a column.
 func TestWrongBufferCounts(t *testing.T) {
 	const long = `"a text of more than twelve bytes"`
-	oneBuffer := append(le32(1), le64(1)...) // the list of the views' numbers of buffers
+	oneBuffer := append(le32(1), le64(1)...) // the vector of variadic buffer counts
 	for _, c := range []struct {
 		typ    arrow.DataType
 		values string
@@ -197,14 +201,14 @@ func TestWrongBufferCounts(t *testing.T) {
 			t.Fatal(err)
 		}
 		copy(data[int(src.start)+bytes.Index(data[src.start:m.body], oneBuffer)+4:], le64(c.count))
-		// The second column alone is read: its buffers lie behind those of the first.
+		// Read only the second column, whose buffers follow those of the first.
 		if got, err := conntest.Read(src, 0, checked(t), []connect.Column{{Index: 1}}, 0); !errors.Is(err, errShape) {
 			t.Errorf("%s with %d buffers: %v, %v", c.typ, c.count, got.Rows, err)
 		}
 	}
 }
 
-// TestDictionariesOfFiles changes the index of a file with a dictionary.
+// TestDictionariesOfFiles corrupts the index of a file that has a dictionary.
 func TestDictionariesOfFiles(t *testing.T) {
 	record := recordOf(columnOf(t, &arrow.DictionaryType{IndexType: arrow.PrimitiveTypes.Int8, ValueType: arrow.BinaryTypes.String}, `["x", "y"]`))
 	var out bytes.Buffer
@@ -216,7 +220,7 @@ func TestDictionariesOfFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, change := range map[string]func(s *Source){
-		"the index refers to something that is not a dictionary": func(s *Source) { s.dicts = s.blocks },
+		"the index points to a message that is not a dictionary": func(s *Source) { s.dicts = s.blocks },
 		`the dictionary of column "a" is there twice`:            func(s *Source) { s.dicts = slices.Repeat(s.dicts, 2) },
 	} {
 		src := open(t, out.Bytes(), connect.Options{}).(*Source)
@@ -227,7 +231,8 @@ func TestDictionariesOfFiles(t *testing.T) {
 	}
 }
 
-// TestEmptyValues: a text or a list may have no bytes, so that its column has empty buffers, or none.
+// TestEmptyValues reads columns of empty strings and empty lists, whose buffers are empty or
+// absent.
 func TestEmptyValues(t *testing.T) {
 	for _, c := range []struct {
 		typ          arrow.DataType
@@ -246,7 +251,8 @@ func TestEmptyValues(t *testing.T) {
 	}
 }
 
-// TestRowOfErrorInStream: an error names the row of the whole stream, not that of its record batch.
+// TestRowOfErrorInStream checks that the row number in an error is relative to the stream, not to
+// the record batch.
 func TestRowOfErrorInStream(t *testing.T) {
 	record := recordOf(columnOf(t, arrow.BinaryTypes.String, `["aa", "bb"]`))
 	var out bytes.Buffer
@@ -261,7 +267,7 @@ func TestRowOfErrorInStream(t *testing.T) {
 	}
 }
 
-// TestUUIDs: sixteen bytes of the extension type arrow.uuid are read as the text of a UUID.
+// TestUUIDs checks that 16-byte values with the arrow.uuid extension type are read as UUID strings.
 func TestUUIDs(t *testing.T) {
 	col := columnOf(t, &arrow.FixedSizeBinaryType{ByteWidth: 16}, `["AAECAwQFBgcICQoLDA0ODw=="]`) // the bytes 0 to 15
 	notes := arrow.NewMetadata([]string{"ARROW:extension:name"}, []string{"arrow.uuid"})
@@ -276,7 +282,8 @@ func TestUUIDs(t *testing.T) {
 	}
 }
 
-// TestNumbersInTypes changes the one byte in which the schemas of two types differ, to a number that Arrow's own library does not write.
+// TestNumbersInTypes finds the one byte in which the schemas of two types differ and sets it to a
+// value that arrow-go never writes.
 func TestNumbersInTypes(t *testing.T) {
 	streamWithoutRows := func(typ arrow.DataType) []byte {
 		var out bytes.Buffer
@@ -304,7 +311,7 @@ func TestNumbersInTypes(t *testing.T) {
 		src, err := Open(t.Context(), conntest.File{Data: data}, "f", connect.Options{})
 		got := fmt.Sprint(err)
 		if err == nil {
-			got = cmp.Or(src.(*Source).cols[0].refused, src.Schema()[0].Type.String())
+			got = cmp.Or(src.(*Source).cols[0].unsupported, src.Schema()[0].Type.String())
 		}
 		if !strings.Contains(got, c.want) {
 			t.Errorf("%s with %d: %s, want %s", c.typ, c.number, got, c.want)

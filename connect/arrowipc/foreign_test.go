@@ -30,8 +30,9 @@ import (
 
 var foreignSeed = flag.Uint64("foreign.seed", 0, "run only this table of TestForeign")
 
-// TestForeign exchanges random tables with arrow-go: what it writes is read here
-// in every manner, written here again, and read there. RAINSQL_LONG=10m makes it longer.
+// TestForeign round-trips random tables through arrow-go. Each table is written by arrow-go, read
+// by this package in various ways, written back, and read by arrow-go. Set RAINSQL_LONG=10m to run
+// it longer.
 func TestForeign(t *testing.T) {
 	tables, limit := uint64(200), time.Duration(math.MaxInt64)
 	if long := os.Getenv("RAINSQL_LONG"); long != "" {
@@ -54,15 +55,16 @@ func TestForeign(t *testing.T) {
 	t.Logf("%d tables", done)
 }
 
-// errWrite means that arrow-go failed, as it does on slices of list views.
+// errWrite means that arrow-go failed to write a table, as it does for slices of list views.
 var errWrite = errors.New("arrow-go cannot write")
 
-// exchange is one table; its seed is all that it depends on. It returns false if there was nothing to read.
+// exchange round-trips one table that is determined entirely by seed. It returns false if there was
+// nothing to read.
 func exchange(t *testing.T, seed uint64) bool {
 	r := rand.New(rand.NewPCG(seed, 78))
 	mem := memory.NewCheckedAllocator(memory.NewGoAllocator())
 	rows := []int{0, 1, 10, 100, 1000, 3000}[r.IntN(6)]
-	x := &exchanged{r: r, mem: mem, cols: foreign.Table(r, memory.DefaultAllocator, foreign.Options{
+	x := &roundTrip{r: r, mem: mem, cols: foreign.Table(r, memory.DefaultAllocator, foreign.Options{
 		Leaves: append(foreign.Common(), foreign.OnlyArrow()...), MaxDepth: 4, Required: true,
 		Lists: []func(arrow.Field) arrow.DataType{
 			func(f arrow.Field) arrow.DataType { return arrow.ListOfField(f) },
@@ -78,7 +80,7 @@ func exchange(t *testing.T, seed uint64) bool {
 		return false
 	}
 	if err == nil && mem.CurrentAlloc() != 0 {
-		mem.AssertSize(t, 0) // tells whence they are
+		mem.AssertSize(t, 0) // reports where the leaks were allocated
 		err = errors.New("not all memory is given back")
 	}
 	if err != nil {
@@ -87,16 +89,16 @@ func exchange(t *testing.T, seed uint64) bool {
 	return true
 }
 
-// exchanged is a table that goes to and fro.
-type exchanged struct {
+// roundTrip holds the state of one table's round trip.
+type roundTrip struct {
 	r      *rand.Rand
 	mem    *memory.CheckedAllocator
 	cols   []*foreign.Column
 	stream bool
-	how    string // it was written
+	how    string // describes how the table was written
 }
 
-func (x *exchanged) run(rows int) error {
+func (x *roundTrip) run(rows int) error {
 	data, err := x.write(rows)
 	if err != nil {
 		return fmt.Errorf("%w: %w", errWrite, err)
@@ -120,7 +122,7 @@ func (x *exchanged) run(rows int) error {
 		if err := x.read(src, rows); err != nil {
 			return err
 		}
-		if i == 0 { // a pipe can be read once
+		if i == 0 { // a pipe can be read only once
 			if err := errors.Join(x.read(src, rows), x.back(src, rows)); err != nil {
 				return err
 			}
@@ -133,7 +135,7 @@ func (x *exchanged) run(rows int) error {
 }
 
 // write writes the table with arrow-go, with random properties.
-func (x *exchanged) write(rows int) (data []byte, err error) {
+func (x *roundTrip) write(rows int) (data []byte, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("panic: %v", p)
@@ -174,9 +176,9 @@ func (x *exchanged) write(rows int) (data []byte, err error) {
 	return out.Bytes(), err
 }
 
-// record returns a slice of the table. Its dictionaries grow from one to the
-// next if there are deltas; in a stream without them each has its own.
-func (x *exchanged) record(from, to int, deltas bool) arrow.RecordBatch {
+// record returns a slice of the table. With deltas, each dictionary extends the previous one. In a
+// stream without deltas, each record has a separate dictionary.
+func (x *roundTrip) record(from, to int, deltas bool) arrow.RecordBatch {
 	rec := foreign.Record(x.cols, from, to)
 	for i, c := range x.cols {
 		d, ok := c.Array.(*array.Dictionary)
@@ -190,7 +192,7 @@ func (x *exchanged) record(from, to int, deltas bool) arrow.RecordBatch {
 			}
 		}
 		b := array.NewBuilder(memory.DefaultAllocator, d.DataType().(*arrow.DictionaryType).IndexType)
-		if !deltas { // only the values that this record has
+		if !deltas { // only the values used in this record
 			low = high
 			for k := from; k < to; k++ {
 				if d.IsValid(k) {
@@ -220,7 +222,7 @@ func (x *exchanged) record(from, to int, deltas bool) arrow.RecordBatch {
 }
 
 // batches reads columns of the file, and calls f with each batch.
-func (x *exchanged) batches(src connect.Source, sc connect.Scan, f func(*connect.Batch) error) error {
+func (x *roundTrip) batches(src connect.Source, sc connect.Scan, f func(*connect.Batch) error) error {
 	splits, err := src.Splits([]int64{0, 1, 10_000, 1 << 30}[x.r.IntN(4)])
 	if err != nil {
 		return err
@@ -251,8 +253,8 @@ func (x *exchanged) batches(src connect.Source, sc connect.Scan, f func(*connect
 	return nil
 }
 
-// read reads some of the columns.
-func (x *exchanged) read(src connect.Source, rows int) error {
+// read reads a random subset of the columns and checks their values.
+func (x *roundTrip) read(src connect.Source, rows int) error {
 	sc := connect.Scan{BatchRows: []int{0, 1, 3, 100, 1024}[x.r.IntN(5)], Columns: []connect.Column{{Index: -1, Pseudo: connect.PseudoOffset}}}
 	for i := range x.cols {
 		if x.r.IntN(3) > 0 {
@@ -281,8 +283,8 @@ func (x *exchanged) read(src connect.Source, rows int) error {
 	return err
 }
 
-// back writes what is read, batch by batch, and has arrow-go read that.
-func (x *exchanged) back(src connect.Source, rows int) error {
+// back writes the source's rows batch by batch and reads the result with arrow-go.
+func (x *roundTrip) back(src connect.Source, rows int) error {
 	var out damage.Out
 	stream := x.r.IntN(2) == 0
 	sink, err := NewSink(&out, src.Schema(), connect.Options{}, stream)

@@ -10,36 +10,37 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// input reads pieces of a file whose length they are checked against, or of a
-// pipe, which is read bit by bit: what a message declares costs no memory
-// before it has arrived.
+// input reads byte ranges from a file or a pipe. For a file, each range is checked against the file
+// size. A pipe is read incrementally, so that a size declared by a message costs no memory until
+// the data arrives.
 type input struct {
 	in   scan.Input
-	read *int64 // counts bytes taken
+	read *int64 // counts the bytes read
 }
 
-// pieceBytes is how much is asked of a pipe at once.
+// pieceBytes is the size of a single read from a pipe.
 const pieceBytes = 1 << 20
 
-// errUnexpectedEnd means that the file ends within what was asked for; errEmptyFile, right before.
+// errUnexpectedEnd means that the file ends within the requested range, and errEmptyFile that it
+// ends exactly at the start of the range.
 var (
-	errUnexpectedEnd = errors.New("the file ends within a message")
-	errEmptyFile     = errors.New("the file ends")
+	errUnexpectedEnd = errors.New("unexpected end of file within a message")
+	errEmptyFile     = errors.New("end of file")
 )
 
-// readError is a fault of the file's place, not of its content.
+// A readError is an I/O error, as opposed to an error in the file's contents.
 type readError struct{ err error }
 
 func (e *readError) Error() string { return fmt.Sprintf("read failed: %v", e.err) }
 func (e *readError) Unwrap() error { return e.err }
 
-// isInFile reports whether n bytes can lie at off.
+// isInFile reports whether the n bytes at off can be within the file.
 func (f input) isInFile(off, n int64) bool {
 	size := f.in.Size()
 	return off >= 0 && n >= 0 && (size < 0 || off <= size && n <= size-off)
 }
 
-// bytes reads n bytes into memory of their own.
+// bytes reads n bytes into a newly allocated slice.
 func (f input) bytes(off int64, n int) ([]byte, error) {
 	if !f.isInFile(off, int64(n)) {
 		if off == f.in.Size() {
@@ -63,7 +64,7 @@ func (f input) bytes(off int64, n int) ([]byte, error) {
 	}
 }
 
-// buffer reads n bytes into a buffer that the caller releases.
+// buffer reads n bytes into a buffer that the caller must release.
 func (f input) buffer(mem memory.Allocator, off, n int64) (*memory.Buffer, error) {
 	if !f.isInFile(off, n) || n > maxBody {
 		return nil, errUnexpectedEnd
@@ -75,7 +76,7 @@ func (f input) buffer(mem memory.Allocator, off, n int64) (*memory.Buffer, error
 			step = min(step, max(at, pieceBytes))
 		}
 		buf.Resize(int(at + step))
-		// A pipe's window must not hold the body a second time.
+		// Read a pipe in chunks so that its window does not hold a second copy of the body.
 		for from := at; from < at+step; from += pieceBytes {
 			to := min(from+pieceBytes, at+step)
 			if f.in.Size() >= 0 {

@@ -14,16 +14,16 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// fieldData is a field of a record batch as the file holds it, checked: whatever its
-// buffers refer to is there.
+// fieldData is a field of a record batch in the file's layout. It has been validated, so every
+// reference in its buffers is in bounds.
 type fieldData struct {
 	f        *field
 	n        int
 	nulls    int
-	valid    *memory.Buffer // nil where nulls is 0
+	valid    *memory.Buffer // nil if nulls is 0
 	b        []*memory.Buffer
 	children []*fieldData
-	dict     arrow.Array // of codes: the dictionary's values
+	dict     arrow.Array // dictionary values, if the field is dictionary-encoded
 }
 
 func (r *fieldData) release() {
@@ -46,10 +46,11 @@ func (r *fieldData) release() {
 	}
 }
 
-// bufferCounts is how far a field's nodes, buffers and counts of view buffers reach.
+// bufferCounts is a position in a record batch's lists of nodes, buffers and variadic buffer
+// counts.
 type bufferCounts struct{ nodes, buffers, variadic int }
 
-// plainBuffers is how many buffers a layout has, those of views not counted.
+// plainBuffers returns the number of buffers that a field has, excluding the data buffers of views.
 func (h *batchHead) plainBuffers(f *field) int {
 	if f.dict != nil {
 		return 2
@@ -75,7 +76,7 @@ func (h *batchHead) plainBuffers(f *field) int {
 	return 3
 }
 
-// skip passes over a field.
+// skip returns the position after field f.
 func (h *batchHead) skip(f *field, at bufferCounts) (bufferCounts, error) {
 	at.nodes++
 	at.buffers += h.plainBuffers(f)
@@ -99,7 +100,7 @@ func (h *batchHead) skip(f *field, at bufferCounts) (bufferCounts, error) {
 	return at, nil
 }
 
-var errShape = errors.New("a record batch does not go with the schema")
+var errShape = errors.New("a record batch does not match the schema")
 
 func (h *batchHead) viewBuffers(i int) (int, error) {
 	if i >= h.variadic.Len() {
@@ -117,14 +118,14 @@ type loader struct {
 	*batchHead
 	mem   memory.Allocator
 	dicts map[int64]arrow.Array
-	pages []bodyRange // of the body that are in memory
+	pages []bodyRange // the loaded ranges of the body
 	at    bufferCounts
 
 	expansion *scan.Expansion
-	expanded  int64 // bytes that this loader has counted in expansion
+	expanded  int64 // bytes that this loader has added to expansion
 }
 
-// bodyRange is a range of the body.
+// bodyRange is a byte range of a message body.
 type bodyRange struct {
 	from, to int64
 	buf      *memory.Buffer
@@ -139,11 +140,11 @@ func (l *loader) close() {
 	l.pages = nil
 }
 
-// maxGapToRead is how far apart two ranges may lie to be read at once.
+// maxGapToRead is the largest gap between two ranges that are merged into one read.
 const maxGapToRead = 64 << 10
 
-// readBody reads the parts of the body that the wanted columns lie in, and notes
-// where each column begins.
+// readBody reads the parts of the body that contain the requested columns, and returns the starting
+// position of each column.
 func (l *loader) readBody(in input, cols []*field, wanted []bool) ([]bufferCounts, error) {
 	starts := make([]bufferCounts, len(cols))
 	var at bufferCounts
@@ -172,7 +173,7 @@ func (l *loader) readBody(in input, cols []*field, wanted []bool) ([]bufferCount
 	return starts, nil
 }
 
-// addRange adds buffers to the parts that are to be read.
+// addRange adds the buffers with indexes in [from, to) to the ranges to read.
 func (l *loader) addRange(from, to int) {
 	for i := from; i < to; i++ {
 		off, n := l.buffers.Int64(i, 0), l.buffers.Int64(i, 8)
@@ -192,7 +193,7 @@ func (l *loader) addRange(from, to int) {
 	l.pages = joined
 }
 
-// buffer returns the next buffer, unpacked, which the caller releases.
+// buffer returns the next buffer, decompressed. The caller must release it.
 func (l *loader) buffer() (*memory.Buffer, error) {
 	i := l.at.buffers
 	if i >= l.buffers.Len() {
@@ -216,10 +217,11 @@ func (l *loader) buffer() (*memory.Buffer, error) {
 	if data := b.Bytes(); len(data) >= 8 && string(data[:8]) == "\xff\xff\xff\xff\xff\xff\xff\xff" {
 		return memory.SliceBuffer(p.buf, int(off-p.from)+8, int(n)-8), nil
 	}
-	return l.unpack(b.Bytes())
+	return l.decompress(b.Bytes())
 }
 
-// load reads the next field, which has n rows or (-1) as many as it says.
+// load reads the next field, which must have at least the given number of rows. If rows is -1, any
+// length is accepted.
 func (l *loader) load(f *field, rows int) (r *fieldData, err error) {
 	if l.at.nodes >= l.nodes.Len() {
 		return nil, errShape
@@ -256,7 +258,7 @@ func (l *loader) load(f *field, rows int) (r *fieldData, err error) {
 	}
 	if f.dict != nil {
 		if r.dict = l.dicts[f.dict.id]; r.dict == nil {
-			return r, fmt.Errorf("the dictionary of column %q is not there", f.name)
+			return r, fmt.Errorf("the dictionary of column %q is missing", f.name)
 		}
 		r.dict.Retain()
 		return r, r.checkCodes()
@@ -303,7 +305,9 @@ func (l *loader) loadValidity(r *fieldData) error {
 	return nil
 }
 
-func shortColumnError(f *field) error { return fmt.Errorf("column %q is shorter than it says", f.name) }
+func shortColumnError(f *field) error {
+	return fmt.Errorf("column %q is shorter than its declared length", f.name)
+}
 
 func (l *loader) loadChildren(r *fieldData) error {
 	rows := -1

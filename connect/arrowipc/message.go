@@ -10,34 +10,34 @@ import (
 	"github.com/rainsql/rainsql/connect/arrowipc/internal/flat"
 )
 
-// Limits of one message.
+// Size limits for one message.
 const (
 	maxMetadata = 64 << 20
 	maxBody     = 1 << 40
 )
 
-// Kinds of message.
+// Message types.
 const (
 	schemaMessage     = 1
 	dictionaryMessage = 2
 	batchMessage      = 3
 )
 
-// message is the head of a message and where its body lies.
+// message holds the header of a message and the location of its body.
 type message struct {
 	kind     int8
 	version  int16
 	header   flat.Table
 	buf      *flat.Buffer
-	body     int64 // where it begins
+	body     int64 // file offset of the body
 	bodySize int64
 }
 
-// next is where the next message begins.
+// next returns the offset of the next message.
 func (m *message) next() int64 { return m.body + m.bodySize }
 
-// readMessage reads the head of the message at off. It returns nil at the end
-// of the stream, marked or not.
+// readMessage reads the header of the message at off. It returns nil at the end of the stream, with
+// or without an end-of-stream marker.
 func readMessage(in input, off int64) (*message, error) {
 	size, at, err := messageSize(in, off)
 	if err != nil || size == 0 {
@@ -60,7 +60,7 @@ func readMessage(in input, off int64) (*message, error) {
 	case buf.Err() != nil:
 		return nil, buf.Err()
 	case m.version < 3 || m.version > 4: // V4 and V5
-		return nil, connect.Unsupported("a message has version %d of the metadata, which cannot be read", m.version+1)
+		return nil, connect.Unsupported("metadata version %d of a message is not supported", m.version+1)
 	case m.bodySize < 0 || m.bodySize > maxBody || m.body > math.MaxInt64-m.bodySize || !in.isInFile(m.body, m.bodySize):
 		return nil, fmt.Errorf("a message declares a body of %d bytes", m.bodySize)
 	}
@@ -74,12 +74,12 @@ func asUnexpectedEnd(err error) error {
 	return err
 }
 
-// messageSize reads the length of a message's metadata, and where that begins.
-// The marker before the length is not there in old files.
+// messageSize returns the length and the offset of a message's metadata. Old files have no
+// continuation marker before the length.
 func messageSize(in input, off int64) (size int32, at int64, err error) {
 	b, err := in.bytes(off, 4)
 	if errors.Is(err, errEmptyFile) {
-		return 0, off, nil // streams may just end
+		return 0, off, nil // the end-of-stream marker is optional
 	}
 	if err != nil {
 		return 0, off, err
@@ -94,19 +94,19 @@ func messageSize(in input, off int64) (size int32, at int64, err error) {
 	return int32(binary.LittleEndian.Uint32(b)), off, nil
 }
 
-// batchHead is a message's description of a record batch.
+// batchHead is the metadata of a record batch.
 type batchHead struct {
 	rows     int64
 	nodes    flat.Vector
 	buffers  flat.Vector
 	variadic flat.Vector
-	codec    int8 // -1: not compressed
-	old      bool // version 4 of the metadata
+	codec    int8 // -1 if not compressed
+	old      bool // metadata version 4
 	body     int64
 	bodySize int64
 }
 
-// Codecs of bodies.
+// Compression codecs for message bodies.
 const (
 	noCodec   = -1
 	codecLZ4  = 0
@@ -121,7 +121,7 @@ func newBatchHead(m *message, t flat.Table) (*batchHead, error) {
 	if c := t.Table(3); !c.IsZero() {
 		h.codec = c.Int8(0, 0)
 		if h.codec != codecLZ4 && h.codec != codecZstd || c.Int8(1, 0) != 0 {
-			return nil, connect.Unsupported("a record batch is compressed with codec %d, which cannot be read", h.codec)
+			return nil, connect.Unsupported("compression codec %d of a record batch is not supported", h.codec)
 		}
 	}
 	switch {
@@ -135,7 +135,7 @@ func newBatchHead(m *message, t flat.Table) (*batchHead, error) {
 	for i := range h.buffers.Len() {
 		off, n := h.buffers.Int64(i, 0), h.buffers.Int64(i, 8)
 		if off < 0 || n < 0 || off > h.bodySize || n > h.bodySize-off {
-			return nil, errors.New("a buffer lies outside of its record batch")
+			return nil, errors.New("a buffer is outside its record batch")
 		}
 	}
 	return h, nil

@@ -2,8 +2,9 @@ package arrowipc
 
 import "github.com/rainsql/rainsql/expr/types"
 
-// AllNull reports whether a column is known to have no value at all: its type says nothing then, as writers choose any. The record
-// batches of a stream are not looked at.
+// AllNull reports whether a column is known to contain only NULLs. The type of such a column is not
+// meaningful, because writers choose it arbitrarily. The record batches of a stream are not
+// examined.
 func (s *Source) AllNull(column int) bool {
 	if s.cols[column].typ.Kind == types.Null || s.cols[column].layout == noValues {
 		return true
@@ -12,7 +13,7 @@ func (s *Source) AllNull(column int) bool {
 	return s.allNull[column]
 }
 
-// countNulls reads the heads of the record batches until each column has shown a value.
+// countNulls reads record batch headers until it has seen a non-NULL value in every column.
 func (s *Source) countNulls() {
 	s.allNull = make([]bool, len(s.cols))
 	if !s.isFile {

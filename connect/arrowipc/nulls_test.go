@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestAllNull: the heads of record batches tell of each column whether it has a value, wherever that stands. Those of a stream are not looked at.
+// TestAllNull checks that the record batch headers of a file show whether each column has a
+// non-NULL value in any batch. The headers of a stream are not examined.
 func TestAllNull(t *testing.T) {
 	const rows, each = 60, 20
 	schema, mem := damage.Every(), checked(t)
@@ -25,7 +26,7 @@ func TestAllNull(t *testing.T) {
 			if (i+int(seed))%3 > 0 {
 				continue
 			}
-			// Nothing but NULL, or that before the last rows.
+			// The column is either all NULL, or NULL except for the last rows.
 			empty := array.MakeArrayOfNull(mem, cols[i].DataType(), rows-int(seed%2)*each)
 			parts := []arrow.Array{empty, array.NewSlice(cols[i], int64(empty.Len()), rows)}
 			joined, err := array.Concatenate(parts, mem)
@@ -48,7 +49,8 @@ func TestAllNull(t *testing.T) {
 	}
 }
 
-// TestBytesBelowNull: a text that is NULL may have any bytes, as some writers leave them there.
+// TestBytesBelowNull checks that a NULL string may contain arbitrary bytes, which some writers
+// leave behind.
 func TestBytesBelowNull(t *testing.T) {
 	for _, valid := range []byte{0b01, 0b11} {
 		offsets := []int32{0, 2, 3}
@@ -69,7 +71,8 @@ func TestBytesBelowNull(t *testing.T) {
 	}
 }
 
-// TestAllNullWithoutCounts: the type null has no value even in a stream, and a column may have one if a record batch cannot be read.
+// TestAllNullWithoutCounts checks that a column of type null is all NULL even in a stream, and that
+// a column is not reported as all NULL if a record batch is unreadable.
 func TestAllNullWithoutCounts(t *testing.T) {
 	if !open(t, streamOf(t, nil, array.NewNull(2)), connect.Options{}).(*Source).AllNull(0) {
 		t.Error("a column of type null has a value")

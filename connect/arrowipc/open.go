@@ -1,17 +1,20 @@
-// Package arrowipc reads and writes Arrow's own formats: the file, with its
-// index at the end (.arrow, .feather, .ipc), and the stream (.arrows), which
-// needs none and so can come from a pipe.
+// Package arrowipc reads and writes the Arrow IPC formats. The file format (.arrow, .feather, .ipc)
+// has an index at the end. The stream format (.arrows) has no index and can therefore be read from
+// a pipe.
 //
-// Only the columns asked for are read. Values stay where they were read to
-// wherever their layout is one of the engine's. Everything that buffers refer to
-// is checked before rows leave, and what messages declare before memory is
-// allocated for it.
+// Only the requested columns are read, and values are not copied if the engine supports their
+// layout. All references in buffers are validated before rows are returned, and all sizes that
+// messages declare are validated before memory is allocated.
 //
-// Types that RQL lacks become those nearest to them: unsigned integers the next
-// wider one (UINT64 a DECIMAL(20,0)), times of day and UUIDs text, durations
-// INTERVAL, a MAP a LIST<STRUCT<key, value>>, timestamps of all units
-// microseconds of UTC, finer digits cut, and a column of type null a STRING. A
-// column that cannot be read is an error only where it is asked for.
+// Arrow types that RQL lacks are mapped to the closest RQL type:
+//   - Unsigned integers become the next wider signed type, and UINT64 becomes DECIMAL(20,0).
+//   - Times of day and UUIDs become strings.
+//   - Durations become INTERVAL.
+//   - MAP becomes LIST<STRUCT<key, value>>.
+//   - Timestamps of any unit become microseconds in UTC, with finer digits truncated.
+//   - The null type becomes STRING.
+//
+// An unsupported column causes an error only if a query reads it.
 package arrowipc
 
 import (
@@ -31,17 +34,17 @@ import (
 
 const magic = "ARROW1"
 
-// Open returns a source over in, which it owns unless it fails; display is how
-// messages and _file call the file. A file is told from a stream by its head.
-// ctx bounds the opening. Of the options only columns matters: the named
-// columns are read as those types.
+// Open returns a source that reads from in, and takes ownership of in on success. display is the
+// file name used in messages and in _file. The leading bytes determine whether the input is a file
+// or a stream. ctx applies only to opening. The only option that has an effect is columns, which
+// overrides the types of the named columns.
 func Open(ctx context.Context, in scan.Input, display string, o connect.Options) (src connect.Source, err error) {
 	defer connect.RecoverPanic(&err, display)
 	head := make([]byte, len(magic))
 	n, err := in.ReadAt(head, 0)
 	if n < len(head) {
 		if err = (input{in: in}).tooShort(n, err); err != nil {
-			return nil, &connect.Error{File: display, Msg: err.Error(), Hint: "give its true format: (format = '…')", Err: err}
+			return nil, &connect.Error{File: display, Msg: err.Error(), Hint: "specify its actual format: (format = '…')", Err: err}
 		}
 	}
 	if ctx.Err() != nil {
@@ -50,12 +53,12 @@ func Open(ctx context.Context, in scan.Input, display string, o connect.Options)
 	s := &Source{in: in, display: display}
 	switch {
 	case bytes.HasPrefix(head, []byte("FEA1")):
-		return nil, &connect.Error{File: display, Msg: "is in the first version of Feather, which cannot be read", Hint: "write it again with a newer library"}
+		return nil, &connect.Error{File: display, Msg: "Feather version 1 is not supported", Hint: "rewrite the file with a newer library"}
 	case string(head) == magic && in.Size() >= 0:
 		err = s.openFile()
 	default:
 		if string(head) == magic {
-			s.start = 8 // a file that comes through a pipe: a stream follows
+			s.start = 8 // for a file read from a pipe, parse the stream after the magic
 		}
 		err = s.openStream()
 	}
@@ -79,10 +82,10 @@ func (f input) tooShort(n int, err error) error {
 	if err != nil && !isEnd(err) {
 		return &readError{err}
 	}
-	return fmt.Errorf("is not an Arrow file or stream: it has only %d bytes", n)
+	return fmt.Errorf("not an Arrow file or stream: it has only %d bytes", n)
 }
 
-// damaged adds the file's name to an error about its content.
+// damaged adds the file name to an error about the file's contents.
 func (s *Source) damaged(err error) error {
 	if e, ok := errors.AsType[*connect.Error](err); ok {
 		return connect.WithFile(e, s.display)
@@ -93,25 +96,25 @@ func (s *Source) damaged(err error) error {
 	return &connect.Error{File: s.display, Msg: err.Error(), Hint: "the file is damaged: copy or write it again", Err: err}
 }
 
-// openFile reads the index at the end.
+// openFile reads the index at the end of the file.
 func (s *Source) openFile() error {
 	var read int64
 	in := input{in: s.in, read: &read}
 	size := s.in.Size()
 	const trail = 4 + len(magic)
 	if size < int64(8+trail) {
-		return errors.New("the file ends after its beginning")
+		return errors.New("the file ends after its header")
 	}
 	tail, err := in.bytes(size-int64(trail), trail)
 	if err != nil {
 		return err
 	}
 	if string(tail[4:]) != magic {
-		return &connect.Error{Msg: "is an Arrow file without its end, where the index is", Hint: "it was cut off or is still being written"}
+		return &connect.Error{Msg: "the Arrow file has no footer", Hint: "it is truncated or is still being written"}
 	}
 	n := int64(int32(binary.LittleEndian.Uint32(tail)))
 	if n <= 0 || n > maxMetadata || n > size-int64(8+trail) {
-		return fmt.Errorf("declares an index of %d bytes in a file of %d", n, size)
+		return fmt.Errorf("the footer declares an index of %d bytes, but the file has only %d", n, size)
 	}
 	b, err := in.bytes(size-int64(trail)-n, int(n))
 	if err != nil {
@@ -119,8 +122,8 @@ func (s *Source) openFile() error {
 	}
 	buf := flat.New(b)
 	footer := buf.Root()
-	if v := footer.Int16(0, 0); buf.Err() == nil && v != 0 && (v < 3 || v > 4) { // 0 is left out: the messages say theirs
-		return connect.Unsupported("has version %d of the metadata, which cannot be read", v+1)
+	if v := footer.Int16(0, 0); buf.Err() == nil && v != 0 && (v < 3 || v > 4) { // 0 means unset; each message has its own version
+		return connect.Unsupported("metadata version %d is not supported", v+1)
 	}
 	if s.cols, err = readSchema(footer.Table(1)); err == nil {
 		err = buf.Err()
@@ -139,7 +142,7 @@ func (s *Source) openFile() error {
 	return buf.Err()
 }
 
-// block is where a message lies.
+// block is the location of a message in the file.
 type block struct{ off, size int64 }
 
 func readBlocks(v flat.Vector, end int64) ([]block, error) {
@@ -148,7 +151,7 @@ func readBlocks(v flat.Vector, end int64) ([]block, error) {
 	for i := range out {
 		off, head, body := v.Int64(i, 0), int64(v.Int32(i, 8)), v.Int64(i, 16)
 		if off < last || off > end || head <= 0 || body < 0 || head > end-off || body > end-off-head {
-			return nil, errors.New("the index refers to messages that are not there")
+			return nil, errors.New("the index refers to messages that do not exist")
 		}
 		out[i] = block{off, head + body}
 		last = off + head + body
@@ -161,7 +164,7 @@ func (s *Source) openStream() error {
 	var read int64
 	m, err := readMessage(input{in: s.in, read: &read}, s.start)
 	if err != nil || m == nil || m.kind != schemaMessage {
-		return &connect.Error{Msg: "is not an Arrow file or stream", Hint: "give its true format: (format = '…')", Err: err}
+		return &connect.Error{Msg: "not an Arrow file or stream", Hint: "specify its actual format: (format = '…')", Err: err}
 	}
 	if s.cols, err = readSchema(m.header); err == nil {
 		err = m.buf.Err()
@@ -170,7 +173,7 @@ func (s *Source) openStream() error {
 	return err
 }
 
-// overrideTypes applies the option columns.
+// overrideTypes applies the columns option.
 func (s *Source) overrideTypes(o connect.Options) error {
 	s.recast = make([]bool, len(s.schema))
 	if err := infer.OverrideTypes(s.schema, o); err != nil {
@@ -179,10 +182,10 @@ func (s *Source) overrideTypes(o connect.Options) error {
 	for i, f := range s.schema {
 		c := s.cols[i]
 		switch {
-		case f.Type.Equal(c.typ) || c.refused != "":
+		case f.Type.Equal(c.typ) || c.unsupported != "":
 			s.schema[i].Type = c.typ
 		case !recast.CanCast(c.typ, f.Type):
-			return &connect.Error{Column: f.Name, Msg: fmt.Sprintf("is %s in the file and cannot be read as %s", c.typ, f.Type), Hint: "leave it out of columns and CAST it in the query"}
+			return &connect.Error{Column: f.Name, Msg: fmt.Sprintf("stored as %s and cannot be read as %s", c.typ, f.Type), Hint: "remove it from the columns option and use CAST in the query"}
 		default:
 			s.recast[i] = true
 		}

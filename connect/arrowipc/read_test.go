@@ -21,7 +21,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// wanted is testdata/want.json: what ../parquet/testdata/make.py put into the files.
+// wanted is the contents of testdata/want.json, which lists the data that
+// ../parquet/testdata/make.py wrote to the files.
 type wanted struct {
 	Files  map[string]int
 	Tables []struct {
@@ -42,7 +43,7 @@ func readWanted(t *testing.T) (w wanted) {
 	return w
 }
 
-// checked is an allocator that fails the test if anything is not given back.
+// checked returns an allocator that fails the test if any memory is leaked.
 func checked(t testing.TB) *memory.CheckedAllocator {
 	t.Helper()
 	alloc := memory.NewCheckedAllocator(memory.NewGoAllocator())
@@ -72,7 +73,7 @@ func schemaOf(t *testing.T, columns [][2]string) (s types.Schema) {
 	return s
 }
 
-// Files that other programs wrote read as what these put in, in batches of any size.
+// TestFilesOfOthers checks that files written by other tools are read correctly at any batch size.
 func TestFilesOfOthers(t *testing.T) {
 	w := readWanted(t)
 	for name, table := range w.Files {
@@ -98,7 +99,7 @@ func TestFilesOfOthers(t *testing.T) {
 					}
 				}
 			}
-			for i := range want.Columns { // each column alone
+			for i := range want.Columns { // read each column by itself
 				got, err := conntest.Read(src, 1<<30, checked(t), []connect.Column{{Index: i}, {Index: -1, Pseudo: connect.PseudoOffset}}, 3)
 				if err != nil {
 					t.Fatal(err)
@@ -128,7 +129,8 @@ func compare(t testing.TB, got, want [][]string) {
 	}
 }
 
-// TestColumnsOption refuses a column that the file lacks, and a type that its values cannot have.
+// TestColumnsOption checks that the columns option rejects a missing column and an incompatible
+// type.
 func TestColumnsOption(t *testing.T) {
 	for want, column := range map[string]types.Field{
 		"missing": {Name: "missing", Type: types.INT}, "is INT in the file and cannot be read as DATE": {Name: "n", Type: types.DATE},
@@ -140,7 +142,8 @@ func TestColumnsOption(t *testing.T) {
 	}
 }
 
-// TestCancelledRead ends a read, and the opening of a file, with the cause of its context.
+// TestCancelledRead checks that canceling the context makes both reading and opening fail with its
+// cause.
 func TestCancelledRead(t *testing.T) {
 	src := open(t, smallFile(t), connect.Options{})
 	if err := conntest.CheckCancelledRead(t.Context(), src, connect.Scan{Columns: conntest.Columns(src), Alloc: checked(t)}); err != nil {
@@ -154,7 +157,8 @@ func TestCancelledRead(t *testing.T) {
 	}
 }
 
-// TestSplitsAtBounds: record batches go together if they have exactly the bytes asked for, and a split that ends within the first is refused.
+// TestSplitsAtBounds checks that record batches are merged if their total is exactly the target
+// size, and that a split that ends inside its first batch is rejected.
 func TestSplitsAtBounds(t *testing.T) {
 	src := open(t, smallFile(t), connect.Options{})
 	whole, err := src.Splits(0)
@@ -167,12 +171,12 @@ func TestSplitsAtBounds(t *testing.T) {
 		}
 	}
 	whole[0].Length = 1
-	if _, err := src.Open(t.Context(), whole[0], connect.Scan{Alloc: checked(t)}); err == nil || !strings.Contains(err.Error(), "has changed since it was opened") {
+	if _, err := src.Open(t.Context(), whole[0], connect.Scan{Alloc: checked(t)}); err == nil || !strings.Contains(err.Error(), "the file has changed since it was opened") {
 		t.Error(err)
 	}
 }
 
-// TestLongBodyFromPipe reads a record batch that arrives in several pieces.
+// TestLongBodyFromPipe reads a record batch that arrives in several chunks.
 func TestLongBodyFromPipe(t *testing.T) {
 	values := make([]int64, 5*pieceBytes/8)
 	for i := range values {
@@ -190,7 +194,7 @@ func TestLongBodyFromPipe(t *testing.T) {
 	}
 }
 
-// TestIndexLongerThanFile: the length of the index may not reach into the file's first bytes.
+// TestIndexLongerThanFile checks that an index that would overlap the file header is rejected.
 func TestIndexLongerThanFile(t *testing.T) {
 	data := smallFile(t)
 	n := len(data) - len(magic) - 4

@@ -21,22 +21,22 @@ type reader struct {
 	ctx    context.Context
 	scan   connect.Scan
 	in     input
-	wanted []bool                // stored columns that are asked for
-	dicts  map[int64]arrow.Array // nil in a file whose dictionaries have not been read
+	wanted []bool                // which stored columns are requested
+	dicts  map[int64]arrow.Array // nil until a file's dictionaries are loaded
 
-	block, lastBlock int   // of a file: those still to be read
-	pos, end         int64 // of a stream
+	block, lastBlock int   // for a file, the range of blocks left to read
+	pos, end         int64 // for a stream, the current and end offsets
 
-	cur   []*fieldData // the columns of the record batch, nil where they are not wanted
-	row   int          // the next one of it
-	rows  int          // in it
-	first int64        // the number of its first row; -1 where it is not known yet
-	at    int          // its block
+	cur   []*fieldData // columns of the current record batch; nil if not requested
+	row   int          // next row of the current record batch
+	rows  int          // number of rows in the current record batch
+	first int64        // number of the record batch's first row; -1 if not yet known
+	at    int          // block index of the current record batch
 
 	expansion *scan.Expansion
-	dictBytes map[int64]int64 // of each dictionary, as counted in expansion
+	dictBytes map[int64]int64 // bytes that each dictionary has added to expansion
 
-	fault error
+	err   error
 	stats connect.Stats
 	done  bool
 }
@@ -56,10 +56,10 @@ func newReader(ctx context.Context, s *Source, sc connect.Scan) (*reader, error)
 			continue
 		}
 		if c.Index < 0 || c.Index >= len(s.cols) {
-			return nil, &connect.Error{File: s.display, Msg: "has changed since the query was planned", Hint: "run the query again"}
+			return nil, &connect.Error{File: s.display, Msg: "the file has changed since the query was planned", Hint: "run the query again"}
 		}
-		if f := s.cols[c.Index]; f.refused != "" {
-			return nil, &connect.Error{File: s.display, Column: s.schema[c.Index].Name, Msg: f.refused, Hint: "leave the column out of the query"}
+		if f := s.cols[c.Index]; f.unsupported != "" {
+			return nil, &connect.Error{File: s.display, Column: s.schema[c.Index].Name, Msg: f.unsupported, Hint: "remove the column from the query"}
 		}
 		r.wanted[c.Index] = true
 	}
@@ -71,15 +71,15 @@ func (r *reader) Next() (b *connect.Batch, err error) {
 	if r.done {
 		return nil, io.EOF
 	}
-	if r.fault != nil {
-		return nil, r.fault
+	if r.err != nil {
+		return nil, r.err
 	}
 	defer func() {
 		if err != nil && !errors.Is(err, io.EOF) {
 			if r.ctx.Err() == nil {
 				err = r.src.damaged(err)
 			}
-			r.fault = err
+			r.err = err
 		}
 	}()
 	defer connect.RecoverPanic(&err, r.src.display)
@@ -138,7 +138,8 @@ func (r *reader) nextRecord() error {
 	}
 }
 
-// nextFirst is the number of the row after the record batch, if it is known.
+// nextFirst returns the number of the first row after the current record batch, or -1 if it is
+// unknown.
 func (r *reader) nextFirst() int64 {
 	if r.first < 0 {
 		return -1
@@ -167,7 +168,7 @@ func (r *reader) nextOfFile() error {
 	return r.load(h)
 }
 
-// load reads the wanted columns of a record batch.
+// load reads the requested columns of a record batch.
 func (r *reader) load(h *batchHead) error {
 	r.rows = int(h.rows)
 	if !slices.Contains(r.wanted, true) {
@@ -196,13 +197,13 @@ func (r *reader) load(h *batchHead) error {
 	return nil
 }
 
-// batch gives out the next rows of the record batch.
+// batch returns the next rows of the current record batch.
 func (r *reader) batch() (*connect.Batch, error) {
 	n := r.rows - r.row
 	switch {
 	case len(r.scan.Columns) > 0:
 		n = min(n, r.scan.BatchRows)
-	case !r.scan.Count: // a column that a query makes has so many values
+	case !r.scan.Count: // limit the size of any column that the query computes
 		n = min(n, 1<<20)
 	}
 	b := &connect.Batch{Rows: n, Origin: &origin{src: r.src, first: r.first, block: r.at, row: r.row, rows: n}}
@@ -250,7 +251,7 @@ func (r *reader) column(ordinal int, c connect.Column, n int) (arrow.Array, erro
 	return nil, err
 }
 
-// firstRow returns the number of the first row of the record batch, from 0.
+// firstRow returns the 0-based number of the first row of the current record batch.
 func (r *reader) firstRow() (int64, error) {
 	if r.first < 0 {
 		first, err := r.src.firstRow(r.at, &r.stats.Bytes)
@@ -264,7 +265,7 @@ func (r *reader) firstRow() (int64, error) {
 
 func (r *reader) locateError(col int, invalid *valueError, from int) error {
 	f := r.src.schema[col]
-	e := &connect.Error{Column: f.Name, Msg: invalid.msg, Err: invalid, Hint: "the file breaks the promise of its schema: write it again"}
+	e := &connect.Error{Column: f.Name, Msg: invalid.msg, Err: invalid, Hint: "the data does not match the file's schema: write the file again"}
 	if r.src.recast[col] {
 		e.Hint = "read the column as " + r.src.cols[col].typ.String()
 	}
@@ -281,10 +282,10 @@ func (r *reader) drop() {
 	r.cur, r.row, r.rows = nil, 0, 0
 }
 
-// Stats reports what has been read so far.
+// Stats returns the reader's statistics so far.
 func (r *reader) Stats() connect.Stats { return r.stats }
 
-// Close frees the reader.
+// Close releases the reader's resources.
 func (r *reader) Close() error {
 	r.done = true
 	r.drop()
@@ -298,16 +299,16 @@ func (r *reader) Close() error {
 	return nil
 }
 
-// origin finds rows by counting: there are no lines.
+// origin locates rows by row number, because Arrow files have no lines.
 type origin struct {
 	src   *Source
-	first int64 // of the record batch; -1 where it is not known
+	first int64 // number of the record batch's first row; -1 if unknown
 	block int
-	row   int // of the batch's first row in the record batch
+	row   int // index of the batch's first row within the record batch
 	rows  int
 }
 
-// Locate returns the file and the number of a row of the batch, from 1.
+// Locate returns the file name and the 1-based row number of a row of the batch.
 func (o *origin) Locate(row int) (file string, line int64) {
 	if row < 0 || row >= o.rows {
 		return o.src.display, 0

@@ -14,25 +14,26 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// smallDisk has room for so many bytes, and counts what is written.
+// smallDisk is an output with limited capacity that counts the bytes written.
 type smallDisk struct {
 	damage.Out
-	room int
+	capacity int
 }
 
 var errFull = errors.New("full")
 
 func (d *smallDisk) Write(p []byte) (int, error) {
-	if d.room -= len(p); d.room < 0 {
+	if d.capacity -= len(p); d.capacity < 0 {
 		return 0, errFull
 	}
 	return d.Out.Write(p)
 }
 
-// TestRecordBatches writes many rows and long ones at once. Readers get them in record batches of a bounded size, and a disk that becomes full anywhere is an error.
+// TestRecordBatches writes many rows, or long rows, in one call. It checks that the record batches
+// are bounded in size and that a full disk at any point causes an error.
 func TestRecordBatches(t *testing.T) {
 	for name, c := range map[string]struct {
-		rows, length int // of texts
+		rows, length int // length is the size of each string
 		batches      []int
 	}{
 		"few":  {recordRows, 0, []int{recordRows}},
@@ -47,7 +48,7 @@ func TestRecordBatches(t *testing.T) {
 		}
 		col := texts.Finish()
 		write := func(room int) (*smallDisk, error) {
-			out := &smallDisk{room: room}
+			out := &smallDisk{capacity: room}
 			s, err := NewSink(out, types.Schema{{Name: "s", Type: types.STRING}}, connect.Options{}, false)
 			if err != nil {
 				return out, err

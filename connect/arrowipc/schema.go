@@ -9,25 +9,25 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Limits of a schema. The second is that of nested types in the language.
+// Limits for a schema. maxDepth matches the nesting limit for types in queries.
 const (
 	maxFields = 100_000
 	maxDepth  = 100
 )
 
-// layout is how the values of a field lie in buffers.
+// layout describes how the values of a field are stored in buffers.
 type layout uint8
 
 const (
 	noValues  layout = iota
-	bits             // one bit each
-	fixed            // width bytes each
-	offsets32        // bytes, by offsets of 32 bits
+	bits             // one bit per value
+	fixed            // width bytes per value
+	offsets32        // bytes with 32-bit offsets
 	offsets64
 	views
-	list32 // elements, by offsets
+	list32 // elements with offsets
 	list64
-	listView32 // elements, by offsets and sizes
+	listView32 // elements with offsets and sizes
 	listView64
 	fixedList
 	structure
@@ -36,21 +36,21 @@ const (
 	sparseUnion
 )
 
-// field is a node of the schema, with the way to read it.
+// A field is a node of the schema, together with the information needed to read it.
 type field struct {
-	name     string
-	typ      types.Type
-	refused  string // why it cannot be read; "" if it can
-	layout   layout
-	width    int // of a value, in bytes; of a fixed list, in elements
-	text     bool
-	children []*field
-	convert  converter // what is to be done to the values; nil: nothing
-	dict     *dictField
+	name        string
+	typ         types.Type
+	unsupported string // why the field is unsupported; empty if it is supported
+	layout      layout
+	width       int // bytes per value, or elements per fixed-size list
+	text        bool
+	children    []*field
+	convert     converter // nil if the values need no conversion
+	dict        *dictField
 }
 
-// dictField means that a field holds codes of a dictionary. The field's layout
-// and children are those of the dictionary's values.
+// dictField describes the indexes of a dictionary-encoded field. The field's layout and children
+// describe the dictionary's values.
 type dictField struct {
 	id     int64
 	width  int
@@ -62,10 +62,10 @@ type schemaReader struct{ fields int }
 // readSchema reads the columns of a schema message.
 func readSchema(t flat.Table) ([]*field, error) {
 	if t.IsZero() {
-		return nil, errors.New("has no schema")
+		return nil, errors.New("the file has no schema")
 	}
 	if t.Int16(0, 0) != 0 {
-		return nil, connect.Unsupported("has big-endian numbers, which cannot be read")
+		return nil, connect.Unsupported("big-endian data is not supported")
 	}
 	var r schemaReader
 	v := t.Vector(1, 4)
@@ -85,10 +85,10 @@ func (r *schemaReader) field(t flat.Table, depth int) (*field, error) {
 		return nil, flat.ErrDamaged
 	}
 	if r.fields++; r.fields > maxFields {
-		return nil, fmt.Errorf("has a schema of more than %d fields", maxFields)
+		return nil, fmt.Errorf("the schema has more than %d fields", maxFields)
 	}
 	if depth > maxDepth {
-		return nil, fmt.Errorf("has a schema nested deeper than %d", maxDepth)
+		return nil, fmt.Errorf("the schema is nested more than %d levels deep", maxDepth)
 	}
 	f := &field{name: t.String(0)}
 	children := t.Vector(5, 4)
@@ -114,13 +114,13 @@ func (r *schemaReader) field(t flat.Table, depth int) (*field, error) {
 			f.dict.width, f.dict.signed = int(it.Int32(0, 0))/8, it.Bool(1)
 		}
 		if w := f.dict.width; w != 1 && w != 2 && w != 4 && w != 8 {
-			return nil, fmt.Errorf("has codes of %d bytes in column %q", w, f.name)
+			return nil, fmt.Errorf("invalid dictionary index width of %d bytes in column %q", w, f.name)
 		}
 	}
 	return f, nil
 }
 
-// extension returns the name of a field's extension type, "" if it has none.
+// extension returns the name of a field's extension type, or "" if it has none.
 func extension(t flat.Table) string {
 	kvs := t.Vector(6, 4)
 	for i := range kvs.Len() {
@@ -131,30 +131,30 @@ func extension(t flat.Table) string {
 	return ""
 }
 
-// markUnreadable marks a field as one that cannot be read.
+// markUnreadable marks a field as unsupported for the given reason.
 func (f *field) markUnreadable(what string) {
-	f.typ, f.refused = types.BYTES, what
+	f.typ, f.unsupported = types.BYTES, what
 }
 
-// refuseIfChildrenRefused refuses a field if its children are.
-func (f *field) refuseIfChildrenRefused() {
+// inheritUnreadable marks a field as unsupported if any of its children is.
+func (f *field) inheritUnreadable() {
 	for _, c := range f.children {
-		if c.refused != "" {
-			f.markUnreadable("its field " + c.name + " " + c.refused)
+		if c.unsupported != "" {
+			f.markUnreadable("field " + c.name + ": " + c.unsupported)
 			return
 		}
 	}
 }
 
-// checkChildCount checks that the field has as many children as its type wants.
+// checkChildCount checks that the field has the number of children that its type requires.
 func (f *field) checkChildCount(children int) error {
 	if len(f.children) != children {
-		return fmt.Errorf("has %d fields within column %q where %d belong", len(f.children), f.name, children)
+		return fmt.Errorf("found %d child fields in column %q, expected %d", len(f.children), f.name, children)
 	}
 	return nil
 }
 
-// setType reads the type by its number in Arrow's Schema.fbs.
+// setType sets the field's type from its type number in Arrow's Schema.fbs.
 func (f *field) setType(number int8, t flat.Table) error {
 	switch number {
 	case 1:
@@ -198,25 +198,25 @@ func (f *field) setType(number int8, t flat.Table) error {
 		}
 		f.typ = types.StructOf(fields...)
 		if len(fields) == 0 {
-			f.markUnreadable("is a structure without fields")
+			f.markUnreadable("structs without fields are not supported")
 		}
-		f.refuseIfChildrenRefused()
+		f.inheritUnreadable()
 	case 14:
 		f.layout = denseUnion
 		if t.Int16(0, 0) == 0 {
 			f.layout = sparseUnion
 		}
-		f.markUnreadable("is a union, which cannot be read")
+		f.markUnreadable("union types are not supported")
 	case 15:
 		w := int(t.Int32(0, 0))
 		if w < 0 {
-			return fmt.Errorf("has values of %d bytes in column %q", w, f.name)
+			return fmt.Errorf("invalid value size of %d bytes in column %q", w, f.name)
 		}
 		f.fixed(w, types.BYTES, asBytes)
 	case 16:
 		n := int(t.Int32(0, 0))
 		if n < 0 {
-			return fmt.Errorf("has lists of %d elements in column %q", n, f.name)
+			return fmt.Errorf("invalid list size of %d elements in column %q", n, f.name)
 		}
 		return f.setList(fixedList, n)
 	case 19:
@@ -236,7 +236,7 @@ func (f *field) setType(number int8, t flat.Table) error {
 	case 26:
 		return f.setList(listView64, 0)
 	default:
-		return connect.Unsupported("has a type (%d) in column %q that is not known", number, f.name)
+		return connect.Unsupported("unknown type (%d) in column %q", number, f.name)
 	}
 	return nil
 }
@@ -250,7 +250,7 @@ func (f *field) setList(l layout, size int) error {
 		return err
 	}
 	f.layout, f.width, f.typ = l, size, types.ListOf(f.children[0].typ)
-	f.refuseIfChildrenRefused()
+	f.inheritUnreadable()
 	return nil
 }
 
@@ -260,10 +260,10 @@ func (f *field) setRuns() error {
 	}
 	ends := f.children[0]
 	if ends.layout != fixed || ends.dict != nil || ends.width != 2 && ends.width != 4 && ends.width != 8 {
-		return fmt.Errorf("has runs in column %q that do not end at integers", f.name)
+		return fmt.Errorf("the run ends of column %q are not integers", f.name)
 	}
 	f.layout, f.typ = runEnds, f.children[1].typ
-	f.refuseIfChildrenRefused()
+	f.inheritUnreadable()
 	return nil
 }
 
@@ -286,7 +286,7 @@ func (f *field) setInt(width int, signed bool) error {
 	case width == 64:
 		f.fixed(8, types.DecimalOf(20, 0), unsignedToDecimal)
 	default:
-		return connect.Unsupported("has integers of %d bits in column %q", width, f.name)
+		return connect.Unsupported("unsupported %d-bit integers in column %q", width, f.name)
 	}
 	return nil
 }
@@ -302,16 +302,16 @@ func (f *field) setDecimal(precision, scale, width int) error {
 	case 256:
 		f.fixed(32, types.Type{}, wideToDecimal)
 	default:
-		return connect.Unsupported("has decimals of %d bits in column %q", width, f.name)
+		return connect.Unsupported("unsupported %d-bit decimals in column %q", width, f.name)
 	}
 	f.typ = types.DecimalOf(precision, scale)
 	if precision < 1 || precision > types.MaxPrecision || scale < 0 || scale > precision {
-		f.markUnreadable(fmt.Sprintf("is a DECIMAL(%d,%d); up to %d digits can be read", precision, scale, types.MaxPrecision))
+		f.markUnreadable(fmt.Sprintf("DECIMAL(%d,%d) is not supported: the maximum precision is %d digits", precision, scale, types.MaxPrecision))
 	}
 	return nil
 }
 
-// Units of time, by number.
+// Arrow's time unit numbers.
 const (
 	unitSecond = iota
 	unitMilli
@@ -325,7 +325,7 @@ func (f *field) setTime(number int8, t flat.Table) error {
 		unit = t.Int16(0, 0)
 	}
 	if unit < 0 || unit > unitNano {
-		return connect.Unsupported("has an unknown unit of time in column %q", f.name)
+		return connect.Unsupported("unknown time unit in column %q", f.name)
 	}
 	switch number {
 	case 8:
@@ -358,7 +358,7 @@ func (f *field) setTime(number int8, t flat.Table) error {
 		case 2:
 			f.fixed(16, types.INTERVAL, nil)
 		default:
-			return connect.Unsupported("has an unknown kind of interval in column %q", f.name)
+			return connect.Unsupported("unknown interval type in column %q", f.name)
 		}
 	default:
 		f.fixed(8, types.INTERVAL, durations(unit))

@@ -16,19 +16,19 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Rows are gathered to record batches of about this size.
+// Rows are buffered into record batches of about this size.
 const (
 	recordRows  = 64 << 10
 	recordBytes = 8 << 20
 )
 
-// Check reports whether rows of schema can be written: any can, but for two
-// columns of one name, which readers could not tell apart.
+// Check returns an error if rows of schema cannot be written. The only restriction is that column
+// names must be unique, because readers could not distinguish duplicates.
 func Check(schema types.Schema) error {
 	seen := make(map[string]bool, len(schema))
 	for _, f := range schema {
 		if seen[f.Name] {
-			return &connect.Error{Column: f.Name, Msg: "is there twice, which readers of Arrow could not tell apart", Hint: "rename one of them with AS"}
+			return &connect.Error{Column: f.Name, Msg: "duplicate column names are not supported in Arrow files", Hint: "rename one of them with AS"}
 		}
 		seen[f.Name] = true
 	}
@@ -37,8 +37,8 @@ func Check(schema types.Schema) error {
 
 // Sink writes an Arrow file or stream. It implements connect.Sink.
 //
-// Text is written as Utf8 and Binary with offsets, never as views or codes, and
-// bodies are not compressed: every reader has these, and can map them in place.
+// Strings are written as Utf8 and Binary with offsets, never as views or dictionaries, and bodies
+// are not compressed. Every Arrow reader supports this layout and can memory-map it.
 type Sink struct {
 	out    *counter
 	schema *arrow.Schema
@@ -48,14 +48,14 @@ type Sink struct {
 		Write(arrow.RecordBatch) error
 		Close() error
 	}
-	held  [][]arrow.Array // plain arrays that wait for a record batch, by column
-	rows  int             // of held
-	bytes int64           // of held
+	held  [][]arrow.Array // buffered plain-layout arrays, by column
+	rows  int             // size of the buffered data
+	bytes int64           // size of the buffered data
 	done  bool
-	err   error // what failed first; the sink is of no use then
+	err   error // first error; the sink is unusable once it is set
 }
 
-// counter counts what goes to the place.
+// counter counts the bytes written to the output.
 type counter struct {
 	write.Output
 	n int64
@@ -67,7 +67,8 @@ func (c *counter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// NewSink begins to write a file of schema to out, or a stream. No option matters.
+// NewSink returns a sink that writes an Arrow file, or an Arrow stream if stream is set, to out.
+// The options are ignored.
 func NewSink(out write.Output, schema types.Schema, _ connect.Options, stream bool) (connect.Sink, error) {
 	if err := Check(schema); err != nil {
 		return nil, err
@@ -85,10 +86,10 @@ func NewSink(out write.Output, schema types.Schema, _ connect.Options, stream bo
 	return s, nil
 }
 
-// writer hides what else an Out can do.
+// writer hides all methods of the output except Write.
 type writer struct{ io.Writer }
 
-// plainType is the layout that other programs know.
+// plainType returns the widely supported Arrow type that is used to write t.
 func plainType(t types.Type) arrow.DataType {
 	switch t.Kind {
 	case types.String, types.Json:
@@ -111,7 +112,8 @@ func plainFields(schema []types.Field) []arrow.Field {
 	return fields
 }
 
-// plainField marks JSON by the extension type that Arrow has for it.
+// plainField returns the Arrow field for a column. JSON columns are marked with the arrow.json
+// extension type.
 func plainField(name string, t types.Type) arrow.Field {
 	f := arrow.Field{Name: name, Type: plainType(t), Nullable: true}
 	if t.Kind == types.Json {
@@ -120,10 +122,11 @@ func plainField(name string, t types.Type) arrow.Field {
 	return f
 }
 
-// recordBudget is the budget of a column in the layout that others know, where rows do not share a text any more.
+// recordBudget limits the size of a column during conversion to the plain layout, in which rows can
+// no longer share string data.
 type recordBudget struct{}
 
-// Hold implements vec.Budget. Its error is not shown: the rows are parted.
+// Hold implements vec.Budget. The error never reaches the user: the caller splits the rows instead.
 func (recordBudget) Hold(_ string, _, all int64) error {
 	if all > recordBytes {
 		return io.ErrShortBuffer
@@ -131,18 +134,19 @@ func (recordBudget) Hold(_ string, _, all int64) error {
 	return nil
 }
 
-// PlainSchema returns the columns in the layout of PlainRows.
+// PlainSchema returns the Arrow schema of the arrays that PlainRows produces.
 func PlainSchema(schema types.Schema) *arrow.Schema { return arrow.NewSchema(plainFields(schema), nil) }
 
-// PlainRows returns rows in the layout that every reader of Arrow knows. Where it fails for several rows, their text may be too much for one record
-// batch, and parts of them fit.
+// PlainRows converts rows to the layout that every Arrow reader supports. If it fails for multiple
+// rows, their strings may be too large for one record batch, and the caller should retry with fewer
+// rows.
 func PlainRows(mem memory.Allocator, cols []arrow.Array, schema types.Schema, rows int) ([]arrow.Array, error) {
 	if rows > 1 {
 		mem = &vec.Limited{Allocator: mem, Budget: recordBudget{}}
 	}
 	plain := make([]arrow.Array, 0, len(cols))
 	for i, c := range cols {
-		c = vec.WithZone(c, schema[i].Type, "UTC") // whatever the zone of the session
+		c = vec.WithZone(c, schema[i].Type, "UTC") // regardless of the session's time zone
 		p, err := vec.ToPlainLayout(mem, c)
 		c.Release()
 		if err != nil {
@@ -154,15 +158,15 @@ func PlainRows(mem memory.Allocator, cols []arrow.Array, schema types.Schema, ro
 	return plain, nil
 }
 
-// Write appends rows; it borrows the columns.
+// Write appends rows. It borrows the columns.
 func (s *Sink) Write(cols []arrow.Array, rows int) error {
 	if s.err != nil {
 		return s.err
 	}
 	if len(cols) != len(s.held) {
-		return s.fail(fmt.Errorf("%d columns where the file has %d", len(cols), len(s.held)))
+		return s.fail(fmt.Errorf("got %d columns, but the file has %d", len(cols), len(s.held)))
 	}
-	if rows > recordRows { // so that text fits offsets of 32 bits, and readers get a bite at a time
+	if rows > recordRows { // keep 32-bit offsets from overflowing and batches small
 		for from := 0; from < rows; from += recordRows {
 			if err := s.writePart(cols, from, min(from+recordRows, rows)); err != nil {
 				return err
@@ -171,7 +175,7 @@ func (s *Sink) Write(cols []arrow.Array, rows int) error {
 		return nil
 	}
 	plain, err := PlainRows(memory.DefaultAllocator, cols, s.types, rows)
-	if err != nil && rows > 1 { // more text than one record batch holds
+	if err != nil && rows > 1 { // too much string data for one record batch
 		if err := s.writePart(cols, 0, rows/2); err != nil {
 			return err
 		}
@@ -207,7 +211,7 @@ func (s *Sink) writePart(cols []arrow.Array, from, to int) error {
 	return s.Write(part, to-from)
 }
 
-// flush writes the rows held as one record batch.
+// flush writes the buffered rows as one record batch.
 func (s *Sink) flush() error {
 	if s.rows == 0 {
 		return nil
@@ -219,7 +223,7 @@ func (s *Sink) flush() error {
 		if err == nil {
 			cols = append(cols, a)
 			if !arrow.TypeEqual(a.DataType(), s.schema.Field(i).Type) {
-				err = fmt.Errorf("an array of %s where %s was promised", a.DataType(), s.schema.Field(i).Type)
+				err = fmt.Errorf("got an array of type %s, expected %s", a.DataType(), s.schema.Field(i).Type)
 			}
 		}
 		if err != nil {
@@ -248,8 +252,7 @@ func (s *Sink) fail(err error) error {
 	return err
 }
 
-// Commit writes the buffered rows and makes everything visible. If it fails,
-// nothing is left behind.
+// Commit writes the buffered rows and publishes the output. If it fails, no output is left behind.
 func (s *Sink) Commit() error {
 	if s.done {
 		return s.err
@@ -270,7 +273,7 @@ func (s *Sink) Commit() error {
 	return nil
 }
 
-// Abort drops the rows written.
+// Abort discards the written rows.
 func (s *Sink) Abort() error {
 	if s.done {
 		return nil
@@ -280,10 +283,10 @@ func (s *Sink) Abort() error {
 	return s.out.Abort()
 }
 
-// Bytes is how much has been written so far, with the rows that are still held.
+// Bytes returns the number of bytes written so far, including buffered rows.
 func (s *Sink) Bytes() int64 { return s.out.n + s.bytes }
 
-// Flush writes the rows held at once, for a reader that waits at the other end.
+// Flush writes the buffered rows immediately, so that a waiting reader receives them.
 func (s *Sink) Flush() error {
 	if s.err != nil || s.done {
 		return s.err

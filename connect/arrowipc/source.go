@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// splitBytes is how large a split is, where record batches are smaller.
+// splitBytes is the default split size. A larger record batch forms a split by itself.
 const splitBytes = 8 << 20
 
 // Source reads one Arrow file or stream. It implements connect.Source.
@@ -22,17 +22,17 @@ type Source struct {
 	display string
 	cols    []*field
 	schema  types.Schema
-	recast  []bool // columns that are read as another type than theirs
+	recast  []bool // columns that are cast to a different type
 	isFile  bool
-	start   int64 // of a stream: where the messages after the schema begin
+	start   int64 // for a stream, the offset of the first message after the schema
 	dicts   []block
-	blocks  []block // of a file: the record batches
+	blocks  []block // for a file, the record batches
 
 	nulls   sync.Once
-	allNull []bool // by column, once nulls is through
+	allNull []bool // by column; initialized under nulls
 
 	mu    sync.Mutex
-	first []int64 // the number of the first row of each block, as far as they are known
+	first []int64 // first row number of each block computed so far
 }
 
 // Schema returns the columns of the file.
@@ -41,13 +41,13 @@ func (s *Source) Schema() types.Schema { return slices.Clone(s.schema) }
 // Size returns the length of the file, or -1.
 func (s *Source) Size() int64 { return s.in.Size() }
 
-// Close closes the file. Batches outlive it.
+// Close closes the file. Batches remain valid afterward.
 func (s *Source) Close() error { return s.in.Close() }
 
 func isEnd(err error) bool { return errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) }
 
-// Splits returns runs of record batches of about target bytes (0: 8 MB). A
-// stream is a single split.
+// Splits groups consecutive record batches into splits of about target bytes, or 8 MB if target is
+// 0. A stream is a single split.
 func (s *Source) Splits(target int64) ([]connect.Split, error) {
 	if !s.isFile {
 		size := s.in.Size()
@@ -70,7 +70,7 @@ func (s *Source) Splits(target int64) ([]connect.Split, error) {
 	return splits, nil
 }
 
-// Open starts to read a split.
+// Open returns a reader for a split.
 func (s *Source) Open(ctx context.Context, split connect.Split, sc connect.Scan) (connect.Reader, error) {
 	r, err := newReader(ctx, s, sc)
 	if err != nil {
@@ -78,7 +78,7 @@ func (s *Source) Open(ctx context.Context, split connect.Split, sc connect.Scan)
 	}
 	if !s.isFile {
 		if in, ok := s.in.(interface{ Interrupt() }); ok && s.in.Size() < 0 {
-			context.AfterFunc(ctx, in.Interrupt) // or a silent pipe would outlive the query
+			context.AfterFunc(ctx, in.Interrupt) // otherwise an idle pipe would outlive the query
 		}
 		r.pos, r.end = s.start, math.MaxInt64
 		return r, nil
@@ -89,14 +89,14 @@ func (s *Source) Open(ctx context.Context, split connect.Split, sc connect.Scan)
 		to++
 	}
 	if from < 0 || to == from {
-		return nil, &connect.Error{File: s.display, Msg: "has changed since it was opened", Hint: "run the query again"}
+		return nil, &connect.Error{File: s.display, Msg: "the file has changed since it was opened", Hint: "run the query again"}
 	}
 	r.block, r.lastBlock = from, to
 	return r, nil
 }
 
-// firstRow returns the number of the first row of a block, from 0. It reads the
-// heads of the blocks before it, once.
+// firstRow returns the 0-based number of the first row of a block. It reads the headers of the
+// preceding blocks and caches the results.
 func (s *Source) firstRow(block int, read *int64) (int64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -114,14 +114,14 @@ func (s *Source) firstRow(block int, read *int64) (int64, error) {
 	return s.first[block], nil
 }
 
-// batchHead reads the head of the record batch at off.
+// batchHead reads the header of the record batch at off.
 func (s *Source) batchHead(off int64, read *int64) (*batchHead, error) {
 	m, err := readMessage(input{in: s.in, read: read}, off)
 	if err != nil {
 		return nil, err
 	}
 	if m == nil || m.kind != batchMessage {
-		return nil, errors.New("the index refers to something that is not a record batch")
+		return nil, errors.New("the index points to a message that is not a record batch")
 	}
 	return newBatchHead(m, m.header)
 }

@@ -13,31 +13,31 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// maxBuffer bounds what one compressed buffer may unpack to.
+// maxBuffer is the maximum decompressed size of one buffer.
 const maxBuffer = 1 << 30
 
-// zstdDecoder is shared: DecodeAll may be called concurrently. It decodes in
-// the goroutine of the caller.
+// zstdDecoder is shared, because DecodeAll is safe for concurrent use. It decodes on the caller's
+// goroutine.
 var zstdDecoder = sync.OnceValues(func() (*zstd.Decoder, error) {
 	return zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxWindow(maxBuffer))
 })
 
-var errSize = errors.New("a buffer does not unpack to the size it declares")
+var errSize = errors.New("a buffer does not decompress to its declared size")
 
-// unpack returns the content of a compressed buffer: its size, then the rest.
-// The declared size is compared with the most that the codec can express.
-func (l *loader) unpack(src []byte) (*memory.Buffer, error) {
+// decompress decodes a compressed buffer, which consists of the decompressed size followed by the
+// data. The declared size is checked against the codec's maximum compression ratio.
+func (l *loader) decompress(src []byte) (*memory.Buffer, error) {
 	if len(src) < 8 {
 		return nil, errSize
 	}
 	n := int64(binary.LittleEndian.Uint64(src))
 	src = src[8:]
-	ratio := int64(256) // lz4: a byte adds 255 to a length
+	ratio := int64(256) // LZ4: each byte adds at most 255 to a length
 	if l.codec == codecZstd {
-		ratio = 1 << 15 // four bytes repeat one 128 K times
+		ratio = 1 << 15 // zstd: four bytes can repeat one byte 128K times
 	}
 	if n < 0 || n > maxBuffer || n > 64+int64(len(src))*ratio {
-		return nil, fmt.Errorf("a buffer declares that its %d bytes unpack to %d, which they cannot", len(src), n)
+		return nil, fmt.Errorf("a compressed buffer of %d bytes declares an impossible size of %d bytes", len(src), n)
 	}
 	counted, err := l.expansion.Add(int64(len(src)), n)
 	if err != nil {
@@ -46,14 +46,14 @@ func (l *loader) unpack(src []byte) (*memory.Buffer, error) {
 	l.expanded += counted
 	buf := memory.NewResizableBuffer(l.mem)
 	buf.Resize(int(n))
-	if err := unpackInto(buf.Bytes(), l.codec, src); err != nil {
+	if err := decompressInto(buf.Bytes(), l.codec, src); err != nil {
 		buf.Release()
 		return nil, err
 	}
 	return buf, nil
 }
 
-func unpackInto(dst []byte, codec int8, src []byte) error {
+func decompressInto(dst []byte, codec int8, src []byte) error {
 	if codec == codecZstd {
 		d, err := zstdDecoder()
 		if err != nil {

@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// TestDeclaredSizes: a compressed buffer is read only if it unpacks to just the size that stands before it. That may be 0.
+// TestDeclaredSizes checks that a compressed buffer is accepted only if it decompresses to exactly
+// its declared size, which may be 0.
 func TestDeclaredSizes(t *testing.T) {
 	for _, text := range []string{"", "some bytes"} {
 		var byLZ4, byZstd bytes.Buffer
@@ -30,7 +31,7 @@ func TestDeclaredSizes(t *testing.T) {
 			for size := len(text) - 1; size <= len(text)+1; size++ {
 				mem := memory.DefaultAllocator
 				l := &loader{batchHead: &batchHead{codec: codec}, mem: mem, expansion: scan.NewExpansion(mem)}
-				buf, err := l.unpack(append(le64(int64(size)), packed...))
+				buf, err := l.decompress(append(le64(int64(size)), packed...))
 				if (err == nil) != (size == len(text)) || err == nil && string(buf.Bytes()) != text {
 					t.Errorf("%q by codec %d, declared as %d bytes: %v", text, codec, size, err)
 				}

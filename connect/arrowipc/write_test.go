@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// writeTable returns the file or stream of a table, written batch rows at a time.
+// writeTable writes a table as a file or a stream, batch rows at a time, and returns the bytes.
 func writeTable(t testing.TB, schema types.Schema, cols []arrow.Array, batch int, stream bool) []byte {
 	t.Helper()
 	var out damage.Out
@@ -36,7 +36,7 @@ func writeTable(t testing.TB, schema types.Schema, cols []arrow.Array, batch int
 		if err != nil {
 			t.Fatal(err)
 		}
-		if from%2 == 0 { // so that there is more than one record batch
+		if from%2 == 0 { // produce more than one record batch
 			if err := sink.(*Sink).Flush(); err != nil {
 				t.Fatal(err)
 			}
@@ -51,8 +51,8 @@ func writeTable(t testing.TB, schema types.Schema, cols []arrow.Array, batch int
 	return out.Bytes()
 }
 
-// What is written reads back the same: every type, any number of rows, as a
-// file, a stream, and a stream through a pipe.
+// TestRoundTrip checks that every type and various row counts survive a round trip through a file,
+// a stream and a pipe.
 func TestRoundTrip(t *testing.T) {
 	for _, rows := range []int{0, 1, 3000} {
 		cols := damage.Table(t, checked(t), uint64(rows), damage.Every(), rows)
@@ -81,12 +81,13 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// pipe makes an input of a stream.
+// pipe adapts a BufferedStream to scan.Input.
 type pipe struct{ *scan.BufferedStream }
 
 func (pipe) Close() error { return nil }
 
-// Splits cut a file between record batches, and number rows all the same.
+// TestSplits checks that a file is split between record batches and that row numbers do not depend
+// on the splits.
 func TestSplits(t *testing.T) {
 	schema := types.Schema{{Name: "i", Type: types.INT}}
 	b := vec.NewFixedBuilder[int64](checked(t), arrow.PrimitiveTypes.Int64, 5000)
@@ -102,7 +103,7 @@ func TestSplits(t *testing.T) {
 		if err != nil || target == 1 && len(splits) != 50 || target == 0 && len(splits) != 1 {
 			t.Fatalf("target %d: %d splits, %v", target, len(splits), err)
 		}
-		slices.Reverse(splits) // the last first: the heads before it must be read
+		slices.Reverse(splits) // start at the end to force reading the earlier headers
 		n := 5000
 		for _, s := range splits {
 			got, err := conntest.Read(one{src, s}, 0, checked(t), cols, 64)
@@ -131,7 +132,7 @@ func TestSplits(t *testing.T) {
 	}
 }
 
-// one is a source of a single split.
+// one is a source that returns a single split.
 type one struct {
 	connect.Source
 	split connect.Split
@@ -139,7 +140,7 @@ type one struct {
 
 func (o one) Splits(int64) ([]connect.Split, error) { return []connect.Split{o.split}, nil }
 
-// What cannot be read or written is told.
+// TestRefusals checks the errors for data that cannot be read or written.
 func TestRefusals(t *testing.T) {
 	if err := Check(types.Schema{{Name: "a", Type: types.INT}, {Name: "a", Type: types.INT}}); err == nil || !strings.HasPrefix(err.Error(), `column "a": is there twice`) {
 		t.Error(err)
@@ -156,7 +157,8 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// TestUnknownRowNumber: where the record batches before a row cannot be counted, its number is not known, which is 0.
+// TestUnknownRowNumber checks that the row number is 0 (unknown) if the preceding record batches
+// cannot be counted.
 func TestUnknownRowNumber(t *testing.T) {
 	schema := damage.Every()
 	cols := damage.Table(t, checked(t), 1, schema, 30)

@@ -14,7 +14,7 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write down what the tests give now")
 
-// smallFile has three rows in two batches.
+// smallFile returns a file with three rows in two batches.
 func smallFile(t *testing.T) []byte {
 	t.Helper()
 	mem := checked(t)
@@ -32,7 +32,7 @@ func smallFile(t *testing.T) []byte {
 	return writeTable(t, types.Schema{{Name: "n", Type: types.INT}, {Name: "t", Type: types.STRING}}, cols, 2, false)
 }
 
-// TestWrongFigures changes each four bytes of small files.
+// TestWrongFigures corrupts each 4-byte word of some small files in turn.
 func TestWrongFigures(t *testing.T) {
 	deltas, err := os.ReadFile("testdata/delta.arrows")
 	if err != nil {

@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestAbandonedDictionary writes texts that come with codes, in a chunk whose own dictionary ends midway because it does not pay.
+// TestAbandonedDictionary writes dictionary-encoded strings to a chunk that switches to plain
+// encoding partway through.
 func TestAbandonedDictionary(t *testing.T) {
 	mem := checked(t)
 	const values, rows = 8000, 40_000
@@ -25,7 +26,7 @@ func TestAbandonedDictionary(t *testing.T) {
 	dictionary := texts.NewArray()
 	texts.Release()
 	for i := range codes {
-		codes[i] = int32(i % 100) // the first rows repeat, those behind them are all new, and then the first come again
+		codes[i] = int32(i % 100) // repeated values, then all new values, then the first ones again
 		if i >= 2000 && i < 2000+values {
 			codes[i] = int32(i - 2000)
 		}
@@ -50,7 +51,8 @@ func TestAbandonedDictionary(t *testing.T) {
 	}
 }
 
-// TestDistinctFloats32 writes numbers of four bytes that do not repeat. Their codes become plain values before the first page ends.
+// TestDistinctFloats32 writes unique 4-byte values, so that the dictionary is abandoned before the
+// first page ends.
 func TestDistinctFloats32(t *testing.T) {
 	const rows = dictTrialValues + 1
 	floats := vec.NewFixedBuilder[float32](checked(t), arrow.PrimitiveTypes.Float32, rows)

@@ -41,7 +41,7 @@ func (w *leafWriter) append(a arrow.Array, s valueSlots) error {
 	return w.dropPoorDictionary()
 }
 
-// valueWriter returns what writes row i of the array, which is not NULL.
+// valueWriter returns a function that writes row i of the array. The row must not be NULL.
 func (w *leafWriter) valueWriter(a arrow.Array) (func(i int32) error, error) {
 	if a.DataType().ID() == arrow.NULL {
 		return func(int32) error { return nil }, nil
@@ -104,9 +104,9 @@ func (w *leafWriter) intervals(v []arrow.MonthDayNanoInterval) func(i int32) err
 		ms := x.Nanoseconds / 1_000_000
 		switch {
 		case x.Months < 0 || x.Days < 0 || x.Nanoseconds < 0:
-			return errors.New("holds a negative INTERVAL, which Parquet does not have")
+			return errors.New("Parquet cannot store a negative INTERVAL")
 		case ms*1_000_000 != x.Nanoseconds || ms > math.MaxUint32:
-			return fmt.Errorf("holds an INTERVAL with %d ns, but Parquet has milliseconds, up to 49 days of them", x.Nanoseconds)
+			return fmt.Errorf("cannot write an INTERVAL with %d ns: Parquet supports only whole milliseconds, up to 49 days", x.Nanoseconds)
 		}
 		var b [12]byte
 		binary.LittleEndian.PutUint32(b[:], uint32(x.Months))
@@ -117,14 +117,14 @@ func (w *leafWriter) intervals(v []arrow.MonthDayNanoInterval) func(i int32) err
 	}
 }
 
-// texts writes strings of bytes. What comes as codes is looked up once a
-// value, as long as the chunk has a dictionary too.
+// texts returns a function that writes byte array values. For dictionary-encoded input, each
+// distinct value is looked up only once, as long as the chunk also uses a dictionary.
 func (w *leafWriter) texts(a arrow.Array) func(i int32) error {
 	r := vec.Strings(a)
 	one := func(i int32) (int32, bool, error) {
 		v := r.At(int(i))
 		if len(v) > maxValueBytes {
-			return 0, false, fmt.Errorf("holds a value of %d MB; up to %d can be written", len(v)>>20, maxValueBytes>>20)
+			return 0, false, fmt.Errorf("a value of %d MB exceeds the limit of %d MB", len(v)>>20, maxValueBytes>>20)
 		}
 		if w.dict != nil && len(w.dict.data) > codec.MaxPage {
 			return 0, false, errLongRow
@@ -140,7 +140,7 @@ func (w *leafWriter) texts(a arrow.Array) func(i int32) error {
 		}
 	}
 	codes := vec.Codes(d)
-	ours := make([]int32, d.Dictionary().Len()) // code+1; 0: not looked up
+	ours := make([]int32, d.Dictionary().Len()) // output code plus 1; 0 if not yet looked up
 	return func(i int32) error {
 		theirs := codes[i]
 		if c := ours[theirs]; c > 0 && w.dict != nil {

@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// applyCondition clears matches where a row does not fulfil the condition. A condition that it cannot judge leaves all rows.
+// applyCondition clears matches[i] for each row that does not satisfy the condition. A condition
+// that it cannot evaluate keeps all rows.
 func applyCondition(a arrow.Array, c connect.Condition, matches []bool) {
 	valid := vec.ValidityOf(a)
 	if c.Op == connect.IsNull || c.Op == connect.NotNull {
@@ -36,7 +37,8 @@ func applyCondition(a arrow.Array, c connect.Condition, matches []bool) {
 	}
 }
 
-// applyToNumbers is restrict for integers and floats. It returns false for others.
+// applyToNumbers implements applyCondition for integers and floats. It returns false for other
+// types.
 func applyToNumbers(a arrow.Array, c connect.Condition, matches []bool) bool {
 	switch want := c.Value.(type) {
 	case int64:
@@ -63,7 +65,8 @@ func applyToNumbers(a arrow.Array, c connect.Condition, matches []bool) bool {
 	return false
 }
 
-// compareAll clears matches where a comparison does not hold. NaN, which want is not, is greater than all numbers.
+// compareAll clears matches[i] where the comparison is false. NaN is greater than all numbers, and
+// want must not be NaN.
 func compareAll[T int8 | int16 | int32 | int64 | float32 | float64, N int64 | float64](vals []T, op connect.Comparison, want N, matches []bool) {
 	vals = vals[:len(matches)]
 	switch op {
@@ -90,7 +93,7 @@ func compareAll[T int8 | int16 | int32 | int64 | float32 | float64, N int64 | fl
 	}
 }
 
-// rowTest returns a test of rows that are not NULL, or nil.
+// rowTest returns a predicate for non-NULL rows, or nil if the condition cannot be evaluated.
 func rowTest(a arrow.Array, c connect.Condition) func(i int) bool {
 	switch want := c.Value.(type) {
 	case string:
@@ -116,7 +119,8 @@ func boolToInt(b bool) int {
 	return 0
 }
 
-// textTest judges each value of a dictionary once.
+// textTest returns a predicate for a string column. For a dictionary, it evaluates each distinct
+// value once.
 func textTest(a arrow.Array, op connect.Comparison, want []byte) func(i int) bool {
 	if !vec.IsText(a.DataType()) {
 		return nil
@@ -137,7 +141,7 @@ func textTest(a arrow.Array, op connect.Comparison, want []byte) func(i int) boo
 	return func(i int) bool { return satisfies(op, bytes.Compare(r.At(i), want)) }
 }
 
-// satisfies reports whether a comparison that came out as c (as of cmp.Compare) fulfils op.
+// satisfies reports whether c, a result of cmp.Compare, satisfies op.
 func satisfies(op connect.Comparison, c int) bool {
 	switch op {
 	case connect.Equal:

@@ -13,13 +13,14 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestApplyCondition compares columns of each type with a value that they have, and with those on both sides of it. Rows that were left out before stay so.
+// TestApplyCondition compares columns of each type with constants that are equal to, below and
+// above their values. Rows that were already excluded must stay excluded.
 func TestApplyCondition(t *testing.T) {
 	mem := checked(t)
 	whole := []any{int64(-3), int64(5), int64(7), int64(9)}
 	for _, c := range []struct {
 		typ    types.Type
-		values []any // in order
+		values []any // ascending
 	}{
 		{types.INT8, whole}, {types.INT16, whole}, {types.INT32, whole}, {types.INT, whole}, {types.DATE, whole}, {types.TIMESTAMP, whole},
 		{types.FLOAT32, []any{-3.5, 0.0, 7.25, 9.0}}, {types.FLOAT, []any{-3.5, 0.0, 7.25, 9.0}}, {types.BOOL, []any{false, true}}, {types.STRING, []any{"", "ab", "abc", "b"}}, {types.BYTES, []any{"", "ab", "abc", "b"}},

@@ -10,19 +10,19 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-var errShape = errors.New("the parts of a nested column do not go together")
+var errShape = errors.New("the levels of a nested column are inconsistent")
 
-// assembler makes nested arrays of the levels and values of their leaves.
+// assembler builds nested arrays from the levels and values of their leaves.
 type assembler struct {
 	mem    memory.Allocator
 	chunks map[*leaf]*chunk
-	arrays map[*leaf]arrow.Array // what each leaf gave, one value or NULL a slot
+	arrays map[*leaf]arrow.Array // decoded values of each leaf, with one value or NULL per slot
 }
 
-// listLevels is which levels matter to a node: those of the LIST around it.
+// listLevels holds the repetition and definition levels of the LIST that encloses a node.
 type listLevels struct{ rep, def uint8 }
 
-// firstLeaf is the leaf whose levels stand for a node.
+// firstLeaf returns the leaf whose levels are used to reconstruct a node.
 func firstLeaf(n *node) *leaf {
 	for n.leaf == nil {
 		n = n.children[0]
@@ -30,7 +30,7 @@ func firstLeaf(n *node) *leaf {
 	return n.leaf
 }
 
-// build returns the array of a node, one row for each place where it could be.
+// build returns the array for a node, with one row for each position at which the node can occur.
 func (a *assembler) build(n *node, in listLevels) (arrow.Array, error) {
 	switch {
 	case n.leaf != nil:
@@ -50,13 +50,13 @@ func (a *assembler) list(n *node, in listLevels) (arrow.Array, error) {
 	elems := 0
 	for i, d := range lv.defs {
 		rep := lv.reps[i]
-		if rep <= in.rep && d >= in.def { // another LIST
+		if rep <= in.rep && d >= in.def { // start of a new list
 			if d < n.def {
 				absent = append(absent, int32(len(offs)-1))
 			}
 			offs = append(offs, int32(elems))
 		}
-		if rep <= n.rep && d >= n.elemDef { // another element of the last one
+		if rep <= n.rep && d >= n.elemDef { // another element of the current list
 			if len(offs) == 1 || elems == math.MaxInt32 {
 				return nil, errShape
 			}

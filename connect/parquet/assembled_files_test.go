@@ -16,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/thrift"
 )
 
-// assembledGroup is a row group of a file that a test puts together from pages.
+// assembledGroup is a row group that a test builds from raw pages.
 type assembledGroup struct {
 	rows   int64
 	chunks []assembledChunk
@@ -28,7 +28,8 @@ type assembledChunk struct {
 	stats  meta.Statistics
 }
 
-// assembleFile returns a file without compression. elems lacks the root. The footer lists the row groups in order, by their positions in groups; nil: as they lie.
+// assembleFile builds an uncompressed file. elems excludes the root. order lists the indexes of
+// groups in footer order; if it is nil, the footer uses file order.
 func assembleFile(columns int32, elems []meta.Element, order []int, groups ...assembledGroup) []byte {
 	leaves := slices.DeleteFunc(slices.Clone(elems), func(e meta.Element) bool { return !e.IsLeaf })
 	data, rows := []byte(magic), int64(0)
@@ -58,7 +59,8 @@ func pageV1(values int32, enc meta.Encoding, body string) string {
 	return string(meta.AppendPage(nil, header)) + body
 }
 
-// pageV2 is a page of version 2 with plain values. unpacked is the size that its header declares.
+// pageV2 returns a version 2 data page with plain values. unpacked is the uncompressed size that
+// its header declares.
 func pageV2(values, repBytes, defBytes, unpacked int32, body string) string {
 	w := &thrift.Writer{}
 	w.Begin()
@@ -85,7 +87,7 @@ func plainInt32s(values ...int32) string {
 	return string(b)
 }
 
-// levelRuns encodes levels as a page of version 1 has them, each as a run of its own.
+// levelRuns encodes levels for a version 1 page, with a separate run for each level.
 func levelRuns(levels ...byte) string {
 	b := binary.LittleEndian.AppendUint32(nil, uint32(2*len(levels)))
 	for _, l := range levels {
@@ -94,12 +96,13 @@ func levelRuns(levels ...byte) string {
 	return string(b)
 }
 
-// TestLevelsOfPages reads two rows of one column. Levels and values that do not go together are an error, never other rows.
+// TestLevelsOfPages reads two rows of one column. Inconsistent levels and values must cause an
+// error, never wrong rows.
 func TestLevelsOfPages(t *testing.T) {
 	const (
 		early    = "the page ends before its last value"
 		tooLong  = "a page's levels are longer than the page"
-		mismatch = "the parts of a nested column do not go together"
+		mismatch = "the levels of a nested column are inconsistent"
 	)
 	number := func(name string, rep meta.Repetition) meta.Element { return value(name, rep, meta.Int32, meta.None) }
 	flat, list := []meta.Element{number("a", meta.Optional)}, []meta.Element{number("a", meta.Repeated)}
@@ -130,7 +133,7 @@ func TestLevelsOfPages(t *testing.T) {
 		{"the same in a structure", append([]meta.Element{branch("s", meta.Required, meta.None, 1)}, pair...), []assembledChunk{three, two}, mismatch},
 		{"version 2", flat, second(0, 2, 10, "\x04\x01"+plainInt32s(7, 8)), "[[7] [8]]"},
 		{"version 2 of NULLs", flat, second(0, 2, 2, "\x04\x00"), "[[∅] [∅]]"},
-		{"version 2 with undeclared bytes", flat, second(0, 2, 2, "\x04\x00"+plainInt32s(7)), "does not unpack to the size it declares"},
+		{"version 2 with undeclared bytes", flat, second(0, 2, 2, "\x04\x00"+plainInt32s(7)), "the data does not decompress to its declared size"},
 		{"version 2 with a negative length", flat, second(-1, 3, 10, "\x04\x01"+plainInt32s(7, 8)), tooLong},
 	} {
 		rows, err := damage.Read(t, Open, assembleFile(1, c.elems, nil, assembledGroup{2, c.chunks}))
@@ -140,7 +143,8 @@ func TestLevelsOfPages(t *testing.T) {
 	}
 }
 
-// TestDamageInSkippedRows asks for one row. Damage in a page that has to be unpacked on the way is an error.
+// TestDamageInSkippedRows requests a single row and checks that damage is reported in any page that
+// must be decompressed to reach it.
 func TestDamageInSkippedRows(t *testing.T) {
 	const rows, half = 64, 32
 	keys := make([]int32, rows)
@@ -161,7 +165,8 @@ func TestDamageInSkippedRows(t *testing.T) {
 			{values: rows, pages: pageV1(rows, meta.Plain, plainInt32s(keys...))}, {values: rows, pages: c.first + whole},
 		}}), connect.Options{})
 		mem := checkedFor(t, src)
-		// The reader skips small batches whole. It reads single rows of a large batch if a bound is the only condition.
+		// The reader skips small batches entirely. In a large batch, it reads individual rows if
+		// the only condition is a bound.
 		for _, scan := range []struct{ batch, key int }{{8, 1}, {8, 63}, {rows, 1}, {rows, 20}} {
 			bound := &connect.Bound{Sole: true}
 			bound.Tighten(int64(scan.key))
@@ -175,7 +180,8 @@ func TestDamageInSkippedRows(t *testing.T) {
 	}
 }
 
-// TestNullsOfSeveralPages: a batch has the NULLs of all its pages, also where later pages have none.
+// TestNullsOfSeveralPages checks that a batch keeps the NULLs of an earlier page even if later
+// pages have none.
 func TestNullsOfSeveralPages(t *testing.T) {
 	pages := pageV1(2, meta.Plain, levelRuns(0, 1)+plainInt32s(1))
 	for n := range int32(2) {

@@ -79,7 +79,7 @@ func drain(tb testing.TB, src connect.Source, scan connect.Scan) (rows int) {
 	return rows
 }
 
-// million makes a million rows of what files mostly hold.
+// million generates a million rows of typical data.
 func million(b *testing.B) (types.Schema, []arrow.Array) {
 	const rows = 1_000_000
 	mem := memory.DefaultAllocator

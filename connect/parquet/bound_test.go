@@ -19,7 +19,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// readWithinBound returns the rows whose first column is no greater than a bound, which the reader is told.
+// readWithinBound pushes a bound down to the reader and returns the rows whose first column does
+// not exceed it.
 func readWithinBound(t *testing.T, data []byte, most int64, batch int) (rows [][]string, err error) {
 	t.Helper()
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
@@ -58,7 +59,8 @@ func readWithinBound(t *testing.T, data []byte, most int64, batch int) (rows [][
 	return rows, nil
 }
 
-// TestRowsWithinBound reads columns of each type under a bound of which just a few rows are within. Those are whole; of the others the columns may hold anything.
+// TestRowsWithinBound reads columns of each type with a bound that only a few rows satisfy. Those
+// rows must be complete, while the other rows may hold any values.
 func TestRowsWithinBound(t *testing.T) {
 	const rows = 600
 	r := rand.New(rand.NewPCG(14, 15))
@@ -91,7 +93,8 @@ func TestRowsWithinBound(t *testing.T) {
 	}
 }
 
-// TestDamageWithinBound changes a bit of a page, each time of another one, and reads just the rows within a bound: those are right, or there is an error.
+// TestDamageWithinBound flips a bit in each page in turn and reads only the rows within a bound.
+// The result must be either the correct rows or an error.
 func TestDamageWithinBound(t *testing.T) {
 	const rows, most = 400, 3
 	mem, schema := checked(t), append(types.Schema{{Name: "key", Type: types.INT}}, damage.Every()...)

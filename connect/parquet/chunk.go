@@ -16,31 +16,31 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-const maxPageHeader = 1 << 20 // statistics of long strings may be in it
+const maxPageHeader = 1 << 20 // a header may include statistics for long strings
 
-// chunk reads the pages of one column of a row group.
+// chunk reads the pages of one column chunk.
 type chunk struct {
 	leaf *leaf
 	col  columnReader
 	mem  memory.Allocator
 	win  chunkWindow
-	pos  int64 // in the file, of the next page
-	left int64 // values, NULLs counted, in pages that have not been begun
+	pos  int64 // file offset of the next page
+	left int64 // values, including NULLs, in the pages not yet started
 	kind meta.Codec
 
 	page     meta.Page
-	pageLeft int  // values of the page that have not been read
-	loaded   bool // the page's bytes are unpacked
-	first    bool // no data page has been seen
+	pageLeft int  // unread values in the current page
+	loaded   bool // the current page has been decompressed
+	first    bool // no data page has been seen yet
 	defs     encoding.Hybrid
 	reps     encoding.Hybrid
-	scratch  []byte // a page that is not kept
+	scratch  []byte // buffer for pages that arrays do not retain
 	mask     []uint8
-	none     []uint8 // the mask of rows without a value
+	none     []uint8 // an all-NULL mask
 	nested   levels
 
 	expansion *scan.Expansion
-	pageBytes int64 // of the current data page, as counted in expansion
+	pageBytes int64 // bytes that the current data page has added to expansion
 }
 
 func newChunk(l *leaf, mem memory.Allocator, c *meta.Chunk, win chunkWindow, expansion *scan.Expansion) *chunk {
@@ -62,7 +62,7 @@ func (c *chunk) release() {
 	}
 }
 
-// begin makes sure that there are values left in the page, unpacked or not.
+// begin advances to a page that has unread values. It does not decompress the page.
 func (c *chunk) begin() error {
 	for c.pageLeft == 0 {
 		if c.left == 0 {
@@ -76,7 +76,7 @@ func (c *chunk) begin() error {
 		switch c.page.Type {
 		case meta.DictionaryPage:
 			if !c.first {
-				return errors.New("a dictionary comes after the values")
+				return errors.New("a dictionary page follows a data page")
 			}
 			c.first = false
 			if err := c.loadDictionary(); err != nil {
@@ -84,7 +84,7 @@ func (c *chunk) begin() error {
 			}
 		case meta.DataPage, meta.DataPageV2:
 			if int64(c.page.Values) > c.left {
-				return fmt.Errorf("a page declares %d values where %d are left", c.page.Values, c.left)
+				return fmt.Errorf("a page declares %d values, but only %d remain", c.page.Values, c.left)
 			}
 			c.first = false
 			c.left -= int64(c.page.Values)
@@ -97,7 +97,7 @@ func (c *chunk) begin() error {
 	return nil
 }
 
-// header reads the header at pos, checks it, and returns its length.
+// header reads and validates the page header at c.pos and returns its length.
 func (c *chunk) header() (int, error) {
 	for want := 64; ; want *= 4 {
 		have := c.win.availableBytes(c.pos, want)
@@ -124,15 +124,15 @@ func (c *chunk) checkHeader(n int) error {
 	known := p.Type == meta.DataPage || p.Type == meta.DictionaryPage || p.Type == meta.DataPageV2
 	switch {
 	case c.pos+int64(n)+int64(p.Compressed) > c.win.end:
-		return errors.New("a page reaches beyond the end of its column")
+		return errors.New("a page extends past the end of its column chunk")
 	case !known:
 		return nil
 	case !p.HasHeader || p.Values < 0:
-		return errors.New("a page header lacks its number of values")
+		return errors.New("a page header has no value count")
 	case p.Uncompressed > codec.MaxPage:
-		return connect.Unsupported("a page declares %d bytes unpacked; up to %d are read", p.Uncompressed, codec.MaxPage)
+		return connect.Unsupported("a page declares %d uncompressed bytes, but the limit is %d", p.Uncompressed, codec.MaxPage)
 	case int64(p.Uncompressed) > codec.MaxUnpacked(c.kind, int(p.Compressed)):
-		return fmt.Errorf("a page declares that its %d bytes unpack to %d, which they cannot", p.Compressed, p.Uncompressed)
+		return fmt.Errorf("a compressed page of %d bytes declares an impossible size of %d bytes", p.Compressed, p.Uncompressed)
 	case p.Type == meta.DataPageV2 && (p.DefBytes < 0 || p.RepBytes < 0 ||
 		int64(p.DefBytes)+int64(p.RepBytes) > int64(min(p.Compressed, p.Uncompressed))):
 		return errors.New("a page's levels are longer than the page")
@@ -140,7 +140,7 @@ func (c *chunk) checkHeader(n int) error {
 	return nil
 }
 
-// load unpacks the page that begin has found.
+// load decompresses the current page.
 func (c *chunk) load() error {
 	if c.loaded {
 		return nil
@@ -157,7 +157,7 @@ func (c *chunk) load() error {
 	return nil
 }
 
-// payload returns the bytes of the page as they are in the file.
+// payload returns the raw bytes of the page after verifying its checksum.
 func (c *chunk) payload() ([]byte, error) {
 	b, err := c.win.at(c.pos, int(c.page.Compressed))
 	if err == nil && c.page.HasCRC && crc32.ChecksumIEEE(b) != c.page.CRC {
@@ -166,7 +166,7 @@ func (c *chunk) payload() ([]byte, error) {
 	return b, err
 }
 
-// space returns n bytes to unpack to.
+// space returns a buffer of n bytes to decompress into.
 func (c *chunk) space(n int, inColumnBuffer bool) ([]byte, *memory.Buffer) {
 	if inColumnBuffer {
 		buf := memory.NewResizableBuffer(c.mem)
@@ -182,8 +182,8 @@ func (c *chunk) space(n int, inColumnBuffer bool) ([]byte, *memory.Buffer) {
 	return c.scratch[:n], nil
 }
 
-// unpack returns src unpacked to n bytes.
-func (c *chunk) unpack(src []byte, n int, kind meta.Codec, inColumnBuffer bool) ([]byte, *memory.Buffer, error) {
+// decompress decompresses src, which must yield n bytes.
+func (c *chunk) decompress(src []byte, n int, kind meta.Codec, inColumnBuffer bool) ([]byte, *memory.Buffer, error) {
 	if kind == meta.Uncompressed && !inColumnBuffer && len(src) == n {
 		return src, nil, nil
 	}
@@ -191,7 +191,7 @@ func (c *chunk) unpack(src []byte, n int, kind meta.Codec, inColumnBuffer bool) 
 	if err != nil {
 		return nil, nil, err
 	}
-	if c.page.Type != meta.DictionaryPage { // a dictionary stays until the row group ends
+	if c.page.Type != meta.DictionaryPage { // a dictionary is kept until the end of the row group
 		c.expansion.Retire(c.pageBytes)
 		c.pageBytes = counted
 	}
@@ -200,7 +200,7 @@ func (c *chunk) unpack(src []byte, n int, kind meta.Codec, inColumnBuffer bool) 
 		if buf != nil {
 			buf.Release()
 		}
-		return nil, nil, fmt.Errorf("a page cannot be unpacked: %w", err)
+		return nil, nil, fmt.Errorf("cannot decompress a page: %w", err)
 	}
 	return dst, buf, nil
 }
@@ -213,13 +213,13 @@ func (c *chunk) loadDictionary() error {
 	if c.page.Encoding != meta.Plain && c.page.Encoding != meta.PlainDictionary {
 		return encoding.Unknown(c.page.Encoding)
 	}
-	data, buf, err := c.unpack(b, int(c.page.Uncompressed), c.kind, true)
+	data, buf, err := c.decompress(b, int(c.page.Uncompressed), c.kind, true)
 	if err != nil {
 		return err
 	}
 	defer buf.Release()
 	c.pos += int64(c.page.Compressed)
-	c.page.Compressed = 0 // it has been passed
+	c.page.Compressed = 0 // already skipped
 	return c.col.dictionary(&page{enc: meta.Plain, data: data, buf: buf, values: int(c.page.Values)})
 }
 
@@ -228,7 +228,7 @@ func (c *chunk) loadV1() error {
 	if err != nil {
 		return err
 	}
-	data, buf, err := c.unpack(b, int(c.page.Uncompressed), c.kind, c.col.retainsPageData(c.page.Encoding))
+	data, buf, err := c.decompress(b, int(c.page.Uncompressed), c.kind, c.col.retainsPageData(c.page.Encoding))
 	if err != nil {
 		return err
 	}
@@ -244,13 +244,13 @@ func (c *chunk) loadV1() error {
 	return c.col.page(&page{enc: c.page.Encoding, data: data, buf: buf, values: int(c.page.Values)})
 }
 
-// levelsV1 starts on levels that have their length before them, and returns what follows.
+// levelsV1 starts decoding length-prefixed levels and returns the data that follows them.
 func (c *chunk) levelsV1(data []byte, h *encoding.Hybrid, maxLevel uint8, enc meta.Encoding) ([]byte, error) {
 	if maxLevel == 0 {
 		return data, nil
 	}
 	if enc != meta.RLE {
-		return nil, connect.Unsupported("a page's levels have encoding %d, which cannot be read", enc)
+		return nil, connect.Unsupported("level encoding %d is not supported", enc)
 	}
 	if len(data) < 4 || int64(binary.LittleEndian.Uint32(data)) > int64(len(data)-4) {
 		return nil, errors.New("a page's levels are longer than the page")
@@ -273,11 +273,12 @@ func (c *chunk) loadV2() error {
 	values := int(p.Uncompressed) - n
 	var data []byte
 	var buf *memory.Buffer
-	// The levels are used while the values are, so they must not lie in the window alone.
+	// Copy the levels, because they are needed for as long as the values and the window may be
+	// reused.
 	lv := make([]byte, n, n+encoding.Padding)
 	copy(lv, b)
 	if values > 0 || len(b) > n {
-		if data, buf, err = c.unpack(b[n:], values, kind, c.col.retainsPageData(p.Encoding)); err != nil {
+		if data, buf, err = c.decompress(b[n:], values, kind, c.col.retainsPageData(p.Encoding)); err != nil {
 			return err
 		}
 	} else {

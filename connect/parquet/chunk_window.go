@@ -11,29 +11,29 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// How much is read at once. A chunk is read ahead by a share of aheadInAll;
-// chunks that are small and lie side by side come with one read.
+// Read sizes. Each chunk reads ahead by its share of aheadInAll. Small adjacent chunks are fetched
+// with a single read.
 const (
-	aheadInAll = 16 << 20 // of all columns of a row group together
+	aheadInAll = 16 << 20 // total for all columns of a row group
 	aheadMost  = 1 << 20
 	aheadLeast = 64 << 10
 	smallChunk = 256 << 10
-	smallGap   = 32 << 10 // worth reading over rather than asking twice
+	smallGap   = 32 << 10 // cheaper to read than to issue a second request
 )
 
-// chunkWindow is the part of a chunk that is in memory.
+// chunkWindow is the part of a column chunk that is in memory.
 type chunkWindow struct {
 	in    scan.Input
-	read  *int64 // counts bytes taken from the file
-	end   int64  // of the chunk
+	read  *int64 // counts the bytes read from the file
+	end   int64  // end offset of the chunk
 	ahead int
-	off   int64 // of data
+	off   int64 // file offset of data
 	data  []byte
-	own   []byte // what data lies in, unless it is shared with other chunks
+	own   []byte // backing buffer of data, unless it is shared with other chunks
 	mem   memory.Allocator
 }
 
-// release frees the window. Its data is of no use then.
+// release frees the window. Its data must not be used afterward.
 func (w *chunkWindow) release() {
 	if w.own != nil {
 		w.mem.Free(w.own)
@@ -41,19 +41,18 @@ func (w *chunkWindow) release() {
 	w.own, w.data = nil, nil
 }
 
-// at returns n bytes from off on, which stay until the next call; more may
-// follow them in the slice's capacity, encoding.Padding at least. Both lie in
-// the chunk, or it is an error.
+// at returns the n bytes at off, which must be within the chunk. The result is valid until the next
+// call, and has at least encoding.Padding bytes of spare capacity.
 func (w *chunkWindow) at(off int64, n int) ([]byte, error) {
 	if off < 0 || n < 0 || off > w.end || int64(n) > w.end-off {
-		return nil, errors.New("a page reaches beyond the end of its column")
+		return nil, errors.New("a page extends past the end of its column chunk")
 	}
 	if off >= w.off && off+int64(n) <= w.off+int64(len(w.data)) {
 		from := int(off - w.off)
 		return w.data[from : from+n : cap(w.data)], nil
 	}
 	want := int(min(int64(max(n, w.ahead)), w.end-off))
-	var tail []byte // what is here already
+	var tail []byte // the part that is already in memory
 	if off >= w.off && off < w.off+int64(len(w.data)) {
 		tail = w.data[off-w.off:]
 		tail = tail[:min(len(tail), want)]
@@ -75,7 +74,7 @@ func (w *chunkWindow) at(off int64, n int) ([]byte, error) {
 	return w.data[:n:cap(w.data)], nil
 }
 
-// availableBytes returns how many bytes the chunk has from off on, up to n.
+// availableBytes returns the number of bytes in the chunk starting at off, up to n.
 func (w *chunkWindow) availableBytes(off int64, n int) int {
 	return int(max(0, min(int64(n), w.end-off)))
 }
@@ -91,15 +90,16 @@ func readFull(in io.ReaderAt, b []byte, off int64) error {
 	return &readError{err}
 }
 
-// readError is a fault of the file's place, not of its content.
+// A readError is an I/O error, as opposed to an error in the file's contents.
 type readError struct{ err error }
 
 func (e *readError) Error() string { return fmt.Sprintf("read failed: %v", e.err) }
 func (e *readError) Unwrap() error { return e.err }
 
-// prefetch reads chunks that are small and lie side by side at once, and has an input over a network read the others ahead. They come in the order of the file.
+// prefetch fetches small adjacent chunks with a single read, and starts read-ahead for the other
+// chunks if the input is remote. ws must be in file order.
 func prefetch(ws []*chunkWindow, starts []int64) error {
-	type run struct{ from, to int } // in ws
+	type run struct{ from, to int } // indexes into ws
 	var runs []run
 	for i := 0; i < len(ws); {
 		j := i + 1

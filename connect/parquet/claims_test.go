@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 )
 
-// claiming is a file whose footer claims rows, in columns of bytes each that hold nothing.
+// claiming returns a file whose footer claims the given number of rows, in columns of the given
+// size that contain no data.
 func claiming(rows int64, columns, bytes int) []byte {
 	schema := []meta.Element{{Name: "schema", Children: int32(columns)}}
 	group := meta.WrittenGroup{Rows: rows}
@@ -26,7 +27,8 @@ func claiming(rows int64, columns, bytes int) []byte {
 	return append(binary.LittleEndian.AppendUint32(data, uint32(len(footer))), magic...)
 }
 
-// TestClaimedRows: rows that the bytes of a column cannot hold are refused, and what is left is counted at once.
+// TestClaimedRows checks that row counts that cannot fit in a column's bytes are rejected, and that
+// other row counts are returned without reading the data.
 func TestClaimedRows(t *testing.T) {
 	for _, tc := range []struct {
 		rows           int64

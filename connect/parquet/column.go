@@ -12,36 +12,38 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 )
 
-// columnReader gathers the values of a leaf for one batch after another. It is used
-// by one goroutine at a time.
+// A columnReader accumulates the values of a leaf, one batch at a time. It is used by one goroutine
+// at a time.
 type columnReader interface {
-	// retainsPageData reports whether arrays will share the memory of such a page's values.
+	// retainsPageData reports whether arrays will share memory with pages that have the given
+	// encoding.
 	retainsPageData(enc meta.Encoding) bool
-	// dictionary takes the chunk's dictionary; page starts on the values of a page.
+	// dictionary sets the chunk's dictionary, and page starts reading the values of a data page.
 	dictionary(p *page) error
 	page(p *page) error
-	// reserve announces about how many rows the next batch has.
+	// reserve sets the expected number of rows in the next batch.
 	reserve(rows int)
-	// read adds rows, of which valid have a value, those whose mask is 1 (nil: all).
-	// A *misfit counts rows from the first of these.
+	// read appends rows, of which valid are non-NULL. mask is 1 for each non-NULL row, or nil if
+	// there are no NULLs. The row in a *valueError is relative to the first appended row.
 	read(rows int, mask []uint8, valid int) error
-	// skip passes over values.
+	// skip discards the given number of non-NULL values.
 	skip(valid int) error
-	// finish returns the values read, as an array that the caller owns, and starts afresh.
+	// finish returns the accumulated values as an array that the caller owns, and starts a new
+	// batch.
 	finish() arrow.Array
-	// release frees everything. Idempotent.
+	// release frees all buffers. It is idempotent.
 	release()
 }
 
-// page is the values of a page: those after the levels.
+// page holds the encoded values of a page, which follow its levels.
 type page struct {
 	enc    meta.Encoding
-	data   []byte         // with encoding.Padding readable bytes after them
-	buf    *memory.Buffer // that data lies in, where the column keeps it
-	values int            // with NULLs
+	data   []byte         // followed by encoding.Padding readable bytes
+	buf    *memory.Buffer // backing buffer of data, if the column retains it
+	values int            // number of values, including NULLs
 }
 
-// valueError is a value that its column cannot hold.
+// A valueError reports a value that is invalid for its column.
 type valueError struct {
 	row int
 	msg string
@@ -49,7 +51,7 @@ type valueError struct {
 
 func (e *valueError) Error() string { return e.msg }
 
-// validity gathers which rows are not NULL; there is no bitmap while none is.
+// validity builds a validity bitmap. The bitmap is not allocated until the first NULL.
 type validity struct {
 	mem   memory.Allocator
 	buf   *memory.Buffer
@@ -81,7 +83,7 @@ func (v *validity) add(rows int, mask []uint8, valid int) {
 	v.nulls += rows - valid
 }
 
-// grow makes b at least n bytes long, and room for more to come.
+// grow makes b at least n bytes long, increasing its capacity geometrically.
 func grow(b *memory.Buffer, n int) {
 	if n > b.Cap() {
 		b.Reserve(max(n, 2*b.Cap()))
@@ -91,7 +93,7 @@ func grow(b *memory.Buffer, n int) {
 	}
 }
 
-// take hands over the bitmap and starts afresh.
+// take returns the bitmap and resets v.
 func (v *validity) take() (buf *memory.Buffer, rows, nulls int) {
 	buf, rows, nulls = v.buf, v.rows, v.nulls
 	v.buf, v.rows, v.nulls = nil, 0, 0
@@ -105,8 +107,8 @@ func (v *validity) release() {
 	v.buf, v.rows, v.nulls = nil, 0, 0
 }
 
-// spreadValues moves values, which lie close together at the front, to where the mask
-// is 1. What lies between is left as it was.
+// spreadValues moves the values that are packed at the front of vals to the positions where mask is
+// 1. The other positions keep arbitrary values.
 func spreadValues[T any](vals []T, mask []uint8, valid int) {
 	j := valid - 1
 	for i := len(mask) - 1; i > j && j >= 0; i-- {
@@ -117,7 +119,7 @@ func spreadValues[T any](vals []T, mask []uint8, valid int) {
 	}
 }
 
-// newArray makes an array of buffers whose references it takes over.
+// newArray builds an array and takes over the caller's references to bufs.
 func newArray(dt arrow.DataType, rows, nulls int, bufs []*memory.Buffer, children []arrow.ArrayData) arrow.Array {
 	d := array.NewData(dt, rows, bufs, children, nulls, 0)
 	defer d.Release()
@@ -129,7 +131,7 @@ func newArray(dt arrow.DataType, rows, nulls int, bufs []*memory.Buffer, childre
 	return array.MakeFromData(d)
 }
 
-// boolColumn reads BOOL.
+// boolColumn reads BOOL values.
 type boolColumn struct {
 	validity
 	src     encoding.Bools
@@ -187,5 +189,5 @@ func (c *boolColumn) release() {
 	}
 }
 
-// width returns how many bits levels up to maxLevel need.
+// width returns the number of bits needed to store levels up to maxLevel.
 func width(maxLevel uint8) int { return bits.Len8(maxLevel) }

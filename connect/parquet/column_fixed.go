@@ -19,30 +19,31 @@ import (
 type fixedColumn[T encoding.Fixed, R vec.FixedWidth] struct {
 	validity
 	typ      types.Type
-	convert  func(T) (R, bool) // nil: R has the memory of T, or widen is there
-	widen    func([]R, []T)    // converts values that always fit; nil: there is no such way
+	convert  func(T) (R, bool) // nil if R has the same representation as T or widen is set
+	widen    func([]R, []T)    // bulk conversion that cannot fail; may be nil
 	src      encoding.Numbers[T]
 	buf      *memory.Buffer
-	stored   []T            // values that were just read, before convert or widen
-	dict     *memory.Buffer // of the chunk
+	stored   []T            // scratch space for values before conversion
+	dict     *memory.Buffer // the chunk's dictionary
 	rowsHint int
 }
 
-// unconverted reads values that need no conversion.
+// unconverted returns a leafReading for values that need no conversion.
 func unconverted[T encoding.Fixed](t types.Type) leafReading {
 	return leafReading{typ: t, column: func(mem memory.Allocator) columnReader {
 		return &fixedColumn[T, T]{validity: validity{mem: mem}, typ: t}
 	}}
 }
 
-// converted reads values through f; not ok means that a value does not fit.
+// converted returns a leafReading that converts each value with f, which returns false if the value
+// is out of range.
 func converted[T encoding.Fixed, R vec.FixedWidth](t types.Type, f func(T) (R, bool)) leafReading {
 	return leafReading{typ: t, column: func(mem memory.Allocator) columnReader {
 		return &fixedColumn[T, R]{validity: validity{mem: mem}, typ: t, convert: f}
 	}}
 }
 
-// widened reads values through f, which any value goes through.
+// widened returns a leafReading that converts values in bulk with f, which cannot fail.
 func widened[T encoding.Fixed, R vec.FixedWidth](t types.Type, f func([]R, []T)) leafReading {
 	return leafReading{typ: t, column: func(mem memory.Allocator) columnReader {
 		return &fixedColumn[T, R]{validity: validity{mem: mem}, typ: t, widen: f}
@@ -96,7 +97,7 @@ func (c *fixedColumn[T, R]) read(rows int, mask []uint8, valid int) error {
 	return nil
 }
 
-// readOthers fills vals with values that are stored as others.
+// readOthers reads and converts values whose stored type differs from R.
 func (c *fixedColumn[T, R]) readOthers(vals []R, mask []uint8) error {
 	if c.stored == nil {
 		c.stored = make([]T, encoding.Few)
@@ -114,7 +115,7 @@ func (c *fixedColumn[T, R]) readOthers(vals []R, mask []uint8) error {
 		for i, v := range stored {
 			var ok bool
 			if to[i], ok = c.convert(v); !ok {
-				return &valueError{row: rowOfValue(mask, from+i), msg: fmt.Sprintf("%v is stored where only %s can be", v, c.typ)}
+				return &valueError{row: rowOfValue(mask, from+i), msg: fmt.Sprintf("value %v is out of range for type %s", v, c.typ)}
 			}
 		}
 	}

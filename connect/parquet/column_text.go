@@ -15,32 +15,32 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// textColumn reads strings of bytes. A batch whose pages all refer to the
-// chunk's dictionary comes as codes, any other as views into pages.
+// textColumn reads byte array values. If all pages of a batch use the chunk's dictionary, the
+// result is dictionary-encoded. Otherwise it consists of views into the pages.
 type textColumn struct {
 	validity
 	dt    arrow.DataType
-	text  bool // values must be UTF-8
-	width int  // of every value; 0: any
+	text  bool // values must be valid UTF-8
+	width int  // length of every value; 0 for variable length
 	src   encoding.Strings
-	hint  int  // rows of a batch
-	views bool // never codes: what is in a LIST or STRUCT comes in one layout
+	hint  int  // expected rows per batch
+	views bool // always produce views, as nested columns require
 
-	// The dictionary: its array, and its values as views into buffer 0.
+	// The dictionary, both as an array and as views into buffer 0.
 	dict      arrow.Array
 	dictViews []recast.View
 	dictBuf   *memory.Buffer
-	bad       map[int32]bool // those that are not UTF-8
+	bad       map[int32]bool // dictionary entries that are not valid UTF-8
 	codes     encoding.Hybrid
 
-	// The page.
+	// State of the current page.
 	isCoded bool
 	ascii   bool
 	data    []byte
 	pageBuf *memory.Buffer
 
-	// The batch.
-	coded bool // it has codes so far
+	// State of the current batch.
+	coded bool // the batch is dictionary-encoded so far
 	heads *memory.Buffer
 	bufs  []*memory.Buffer
 	spans []encoding.Span
@@ -55,7 +55,7 @@ func texts(t types.Type, width int) leafReading {
 	}}
 }
 
-// ofBytes reads bytes and makes values of them.
+// ofBytes returns a leafReading that converts each byte array with f.
 func ofBytes[R vec.FixedWidth](width int, t types.Type, f func([]byte) (R, bool)) leafReading {
 	r := texts(types.BYTES, width)
 	r.typ = t
@@ -102,13 +102,13 @@ func (c *textColumn) dictionary(p *page) error {
 	}
 	p.buf.Retain()
 	c.dictBuf = p.buf
-	p.buf.Retain() // the array's
+	p.buf.Retain() // a second reference for the array
 	c.dict = newArray(c.dt, n, 0, []*memory.Buffer{nil, heads, p.buf}, nil)
 	c.dictViews = views
 	return nil
 }
 
-// valueOffset is where in the page's buffer its values begin.
+// valueOffset returns the offset of the page's values within its buffer.
 func valueOffset(p *page) int32 {
 	if len(p.data) == 0 {
 		return 0
@@ -145,7 +145,8 @@ func (c *textColumn) skip(valid int) error {
 	return c.src.Skip(valid)
 }
 
-// growValues makes place for more rows and returns it; clean where not all get a value.
+// growValues extends the batch by the given number of rows and returns the new elements. If clean
+// is set, they are zeroed.
 func growValues[T any](c *textColumn, rows int, clean bool) []T {
 	var t T
 	size := int(unsafe.Sizeof(t))
@@ -163,7 +164,7 @@ func growValues[T any](c *textColumn, rows int, clean bool) []T {
 
 func (c *textColumn) read(rows int, mask []uint8, valid int) error {
 	if rows == 0 {
-		return nil // nothing yet to choose a layout by
+		return nil // do not choose a layout until there are rows
 	}
 	if c.rows == 0 {
 		c.coded = c.isCoded && !c.views && c.dict.Len()*recast.DictShare <= max(c.hint, rows)
@@ -196,7 +197,7 @@ func (c *textColumn) read(rows int, mask []uint8, valid int) error {
 	return nil
 }
 
-// clearNulls makes what lies under NULLs harmless: spread leaves values there.
+// clearNulls zeroes the elements of NULL rows, in which spreadValues leaves stale values.
 func (c *textColumn) clearNulls(rows int, mask []uint8, valid int) {
 	if valid == rows || valid == 0 {
 		return

@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// A block of levels may hold no value of the column, as where all lists are
-// empty; the layout of the batch is chosen by what comes then.
+// TestEmptyReadFirst checks that an empty first read, as happens when all lists in a block are
+// empty, does not determine the layout of the batch.
 func TestEmptyReadFirst(t *testing.T) {
 	mem := checked(t)
 	col := texts(types.BYTES, 2).column(mem)
@@ -24,7 +24,7 @@ func TestEmptyReadFirst(t *testing.T) {
 	if err := col.dictionary(&page{enc: meta.Plain, data: buf.Bytes()[:4], buf: buf, values: 2}); err != nil {
 		t.Fatal(err)
 	}
-	codes := append([]byte{1, 12, 1}, make([]byte, encoding.Padding)...)[:3] // six times code 1
+	codes := append([]byte{1, 12, 1}, make([]byte, encoding.Padding)...)[:3] // a run of six 1s
 	if err := col.page(&page{enc: meta.RLEDictionary, data: codes, values: 6}); err != nil {
 		t.Fatal(err)
 	}

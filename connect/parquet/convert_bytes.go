@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// bytesTo is recast.FromBytes with errors as columns give them.
+// bytesTo is like recast.FromBytes but returns a *valueError.
 func bytesTo[R vec.FixedWidth](mem memory.Allocator, a arrow.Array, t types.Type, f func([]byte) (R, bool)) (arrow.Array, error) {
 	out, err := recast.FromBytes(mem, a, t, f)
 	return out, asValueError(err)
@@ -31,8 +31,8 @@ const (
 	microsPerDay = 86_400_000_000
 )
 
-// timestampOf96 reads nanoseconds of the day and a Julian day number, as Impala
-// and old Spark wrote them.
+// timestampOf96 decodes an INT96 timestamp, as written by Impala and old versions of Spark. It
+// consists of the nanoseconds since midnight and a Julian day number.
 func timestampOf96(b []byte) (arrow.Timestamp, bool) {
 	if len(b) != 12 {
 		return 0, false
@@ -40,7 +40,7 @@ func timestampOf96(b []byte) (arrow.Timestamp, bool) {
 	nanos := int64(binary.LittleEndian.Uint64(b))
 	days := int64(int32(binary.LittleEndian.Uint32(b[8:]))) - julianOf1970
 	us, _ := nanosToMicros(nanos)
-	whole := days * microsPerDay // 2^31 days are less than 2^63 microseconds only up to 292,000 years
+	whole := days * microsPerDay // overflows beyond about 292,000 years, which is checked next
 	if days > math.MaxInt64/microsPerDay || days < math.MinInt64/microsPerDay {
 		return 0, false
 	}
@@ -48,7 +48,7 @@ func timestampOf96(b []byte) (arrow.Timestamp, bool) {
 	return arrow.Timestamp(sum), (us >= 0) == (sum >= whole)
 }
 
-// intervalOf reads months, days and milliseconds, each without sign.
+// intervalOf decodes an interval that is stored as unsigned months, days and milliseconds.
 func intervalOf(b []byte) (arrow.MonthDayNanoInterval, bool) {
 	if len(b) != 12 {
 		return arrow.MonthDayNanoInterval{}, false

@@ -9,7 +9,8 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 )
 
-// TestTimestampOf96 compares times in 96 bits with exact numbers, up to the last that 64 bits of microseconds hold.
+// TestTimestampOf96 compares INT96 timestamps with exact arithmetic, up to the limits of 64-bit
+// microseconds.
 func TestTimestampOf96(t *testing.T) {
 	const lastDay = math.MaxInt64 / microsPerDay
 	for _, day := range []int64{0, 1, -1, 20_454, -719_162, lastDay - 1, lastDay, lastDay + 1, -lastDay, 1 - lastDay, -lastDay - 2, math.MaxInt32 - julianOf1970, math.MinInt32 - julianOf1970} {

@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// crossRead prints a file as DuckDB reads it: the types, and the rows as text.
+// crossRead is a Python script that prints the types and the rows of a file as DuckDB reads them.
 const crossRead = `
 import duckdb, json, sys
 c = duckdb.connect()
@@ -22,7 +22,7 @@ cols = ", ".join('CAST("%s" AS VARCHAR)' % n for n in rel.columns)
 print(json.dumps({"types": [str(t) for t in rel.types], "rows": c.sql(f"SELECT {cols} FROM rel").fetchall()}))
 `
 
-// python returns a Python that has DuckDB, or skips the test.
+// python returns a Python interpreter that has DuckDB installed, or skips the test.
 func python(t *testing.T) string {
 	t.Helper()
 	for _, p := range []string{os.Getenv("RAINSQL_TEST_PYTHON"), "/tmp/dv/bin/python", "python3"} {
@@ -34,12 +34,12 @@ func python(t *testing.T) string {
 	return ""
 }
 
-// DuckDB reads what we write: the same types and values.
+// TestDuckDBReads checks that DuckDB reads the same types and values that this package wrote.
 func TestDuckDBReads(t *testing.T) {
 	py := python(t)
 	schema := types.Schema{}
 	for _, f := range damage.Every() {
-		if f.Name != "deep" && f.Name != "f32" { // f32: printed with other digits
+		if f.Name != "deep" && f.Name != "f32" { // DuckDB prints f32 with different digits
 			schema = append(schema, f)
 		}
 	}
@@ -72,7 +72,8 @@ func TestDuckDBReads(t *testing.T) {
 	if len(got.Rows) != len(want) {
 		t.Fatalf("%d rows, want %d", len(got.Rows), len(want))
 	}
-	// The texts of scalars agree, but for those of moments; nested ones are counted only.
+	// Compare scalars other than timestamps as text. For timestamps and nested values, compare only
+	// whether they are NULL.
 	for i, row := range got.Rows {
 		for c, f := range schema {
 			switch {

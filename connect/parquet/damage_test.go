@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 )
 
-// samples returns the files of testdata, and one of our own.
+// samples returns the files in testdata and one file written by this package.
 func samples(t testing.TB) (names []string, files map[string][]byte) {
 	t.Helper()
 	files = map[string][]byte{}
@@ -37,7 +37,8 @@ func samples(t testing.TB) (names []string, files map[string][]byte) {
 	return names, files
 }
 
-// A damaged file is an error or rows; it costs no panic, no leak and no absurd memory.
+// TestDamage checks that reading a damaged file returns either rows or an error, without a panic, a
+// leak or excessive memory use.
 func TestDamage(t *testing.T) {
 	names, files := samples(t)
 	r := rand.New(rand.NewPCG(7, 7))
@@ -58,7 +59,7 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// Where pages have checksums, damage to their bytes is always noticed.
+// TestChecksums checks that damage to page data is always detected if the pages have checksums.
 func TestChecksums(t *testing.T) {
 	_, files := samples(t)
 	r := rand.New(rand.NewPCG(8, 8))
@@ -77,7 +78,7 @@ func TestChecksums(t *testing.T) {
 			got, err := damage.Read(t, Open, broken)
 			if err != nil {
 				noticed++
-			} else if !reflect.DeepEqual(got, want) { // statistics in page headers have no checksum, and are not used
+			} else if !reflect.DeepEqual(got, want) { // page header statistics have no checksum but are unused
 				t.Fatalf("%s: rows changed without an error", name)
 			}
 		}
@@ -94,15 +95,16 @@ func FuzzParquet(f *testing.F) {
 		f.Add(b)
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		_, _ = damage.Read(t, Open, data) // what matters is what Read makes sure of
+		_, _ = damage.Read(t, Open, data) // Read itself checks the invariants
 	})
 }
 
-// TestWrongPageSize: a page that is not compressed and has another size than its header says is an error.
+// TestWrongPageSize checks that an uncompressed page is rejected if its size differs from its
+// header.
 func TestWrongPageSize(t *testing.T) {
 	for n, fits := range map[int]bool{4: false, 5: true, 6: false} {
 		c := &chunk{mem: checked(t)}
-		got, _, err := c.unpack([]byte("bytes"), n, meta.Uncompressed, false)
+		got, _, err := c.decompress([]byte("bytes"), n, meta.Uncompressed, false)
 		if fits != (err == nil) || fits && string(got) != "bytes" {
 			t.Errorf("%d bytes: %q, %v", n, got, err)
 		}

@@ -9,24 +9,24 @@ import (
 )
 
 const (
-	dictBytes       = 1 << 20 // the largest dictionary
+	dictBytes       = 1 << 20 // maximum size of a dictionary
 	dictTrialValues = 16 << 10
 )
 
-// dictionary numbers the distinct values of a chunk. It is a hash table with
-// open addressing over the values as they will be stored.
+// dictionary assigns codes to the distinct values of a chunk. It is an open-addressing hash table
+// over the values in their stored form.
 type dictionary struct {
-	data   []byte  // the values, as a dictionary page holds them
-	ends   []int32 // where in data each value ends, where they are of bytes
+	data   []byte  // the values in dictionary page format
+	ends   []int32 // end offset of each value in data; only for byte arrays
 	nums   []uint64
-	table  []int32 // code+1; 0 is free
+	table  []int32 // code plus 1; 0 marks a free slot
 	count  int
-	closed bool // pages refer to it
+	closed bool // finished pages refer to the dictionary
 }
 
 func newDictionary() *dictionary { return &dictionary{table: make([]int32, 1<<8)} }
 
-// number returns the code of a value of four or eight bytes.
+// number returns the code of a 4- or 8-byte value.
 func (d *dictionary) number(v uint64, size int) (code int32, fresh bool) {
 	mask := uint64(len(d.table) - 1)
 	h := v * 0x9E3779B97F4A7C15
@@ -49,7 +49,7 @@ func (d *dictionary) number(v uint64, size int) (code int32, fresh bool) {
 	return d.countValue(), true
 }
 
-// text returns the code of a value of bytes.
+// text returns the code of a byte array value.
 func (d *dictionary) text(v []byte, fixed bool) (code int32, fresh bool) {
 	mask := uint64(len(d.table) - 1)
 	h := xxh3.Hash(v)
@@ -72,7 +72,7 @@ func (d *dictionary) text(v []byte, fixed bool) (code int32, fresh bool) {
 	return d.countValue(), true
 }
 
-// value returns the bytes of a code, without their length.
+// value returns the bytes for a code, without the length prefix.
 func (d *dictionary) value(code int32, fixed bool) []byte {
 	from := int32(0)
 	if code > 0 {
@@ -84,7 +84,7 @@ func (d *dictionary) value(code int32, fixed bool) []byte {
 	return d.data[from:d.ends[code]]
 }
 
-// countValue counts a value, and makes the table larger where it fills up.
+// countValue counts a new value, grows the table if necessary, and returns the value's code.
 func (d *dictionary) countValue() int32 {
 	d.count++
 	if d.count*2 > len(d.table) {
@@ -105,7 +105,7 @@ func (d *dictionary) countValue() int32 {
 	return int32(d.count) - 1
 }
 
-// expand appends the values that codes stand for, as a plain page holds them.
+// expand appends the values for codes to dst in plain encoding.
 func (d *dictionary) expand(dst []byte, codes []int32, e meta.Element) []byte {
 	size := int32(8)
 	if e.Physical == meta.Int32 || e.Physical == meta.Float {

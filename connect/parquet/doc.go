@@ -1,24 +1,25 @@
 // Package parquet reads and writes Parquet files.
 //
-// Pages are decoded by hand, straight into the engine's layouts: strings are
-// views into the unpacked page or codes of the chunk's dictionary, never
-// copied. A reader holds a page of each column, not a row group. Row groups
-// that cannot fulfil Scan.Where are passed over by their statistics, and so are
-// the other columns of batches none of whose rows fulfils it.
+// Pages are decoded directly into the engine's layouts. Strings are never copied: they are either
+// views into the decompressed page or codes into the chunk's dictionary. A reader holds one page
+// per column rather than a whole row group. Row groups that cannot satisfy Scan.Where are skipped
+// based on their statistics. If no row of a batch satisfies it, the remaining columns of that batch
+// are skipped.
 //
-// Each size that a file declares is checked before memory is allocated for it; a damaged
-// file is an error, and where it has checksums always.
+// Every size that a file declares is validated before memory is allocated. Damage is reported as an
+// error, and is always detected if the file has checksums.
 //
-// Arrow-go's own package does none of this: it does not check the checksums of
-// pages, allocates what a damaged file declares, copies strings, and writes RLE
-// booleans that DuckDB and pyarrow read wrongly. In tests it is the other
-// implementation. Weigh it again if it learns to check and to bound.
+// The package does not use the Parquet implementation in arrow-go, which does not verify page
+// checksums, allocates whatever a damaged file declares, copies strings, and writes RLE booleans
+// that DuckDB and pyarrow read incorrectly. The tests use it as a reference implementation. It is
+// worth reconsidering if it gains checksum verification and allocation limits. (Arrow files are
+// read by connect/arrowipc and written by arrow-go.)
 //
-// Types that RQL lacks become those nearest to them: unsigned integers the next
-// wider one (UINT64 a DECIMAL(20,0)), times of day and UUIDs text, MAP a
-// LIST<STRUCT<key, value>>, timestamps of all kinds microseconds of UTC, finer
-// digits cut. A column that cannot be read is an error only where it is asked for.
+// Parquet types that RQL lacks are mapped to the closest RQL type:
+//   - Unsigned integers become the next wider signed type, and UINT64 becomes DECIMAL(20,0).
+//   - Times of day and UUIDs become strings.
+//   - MAP becomes LIST<STRUCT<key, value>>.
+//   - Timestamps of any kind become microseconds in UTC, with finer digits truncated.
 //
-// connect/parquet reads and writes Parquet itself: arrow-go's package checks no checksums, allocates what a damaged file
-// declares, and copies strings. Arrow files are read by connect/arrowipc and written by arrow-go.
+// An unsupported column causes an error only if a query reads it.
 package parquet

@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// fullDisk fails at one of the calls of its sink, and at all behind it. It implements write.Output.
+// fullDisk is a write.Output that fails a chosen call and all later calls.
 type fullDisk struct {
 	damage.Out
 	calls, at int
@@ -39,7 +39,8 @@ func (d *fullDisk) Write(p []byte) (int, error) {
 
 func (d *fullDisk) Commit() error { return errors.Join(d.call(), d.Out.Commit()) }
 
-// TestFullDisk writes two row groups while the disk becomes full. The first error comes back from each call behind it, and the file is given up.
+// TestFullDisk writes two row groups to a disk that fills up. Every later call must return the
+// first error, and the file must be aborted.
 func TestFullDisk(t *testing.T) {
 	cols := damage.Table(t, checked(t), 4, damage.Every(), 40)
 	write := func(at int) (*fullDisk, []error) {
@@ -64,7 +65,8 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// TestColumnsWithoutType writes NULLs that come as columns without a type, as a query has them that knows no better, for columns of every type.
+// TestColumnsWithoutType writes arrays of the Arrow null type, which a query produces for untyped
+// NULLs, to columns of every type.
 func TestColumnsWithoutType(t *testing.T) {
 	const rows = 3
 	schema := damage.Every()
@@ -85,7 +87,7 @@ func TestColumnsWithoutType(t *testing.T) {
 	}
 }
 
-// TestOtherColumns writes columns that are not those of the schema.
+// TestOtherColumns checks the errors for columns that do not match the schema.
 func TestOtherColumns(t *testing.T) {
 	number, text := damage.Table(t, checked(t), 5, types.Schema{{Name: "a", Type: types.INT}}, 3)[0], damage.Table(t, checked(t), 5, types.Schema{{Name: "a", Type: types.STRING}}, 3)[0]
 	inner := types.StructOf(types.Field{Name: "x", Type: types.STRING})

@@ -11,8 +11,9 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 )
 
-// TestBoundsOfOtherWriters has the least and the greatest value of a chunk as programs write them. The chunk may be passed over only if these tell that no value
-// is greater than one constant, or equal to another: of columns of some types, and in files of some writers, they do not.
+// TestBoundsOfOtherWriters checks pruning with the min/max statistics of various writers. A chunk
+// may be skipped only if its statistics prove that no value satisfies a greater-than or equality
+// condition, which they cannot for some types and writers.
 func TestBoundsOfOtherWriters(t *testing.T) {
 	le := binary.LittleEndian
 	int4 := func(v int32) []byte { return le.AppendUint32(nil, uint32(v)) }
@@ -38,23 +39,23 @@ func TestBoundsOfOtherWriters(t *testing.T) {
 	for i, c := range []struct {
 		physical      meta.Physical
 		logical       meta.Logical
-		orders        []bool // of the columns, whether they are known; nil: the file does not tell any
+		orders        []bool // whether each column's sort order is known; nil if unspecified
 		stats         meta.Statistics
-		most, other   any // nothing is greater than most, and nothing is other
+		most, other   any // constants for the greater-than and equality conditions
 		greater, same bool
 	}{
 		{meta.Int64, meta.None, known, between(int8(-3), int8(5)), whole(5), whole(6), true, true},
 		{meta.Int64, meta.None, known, between(int8(-3), int8(5)), whole(4), whole(5), false, false},
 		{meta.Int64, meta.None, known, between(int8(-3), int8(5)), whole(5), whole(-4), true, true},
-		{meta.Int64, meta.None, known, between(int8(5), int8(-3)), whole(9), whole(9), false, false}, // not in order
-		{meta.Int64, meta.None, known, between(int8(-3), int4(5)), whole(9), whole(9), false, false}, // of another size
+		{meta.Int64, meta.None, known, between(int8(5), int8(-3)), whole(9), whole(9), false, false}, // min is greater than max
+		{meta.Int64, meta.None, known, between(int8(-3), int4(5)), whole(9), whole(9), false, false}, // wrong size
 		{meta.Int64, meta.None, known, between(int4(-3), int8(5)), whole(9), whole(9), false, false},
 		{meta.Int32, meta.None, known, between(int4(-3), int8(5)), whole(9), whole(9), false, false},
 		{meta.Float, meta.None, known, between(int4(0), double(2)), 2.5, -1.0, false, false},
 		{meta.Int64, meta.None, known, between(nil, int8(5)), whole(9), whole(9), false, false},
 		{meta.Int64, meta.None, known, between(int8(-3), nil), whole(9), whole(9), false, false},
 		{meta.Int64, meta.None, unknown, between(int8(-3), int8(5)), whole(9), whole(9), false, false},
-		{meta.Int64, meta.None, unknown, old(int8(-3), int8(5)), whole(5), whole(6), true, true}, // which have one order
+		{meta.Int64, meta.None, unknown, old(int8(-3), int8(5)), whole(5), whole(6), true, true}, // deprecated statistics always use signed order
 		{meta.Int64, meta.None, nil, between(int8(-3), int8(5)), whole(5), whole(6), true, true},
 		{meta.Int32, meta.Uint32, known, between(int4(1), int4(-1)), whole(math.MaxUint32), whole(math.MaxUint32 + 1), true, true},
 		{meta.Int32, meta.Uint32, known, between(int4(1), int4(-1)), whole(math.MaxUint32 - 1), whole(math.MaxUint32), false, false},
@@ -64,10 +65,10 @@ func TestBoundsOfOtherWriters(t *testing.T) {
 		{meta.Int32, meta.Date, nil, old(int4(1), int4(9)), whole(9), whole(10), true, true},
 		{meta.Int64, meta.TimestampMillis, known, between(int8(-1), int8(5)), whole(5000), whole(5001), true, true},
 		{meta.Int64, meta.TimestampMillis, known, between(int8(-1), int8(5)), whole(4999), whole(5000), false, false},
-		{meta.Int64, meta.TimestampMillis, known, between(int8(-1), int8(math.MaxInt64/10)), whole(5000), whole(-5000), false, false}, // beyond all times
+		{meta.Int64, meta.TimestampMillis, known, between(int8(-1), int8(math.MaxInt64/10)), whole(5000), whole(-5000), false, false}, // overflows TIMESTAMP
 		{meta.Int64, meta.TimestampNanos, known, between(int8(-1), int8(5999)), whole(5), whole(6), true, true},
 		{meta.Int64, meta.TimestampNanos, known, between(int8(-1), int8(5999)), whole(4), whole(-1), false, false},
-		{meta.Double, meta.None, known, between(double(1), double(2)), 2.5, 0.5, false, true}, // a NaN is greater
+		{meta.Double, meta.None, known, between(double(1), double(2)), 2.5, 0.5, false, true}, // a NaN would be greater
 		{meta.Double, meta.None, known, between(double(1), double(2)), 2.5, 1.5, false, false},
 		{meta.Double, meta.None, known, between(double(1), double(math.NaN())), 2.5, 0.5, false, false},
 		{meta.Double, meta.None, known, between(double(math.NaN()), double(2)), 2.5, 0.5, false, false},
@@ -78,11 +79,11 @@ func TestBoundsOfOtherWriters(t *testing.T) {
 		{meta.ByteArray, meta.String, known, between(text("aa"), text("ab")), "ab", "abc", true, true},
 		{meta.ByteArray, meta.String, known, between(text("aa"), text("ab")), "aa", "ab", false, false},
 		{meta.ByteArray, meta.String, known, between(text("ab"), text("aa")), "x", "x", false, false},
-		{meta.ByteArray, meta.String, known, cut, "ab", "abc", false, false}, // the greatest may go on
+		{meta.ByteArray, meta.String, known, cut, "ab", "abc", false, false}, // the maximum may be truncated
 		{meta.ByteArray, meta.String, known, cut, "ac", "b", true, true},
 		{meta.ByteArray, meta.String, nil, between(text("aa"), text("ab")), "x", "x", false, false},
 		{meta.ByteArray, meta.String, nil, old(text("aa"), text("ab")), "x", "x", false, false},
-		{meta.ByteArray, meta.JSON, known, between(text("1"), text("2")), "3", "3", false, false}, // which are no longer as the file has them
+		{meta.ByteArray, meta.JSON, known, between(text("1"), text("2")), "3", "3", false, false}, // JSON values are normalized when read
 		{meta.Int32, meta.Decimal, known, between(int4(-3), int4(5)), number(5), number(6), true, true},
 		{meta.Int64, meta.Decimal, known, between(int8(-3), int8(5)), number(4), number(5), false, false},
 		{meta.Int64, meta.Decimal, known, between(int8(5), int8(-3)), number(9), number(9), false, false},

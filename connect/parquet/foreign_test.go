@@ -33,9 +33,9 @@ import (
 
 var foreignSeed = flag.Uint64("foreign.seed", 0, "run only this table of TestForeign")
 
-// TestForeign exchanges random tables with arrow-go's implementation of
-// Parquet, which we do not use otherwise: what it writes is read here in every
-// manner, written here again, and read there. RAINSQL_LONG=10m makes it longer.
+// TestForeign round-trips random tables through the Parquet implementation in arrow-go, which is
+// used only in tests. Each table is written by arrow-go, read by this package in various ways,
+// written back, and read by arrow-go. Set RAINSQL_LONG=10m to run it longer.
 func TestForeign(t *testing.T) {
 	tables, limit := uint64(150), time.Duration(math.MaxInt64)
 	if long := os.Getenv("RAINSQL_LONG"); long != "" {
@@ -58,14 +58,13 @@ func TestForeign(t *testing.T) {
 	t.Logf("%d tables", done)
 }
 
-// exchange is one table; its seed is all that it depends on. It returns false
-// where arrow-go failed: its writer panics on some tables, and of others it makes
-// files that it cannot read itself (18.8: booleans in runs on several pages,
-// large chunks of v1 pages).
+// exchange round-trips one table that is determined entirely by seed. It returns false if arrow-go
+// failed. Its writer panics on some tables, and for others writes files that it cannot read itself
+// (in version 18.8, RLE booleans that span pages and large chunks of v1 pages).
 func exchange(t *testing.T, seed uint64) bool {
 	r := rand.New(rand.NewPCG(seed, 77))
 	mem := memory.NewCheckedAllocator(memory.NewGoAllocator())
-	x := &exchanged{r: r, mem: mem}
+	x := &roundTrip{r: r, mem: mem}
 	rows := []int{0, 1, 10, 100, 1000, 3000}[r.IntN(6)]
 	x.cols = foreign.Table(r, memory.DefaultAllocator, foreign.Options{
 		Leaves: foreign.Common(), MaxDepth: 4, Required: true,
@@ -77,7 +76,7 @@ func exchange(t *testing.T, seed uint64) bool {
 		return false
 	}
 	if err == nil && mem.CurrentAlloc() != 0 {
-		mem.AssertSize(t, 0) // tells whence they are
+		mem.AssertSize(t, 0) // reports where the leaks were allocated
 		err = errors.New("not all memory is given back")
 	}
 	if err != nil {
@@ -86,16 +85,16 @@ func exchange(t *testing.T, seed uint64) bool {
 	return true
 }
 
-// exchanged is a table that goes to and fro.
-type exchanged struct {
+// roundTrip holds the state of one table's round trip.
+type roundTrip struct {
 	r    *rand.Rand
 	mem  *memory.CheckedAllocator
 	cols []*foreign.Column
-	how  string // it was written
+	how  string // describes how the table was written
 	file []byte
 }
 
-func (x *exchanged) run(rows int) error {
+func (x *roundTrip) run(rows int) error {
 	var err error
 	if x.file, err = x.write(rows); err != nil {
 		return err
@@ -121,7 +120,7 @@ func (x *exchanged) run(rows int) error {
 }
 
 // write writes the table with arrow-go, with random properties.
-func (x *exchanged) write(rows int) (data []byte, err error) {
+func (x *roundTrip) write(rows int) (data []byte, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("panic: %v", p)
@@ -185,7 +184,7 @@ func (x *exchanged) write(rows int) (data []byte, err error) {
 }
 
 // batches reads columns of the file, and calls f with each batch.
-func (x *exchanged) batches(src connect.Source, sc connect.Scan, f func(*connect.Batch) error) error {
+func (x *roundTrip) batches(src connect.Source, sc connect.Scan, f func(*connect.Batch) error) error {
 	splits, err := src.Splits([]int64{0, 1, 1000, 1 << 30}[x.r.IntN(4)])
 	if err != nil {
 		return err
@@ -216,8 +215,9 @@ func (x *exchanged) batches(src connect.Source, sc connect.Scan, f func(*connect
 	return nil
 }
 
-// read reads some of the columns, and those rows at least that fulfil conditions.
-func (x *exchanged) read(src connect.Source, rows int) error {
+// read reads a random subset of the columns with random conditions, and checks that all matching
+// rows are returned.
+func (x *roundTrip) read(src connect.Source, rows int) error {
 	sc := connect.Scan{BatchRows: []int{0, 1, 3, 100, 1024}[x.r.IntN(5)], Columns: []connect.Column{{Index: -1, Pseudo: connect.PseudoOffset}}}
 	for i := range x.cols {
 		if x.r.IntN(3) > 0 {
@@ -249,14 +249,14 @@ func (x *exchanged) read(src connect.Source, rows int) error {
 	for row, have := range seen {
 		fits := !slices.ContainsFunc(sc.Where, func(c connect.Condition) bool { return !fulfils(x.cols[c.Index].Values[row], c) })
 		if fits && !have {
-			return fmt.Errorf("row %d is left out, which fulfils %+v", row, sc.Where)
+			return fmt.Errorf("row %d is missing but satisfies %+v", row, sc.Where)
 		}
 	}
 	return nil
 }
 
-// conditions makes some, with constants that are in the table or near to it.
-func (x *exchanged) conditions(rows int) (where []connect.Condition) {
+// conditions generates random conditions whose constants are equal or close to values in the table.
+func (x *roundTrip) conditions(rows int) (where []connect.Condition) {
 	for range x.r.IntN(3) {
 		c := connect.Condition{Index: x.r.IntN(len(x.cols)), Op: connect.Comparison(x.r.IntN(int(connect.NotNull) + 1))}
 		if c.Op < connect.IsNull {
@@ -287,8 +287,8 @@ func (x *exchanged) conditions(rows int) (where []connect.Condition) {
 	return where
 }
 
-// back writes what is read from the file, batch by batch, and has arrow-go read that.
-func (x *exchanged) back(src connect.Source, rows int) error {
+// back writes the source's rows batch by batch and reads the result with arrow-go.
+func (x *roundTrip) back(src connect.Source, rows int) error {
 	var out damage.Out
 	sink, err := NewSink(&out, src.Schema(), connect.Options{})
 	if err != nil {
@@ -309,8 +309,8 @@ func (x *exchanged) back(src connect.Source, rows int) error {
 	return x.theirs(out.Bytes(), rows)
 }
 
-// theirs has arrow-go read a file of the table.
-func (x *exchanged) theirs(data []byte, rows int) (err error) {
+// theirs reads a file with arrow-go and checks that it contains the table.
+func (x *roundTrip) theirs(data []byte, rows int) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("arrow-go panics: %v", p)

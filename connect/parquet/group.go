@@ -20,26 +20,26 @@ import (
 type groupReader struct {
 	r      *reader
 	g      *group
-	left   int64 // rows to come
-	rows   int   // most of a batch
+	left   int64 // rows left to read
+	rows   int   // maximum rows per batch
 	cols   []storedColumn
-	filter []int // places in cols that are read first, as conditions are on them
-	sole   bool  // rows that do not fulfil the conditions may hold anything in the other columns
+	filter []int // indexes of the cols that have conditions and are read first
+	sole   bool  // rows that fail the conditions may hold any value in other columns
 }
 
 // storedColumn is a column of the row group.
 type storedColumn struct {
 	*node
 	index  int
-	chunks []*chunk // of its leaves
+	chunks []*chunk // one per leaf
 }
 
-// filterRowsFirst is how many elements of nested columns a batch should have on the
-// average; far fewer than maxSlots, as lists may be long in one part of a file.
-const filterRowsFirst = 64 << 10
+// targetBatchElements is the target number of nested column elements per batch. It is far below
+// maxSlots, because lists may be much longer than average in one part of a file.
+const targetBatchElements = 64 << 10
 
-// newGroup starts to read a row group; it returns nil if none of its rows can
-// fulfil all conditions.
+// newGroup starts reading a row group. It returns nil if no row in the group can satisfy all
+// conditions.
 func (r *reader) newGroup(g *group) (*groupReader, error) {
 	gr := &groupReader{r: r, g: g, left: g.Rows, rows: r.scan.BatchRows}
 	byLeaf, where := map[int]*leaf{}, map[int][]connect.Condition{}
@@ -64,7 +64,7 @@ func (r *reader) newGroup(g *group) (*groupReader, error) {
 		if l := byLeaf[k]; l != nil && !hopeless {
 			chunks[l] = newChunk(l, mem, m, chunkWindow{in: r.src.in, read: &r.stats.Bytes, ahead: ahead, mem: mem}, r.expansion)
 			if l.maxRep > 0 {
-				gr.rows = min(gr.rows, int(max(1, filterRowsFirst/(m.Values/g.Rows+1))))
+				gr.rows = min(gr.rows, int(max(1, targetBatchElements/(m.Values/g.Rows+1))))
 			}
 		}
 		return nil
@@ -89,7 +89,7 @@ func (r *reader) newGroup(g *group) (*groupReader, error) {
 		return !moves || !b.Sole
 	})
 	if len(gr.filter) == len(gr.cols) {
-		gr.filter = nil // there is nothing else to save
+		gr.filter = nil // no other columns could be skipped
 	}
 	return gr, gr.prefetch(chunks)
 }
@@ -120,7 +120,7 @@ func (gr *groupReader) prefetch(chunks map[*leaf]*chunk) error {
 	return prefetch(ws, starts)
 }
 
-// batch reads the next batch; nil where conditions showed that none of its rows matters.
+// batch reads the next batch. It returns nil if no row of the batch satisfies the conditions.
 func (gr *groupReader) batch() (*connect.Batch, error) {
 	if len(gr.cols) == 0 {
 		return gr.count(), nil
@@ -154,7 +154,7 @@ func (gr *groupReader) batch() (*connect.Batch, error) {
 	return gr.r.finish(arrs, first, n), nil
 }
 
-// count gives out the rows of a scan without stored columns; nothing is read.
+// count returns the next batch of a scan that has no stored columns, without reading anything.
 func (gr *groupReader) count() *connect.Batch {
 	const most = 1 << 20
 	n := int(min(most, gr.left))
@@ -169,11 +169,12 @@ func (gr *groupReader) count() *connect.Batch {
 	return gr.r.finish(nil, first, n)
 }
 
-// maxSelectedRows is the part of a batch up to which its rows are read one by one.
+// maxSelectedRows is the selectivity threshold for reading rows individually: at most one in this
+// many rows of a batch may match.
 const maxSelectedRows = 32
 
-// readFilter reads the columns that conditions are on, and returns the rows for which the others are needed; nil: all.
-// It stops looking where it seldom helps.
+// readFilter reads the columns that have conditions, and returns the rows for which the other
+// columns are needed, or nil for all rows. It stops filtering if that rarely helps.
 func (gr *groupReader) readFilter(arrs []arrow.Array, n int, first int64) (rows []int32, err error) {
 	sifted := &gr.r.src.sifted
 	if len(gr.filter) == 0 || !sifted.isWorthwhile() {
@@ -209,18 +210,18 @@ func (gr *groupReader) readFilter(arrs []arrow.Array, n int, first int64) (rows 
 	rows = make([]int32, 0, most)
 	for i, k := range keep {
 		if k && len(rows) == most {
-			sifted.note(false)
+			sifted.record(false)
 			return nil, nil
 		}
 		if k {
 			rows = append(rows, int32(i))
 		}
 	}
-	sifted.note(true)
+	sifted.record(true)
 	return rows, nil
 }
 
-// read returns the next n rows of a column. All but the needed rows may be NULL, if those are given.
+// read returns the next n rows of a column. If neededRows is not nil, all other rows may be NULL.
 func (gr *groupReader) read(c storedColumn, n int, neededRows []int32, first int64) (arrow.Array, error) {
 	a, err := c.read(gr, n, neededRows)
 	if err == nil && gr.r.src.recast[c.index] {
@@ -275,17 +276,17 @@ func (gr *groupReader) locateError(c storedColumn, err error, first int64) error
 	e := &connect.Error{Column: gr.r.src.schema[c.index].Name, Msg: err.Error(), Err: err}
 	if m, ok := errors.AsType[*valueError](err); ok {
 		e.Line = first + int64(m.row) + 1
-		e.Hint = "the file breaks the promise of its schema: write it again"
+		e.Hint = "the data does not match the file's schema: write the file again"
 		if c.typ.Kind == types.String && c.leafOnly() {
-			e.Hint = fmt.Sprintf("columns = (%q BYTES) would read it as it is", e.Column)
+			e.Hint = fmt.Sprintf("use columns = (%q BYTES) to read the raw bytes", e.Column)
 		}
 		if gr.r.src.recast[c.index] {
 			e.Hint = "read the column as " + c.typ.String()
 		}
 		return e
 	}
-	if told, ok := errors.AsType[*connect.Error](err); ok {
-		e.Msg, e.Hint = told.Msg, told.Hint
+	if described, ok := errors.AsType[*connect.Error](err); ok {
+		e.Msg, e.Hint = described.Msg, described.Hint
 	} else if _, ok := errors.AsType[*readError](err); !ok {
 		e.Hint = "the file is damaged: copy or write it again"
 	}

@@ -13,16 +13,17 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// leafReading is how the values of a leaf become a column.
+// leafReading describes how to convert the values of a leaf to a column.
 type leafReading struct {
 	typ    types.Type
 	column func(memory.Allocator) columnReader
-	// finish makes the column's type of what column gives; nil: it is that
-	// already. It takes over the array.
+	// finish converts the array from column to typ and takes ownership of its input. It is nil if
+	// no conversion is needed.
 	finish func(memory.Allocator, arrow.Array) (arrow.Array, error)
 }
 
-// readingOf chooses how to read a leaf, or says why it cannot be read.
+// readingOf returns the leafReading for a leaf, or an error that explains why the leaf is
+// unsupported.
 func readingOf(e meta.Element) (leafReading, error) {
 	switch e.Physical {
 	case meta.Boolean:
@@ -41,7 +42,7 @@ func readingOf(e meta.Element) (leafReading, error) {
 		return readBytes(e, 0)
 	}
 	if e.Length <= 0 || e.Length > codec.MaxPage {
-		return leafReading{}, fmt.Errorf("has values of %d bytes", e.Length)
+		return leafReading{}, fmt.Errorf("invalid value size of %d bytes", e.Length)
 	}
 	return readBytes(e, int(e.Length))
 }
@@ -102,7 +103,7 @@ func readInt64(e meta.Element) (leafReading, error) {
 
 func millisToMicros(v int64) (int64, bool) { return v * 1000, v*1000/1000 == v }
 
-// nanosToMicros rounds down, before 1970 too.
+// nanosToMicros converts nanoseconds to microseconds, rounding toward negative infinity.
 func nanosToMicros(v int64) (int64, bool) {
 	q := v / 1000
 	if v%1000 < 0 {
@@ -111,10 +112,11 @@ func nanosToMicros(v int64) (int64, bool) {
 	return q, true
 }
 
-// inDay reports a time of day in microseconds; 24:00:00 is one.
+// inDay reports whether us is a valid time of day in microseconds. 24:00:00 is valid.
 func inDay(us int64) bool { return us >= 0 && us <= 86_400_000_000 }
 
-// readBytes reads strings of bytes, of width each or (0) any length.
+// readBytes returns the leafReading for byte arrays of the given width, or of variable length if
+// width is 0.
 func readBytes(e meta.Element, width int) (leafReading, error) {
 	switch {
 	case e.Logical == meta.String, e.Logical == meta.Enum:
@@ -143,19 +145,20 @@ func readBytes(e meta.Element, width int) (leafReading, error) {
 
 func unknownType(e meta.Element, stored string) error {
 	if e.Logical == meta.Foreign {
-		return fmt.Errorf("has the type %s, which cannot be read", e.LogicalName)
+		return fmt.Errorf("type %s is not supported", e.LogicalName)
 	}
-	return fmt.Errorf("has a logical type (%d) that does not go with %s", e.Logical, stored)
+	return fmt.Errorf("logical type %d is not compatible with %s", e.Logical, stored)
 }
 
 func decimalOf(e meta.Element) (types.Type, error) {
 	if e.Precision < 1 || e.Precision > types.MaxPrecision || e.Scale < 0 || e.Scale > e.Precision {
-		return types.Type{}, fmt.Errorf("is a DECIMAL(%d,%d); up to %d digits can be read", e.Precision, e.Scale, types.MaxPrecision)
+		return types.Type{}, fmt.Errorf("DECIMAL(%d,%d) is not supported: the maximum precision is %d digits", e.Precision, e.Scale, types.MaxPrecision)
 	}
 	return types.DecimalOf(int(e.Precision), int(e.Scale)), nil
 }
 
-// releasingInput makes a finish of a function that borrows its array.
+// releasingInput adapts a function that borrows its array into a finish function, which releases
+// it.
 func releasingInput(f func(memory.Allocator, arrow.Array) (arrow.Array, error)) func(memory.Allocator, arrow.Array) (arrow.Array, error) {
 	return func(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 		defer a.Release()
@@ -163,7 +166,7 @@ func releasingInput(f func(memory.Allocator, arrow.Array) (arrow.Array, error)) 
 	}
 }
 
-// timeOfDay makes text of microseconds since midnight, as there is no TIME.
+// timeOfDay makes r format microseconds since midnight as strings, because RQL has no TIME type.
 func timeOfDay(r leafReading) leafReading {
 	r.typ = types.STRING
 	r.finish = releasingInput(func(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {

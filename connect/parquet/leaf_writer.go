@@ -11,15 +11,15 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Limits of the pages of one column. Small pages let readers pass over more.
+// Limits for the pages of one column. Smaller pages let readers skip more data.
 const (
-	maxPageBytes  = 1 << 20 // before packing
+	maxPageBytes  = 1 << 20 // before compression
 	minPageBytes  = 64 << 10
 	maxPageValues = 64 << 10
-	maxValueBytes = 128 << 20 // of one value, so that readers take its page
+	maxValueBytes = 128 << 20 // keeps pages within the size that readers accept
 )
 
-// leafWriter makes the column chunks of one leaf, a row group after another.
+// leafWriter builds the column chunks of one leaf, one row group at a time.
 type leafWriter struct {
 	typ            types.Type
 	elem           meta.Element
@@ -27,23 +27,23 @@ type leafWriter struct {
 	maxDef, maxRep uint8
 	pageBytes      int
 
-	// The page.
+	// State of the current page.
 	defs, reps []uint8
-	plain      []byte // values, while they are not codes
-	bits       int    // of plain, where values are single bits
+	plain      []byte // plain-encoded values, if there is no dictionary
+	bits       int    // number of bits used in plain, for BOOL columns
 	codes      []int32
 
-	// The chunk.
-	dict     *dictionary // nil once it does not pay
-	pages    [][]byte    // packed, each after its header
-	packed   int         // bytes of pages
-	unpacked int64
-	values   int64
-	nulls    int64
-	hasCodes bool
-	hasPlain bool
-	bounds   valueBounds
-	poor     bool // a dictionary did not pay in the row group before
+	// State of the current chunk.
+	dict         *dictionary // nil once dictionary encoding is abandoned
+	pages        [][]byte    // compressed pages, including their headers
+	compressed   int         // total size of pages
+	uncompressed int64
+	values       int64
+	nulls        int64
+	hasCodes     bool
+	hasPlain     bool
+	bounds       valueBounds
+	poor         bool // dictionary encoding was not worthwhile in an earlier row group
 }
 
 func newLeafWriter(t types.Type, e meta.Element, path []string, def, rep uint8) *leafWriter {
@@ -52,9 +52,9 @@ func newLeafWriter(t types.Type, e meta.Element, path []string, def, rep uint8) 
 	return w
 }
 
-// reset starts on the next row group.
+// reset prepares the writer for the next row group.
 func (w *leafWriter) reset() {
-	w.pages, w.packed, w.unpacked, w.values, w.nulls = nil, 0, 0, 0, 0
+	w.pages, w.compressed, w.uncompressed, w.values, w.nulls = nil, 0, 0, 0, 0
 	w.hasCodes, w.hasPlain = false, false
 	w.bounds = valueBounds{}
 	w.dict = nil
@@ -63,21 +63,21 @@ func (w *leafWriter) reset() {
 	}
 }
 
-// heldBytes is the bytes kept until the row group ends.
+// heldBytes returns the number of bytes that are buffered until the row group ends.
 func (w *leafWriter) heldBytes() int {
-	n := w.packed + len(w.plain) + 4*len(w.codes) + len(w.defs) + len(w.reps)
+	n := w.compressed + len(w.plain) + 4*len(w.codes) + len(w.defs) + len(w.reps)
 	if w.dict != nil {
 		n += len(w.dict.data)
 	}
 	return n
 }
 
-// isPageFull reports that the page should end before the next row.
+// isPageFull reports whether the page should end before the next row.
 func (w *leafWriter) isPageFull() bool {
 	return len(w.defs) >= maxPageValues || len(w.plain) >= w.pageBytes || w.dict != nil && len(w.dict.data) >= dictBytes
 }
 
-// level adds a slot, which has a value or not.
+// level appends the levels of a slot. value indicates that the slot has a value.
 func (w *leafWriter) level(rep, def uint8, value bool) {
 	w.defs = append(w.defs, def)
 	if w.maxRep > 0 {
@@ -88,7 +88,7 @@ func (w *leafWriter) level(rep, def uint8, value bool) {
 	}
 }
 
-// number adds a value of four or eight bytes, given by its bits.
+// number appends a 4- or 8-byte value, given as raw bits.
 func (w *leafWriter) number(v uint64, size int) {
 	if w.dict != nil {
 		code, fresh := w.dict.number(v, size)
@@ -106,7 +106,7 @@ func (w *leafWriter) number(v uint64, size int) {
 	w.plain = binary.LittleEndian.AppendUint64(w.plain, v)
 }
 
-// text adds a value of bytes; it returns its code where there is a dictionary.
+// text appends a byte array value. If the chunk has a dictionary, it returns the value's code.
 func (w *leafWriter) text(v []byte) (code int32, ok bool) {
 	fixed := w.elem.Physical == meta.FixedByteArray
 	if w.dict != nil {
@@ -125,7 +125,7 @@ func (w *leafWriter) text(v []byte) (code int32, ok bool) {
 	return 0, false
 }
 
-// bit adds a BOOL.
+// bit appends a BOOL value.
 func (w *leafWriter) bit(v bool) {
 	if w.bits&7 == 0 {
 		w.plain = append(w.plain, 0)
@@ -136,8 +136,8 @@ func (w *leafWriter) bit(v bool) {
 	w.bits++
 }
 
-// dropPoorDictionary ends the use of the dictionary where it does not pay: it has become
-// large, or most values are there once.
+// dropPoorDictionary switches to plain encoding if the dictionary has grown too large or most
+// values are unique.
 func (w *leafWriter) dropPoorDictionary() error {
 	if w.dict == nil {
 		return nil
@@ -146,7 +146,7 @@ func (w *leafWriter) dropPoorDictionary() error {
 	if len(w.dict.data) < dictBytes && (seen < dictTrialValues || w.dict.count*2 < seen) {
 		return nil
 	}
-	if w.hasCodes { // the pages so far stay as they are, and so does the dictionary for them
+	if w.hasCodes { // keep the dictionary for the pages already written
 		if err := w.endPage(); err != nil {
 			return err
 		}
@@ -159,31 +159,31 @@ func (w *leafWriter) dropPoorDictionary() error {
 	return nil
 }
 
-// endDictionary keeps the dictionary's page, which comes before the others, and lets the rest go.
+// endDictionary prepends the dictionary page if any page refers to it, and releases the dictionary.
 func (w *leafWriter) endDictionary() {
 	if w.dict.closed {
 		w.pages = append([][]byte{w.dictPage()}, w.pages...)
-		w.packed += len(w.pages[0])
+		w.compressed += len(w.pages[0])
 	}
 	w.dict = nil
 }
 
 func (w *leafWriter) dictPage() []byte {
-	return w.pack(meta.Page{Type: meta.DictionaryPage, Values: int32(w.dict.count), Encoding: meta.Plain}, w.dict.data)
+	return w.encodePage(meta.Page{Type: meta.DictionaryPage, Values: int32(w.dict.count), Encoding: meta.Plain}, w.dict.data)
 }
 
-// pack returns a page: its header, and body packed.
-func (w *leafWriter) pack(p meta.Page, body []byte) []byte {
+// encodePage returns the page header followed by the compressed body.
+func (w *leafWriter) encodePage(p meta.Page, body []byte) []byte {
 	packed := codec.Pack(nil, body)
 	p.Uncompressed, p.Compressed, p.CRC = int32(len(body)), int32(len(packed)), crc32.ChecksumIEEE(packed)
 	page := append(meta.AppendPage(nil, p), packed...)
-	w.unpacked += int64(len(page) - len(packed) + len(body))
+	w.uncompressed += int64(len(page) - len(packed) + len(body))
 	return page
 }
 
-var errLongRow = fmt.Errorf("a row has more than %d MB, which readers refuse", codec.MaxPage>>20)
+var errLongRow = fmt.Errorf("a row is larger than %d MB, the limit that readers accept", codec.MaxPage>>20)
 
-// endPage packs the page begun, if there is one.
+// endPage finishes and compresses the current page, if there is one.
 func (w *leafWriter) endPage() error {
 	if len(w.defs) == 0 {
 		return nil
@@ -213,15 +213,15 @@ func (w *leafWriter) endPage() error {
 	if len(body) > codec.MaxPage {
 		return errLongRow
 	}
-	page := w.pack(p, body)
+	page := w.encodePage(p, body)
 	w.pages = append(w.pages, page)
-	w.packed += len(page)
+	w.compressed += len(page)
 	w.values += int64(len(w.defs))
 	w.defs, w.reps, w.plain, w.codes, w.bits = w.defs[:0], w.reps[:0], w.plain[:0], w.codes[:0], 0
 	return nil
 }
 
-// finish ends the chunk, which begins at offset at of the file, and returns its pages.
+// finish ends the chunk, which starts at file offset at, and returns its metadata and its pages.
 func (w *leafWriter) finish(at int64) (meta.Chunk, [][]byte, error) {
 	if err := w.endPage(); err != nil {
 		return meta.Chunk{}, nil, err
@@ -241,7 +241,7 @@ func (w *leafWriter) finish(at int64) (meta.Chunk, [][]byte, error) {
 	if w.hasPlain || w.hasCodes {
 		c.Encodings = append(c.Encodings, meta.Plain)
 	}
-	c.Compressed, c.Uncompressed = int64(w.packed), w.unpacked
+	c.Compressed, c.Uncompressed = int64(w.compressed), w.uncompressed
 	c.Stats = w.bounds.statistics(w)
 	c.Stats.Nulls = w.nulls
 	return c, w.pages, nil

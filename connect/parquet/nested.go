@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/codec"
 )
 
-// readNested reads n rows of a LIST or STRUCT: first its leaves, then what they make up.
+// readNested reads n rows of a LIST or STRUCT column. It reads the leaves and then assembles them.
 func (c storedColumn) readNested(mem memory.Allocator, n int) (out arrow.Array, err error) {
 	a := &assembler{mem: mem, chunks: map[*leaf]*chunk{}, arrays: map[*leaf]arrow.Array{}}
 	defer func() {

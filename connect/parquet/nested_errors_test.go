@@ -14,11 +14,12 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestErrorsWithinLists: an error about an element of a list names the row that the list is in.
+// TestErrorsWithinLists checks that an error about a list element reports the row that contains the
+// list.
 func TestErrorsWithinLists(t *testing.T) {
 	mem := checked(t)
 	for _, tt := range []struct {
-		lists []string // elements between commas; "-" is NULL
+		lists []string // comma-separated elements; "-" is NULL
 		want  string
 	}{
 		{[]string{"\xff"}, "f:1: "},
@@ -58,7 +59,8 @@ func TestErrorsWithinLists(t *testing.T) {
 	}
 }
 
-// TestErrorInLaterPage: the row of an error counts the lists of all pages before it.
+// TestErrorInLaterPage checks that the row number in an error includes the rows of all earlier
+// pages.
 func TestErrorInLaterPage(t *testing.T) {
 	page := func(text string) string {
 		return pageV1(1, meta.Plain, levelRuns(0)+levelRuns(1)+plainInt32s(int32(len(text)))+text)

@@ -2,14 +2,15 @@ package parquet
 
 import "github.com/rainsql/rainsql/connect/parquet/internal/meta"
 
-// AllNull reports whether the footer tells that a column has no value at all: its type says nothing then, as writers choose any.
+// AllNull reports whether the footer shows that a column contains only NULLs. The type of such a
+// column is not meaningful, because writers choose it arbitrarily.
 func (s *Source) AllNull(column int) bool {
 	s.values.Do(s.findValues)
 	n := s.cols[column]
 	return n.leaf != nil && !n.leaf.nested && !s.hasValues[n.leaf.index]
 }
 
-// findValues finds the leaves that have values, or may have some.
+// findValues determines which leaves may have non-NULL values.
 func (s *Source) findValues() {
 	s.hasValues = make([]bool, len(s.leaves))
 	left := len(s.leaves)
@@ -23,7 +24,7 @@ func (s *Source) findValues() {
 		})
 		if err != nil {
 			for k := range s.hasValues {
-				s.hasValues[k] = true // or may have
+				s.hasValues[k] = true // assume values if the metadata is unreadable
 			}
 		}
 		if left == 0 || err != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// numbers is a column of INT from from to to-1.
+// numbers returns an INT column with the values in [from, to).
 func numbers(t *testing.T, from, to int) arrow.Array {
 	t.Helper()
 	b := vec.NewFixedBuilder[int64](checked(t), arrow.PrimitiveTypes.Int64, to-from)
@@ -30,9 +30,8 @@ func numbers(t *testing.T, from, to int) arrow.Array {
 	return a
 }
 
-// Row groups without rows, wherever they say that they lie; pages without
-// values; pages of kinds that are not known; pages with and without a
-// dictionary in one chunk: all that the format allows.
+// TestOddPages reads unusual but valid files: empty row groups with arbitrary offsets, pages
+// without values, unknown page types, and chunks that mix dictionary-encoded and plain pages.
 func TestOddPages(t *testing.T) {
 	var out damage.Out
 	sink, err := NewSink(&out, types.Schema{{Name: "i", Type: types.INT}}, connect.Options{})
@@ -42,8 +41,8 @@ func TestOddPages(t *testing.T) {
 	s := sink.(*Sink)
 	l := s.leaves[0]
 	extra := func(p meta.Page, body string) {
-		page := l.pack(p, []byte(body))
-		l.pages, l.packed = append(l.pages, page), l.packed+len(page)
+		page := l.encodePage(p, []byte(body))
+		l.pages, l.compressed = append(l.pages, page), l.compressed+len(page)
 	}
 	empty := func() {
 		s.groups = append(s.groups, meta.WrittenGroup{Chunks: []meta.Chunk{{Physical: meta.Int64, DataPage: -1, Path: []string{"i"}}}})
@@ -68,7 +67,7 @@ func TestOddPages(t *testing.T) {
 		extra(meta.Page{Type: 9, Values: 7}, "something new")
 		put(100, 150)
 		l.dict.closed = true
-		l.endDictionary() // from here on without the dictionary
+		l.endDictionary() // later pages use plain encoding
 		put(150, 170)
 		extra(meta.Page{Type: meta.DataPage, Encoding: meta.RLEDictionary}, "")
 		put(170, 171)
@@ -97,7 +96,7 @@ func TestOddPages(t *testing.T) {
 	}
 }
 
-// shrinking is a file that loses its end after it was opened.
+// shrinking is a file that is truncated after it has been opened.
 type shrinking struct {
 	conntest.File
 	left *int
@@ -107,8 +106,8 @@ func (f shrinking) ReadAt(p []byte, off int64) (int, error) {
 	return conntest.File{Data: f.Data[:*f.left]}.ReadAt(p, off)
 }
 
-// A file that becomes shorter while it is read is an error that says so; what
-// was given out stays as it is, and no memory is lost.
+// TestShrinkingFile checks that truncating a file during a read causes a read error and does not
+// leak memory.
 func TestShrinkingFile(t *testing.T) {
 	mem := checked(t)
 	cols := damage.Table(t, mem, 3, damage.Every(), 300)
@@ -128,7 +127,8 @@ func TestShrinkingFile(t *testing.T) {
 	}
 }
 
-// TestPlainPageBehindCodes has NULLs and a plain page in one batch with coded texts.
+// TestPlainPageBehindCodes reads a batch that contains dictionary-encoded strings, NULLs and a
+// plain page.
 func TestPlainPageBehindCodes(t *testing.T) {
 	const dictionary = "\x01\x00\x00\x00x\x02\x00\x00\x00yy"
 	size := int32(len(dictionary))

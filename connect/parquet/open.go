@@ -15,18 +15,18 @@ import (
 
 const (
 	magic      = "PAR1"
-	tailBytes  = 64 << 10 // read at first, which holds most footers
+	tailBytes  = 64 << 10 // size of the first read, enough for most footers
 	maxFooter  = 256 << 20
-	trailBytes = 8 // the footer's length and the magic bytes
+	trailBytes = 8 // the footer length and the magic bytes
 )
 
-// Open returns a source over in, which it owns unless it fails; display is how
-// messages and _file call the file. ctx bounds the opening. Of the options
-// only columns matters: the named columns are read as those types.
+// Open returns a source that reads from in, and takes ownership of in on success. display is the
+// file name used in messages and in _file. ctx applies only to opening. The only option that has an
+// effect is columns, which overrides the types of the named columns.
 func Open(ctx context.Context, in scan.Input, display string, o connect.Options) (src connect.Source, err error) {
 	defer connect.RecoverPanic(&err, display)
 	if in.Size() < 0 {
-		return nil, &connect.Error{File: display, Msg: "Parquet cannot be read from a pipe, as its index is at the end", Hint: "write it to a file first, or send the Arrow stream format"}
+		return nil, &connect.Error{File: display, Msg: "cannot read Parquet from a pipe because its footer is at the end", Hint: "write it to a file first, or use the Arrow stream format"}
 	}
 	footer, err := readFooter(in, display)
 	if err != nil {
@@ -37,7 +37,7 @@ func Open(ctx context.Context, in scan.Input, display string, o connect.Options)
 	}
 	f, err := meta.ReadFile(footer)
 	if err != nil {
-		return nil, damaged(display, "its footer is damaged: "+err.Error())
+		return nil, damaged(display, "the footer is damaged: "+err.Error())
 	}
 	if f.Encrypted {
 		return nil, encrypted(display)
@@ -68,7 +68,7 @@ func damaged(display, msg string) error {
 }
 
 func encrypted(display string) error {
-	return &connect.Error{File: display, Msg: "is encrypted, which cannot be read", Hint: "decrypt it first with the program that wrote it"}
+	return &connect.Error{File: display, Msg: "encrypted files are not supported", Hint: "decrypt the file with the tool that wrote it"}
 }
 
 // readFooter returns the metadata at the end of the file.
@@ -77,9 +77,9 @@ func readFooter(in scan.Input, display string) ([]byte, error) {
 	if size < int64(len(magic)+trailBytes) {
 		var cause error
 		if size == 0 {
-			cause = connect.ErrEmpty // among other files it is one without rows
+			cause = connect.ErrEmpty // a multi-file source treats it as having no rows
 		}
-		return nil, &connect.Error{File: display, Msg: fmt.Sprintf("is not a Parquet file: it has only %d bytes", size), Hint: "give its true format: (format = '…')", Err: cause}
+		return nil, &connect.Error{File: display, Msg: fmt.Sprintf("not a Parquet file: it has only %d bytes", size), Hint: "specify its actual format: (format = '…')", Err: cause}
 	}
 	tail := make([]byte, min(size, tailBytes))
 	if err := readFull(in, tail, size-int64(len(tail))); err != nil {
@@ -96,9 +96,9 @@ func readFooter(in scan.Input, display string) ([]byte, error) {
 	n := int64(binary.LittleEndian.Uint32(end))
 	switch {
 	case n > size-int64(len(magic)+trailBytes):
-		return nil, damaged(display, fmt.Sprintf("declares a footer of %d bytes in a file of %d", n, size))
+		return nil, damaged(display, fmt.Sprintf("the footer declares a size of %d bytes, but the file has only %d", n, size))
 	case n > maxFooter:
-		return nil, damaged(display, fmt.Sprintf("declares a footer of %d bytes; up to %d are read", n, maxFooter))
+		return nil, damaged(display, fmt.Sprintf("the footer declares a size of %d bytes, but the limit is %d", n, maxFooter))
 	}
 	if n+trailBytes <= int64(len(tail)) {
 		return tail[int64(len(tail))-n-trailBytes : len(tail)-trailBytes], nil
@@ -114,11 +114,12 @@ func readFooter(in scan.Input, display string) ([]byte, error) {
 	return footer, nil
 }
 
-// notParquet tells a file that lacks its end from one of another kind.
+// notParquet returns the error for a file without the trailing magic bytes. It distinguishes a
+// truncated Parquet file from a file in another format.
 func notParquet(in scan.Input, display string) error {
 	head := make([]byte, len(magic))
 	if readFull(in, head, 0) == nil && bytes.Equal(head, []byte(magic)) {
-		return &connect.Error{File: display, Msg: "is a Parquet file without its end, where the index is", Hint: "it was cut off or is still being written"}
+		return &connect.Error{File: display, Msg: "the Parquet file has no footer", Hint: "it is truncated or is still being written"}
 	}
-	return &connect.Error{File: display, Msg: "is not a Parquet file", Hint: "give its true format: (format = '…')"}
+	return &connect.Error{File: display, Msg: "not a Parquet file", Hint: "specify its actual format: (format = '…')"}
 }

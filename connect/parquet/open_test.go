@@ -21,7 +21,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// What is no readable file is told in a way that helps.
+// TestOpenErrors checks the error messages for files that cannot be opened.
 func TestOpenErrors(t *testing.T) {
 	_, files := samples(t)
 	whole := files["none-v1.parquet"]
@@ -52,8 +52,8 @@ func value(name string, rep meta.Repetition, p meta.Physical, l meta.Logical) me
 	return meta.Element{Name: name, Repetition: rep, Physical: p, Logical: l, IsLeaf: true}
 }
 
-// Schemas of old writers, and such that cannot be read: the rules are those of
-// LogicalTypes.md of the format.
+// TestSchemas checks legacy and unsupported schemas against the rules in LogicalTypes.md of the
+// Parquet specification.
 func TestSchemas(t *testing.T) {
 	decimal := value("d", meta.Optional, meta.ByteArray, meta.Decimal)
 	decimal.Precision = 39
@@ -65,7 +65,7 @@ func TestSchemas(t *testing.T) {
 	for _, c := range []struct {
 		name  string
 		elems []meta.Element
-		want  string // the type, or how the refusal begins
+		want  string // the type, or a prefix of the error
 	}{
 		{"two levels", []meta.Element{branch("l", meta.Optional, meta.List, 1), value("element", meta.Repeated, meta.Int32, meta.None)}, "LIST<INT32>"},
 		{"three levels", []meta.Element{branch("l", meta.Optional, meta.List, 1), branch("list", meta.Repeated, meta.None, 1), value("element", meta.Optional, meta.Int32, meta.None)}, "LIST<INT32>"},
@@ -101,7 +101,7 @@ func TestSchemas(t *testing.T) {
 		{"without width", []meta.Element{{Name: "b", IsLeaf: true, Physical: meta.FixedByteArray}}, "has values of 0 bytes"},
 		{"foreign", []meta.Element{{Name: "g", IsLeaf: true, Physical: meta.ByteArray, Logical: meta.Foreign, LogicalName: "GEOMETRY"}}, "has the type GEOMETRY"},
 		{"within", []meta.Element{branch("s", meta.Optional, meta.None, 1), value("t", meta.Optional, meta.ByteArray, meta.Date)}, "its field t has a logical type"},
-		{"no fields", []meta.Element{branch("s", meta.Optional, meta.None, 0)}, "is a structure without fields"},
+		{"no fields", []meta.Element{branch("s", meta.Optional, meta.None, 0)}, "structs without fields are not supported"},
 		{"deep", deep, "its field g"},
 	} {
 		elems := append([]meta.Element{branch("root", meta.Required, meta.None, 1)}, c.elems...)
@@ -111,11 +111,11 @@ func TestSchemas(t *testing.T) {
 			continue
 		}
 		for n := 1; n < len(elems); n++ {
-			if _, _, err := newTree(elems[:n]); err == nil || err.Error() != "its schema is cut off" {
+			if _, _, err := newTree(elems[:n]); err == nil || err.Error() != "the schema is truncated" {
 				t.Errorf("%s, cut off behind %d elements: %v", c.name, n, err)
 			}
 		}
-		got := cols[0].refused
+		got := cols[0].unsupported
 		if got == "" {
 			got = cols[0].typ.String()
 		}
@@ -126,7 +126,7 @@ func TestSchemas(t *testing.T) {
 	for want, elems := range map[string][]meta.Element{
 		"its schema has 2 fields too many":      {branch("root", meta.Required, meta.None, 1), value("a", meta.Optional, meta.Int32, meta.None), value("b", meta.Optional, meta.Int32, meta.None), value("c", meta.Optional, meta.Int32, meta.None)},
 		"its schema is nested deeper than 1000": append([]meta.Element{branch("root", meta.Required, meta.None, 1)}, slices.Repeat(deep[:1], 2000)...),
-		"the root of its schema is a value":     {value("a", meta.Optional, meta.Int32, meta.None)},
+		"the schema root is not a group":        {value("a", meta.Optional, meta.Int32, meta.None)},
 	} {
 		if _, _, err := newTree(elems); err == nil || err.Error() != want {
 			t.Errorf("%v, not %s", err, want)
@@ -134,7 +134,7 @@ func TestSchemas(t *testing.T) {
 	}
 }
 
-// A list without a level for its elements' NULLs, as old writers have them.
+// TestTwoLevelList reads the legacy list layout, which has no definition level for NULL elements.
 func TestTwoLevelList(t *testing.T) {
 	mem := checked(t)
 	b := vec.NewFixedBuilder[int64](mem, arrow.PrimitiveTypes.Int64, 3)
@@ -168,7 +168,8 @@ func TestTwoLevelList(t *testing.T) {
 	compare(t, got.Rows, [][]string{{"[10,20]"}, {"[]"}, {conntest.Null}, {"[30]"}})
 }
 
-// fits reports whether a column of a logical type, stored as T and read as R, takes a value.
+// fits reports whether v is valid for a column of the given logical type, which is stored as T and
+// read as R.
 func fits[T encoding.Fixed, R vec.FixedWidth](t *testing.T, p meta.Physical, l meta.Logical, v T) bool {
 	t.Helper()
 	r, err := readingOf(value("v", meta.Optional, p, l))
@@ -179,7 +180,8 @@ func fits[T encoding.Fixed, R vec.FixedWidth](t *testing.T, p meta.Physical, l m
 	return ok
 }
 
-// TestValuesBeyondTheirType: the last number that a logical type allows is read, and the next one is not.
+// TestValuesBeyondTheirType checks that the extreme values of each logical type are accepted and
+// that the values just beyond them are rejected.
 func TestValuesBeyondTheirType(t *testing.T) {
 	const day, most = 86_400_000, math.MaxInt64 / 1000
 	for _, c := range []struct {
@@ -203,7 +205,7 @@ func TestValuesBeyondTheirType(t *testing.T) {
 	}
 }
 
-// tailOnly is a file of which only the last bytes can be read. It implements scan.Input.
+// tailOnly is a scan.Input of which only the last bytes can be read.
 type tailOnly struct{ conntest.File }
 
 func (f tailOnly) ReadAt(p []byte, off int64) (int, error) {
@@ -213,7 +215,8 @@ func (f tailOnly) ReadAt(p []byte, off int64) (int, error) {
 	return f.File.ReadAt(p, off)
 }
 
-// TestFailedReadOfLongFooter: a footer that needs a second read is not called damaged if that read fails.
+// TestFailedReadOfLongFooter checks that a failure of the second read of a long footer is reported
+// as an I/O error, not as damage.
 func TestFailedReadOfLongFooter(t *testing.T) {
 	data := smallFileWith(true, func(f *smallFile) { f.elems[0].Name = strings.Repeat("a", tailBytes) })
 	if _, err := Open(t.Context(), tailOnly{conntest.File{Data: data}}, "f", connect.Options{}); !errors.Is(err, syscall.EIO) {

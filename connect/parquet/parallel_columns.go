@@ -11,11 +11,12 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// minParallelRows is how many rows of a column are worth a goroutine, and how many are appended in one step then.
+// minParallelRows is the number of rows per column that justifies a goroutine. It is also the step
+// size when columns are encoded in parallel.
 const minParallelRows = 8 * rowsPerStep
 
-// rowsBeforeCheck is how many of a batch's rows are appended between two checks of the limits. Where the rows are not long, these are enough to
-// encode columns side by side.
+// rowsBeforeCheck returns the number of rows to append between checks of the row group limits.
+// Unless the rows are large, the result is big enough to encode the columns in parallel.
 func (s *Sink) rowsBeforeCheck(cols []arrow.Array, rows int) int {
 	if rows < minParallelRows/2 || len(cols) < 2 || runtime.GOMAXPROCS(0) < 2 {
 		return rowsPerStep
@@ -30,7 +31,7 @@ func (s *Sink) rowsBeforeCheck(cols []arrow.Array, rows int) int {
 	return minParallelRows
 }
 
-// append adds rows to each column. The error is that of the first column that has one.
+// append adds rows to each column. It returns the error of the first column that fails.
 func (s *Sink) append(cols []arrow.Array, from, n int) error {
 	errs := make([]error, len(cols))
 	one := func(i int) {
@@ -55,7 +56,7 @@ func (s *Sink) append(cols []arrow.Array, from, n int) error {
 	return nil
 }
 
-// runParallel calls f for 0 to n-1, several at once. A panic of one goes on in the caller.
+// runParallel calls f concurrently for 0 through n-1. A panic in f is propagated to the caller.
 func runParallel(n int, f func(i int)) {
 	var next atomic.Int64
 	var all sync.WaitGroup

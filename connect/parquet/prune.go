@@ -17,19 +17,19 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// leafToPrune returns the leaf whose statistics can judge a condition, or nil.
+// leafToPrune returns the leaf whose statistics can be used to evaluate a condition, or nil.
 func (s *Source) leafToPrune(c connect.Condition) *leaf {
 	if c.Index < 0 || c.Index >= len(s.cols) || s.recast[c.Index] {
 		return nil
 	}
-	if n := s.cols[c.Index]; n.leaf != nil && !n.leaf.nested && n.refused == "" {
+	if n := s.cols[c.Index]; n.leaf != nil && !n.leaf.nested && n.unsupported == "" {
 		return n.leaf
 	}
 	return nil
 }
 
-// excludesChunk reports that no row of a chunk fulfils the condition. It is sure of it
-// only where the statistics are there, well-formed, and in a known order.
+// excludesChunk reports whether no row of a chunk can satisfy the condition. It returns false
+// unless the statistics are present, well-formed and in a known sort order.
 func (s *Source) excludesChunk(l *leaf, c connect.Condition, m *meta.Chunk) bool {
 	st := m.Stats
 	if st.Nulls >= 0 && st.Nulls <= m.Values {
@@ -47,7 +47,7 @@ func (s *Source) excludesChunk(l *leaf, c connect.Condition, m *meta.Chunk) bool
 	if !ok {
 		return false
 	}
-	// below and above compare the least and the greatest value with the constant.
+	// below and above are the results of comparing the minimum and the maximum with the constant.
 	switch c.Op {
 	case connect.Equal:
 		return below > 0 || above < 0
@@ -63,16 +63,16 @@ func (s *Source) excludesChunk(l *leaf, c connect.Condition, m *meta.Chunk) bool
 	return false
 }
 
-// bounds compares a chunk's least and greatest value with the condition's.
+// bounds compares the minimum and the maximum of a chunk with the condition's value.
 func (s *Source) bounds(l *leaf, c connect.Condition, st meta.Statistics) (below, above int, ok bool) {
 	least, most := st.Min, st.Max
 	switch {
 	case l.index < len(s.orders):
 		if !s.orders[l.index] {
-			least, most = nil, nil // in an order that this reader does not know
+			least, most = nil, nil // unknown sort order
 		}
 	case !l.hasSignedStatistics() && !l.typ.IsFloat():
-		least, most = nil, nil // in an order that the file does not tell, where there is more than one
+		least, most = nil, nil // the sort order is ambiguous and the file does not specify it
 	}
 	if least == nil && most == nil && l.hasSignedStatistics() {
 		least, most = st.OldMin, st.OldMax
@@ -88,12 +88,12 @@ func (s *Source) bounds(l *leaf, c connect.Condition, st meta.Statistics) (below
 	case float64:
 		lo, ok1 := l.float(least)
 		hi, ok2 := l.float(most)
-		if !ok1 || !ok2 || !(lo <= hi) { // NaN among them says nothing
+		if !ok1 || !ok2 || !(lo <= hi) { // NaN bounds carry no information
 			return 0, 0, false
 		}
 		above := cmp.Compare(hi, want)
 		if st.NaNs != 0 && (st.NaNs > 0 || !s.reportsNaN()) {
-			above = 1 // there may be a NaN, which is greater than all
+			above = 1 // there may be a NaN, which is greater than all numbers
 		}
 		return vec.CompareFloats(lo, want), above, c.Op != connect.Equal || !math.IsNaN(want)
 	case string:
@@ -102,7 +102,7 @@ func (s *Source) bounds(l *leaf, c connect.Condition, st meta.Statistics) (below
 		}
 		above := bytes.Compare(most, []byte(want))
 		if !st.MaxExact && strings.HasPrefix(want, string(most)) {
-			above = 1 // it may have been cut short
+			above = 1 // the maximum may be truncated
 		}
 		return bytes.Compare(least, []byte(want)), above, true
 	case decimal128.Num:
@@ -113,8 +113,9 @@ func (s *Source) bounds(l *leaf, c connect.Condition, st meta.Statistics) (below
 	return 0, 0, false
 }
 
-// reportsNaN reports that the writer leaves bounds out where there is a NaN, or
-// gives NaN as one. Others pass over NaN, which then hides behind the bounds; so does parquet-mr since it counts them.
+// reportsNaN reports whether the file's writer reveals NaNs, either by omitting the bounds or by
+// using NaN as a bound. Other writers ignore NaNs when computing bounds. This includes the versions
+// of parquet-mr that record a NaN count.
 func (s *Source) reportsNaN() bool {
 	minor := 0
 	if n, _ := fmt.Sscanf(s.createdBy, "parquet-mr version 1.%d.", &minor); n == 1 {
@@ -123,8 +124,8 @@ func (s *Source) reportsNaN() bool {
 	return strings.HasPrefix(s.createdBy, "DuckDB") || strings.HasPrefix(s.createdBy, "rainsql")
 }
 
-// hasSignedStatistics reports that old statistics, whose order is that of signed numbers,
-// can be relied on.
+// hasSignedStatistics reports whether the deprecated min and max statistics, which use signed
+// ordering, are valid for this leaf.
 func (l *leaf) hasSignedStatistics() bool {
 	switch l.elem.Logical {
 	case meta.Uint8, meta.Uint16, meta.Uint32, meta.Uint64:
@@ -143,7 +144,7 @@ func (l *leaf) physicalInt(b []byte) (int64, bool) {
 	return 0, false
 }
 
-// integer reads a bound of a column whose values are whole numbers, as the column has them.
+// integer decodes a bound of an integer, date or timestamp column in the column's own units.
 func (l *leaf) integer(b []byte) (int64, bool) {
 	v, ok := l.physicalInt(b)
 	switch l.elem.Logical {
@@ -172,8 +173,8 @@ func (l *leaf) float(b []byte) (float64, bool) {
 	return 0, false
 }
 
-// decimal reads a bound of a DECIMAL. Those of variable length are left out:
-// writers have disagreed about their order.
+// decimal decodes a bound of a DECIMAL column. Variable-length decimals are ignored, because
+// writers disagree about their sort order.
 func (l *leaf) decimal(b []byte) (decimal128.Num, bool) {
 	if l.typ.Kind != types.Decimal || l.elem.Logical != meta.Decimal {
 		return decimal128.Num{}, false

@@ -12,8 +12,9 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestPruningAtBounds compares columns with the least and greatest values of row groups and those next to them. Of each group either all whole numbers between
-// its bounds are there, or one value, or none: so just the groups without a row that fulfils the condition must be passed over.
+// TestPruningAtBounds uses constants that are equal or adjacent to the minimum and maximum of each
+// row group. Each group contains either every integer within its bounds, a single value, or only
+// NULLs, so exactly the groups without a matching row must be skipped.
 func TestPruningAtBounds(t *testing.T) {
 	const groups, each = 6, 50
 	mem := checked(t)
@@ -79,13 +80,13 @@ func TestPruningAtBounds(t *testing.T) {
 				}
 			}
 			if _, st := selected(t, src, nil, []connect.Condition{c}, 0); st.Pruned != want {
-				t.Errorf("%s %+v: %d of %d row groups are passed over, not %d", schema[i].Name, c, st.Pruned, groups, want)
+				t.Errorf("%s %+v: %d of %d row groups are skipped, not %d", schema[i].Name, c, st.Pruned, groups, want)
 			}
 		}
 	}
 }
 
-// neighbours returns a value, and those next to it.
+// neighbours returns a value together with the values just below and above it.
 func neighbours(v any) []any {
 	switch v := v.(type) {
 	case int64:

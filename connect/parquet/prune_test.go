@@ -21,9 +21,9 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// selected reads all columns and returns the rows that fulfil the conditions,
-// judged anew by the plain rules of the language.
-func selected(t *testing.T, src connect.Source, where, tell []connect.Condition, batch int) (rows [][]string, st connect.Stats) {
+// selected reads all columns with the pushed conditions, and returns the rows that satisfy where
+// according to an independent reference implementation.
+func selected(t *testing.T, src connect.Source, where, pushed []connect.Condition, batch int) (rows [][]string, st connect.Stats) {
 	t.Helper()
 	splits, err := src.Splits(0)
 	if err != nil {
@@ -31,9 +31,9 @@ func selected(t *testing.T, src connect.Source, where, tell []connect.Condition,
 	}
 	mem := memory.NewCheckedAllocator(memory.NewGoAllocator())
 	defer mem.AssertSize(t, 0)
-	defer src.Close() // until then it keeps the memory for other readers
+	defer src.Close() // the source pools its readers' memory until it is closed
 	for _, s := range splits {
-		r, err := src.Open(context.Background(), s, connect.Scan{Columns: conntest.Columns(src), Where: tell, BatchRows: batch, Alloc: mem})
+		r, err := src.Open(context.Background(), s, connect.Scan{Columns: conntest.Columns(src), Where: pushed, BatchRows: batch, Alloc: mem})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -124,7 +124,7 @@ func fulfils(v any, c connect.Condition) bool {
 	return c.Op == connect.GreaterEqual && sign >= 0
 }
 
-// constantOf takes a value of the column in the form of conditions; nil for NULL and NaN.
+// constantOf returns row i of a column as a Condition value, or nil for NULL and NaN.
 func constantOf(a arrow.Array, i int) any {
 	switch v := vec.ValueAt(a, i).(type) {
 	case arrow.Date32:
@@ -143,8 +143,8 @@ func constantOf(a arrow.Array, i int) any {
 	return nil
 }
 
-// Where leaves out only rows that do not matter, whatever the data, the writer
-// and the condition.
+// TestWhereKeepsRows checks that pushed-down conditions never drop a matching row, for any data,
+// writer and condition.
 func TestWhereKeepsRows(t *testing.T) {
 	names, files := samples(t)
 	schema := damage.Every()
@@ -180,7 +180,7 @@ func TestWhereKeepsRows(t *testing.T) {
 	}
 }
 
-// columnsOf reads whole columns.
+// columnsOf reads each column of a source into a single array.
 func columnsOf(t *testing.T, src connect.Source) []arrow.Array {
 	t.Helper()
 	parts := make([][]arrow.Array, len(src.Schema()))
@@ -216,8 +216,8 @@ func columnsOf(t *testing.T, src connect.Source) []arrow.Array {
 	return out
 }
 
-// Row groups really are passed over, and then nothing of them is read; so are
-// the other columns of batches without a row that matters.
+// TestPruning checks that pruned row groups are not read at all, and that the remaining columns are
+// skipped for batches without a matching row.
 func TestPruning(t *testing.T) {
 	mem := checked(t)
 	const rows = 10_000
@@ -227,7 +227,7 @@ func TestPruning(t *testing.T) {
 		sorted.Values[i], float.Values[i], other.Values[i] = int64(i), float64(i), int64(i*7919%rows)
 		text.AppendString(strings.Repeat(string(rune('a'+i/1000)), 20))
 	}
-	float.Values[1500] = math.NaN() // in the second row group, which then has no bounds
+	float.Values[1500] = math.NaN() // leaves the second row group without bounds
 	schema := types.Schema{{Name: "i", Type: types.INT}, {Name: "f", Type: types.FLOAT}, {Name: "s", Type: types.STRING}, {Name: "o", Type: types.INT}}
 	cols := []arrow.Array{sorted.Finish(), float.Finish(), text.Finish(), other.Finish()}
 	defer vec.ReleaseAll(cols)
@@ -255,7 +255,8 @@ func TestPruning(t *testing.T) {
 			t.Errorf("%+v: %d of %d bytes read", c.where, st.Bytes, all.Bytes)
 		}
 	}
-	// A file that does not tell the order of its bounds: that of numbers is clear, that of text is not.
+	// If the file does not specify a sort order, the bounds of numbers are usable but those of
+	// strings are not.
 	src.(*Source).orders = nil
 	for i, want := range map[int]int64{0: 9, 1: 8, 2: 0} {
 		c := connect.Condition{Index: i, Op: connect.Less, Value: []any{int64(5), 5.0, "ab"}[i]}
@@ -263,7 +264,7 @@ func TestPruning(t *testing.T) {
 			t.Errorf("without order, %+v: %d row groups pruned, want %d; %d rows", c, st.Pruned, want, len(got))
 		}
 	}
-	// One row group, batches of 100 rows: 99 of them never leave the reader.
+	// With one row group and batches of 100 rows, the reader drops 99 of the 100 batches.
 	src = open(t, writeTable(t, schema, cols, 1000, 0), connect.Options{})
 	where := []connect.Condition{{Index: 0, Op: connect.Equal, Value: int64(4321)}}
 	if got, st := selected(t, src, where, where, 100); len(got) != 1 || st.Rows != 100 {
@@ -271,9 +272,10 @@ func TestPruning(t *testing.T) {
 	}
 }
 
-// A writer that passes over NaN must not hide it: only some are known to tell.
+// TestHiddenNaN checks that rows with NaN are not pruned when the writer ignores NaN in its
+// statistics.
 func TestHiddenNaN(t *testing.T) {
-	data, err := os.ReadFile("testdata/none-v1.parquet") // by pyarrow; f32 holds NaN and -1.5
+	data, err := os.ReadFile("testdata/none-v1.parquet") // written by pyarrow; f32 contains NaN and -1.5
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,7 +18,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// wanted is testdata/want.json: what testdata/make.py put into the files.
+// wanted is the contents of testdata/want.json, which lists the data that testdata/make.py wrote to
+// the files.
 type wanted struct {
 	Files  map[string]int
 	Tables []struct {
@@ -39,7 +40,7 @@ func readWanted(t *testing.T) (w wanted) {
 	return w
 }
 
-// checked is an allocator that fails the test if anything is not given back.
+// checked returns an allocator that fails the test if any memory is leaked.
 func checked(t testing.TB) *memory.CheckedAllocator {
 	t.Helper()
 	alloc := memory.NewCheckedAllocator(memory.NewGoAllocator())
@@ -47,7 +48,8 @@ func checked(t testing.TB) *memory.CheckedAllocator {
 	return alloc
 }
 
-// checkedFor is checked for the readers of a source, which keeps their memory until it is closed.
+// checkedFor is like checked, but first closes src, which pools the memory of its readers until
+// then.
 func checkedFor(t testing.TB, src connect.Source) *memory.CheckedAllocator {
 	t.Helper()
 	alloc := checked(t)
@@ -77,7 +79,7 @@ func schemaOf(t *testing.T, columns [][2]string) (s types.Schema) {
 	return s
 }
 
-// Files that other programs wrote read as what these put in, in batches of any size.
+// TestFilesOfOthers checks that files written by other tools are read correctly at any batch size.
 func TestFilesOfOthers(t *testing.T) {
 	w := readWanted(t)
 	for name, table := range w.Files {
@@ -103,7 +105,7 @@ func TestFilesOfOthers(t *testing.T) {
 					}
 				}
 			}
-			for i := range want.Columns { // each column alone
+			for i := range want.Columns { // read each column by itself
 				got, err := conntest.Read(src, 1<<30, checkedFor(t, src), []connect.Column{{Index: i}, {Index: -1, Pseudo: connect.PseudoOffset}}, 3)
 				if err != nil {
 					t.Fatal(err)
@@ -133,7 +135,7 @@ func compare(t testing.TB, got, want [][]string) {
 	}
 }
 
-// TestPseudoColumns reads the name of the file, and the lines and places of rows, beside stored columns and alone.
+// TestPseudoColumns reads _file, _line and _offset, with and without stored columns.
 func TestPseudoColumns(t *testing.T) {
 	data := writeTable(t, types.Schema{{Name: "n", Type: types.INT}}, []arrow.Array{numbers(t, 10, 15)}, 2, 2)
 	file, line, offset := connect.Column{Index: -1, Pseudo: connect.PseudoFile}, connect.Column{Index: -1, Pseudo: connect.PseudoLine}, connect.Column{Index: -1, Pseudo: connect.PseudoOffset}
@@ -156,7 +158,7 @@ func TestPseudoColumns(t *testing.T) {
 	}
 }
 
-// TestCancelledRead ends a read with the cause of its context.
+// TestCancelledRead checks that canceling the context makes a read fail with its cause.
 func TestCancelledRead(t *testing.T) {
 	src := open(t, smallFileWith(true, func(*smallFile) {}), connect.Options{})
 	if err := conntest.CheckCancelledRead(t.Context(), src, connect.Scan{Columns: conntest.Columns(src), BatchRows: 2, Alloc: checkedFor(t, src)}); err != nil {
@@ -164,7 +166,8 @@ func TestCancelledRead(t *testing.T) {
 	}
 }
 
-// TestSplitOfAnotherFile refuses a split that begins at a row group and ends elsewhere.
+// TestSplitOfAnotherFile checks that a split is rejected if it starts at a row group but does not
+// end at a row group boundary.
 func TestSplitOfAnotherFile(t *testing.T) {
 	src := open(t, smallFileWith(true, func(*smallFile) {}), connect.Options{})
 	splits, err := src.Splits(0)
@@ -175,7 +178,7 @@ func TestSplitOfAnotherFile(t *testing.T) {
 		split := splits[0]
 		split.Length += more
 		_, err := src.Open(t.Context(), split, connect.Scan{Alloc: memory.DefaultAllocator})
-		if err == nil || !strings.Contains(err.Error(), "has changed since it was opened") {
+		if err == nil || !strings.Contains(err.Error(), "the file has changed since it was opened") {
 			t.Errorf("%d bytes more: %v", more, err)
 		}
 	}

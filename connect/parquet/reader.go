@@ -20,12 +20,12 @@ type reader struct {
 	src   *Source
 	ctx   context.Context
 	scan  connect.Scan
-	cols  []int // the stored columns that are read, ascending
-	slots []int // for each column asked for, its place in cols; -1 a pseudo-column
-	next  int   // row groups still to come: next to end
+	cols  []int // indexes of the stored columns to read, ascending
+	slots []int // index in cols of each requested column; -1 for a pseudo-column
+	next  int   // the row groups in [next, end) remain to be read
 	end   int
 	cur   *groupReader // nil between row groups
-	fault error
+	err   error
 	stats connect.Stats
 	done  bool
 
@@ -43,10 +43,10 @@ func newReader(ctx context.Context, s *Source, from, to int, sc connect.Scan) (*
 			continue
 		}
 		if c.Index < 0 || c.Index >= len(s.cols) {
-			return nil, &connect.Error{File: s.display, Msg: "has changed since the query was planned", Hint: "run the query again"}
+			return nil, &connect.Error{File: s.display, Msg: "the file has changed since the query was planned", Hint: "run the query again"}
 		}
-		if n := s.cols[c.Index]; n.refused != "" {
-			return nil, &connect.Error{File: s.display, Column: s.schema[c.Index].Name, Msg: n.refused, Hint: "leave the column out of the query"}
+		if n := s.cols[c.Index]; n.unsupported != "" {
+			return nil, &connect.Error{File: s.display, Column: s.schema[c.Index].Name, Msg: n.unsupported, Hint: "remove the column from the query"}
 		}
 		r.cols = append(r.cols, c.Index)
 	}
@@ -67,13 +67,13 @@ func (r *reader) Next() (b *connect.Batch, err error) {
 	if r.done {
 		return nil, io.EOF
 	}
-	if r.fault != nil {
-		return nil, r.fault
+	if r.err != nil {
+		return nil, r.err
 	}
 	defer func() {
 		if err != nil && !errors.Is(err, io.EOF) {
-			r.fault = connect.WithFile(err, r.src.display)
-			err = r.fault
+			r.err = connect.WithFile(err, r.src.display)
+			err = r.err
 		}
 	}()
 	defer connect.RecoverPanic(&err, r.src.display)
@@ -99,13 +99,13 @@ func (r *reader) Next() (b *connect.Batch, err error) {
 	}
 }
 
-// openGroup begins the next row group that may have rows to give, or returns io.EOF.
+// openGroup starts the next row group that may contain matching rows, or returns io.EOF.
 func (r *reader) openGroup() error {
 	for ; r.next < r.end; r.next++ {
 		g := &r.src.groups[r.next]
 		cur, err := r.newGroup(g)
 		if err != nil {
-			if _, told := errors.AsType[*connect.Error](err); told {
+			if _, described := errors.AsType[*connect.Error](err); described {
 				return err
 			}
 			return &connect.Error{Msg: err.Error(), Err: err}
@@ -128,8 +128,8 @@ func (r *reader) closeGroup() {
 	}
 }
 
-// finish puts the columns asked for together; it takes stored over. first is
-// the number of the first row in the file, from 0.
+// finish assembles a batch of the requested columns and takes ownership of stored. first is the
+// 0-based number of the batch's first row in the file.
 func (r *reader) finish(stored []arrow.Array, first int64, rows int) *connect.Batch {
 	defer vec.ReleaseAll(stored)
 	b := &connect.Batch{
@@ -155,28 +155,27 @@ func (r *reader) finish(stored []arrow.Array, first int64, rows int) *connect.Ba
 	return b
 }
 
-// Stats reports what has been read so far: Bytes are those of pages, and what
-// was read ahead of them.
+// Stats returns the reader's statistics so far. Bytes includes pages and read-ahead.
 func (r *reader) Stats() connect.Stats { return r.stats }
 
-// Close frees the reader.
+// Close releases the reader's resources.
 func (r *reader) Close() error {
 	r.closeGroup()
 	if !r.done && r.src.readers.Add(-1) == 0 {
-		r.src.pools.Trim() // a source may stay open for long, as one of many
+		r.src.pools.Trim() // a source may stay open for a long time in a multi-file scan
 	}
 	r.done = true
 	return nil
 }
 
-// origin finds rows by counting: there are no lines.
+// origin locates rows by row number, because Parquet files have no lines.
 type origin struct {
 	display string
 	first   int64
 	rows    int
 }
 
-// Locate returns the file and the number of a row of the batch, from 1.
+// Locate returns the file name and the 1-based row number of a row of the batch.
 func (o origin) Locate(row int) (file string, line int64) {
 	if row < 0 || row >= o.rows {
 		return o.display, 0

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 )
 
-// TestRowGroupsOutOfOrder lists row groups in another order than they lie in. Each is read once, in the order of the footer.
+// TestRowGroupsOutOfOrder uses a footer that lists the row groups out of file order. Each group
+// must be read once, in footer order.
 func TestRowGroupsOutOfOrder(t *testing.T) {
 	var groups []assembledGroup
 	for i := range int32(3) {

@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/encoding"
 )
 
-// readRows reads n rows of a leaf that is a column of its own: not within a LIST or STRUCT.
+// readRows reads n rows of a top-level leaf, one that is not inside a LIST or STRUCT.
 func (c *chunk) readRows(n int) error {
 	done := 0
 	for done < n {
@@ -32,7 +32,7 @@ func (c *chunk) readRows(n int) error {
 	return nil
 }
 
-// readSelected reads those of the next n rows that are given. The others are NULL.
+// readSelected reads the given rows among the next n, and returns NULL for the others.
 func (c *chunk) readSelected(n int, rows []int32) error {
 	next := 0
 	for _, row := range rows {
@@ -47,7 +47,7 @@ func (c *chunk) readSelected(n int, rows []int32) error {
 	return c.readNulls(n - next)
 }
 
-// readNulls has NULL for the next n rows, whatever they are.
+// readNulls skips the next n rows and appends NULLs in their place.
 func (c *chunk) readNulls(n int) error {
 	if err := c.skipFlat(n); err != nil {
 		return err
@@ -58,7 +58,7 @@ func (c *chunk) readNulls(n int) error {
 	return c.col.read(n, c.none[:n], 0)
 }
 
-// shiftRow adds rows that came before to the row of a misfit.
+// shiftRow adds an offset to the row of a *valueError.
 func shiftRow(err error, rows int) error {
 	if m, ok := errors.AsType[*valueError](err); ok {
 		m.row += rows
@@ -66,7 +66,7 @@ func shiftRow(err error, rows int) error {
 	return err
 }
 
-// rowsWithValue tells which of the next k rows have a value.
+// rowsWithValue returns the validity mask of the next k rows and the number of non-NULL rows.
 func (c *chunk) rowsWithValue(k int) (mask []uint8, valid int, err error) {
 	most := c.leaf.maxDef
 	if most == 0 {
@@ -87,7 +87,7 @@ func (c *chunk) rowsWithValue(k int) (mask []uint8, valid int, err error) {
 		return nil, 0, err
 	}
 	over := uint8(0)
-	for _, m := range mask { // the column is flat, so that the only levels are 0 and 1
+	for _, m := range mask { // in a flat column, the only valid levels are 0 and 1
 		over |= m
 		valid += int(m)
 	}
@@ -97,9 +97,9 @@ func (c *chunk) rowsWithValue(k int) (mask []uint8, valid int, err error) {
 	return mask, valid, nil
 }
 
-var errLevel = errors.New("a level is beyond those of the schema")
+var errLevel = errors.New("a level exceeds the maximum for the schema")
 
-// skipFlat passes over n rows, and over whole pages without unpacking them.
+// skipFlat skips n rows. Whole pages are skipped without being decompressed.
 func (c *chunk) skipFlat(n int) error {
 	for n > 0 {
 		if err := c.begin(); err != nil {
@@ -126,24 +126,25 @@ func (c *chunk) skipFlat(n int) error {
 	return nil
 }
 
-// levels are those of a leaf within a LIST or STRUCT, of one batch.
+// levels holds the repetition and definition levels of a nested leaf for one batch.
 type levels struct {
-	defs, reps []uint8 // of the batch
-	block      int     // levels that have been decoded and are of the batch or later ones, in
-	ahead      []uint8 // these: definitions
-	aheadRep   []uint8 // and repetitions
+	defs, reps []uint8 // levels of the current batch
+	block      int     // number of unconsumed levels at the end of ahead and aheadRep
+	ahead      []uint8 // decoded definition levels
+	aheadRep   []uint8 // decoded repetition levels
 	mask       []uint8
 	started    bool
 }
 
 const (
 	levelBlock = 1024
-	// maxSlots bounds the values of one leaf in one batch, however many rows they make.
+	// maxSlots is the maximum number of values of one leaf in a batch, regardless of the number of
+	// rows.
 	maxSlots = 16 << 20
 )
 
-// readNestedRows reads the levels and values of n rows of a leaf within a LIST or STRUCT;
-// values are dropped if skip is set.
+// readNestedRows reads the levels and values of n rows of a leaf inside a LIST or STRUCT. If skip
+// is set, the values are discarded.
 func (c *chunk) readNestedRows(n int, skip bool) error {
 	lv := &c.nested
 	lv.defs, lv.reps = lv.defs[:0], lv.reps[:0]
@@ -171,7 +172,7 @@ func (c *chunk) readNestedRows(n int, skip bool) error {
 		if !lv.started {
 			lv.started = true
 			if lv.aheadRep[from] != 0 {
-				return errors.New("the first value continues a row that has not begun")
+				return errors.New("the first value has a nonzero repetition level")
 			}
 		}
 		lv.defs = append(lv.defs, lv.ahead[from:to]...)
@@ -195,7 +196,7 @@ func (c *chunk) readNestedRows(n int, skip bool) error {
 	return nil
 }
 
-// decodeLevels gets the next block of levels, all of one page.
+// decodeLevels decodes the next block of levels. A block never spans pages.
 func (c *chunk) decodeLevels() error {
 	if err := c.begin(); err != nil {
 		return err
@@ -226,8 +227,8 @@ func (c *chunk) decodeLevels() error {
 	return nil
 }
 
-// readSlots reads the values that go with levels, and NULLs in place of those
-// that are not there but could be.
+// readSlots reads the values for the given definition levels, and appends NULL for each slot that
+// has no value.
 func (c *chunk) readSlots(defs []uint8, skip bool) (slots int, err error) {
 	lv := &c.nested
 	lv.mask = lv.mask[:0]
@@ -254,7 +255,7 @@ func (c *chunk) readSlots(defs []uint8, skip bool) (slots int, err error) {
 	return slots, c.col.read(slots, mask, valid)
 }
 
-// rowOf returns the row of the batch that a slot of a leaf lies in.
+// rowOf returns the row of the batch that contains the given slot of a leaf.
 func (c *chunk) rowOf(slot int) int {
 	row := -1
 	for i, d := range c.nested.defs {

@@ -7,32 +7,32 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Limits of a schema. The second is that of nested types in the language.
+// Limits for a schema. maxColumnDepth matches the nesting limit for types in queries.
 const (
-	maxSchemaDepth = 1000 // more makes a file unreadable
-	maxColumnDepth = 100  // more makes a column unreadable
+	maxSchemaDepth = 1000 // a deeper schema makes the whole file unreadable
+	maxColumnDepth = 100  // deeper nesting makes only that column unreadable
 )
 
-// node is a field of the schema, with the way to read it.
+// A node is a field of the schema, together with the information needed to read it.
 type node struct {
-	name     string
-	typ      types.Type
-	refused  string // why it cannot be read; "" if it can
-	def      uint8  // the definition level from which on it is not NULL
-	elemDef  uint8  // of a LIST: from which on there is an element
-	rep      uint8  // of a LIST: the repetition level of its further elements
-	isList   bool
-	children []*node // the element of a LIST, the fields of a STRUCT; none for a leaf
-	leaf     *leaf
+	name        string
+	typ         types.Type
+	unsupported string // why the field is unsupported; empty if it is supported
+	def         uint8  // minimum definition level at which the field is not NULL
+	elemDef     uint8  // for a LIST, the minimum definition level at which it has an element
+	rep         uint8  // for a LIST, the repetition level of elements after the first
+	isList      bool
+	children    []*node // the element of a LIST or the fields of a STRUCT; empty for a leaf
+	leaf        *leaf
 }
 
-// leaf is a field that has values: a column of each row group.
+// A leaf is a field that stores values. It has one column chunk in each row group.
 type leaf struct {
-	index          int // among all leaves
+	index          int // index among all leaves
 	elem           meta.Element
 	maxDef, maxRep uint8
-	slotDef        uint8 // from which definition level on there is a value or a NULL in place of it
-	nested         bool  // within a LIST or STRUCT
+	slotDef        uint8 // minimum definition level at which there is a value or a NULL
+	nested         bool  // inside a LIST or STRUCT
 	leafReading
 }
 
@@ -43,12 +43,12 @@ type schemaReader struct {
 	leaves []*leaf
 }
 
-// newTree returns the columns of a file and all leaves.
+// newTree returns the top-level columns and all the leaves of a schema.
 func newTree(elems []meta.Element) ([]*node, []*leaf, error) {
 	t := &schemaReader{elems: elems, next: 1}
 	root := elems[0]
 	if root.IsLeaf {
-		return nil, nil, fmt.Errorf("the root of its schema is a value")
+		return nil, nil, fmt.Errorf("the schema root is not a group")
 	}
 	cols := make([]*node, 0, min(int(root.Children), len(elems)))
 	for range root.Children {
@@ -59,12 +59,12 @@ func newTree(elems []meta.Element) ([]*node, []*leaf, error) {
 		cols = append(cols, n)
 	}
 	if t.next != len(elems) {
-		return nil, nil, fmt.Errorf("its schema has %d fields too many", len(elems)-t.next)
+		return nil, nil, fmt.Errorf("the schema has %d extra fields", len(elems)-t.next)
 	}
 	return cols, t.leaves, nil
 }
 
-// parentLevels are the levels of what is above a field in the tree.
+// parentLevels holds the levels accumulated from the ancestors of a field.
 type parentLevels struct {
 	def, rep, slotDef int
 	depth             int
@@ -72,13 +72,13 @@ type parentLevels struct {
 
 func (t *schemaReader) nextElement() (meta.Element, error) {
 	if t.next >= len(t.elems) {
-		return meta.Element{}, fmt.Errorf("its schema is cut off")
+		return meta.Element{}, fmt.Errorf("the schema is truncated")
 	}
 	t.next++
 	return t.elems[t.next-1], nil
 }
 
-// field reads a field, with the lists that its repetition makes.
+// field reads a field. A repeated field becomes a LIST.
 func (t *schemaReader) field(at parentLevels) (*node, error) {
 	e, err := t.nextElement()
 	if err != nil {
@@ -87,7 +87,7 @@ func (t *schemaReader) field(at parentLevels) (*node, error) {
 	if e.Repetition != meta.Repeated {
 		return t.value(e, at)
 	}
-	// A field that is repeated without being in a LIST is one all the same.
+	// A repeated field is a list even without a LIST annotation.
 	list, in := newList(e.Name, at)
 	elem, err := t.value(asRequired(e), in)
 	if err != nil {
@@ -102,23 +102,23 @@ func asRequired(e meta.Element) meta.Element {
 	return e
 }
 
-// newList returns a LIST that is never NULL at the place, and the place of its elements.
+// newList returns a non-nullable LIST at the given levels, and the levels of its elements.
 func newList(name string, at parentLevels) (*node, parentLevels) {
 	n := &node{name: name, isList: true, def: clampLevel(at.def), elemDef: clampLevel(at.def + 1), rep: clampLevel(at.rep + 1)}
 	return n, parentLevels{def: at.def + 1, rep: at.rep + 1, slotDef: at.def + 1, depth: at.depth + 1}
 }
 
-// clampLevel cuts levels to eight bits: deeper columns are refused, not read.
+// clampLevel limits a level to eight bits. Columns that are this deep are rejected anyway.
 func clampLevel(n int) uint8 { return uint8(min(n, 255)) }
 
 func (n *node) setElement(elem *node) {
-	n.children, n.typ, n.refused = []*node{elem}, types.ListOf(elem.typ), elem.refused
+	n.children, n.typ, n.unsupported = []*node{elem}, types.ListOf(elem.typ), elem.unsupported
 }
 
-// value reads a field that occurs at most once.
+// value reads a required or optional field.
 func (t *schemaReader) value(e meta.Element, at parentLevels) (*node, error) {
 	if at.depth > maxSchemaDepth {
-		return nil, fmt.Errorf("its schema is nested deeper than %d", maxSchemaDepth)
+		return nil, fmt.Errorf("the schema is nested more than %d levels deep", maxSchemaDepth)
 	}
 	if e.Repetition == meta.Optional {
 		at.def++
@@ -134,7 +134,7 @@ func (t *schemaReader) value(e meta.Element, at parentLevels) (*node, error) {
 		n, err = t.group(e, at)
 	}
 	if err == nil && at.depth > maxColumnDepth {
-		n.refused = fmt.Sprintf("is nested deeper than %d", maxColumnDepth)
+		n.unsupported = fmt.Sprintf("the type is nested more than %d levels deep", maxColumnDepth)
 	}
 	return n, err
 }
@@ -145,7 +145,7 @@ func (t *schemaReader) newLeaf(e meta.Element, at parentLevels) *node {
 	n := &node{name: e.Name, def: l.maxDef, leaf: l}
 	r, err := readingOf(e)
 	if err != nil {
-		n.typ, n.refused = types.BYTES, err.Error()
+		n.typ, n.unsupported = types.BYTES, err.Error()
 		return n
 	}
 	l.leafReading = r
@@ -165,19 +165,19 @@ func (t *schemaReader) group(e meta.Element, at parentLevels) (*node, error) {
 		}
 		n.children = append(n.children, c)
 		fields = append(fields, types.Field{Name: c.name, Type: c.typ})
-		if c.refused != "" && n.refused == "" {
-			n.refused = "its field " + c.name + " " + c.refused
+		if c.unsupported != "" && n.unsupported == "" {
+			n.unsupported = "field " + c.name + ": " + c.unsupported
 		}
 	}
 	n.typ = types.StructOf(fields...)
 	if len(n.children) == 0 {
-		n.typ, n.refused = types.BYTES, "is a structure without fields"
+		n.typ, n.unsupported = types.BYTES, "structs without fields are not supported"
 	}
 	return n, nil
 }
 
-// list reads what is marked as a LIST or MAP: a group around one repeated
-// field, which stands for an element or is one.
+// list reads a group that is annotated as LIST or MAP. Its single repeated field either wraps the
+// element or is the element.
 func (t *schemaReader) list(e meta.Element, at parentLevels) (*node, error) {
 	if e.Children != 1 || t.next >= len(t.elems) || t.elems[t.next].Repetition != meta.Repeated {
 		return t.group(e, at)
@@ -203,8 +203,8 @@ func (t *schemaReader) list(e meta.Element, at parentLevels) (*node, error) {
 	return n, nil
 }
 
-// isListWrapper reports whether the repeated group of a LIST is only there to hold the
-// element, as it is in all but the files of old writers.
+// isListWrapper reports whether the repeated group of a LIST only wraps the element. This is the
+// standard layout, which only old writers deviate from.
 func (t *schemaReader) isListWrapper(rep, list meta.Element) bool {
 	if rep.IsLeaf || rep.Children != 1 || t.next >= len(t.elems) {
 		return false

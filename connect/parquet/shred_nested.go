@@ -10,8 +10,9 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// valueSlots are the places where a field could have a value: which element of its
-// array each is (-1: a field above is NULL or empty), and its levels so far.
+// valueSlots lists the positions at which a field could have a value. For each position, it holds
+// the levels so far and the index in the field's array, which is -1 if an ancestor is NULL or
+// empty.
 type valueSlots struct {
 	idx      []int32
 	rep, def []uint8
@@ -26,8 +27,8 @@ func (w *writtenField) append(a arrow.Array, rows int) error {
 	return w.shredField(a, s, 0)
 }
 
-// shredField takes a field apart into its leaves. It may change the slots. rep is
-// how many lists are around it.
+// shredField splits a field into its leaves and writes them. It may modify s. rep is the number of
+// enclosing lists.
 func (w *writtenField) shredField(a arrow.Array, s valueSlots, rep uint8) error {
 	valid := vec.ValidityOf(a)
 	for i, at := range s.idx {
@@ -70,11 +71,11 @@ func (w *writtenField) shredField(a arrow.Array, s valueSlots, rep uint8) error 
 }
 
 func wrongLayout(a arrow.Array, t types.Type) error {
-	return fmt.Errorf("an array of %s where %s was promised", a.DataType(), t)
+	return fmt.Errorf("got an array of type %s, expected %s", a.DataType(), t)
 }
 
-// elements turns the slots of lists into those of their elements: one each, and
-// one for a list that is NULL or empty.
+// elements converts the slots of lists to the slots of their elements. There is one slot per
+// element, and one for each NULL or empty list.
 func elements(l *array.List, s valueSlots, rep uint8) valueSlots {
 	var out valueSlots
 	add := func(idx int32, rep, def uint8) {

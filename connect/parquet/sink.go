@@ -14,23 +14,23 @@ import (
 	"github.com/rainsql/rainsql/internal/headroom"
 )
 
-// How a file is cut. Row groups are what readers share out among cores, and
-// what a writer holds in memory, packed.
+// Row group limits. A row group is the unit of parallelism for readers, and the amount of
+// compressed data that a writer holds in memory.
 const (
-	groupRows     = 4 * 122_880 // four of DuckDB's
+	groupRows     = 4 * 122_880 // four times DuckDB's row group size
 	groupBytes    = 64 << 20
-	minGroupBytes = 256 << 10 // when the process is short of memory, as with many files open at once
-	rowsPerStep   = 1024      // looked at between two checks of these limits
+	minGroupBytes = 256 << 10 // used when memory is low, such as with many open files
+	rowsPerStep   = 1024      // rows appended between checks of these limits
 )
 
-// createdBy has the form that other readers take apart.
+// createdBy follows the format that other readers parse.
 const createdBy = "rainsql version 1.0.0 (build 0)"
 
 // Sink writes a Parquet file. It implements connect.Sink.
 //
-// Pages are packed with snappy, the default of DuckDB and Spark: every reader
-// has it, and it unpacks several times as fast as zstd. They have checksums.
-// Columns with few values are stored as codes of a dictionary.
+// Pages have checksums and are compressed with Snappy, the default in DuckDB and Spark. Every
+// reader supports Snappy, and it decompresses several times faster than zstd. Low-cardinality
+// columns are dictionary-encoded.
 type Sink struct {
 	out    write.Output
 	schema types.Schema
@@ -38,15 +38,15 @@ type Sink struct {
 	cols   []*writtenField
 	leaves []*leafWriter
 	groups []meta.WrittenGroup
-	rows   int64 // of the row group
-	all    int64 // of the file
-	bytes  int64 // written
+	rows   int64 // rows in the current row group
+	all    int64 // rows in all finished row groups
+	bytes  int64 // bytes written to out
 	done   bool
-	limit  int64 // rows of a row group
-	err    error // what failed first; the sink is of no use then
+	limit  int64 // maximum rows per row group
+	err    error // first error; the sink is unusable once it is set
 }
 
-// NewSink begins to write a file of schema to out. No option matters.
+// NewSink returns a sink that writes a Parquet file to out. The options are ignored.
 func NewSink(out write.Output, schema types.Schema, _ connect.Options) (connect.Sink, error) {
 	if err := Check(schema); err != nil {
 		return nil, err
@@ -67,13 +67,13 @@ func NewSink(out write.Output, schema types.Schema, _ connect.Options) (connect.
 	return s, nil
 }
 
-// Write appends rows; it borrows the columns.
+// Write appends rows. It borrows the columns.
 func (s *Sink) Write(cols []arrow.Array, rows int) error {
 	if s.err != nil {
 		return s.err
 	}
 	if len(cols) != len(s.cols) {
-		return s.fail(fmt.Errorf("%d columns where the file has %d", len(cols), len(s.cols)))
+		return s.fail(fmt.Errorf("got %d columns, but the file has %d", len(cols), len(s.cols)))
 	}
 	if s.bytes == 0 {
 		if err := s.put([]byte(magic)); err != nil {
@@ -101,7 +101,7 @@ func (s *Sink) locateError(col int, err error) error {
 	return e
 }
 
-// heldBytes is the size of what waits for the end of the row group.
+// heldBytes returns the number of bytes that are buffered for the current row group.
 func (s *Sink) heldBytes() (n int) {
 	for _, l := range s.leaves {
 		n += l.heldBytes()
@@ -117,7 +117,7 @@ func (s *Sink) endGroup() error {
 	for _, l := range s.leaves {
 		c, parts, err := l.finish(s.bytes)
 		if err != nil {
-			return s.fail(&connect.Error{Column: l.path[0], Msg: err.Error(), Err: err, Hint: "leave the column out"})
+			return s.fail(&connect.Error{Column: l.path[0], Msg: err.Error(), Err: err, Hint: "remove the column from the output"})
 		}
 		g.Chunks = append(g.Chunks, c)
 		for _, p := range parts {
@@ -147,7 +147,7 @@ func (s *Sink) fail(err error) error {
 	return err
 }
 
-// end writes the remaining rows, and the footer.
+// end writes the remaining rows and the footer.
 func (s *Sink) end() error {
 	if s.bytes == 0 {
 		if err := s.put([]byte(magic)); err != nil {
@@ -162,8 +162,7 @@ func (s *Sink) end() error {
 	return s.put(append(footer, magic...))
 }
 
-// Commit writes the buffered rows and makes everything visible. If it fails,
-// nothing is left behind.
+// Commit writes the buffered rows and publishes the output. If it fails, no output is left behind.
 func (s *Sink) Commit() error {
 	if s.done {
 		return s.err
@@ -181,7 +180,7 @@ func (s *Sink) Commit() error {
 	return nil
 }
 
-// Abort drops the rows written.
+// Abort discards the written rows.
 func (s *Sink) Abort() error {
 	if s.done {
 		return nil
@@ -190,5 +189,5 @@ func (s *Sink) Abort() error {
 	return s.out.Abort()
 }
 
-// Bytes is how much has been written so far, with the packed pages that follow.
+// Bytes returns the number of bytes written so far, including buffered pages.
 func (s *Sink) Bytes() int64 { return s.bytes + int64(s.heldBytes()) }

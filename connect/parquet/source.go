@@ -26,30 +26,33 @@ type Source struct {
 	cols      []*node
 	leaves    []*leaf
 	schema    types.Schema
-	recast    []bool // columns that are read as another type than theirs
+	recast    []bool // columns that are cast to a different type
 	groups    []group
 	orders    []bool
 	createdBy string
 	values    sync.Once
-	hasValues []bool // by leaf, once values is through
+	hasValues []bool // by leaf; initialized under values
 	spread    sync.Once
-	spreads   []valueExtent // by leaf, once spread is through
+	spreads   []valueExtent // by leaf; initialized under spread
 	sifted    filterPayoff
-	pools     recycle.Pools // of the readers' memory
-	readers   atomic.Int64  // that are open
+	pools     recycle.Pools // buffer pools shared by the readers
+	readers   atomic.Int64  // number of open readers
 }
 
-// filterPayoff knows, over all readers, whether a look at conditions before the other columns are read has paid lately.
+// filterPayoff tracks, across all readers, whether evaluating conditions before reading the other
+// columns has recently saved work.
 type filterPayoff struct {
-	misses atomic.Int64 // looks that found rows for all conditions, less eight for each that found none
-	left   atomic.Int64 // batches without a look
+	misses atomic.Int64 // attempts that saved nothing, minus 8 for each that saved a batch
+	left   atomic.Int64 // batches read while filtering was suspended
 }
 
-// isWorthwhile reports whether the next look is worth it. Where it seldom helped, few are taken: a bound may have got closer meanwhile.
+// isWorthwhile reports whether to filter the next batch. If filtering rarely helps, it is still
+// tried occasionally, because a bound may have tightened.
 func (s *filterPayoff) isWorthwhile() bool { return s.misses.Load() < 16 || s.left.Add(1)%32 == 0 }
 
-// note counts a look; it saved a batch, or did not.
-func (s *filterPayoff) note(saved bool) {
+// record updates the statistics after an attempt. saved indicates that the attempt avoided reading
+// a batch.
+func (s *filterPayoff) record(saved bool) {
 	switch misses := s.misses.Load(); {
 	case !saved:
 		s.misses.Store(min(misses+1, 16))
@@ -58,11 +61,11 @@ func (s *filterPayoff) note(saved bool) {
 	}
 }
 
-// group is a row group that has rows.
+// group is a non-empty row group.
 type group struct {
 	meta.Group
-	first          int64 // number of its first row in the file, from 0
-	offset, length int64 // of its bytes
+	first          int64 // 0-based number of the group's first row in the file
+	offset, length int64 // byte range in the file
 }
 
 // Schema returns the columns of the file.
@@ -71,13 +74,14 @@ func (s *Source) Schema() types.Schema { return slices.Clone(s.schema) }
 // Size returns the length of the file.
 func (s *Source) Size() int64 { return s.in.Size() }
 
-// Close closes the file. Batches outlive it.
+// Close closes the file. Batches remain valid afterward.
 func (s *Source) Close() error {
 	s.pools.Close()
 	return s.in.Close()
 }
 
-// listGroups checks the row groups against schema and file, and notes where they lie.
+// listGroups validates the row groups against the schema and the file size, and records their byte
+// ranges.
 func (s *Source) listGroups(f *meta.File) error {
 	first := int64(0)
 	for i, g := range f.Groups {
@@ -86,10 +90,10 @@ func (s *Source) listGroups(f *meta.File) error {
 		err := g.Chunks(func(k int, c *meta.Chunk) error {
 			columns++
 			if k >= len(s.leaves) {
-				return fmt.Errorf("there are more than the %d columns of the schema", len(s.leaves))
+				return fmt.Errorf("it has more than the %d columns in the schema", len(s.leaves))
 			}
 			if g.Rows == 0 {
-				return nil // writers do not agree on where nothing lies
+				return nil // writers disagree about the offsets of empty chunks
 			}
 			if err := s.checkChunk(s.leaves[k], g.Rows, c); err != nil {
 				return err
@@ -102,12 +106,12 @@ func (s *Source) listGroups(f *meta.File) error {
 		case errors.Is(err, errEncrypted):
 			return encrypted(s.display)
 		case err == nil && columns != len(s.leaves):
-			err = fmt.Errorf("there are %d columns where the schema has %d", columns, len(s.leaves))
+			err = fmt.Errorf("it has %d columns, but the schema has %d", columns, len(s.leaves))
 		case g.Rows > math.MaxInt64-first:
-			err = errors.New("the number of rows is absurd")
+			err = errors.New("the row count overflows")
 		}
 		if err != nil {
-			return damaged(s.display, fmt.Sprintf("the index of row group %d is damaged: %v", i, err))
+			return damaged(s.display, fmt.Sprintf("the metadata of row group %d is damaged: %v", i, err))
 		}
 		if g.Rows == 0 {
 			continue
@@ -115,18 +119,19 @@ func (s *Source) listGroups(f *meta.File) error {
 		own.length = end - own.offset
 		first += g.Rows
 		if columns == 0 {
-			own.offset, own.length = int64(len(s.groups)), 1 // only to tell them apart
+			own.offset, own.length = int64(len(s.groups)), 1 // only needs to be unique
 		}
 		s.groups = append(s.groups, own)
 	}
 	if first != f.Rows {
-		return damaged(s.display, fmt.Sprintf("its row groups have %d rows where its footer says %d", first, f.Rows))
+		return damaged(s.display, fmt.Sprintf("the row groups have %d rows, but the footer declares %d", first, f.Rows))
 	}
 	return s.checkOverlap()
 }
 
-// leastPage is how many bytes a page of data takes at least: its header has seven numbers in two structures. It declares up to math.MaxInt32 values,
-// which may all be the same one, or NULL, and so take next to nothing.
+// leastPage is the minimum size of a data page in bytes, since its header has seven numbers in two
+// structs. Such a page can declare up to math.MaxInt32 values, which take almost no space if they
+// are all equal or NULL.
 const leastPage = 16
 
 var errEncrypted = errors.New("encrypted")
@@ -136,35 +141,36 @@ func (s *Source) checkChunk(l *leaf, rows int64, c *meta.Chunk) error {
 	case c.Encrypted || !c.HasMeta:
 		return errEncrypted
 	case c.Elsewhere:
-		return fmt.Errorf("column %q lies in another file", l.elem.Name)
+		return fmt.Errorf("column %q is stored in another file", l.elem.Name)
 	case c.Physical != l.elem.Physical:
-		return fmt.Errorf("column %q is not of the type that the schema says", l.elem.Name)
+		return fmt.Errorf("the type of column %q does not match the schema", l.elem.Name)
 	case c.Values < 0 || l.maxRep == 0 && c.Values != rows || c.Values < rows:
 		return fmt.Errorf("column %q declares %d values for %d rows", l.elem.Name, c.Values, rows)
 	}
 	size := s.in.Size()
 	if from, _ := c.Extent(); from < 0 || c.Compressed < 0 || from > size || c.Compressed > size-from {
-		return fmt.Errorf("column %q lies outside of the file", l.elem.Name)
+		return fmt.Errorf("column %q is outside the file", l.elem.Name)
 	}
 	if c.Values/math.MaxInt32 > c.Compressed/leastPage {
-		return fmt.Errorf("column %q declares %d values in %d bytes, which cannot hold them", l.elem.Name, c.Values, c.Compressed)
+		return fmt.Errorf("column %q declares %d values, which cannot fit in %d bytes", l.elem.Name, c.Values, c.Compressed)
 	}
 	return nil
 }
 
-// checkOverlap makes sure that a row group can be told by where it begins.
+// checkOverlap verifies that the row groups do not overlap, so that each can be identified by its
+// offset.
 func (s *Source) checkOverlap() error {
 	sorted := slices.Clone(s.groups)
 	slices.SortFunc(sorted, func(a, b group) int { return cmp.Compare(a.offset, b.offset) })
 	for i := 1; i < len(sorted); i++ {
 		if sorted[i].offset < sorted[i-1].offset+sorted[i-1].length || sorted[i].offset == sorted[i-1].offset {
-			return damaged(s.display, "its row groups lie on top of each other")
+			return damaged(s.display, "the row groups overlap")
 		}
 	}
 	return nil
 }
 
-// override gives columns the types that the option columns asks for.
+// override applies the types in the columns option.
 func (s *Source) override(o connect.Options) error {
 	s.recast = make([]bool, len(s.schema))
 	natural := slices.Clone(s.schema)
@@ -173,7 +179,7 @@ func (s *Source) override(o connect.Options) error {
 	}
 	for i, f := range s.schema {
 		n := s.cols[i]
-		if f.Type.Equal(natural[i].Type) || n.refused != "" {
+		if f.Type.Equal(natural[i].Type) || n.unsupported != "" {
 			s.schema[i].Type = natural[i].Type
 			continue
 		}
@@ -183,7 +189,7 @@ func (s *Source) override(o connect.Options) error {
 			continue
 		}
 		if !recast.CanCast(n.typ, f.Type) {
-			return &connect.Error{Column: f.Name, Msg: fmt.Sprintf("is %s in the file and cannot be read as %s", n.typ, f.Type), Hint: "leave it out of columns and CAST it in the query"}
+			return &connect.Error{Column: f.Name, Msg: fmt.Sprintf("stored as %s and cannot be read as %s", n.typ, f.Type), Hint: "remove it from the columns option and use CAST in the query"}
 		}
 		s.recast[i] = true
 	}
@@ -192,8 +198,8 @@ func (s *Source) override(o connect.Options) error {
 
 func isText(t types.Type) bool { return t.Kind == types.String || t.Kind == types.Bytes }
 
-// Splits returns the row groups. Neighbours that together have no more than
-// target bytes go together.
+// Splits returns one split per row group. Adjacent row groups are merged if their total size is at
+// most target bytes.
 func (s *Source) Splits(target int64) ([]connect.Split, error) {
 	splits := make([]connect.Split, 0, len(s.groups))
 	for i, g := range s.groups {
@@ -210,22 +216,24 @@ func (s *Source) Splits(target int64) ([]connect.Split, error) {
 	return splits, nil
 }
 
-// Open starts to read a split.
+// Open returns a reader for a split.
 func (s *Source) Open(ctx context.Context, split connect.Split, sc connect.Scan) (connect.Reader, error) {
 	from, to := s.findGroups(split)
 	if from == to {
-		return nil, &connect.Error{File: s.display, Msg: "has changed since it was opened", Hint: "run the query again"}
+		return nil, &connect.Error{File: s.display, Msg: "the file has changed since it was opened", Hint: "run the query again"}
 	}
 	return newReader(ctx, s, from, to, sc)
 }
 
-// findGroups returns the first row group of a split and the one behind its last; they are equal if the file has no such split.
+// findGroups returns the range [from, to) of the row groups in a split. The range is empty if the
+// file has no such split.
 func (s *Source) findGroups(split connect.Split) (from, to int) {
 	from = slices.IndexFunc(s.groups, func(g group) bool { return g.offset == split.Offset })
 	if from < 0 {
 		return 0, 0
 	}
-	// The row groups of a split ascend. One that the footer lists later may lie between them, and belongs to another split.
+	// The row groups of a split have ascending offsets. A group that appears later in the footer
+	// may be stored between them, but belongs to another split.
 	to, reached, end := from, split.Offset, split.Offset+split.Length
 	for to < len(s.groups) && s.groups[to].offset >= reached && s.groups[to].offset+s.groups[to].length <= end {
 		reached = s.groups[to].offset + s.groups[to].length

@@ -8,10 +8,10 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// valueExtent is what the footer tells of a leaf's values.
+// valueExtent summarizes the footer statistics of a leaf.
 type valueExtent struct {
-	least, most float64 // least > most: not known
-	texts       float64 // how many different ones, by the size of the largest dictionary; 0: not known
+	least, most float64 // unknown if least > most
+	texts       float64 // distinct count estimated from the largest dictionary; 0 if unknown
 }
 
 // Rows implements connect.Statistics.
@@ -72,15 +72,15 @@ func (s *Source) extentOf(column int) (valueExtent, bool) {
 		return valueExtent{}, false
 	}
 	n := s.cols[column]
-	if n.leaf == nil || n.leaf.nested || n.refused != "" {
+	if n.leaf == nil || n.leaf.nested || n.unsupported != "" {
 		return valueExtent{}, false
 	}
 	s.spread.Do(s.readValueRanges)
 	return s.spreads[n.leaf.index], true
 }
 
-// maxGroupsForStatistics is how many column chunks tell of a file: of some of its row groups,
-// the last among them. It takes a millisecond.
+// maxGroupsForStatistics limits the number of column chunks whose statistics are read, which takes
+// about a millisecond. Larger files use a sample of the row groups that includes the last one.
 const maxGroupsForStatistics = 5000
 
 func (s *Source) readValueRanges() {
@@ -117,7 +117,7 @@ func (s *Source) readValueRanges() {
 	}
 }
 
-// number reads a bound, or the one that old writers left.
+// number decodes a bound, falling back to the deprecated one that old writers use.
 func (l *leaf) number(b, old []byte) (float64, bool) {
 	if b == nil && l.hasSignedStatistics() {
 		b = old
@@ -137,9 +137,9 @@ func (l *leaf) number(b, old []byte) (float64, bool) {
 	return 0, false
 }
 
-// estimateTexts estimates the texts in a chunk's dictionary by its size and the length
-// of the least and the greatest. A long dictionary is compressed to a half, by
-// experience.
+// estimateTexts estimates the number of strings in a chunk's dictionary from its size and the
+// lengths of the minimum and maximum values. It assumes that large dictionaries compress to half
+// their size, which is typical.
 func estimateTexts(c *meta.Chunk) float64 {
 	const header, long = 25, 200
 	size := c.DataPage - c.Dictionary - header
@@ -161,7 +161,7 @@ func (s *Source) BytesOf(columns []int) (sum int64) {
 		}
 	}
 	for _, g := range s.groups {
-		_ = g.Chunks(func(k int, c *meta.Chunk) error { // it was checked when the file was opened
+		_ = g.Chunks(func(k int, c *meta.Chunk) error { // the metadata was validated when the file was opened
 			if wanted[k] {
 				sum += c.Compressed
 			}

@@ -20,7 +20,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// extremes returns the least and the greatest number, date or time of some rows. known is false if there is none, or NaN, which some writers pass over.
+// extremes returns the minimum and maximum of a numeric, date or time column. known is false if
+// there are no values, or if there is a NaN and overNaN is not set.
 func extremes(a arrow.Array, t types.Type, overNaN bool) (least, most float64, known bool) {
 	least, most = math.Inf(1), math.Inf(-1)
 	for i := range a.Len() {
@@ -51,7 +52,8 @@ func extremes(a arrow.Array, t types.Type, overNaN bool) (least, most float64, k
 	return least, most, least <= most
 }
 
-// TestStatistics compares what a footer tells of the columns with their values: in files of our own exactly, in those of other programs as far as it is told.
+// TestStatistics compares the footer statistics with the actual values. They must match exactly for
+// files written by this package, and wherever they are present for other files.
 func TestStatistics(t *testing.T) {
 	names, files := samples(t)
 	const each = 20
@@ -120,7 +122,8 @@ func TestStatistics(t *testing.T) {
 	}
 }
 
-// TestDistinctTexts estimates the texts of columns with few of them from the size of their dictionaries.
+// TestDistinctTexts checks the distinct counts that are estimated from the dictionary sizes of
+// low-cardinality string columns.
 func TestDistinctTexts(t *testing.T) {
 	const rows = 20_000
 	mem := checked(t)
@@ -142,7 +145,8 @@ func TestDistinctTexts(t *testing.T) {
 	}
 }
 
-// TestSplits: neighbouring row groups are one split if they have no more bytes than was asked for.
+// TestSplits checks that adjacent row groups are merged into one split if they do not exceed the
+// target size.
 func TestSplits(t *testing.T) {
 	const each = 30
 	schema := types.Schema{{Name: "s", Type: types.STRING}}
@@ -165,7 +169,7 @@ func TestSplits(t *testing.T) {
 	}
 }
 
-// TestAllNullOfSomeGroups: a column has no value only if no row group has one.
+// TestAllNullOfSomeGroups checks that AllNull is true only if every row group is all NULL.
 func TestAllNullOfSomeGroups(t *testing.T) {
 	build := func(valid ...bool) arrow.Array {
 		b := array.NewInt64Builder(memory.DefaultAllocator)
@@ -188,7 +192,8 @@ func TestAllNullOfSomeGroups(t *testing.T) {
 	}
 }
 
-// TestUnusableStatistics has columns whose bounds in the footer are not those of the values that a query sees. They give no range and prune no row.
+// TestUnusableStatistics uses columns whose footer bounds do not apply to the values that a query
+// sees. They must neither yield a range nor prune any rows.
 func TestUnusableStatistics(t *testing.T) {
 	seven, eight := []byte(plainInt32s(7)), []byte(plainInt32s(8))
 	bounds, flat := meta.Statistics{Min: seven, Max: eight}, pageV1(2, meta.Plain, plainInt32s(7, 8))
@@ -224,7 +229,8 @@ func TestUnusableStatistics(t *testing.T) {
 	}
 }
 
-// TestRangeBesideNulls: a row group of NULLs has no bounds, and leaves the range of its split known.
+// TestRangeBesideNulls checks that an all-NULL row group, which has no bounds, does not make the
+// range of its split unknown.
 func TestRangeBesideNulls(t *testing.T) {
 	nulls := assembledChunk{1, pageV1(1, meta.Plain, levelRuns(0)), meta.Statistics{Nulls: 1}}
 	seven := assembledChunk{1, pageV1(1, meta.Plain, levelRuns(1)+plainInt32s(7)), meta.Statistics{Min: []byte(plainInt32s(7)), Max: []byte(plainInt32s(7))}}
@@ -239,7 +245,8 @@ func TestRangeBesideNulls(t *testing.T) {
 	}
 }
 
-// TestAllNullByType: the logical type UNKNOWN has no values, even if the footer does not count its NULLs.
+// TestAllNullByType checks that the logical type UNKNOWN is all NULL even if the footer has no NULL
+// count.
 func TestAllNullByType(t *testing.T) {
 	chunk := assembledChunk{1, pageV1(1, meta.Plain, levelRuns(0)), meta.Statistics{Nulls: -1}}
 	for logical, want := range map[meta.Logical]bool{meta.Unknown: true, meta.None: false} {
@@ -250,10 +257,10 @@ func TestAllNullByType(t *testing.T) {
 	}
 }
 
-// TestBoundsOfLongTexts: the footer has the bounds of texts only if both are short.
+// TestBoundsOfLongTexts checks that string bounds are written only if both are short.
 func TestBoundsOfLongTexts(t *testing.T) {
 	for _, c := range []struct {
-		least, most int // their lengths
+		least, most int // lengths of the bounds
 		want        bool
 	}{{maxBound, maxBound, true}, {maxBound + 1, 1, false}, {1, maxBound + 1, false}} {
 		texts := vec.NewViewBuilder(checked(t), arrow.BinaryTypes.StringView, 2)
@@ -270,7 +277,7 @@ func TestBoundsOfLongTexts(t *testing.T) {
 	}
 }
 
-// TestRangeOfOneValue: a column whose values are all the same has a range.
+// TestRangeOfOneValue checks that a constant column has a range.
 func TestRangeOfOneValue(t *testing.T) {
 	seven := []byte(plainInt32s(7))
 	chunk := assembledChunk{2, pageV1(2, meta.Plain, plainInt32s(7, 7)), meta.Statistics{Min: seven, Max: seven}}

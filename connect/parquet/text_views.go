@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/encoding"
 )
 
-// readCodes reads codes, and checks that the dictionary has them.
+// readCodes reads dictionary codes and checks that they are in range.
 func (c *textColumn) readCodes(dst []int32, mask []uint8) error {
 	if err := encoding.Decode(&c.codes, dst); err != nil {
 		return err
@@ -35,7 +35,7 @@ func notUTF8(present []uint8, i int) error {
 	return &valueError{row: rowOfValue(present, i), msg: "text is not valid UTF-8"}
 }
 
-// gather turns codes into views at once.
+// gather reads dictionary codes and converts them directly to views.
 func (c *textColumn) gather(dst []recast.View, mask []uint8) error {
 	if cap(c.idx) < len(dst) {
 		c.idx = make([]int32, max(len(dst), 1024))
@@ -59,7 +59,7 @@ func (c *textColumn) lookUp(dst []recast.View, codes []int32) {
 	}
 }
 
-// buffer returns the number of b among the batch's buffers.
+// buffer returns the index of b among the batch's buffers, adding it if necessary.
 func (c *textColumn) buffer(b *memory.Buffer) int32 {
 	for i, have := range c.bufs {
 		if have == b {
@@ -71,7 +71,8 @@ func (c *textColumn) buffer(b *memory.Buffer) int32 {
 	return int32(len(c.bufs) - 1)
 }
 
-// expand turns the batch's codes into views, as a page without codes follows.
+// expand converts the batch's codes to views. It is needed when the next page is not
+// dictionary-encoded.
 func (c *textColumn) expand() {
 	codes := c.heads
 	c.heads, c.coded = nil, false

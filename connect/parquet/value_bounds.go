@@ -9,13 +9,13 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 )
 
-// maxBound is the longest bound that is written; a longer one is left out.
+// maxBound is the length of the longest bound that is written. Longer bounds are omitted.
 const maxBound = 256
 
-// valueBounds are the least and greatest value of a chunk.
+// valueBounds tracks the minimum and maximum values of a chunk.
 type valueBounds struct {
 	any    bool
-	nan    bool // then none are told: readers disagree on what NaN means for them
+	nan    bool // omit the bounds, because readers disagree about NaN
 	lo, hi int64
 	flo    float64
 	fhi    float64
@@ -59,7 +59,7 @@ func (b *valueBounds) float(v float64) {
 
 func (b *valueBounds) text(w *leafWriter, v []byte) {
 	switch {
-	case w.elem.Logical == meta.Interval: // has no order
+	case w.elem.Logical == meta.Interval: // intervals have no sort order
 	case !b.any:
 		b.any = true
 		b.tlo, b.thi = bytes.Clone(v), bytes.Clone(v)
@@ -70,7 +70,7 @@ func (b *valueBounds) text(w *leafWriter, v []byte) {
 	}
 }
 
-// compare orders values of bytes: a DECIMAL as the number it is.
+// compare orders byte array values. DECIMAL values are compared numerically.
 func (w *leafWriter) compare(a, b []byte) int {
 	if w.elem.Logical != meta.Decimal {
 		return bytes.Compare(a, b)
@@ -91,7 +91,7 @@ func (b *valueBounds) statistics(w *leafWriter) meta.Statistics {
 	case meta.Int64:
 		return meta.Statistics{Min: le.AppendUint64(nil, uint64(b.lo)), Max: le.AppendUint64(nil, uint64(b.hi))}
 	case meta.Float, meta.Double:
-		// Both zeros are one value to us, but not to every reader.
+		// rainsql treats -0 and +0 as equal, but some readers do not.
 		if b.flo == 0 {
 			b.flo = math.Copysign(0, -1)
 		}

@@ -18,8 +18,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// writeTable returns the file of a table, written batch rows at a time into row
-// groups of limit rows (0: the usual).
+// writeTable writes a table, batch rows at a time, and returns the file. Row groups have limit
+// rows, or the default size if limit is 0.
 func writeTable(t testing.TB, schema types.Schema, cols []arrow.Array, batch int, limit int64) []byte {
 	t.Helper()
 	var out damage.Out
@@ -51,7 +51,7 @@ func writeTable(t testing.TB, schema types.Schema, cols []arrow.Array, batch int
 	return out.Bytes()
 }
 
-// What is written reads back the same: every type, any number of rows, row
+// TestRoundTrip checks that every type survives a round trip with various numbers of rows, row
 // groups and batches.
 func TestRoundTrip(t *testing.T) {
 	for _, c := range []struct {
@@ -84,7 +84,8 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// Dictionaries that overflow, that never pay, and that come from outside.
+// TestDictionaries covers dictionaries that overflow, dictionaries that are never worthwhile, and
+// input that is already dictionary-encoded.
 func TestDictionaries(t *testing.T) {
 	const rows = 40_000
 	mem := checked(t)
@@ -125,7 +126,8 @@ func TestDictionaries(t *testing.T) {
 	}
 	compare(t, got.Rows, damage.Text(cols))
 
-	// Columns with few values arrive as codes; a dictionary larger than the batch would not pay.
+	// Low-cardinality columns are read as dictionaries, unless the dictionary is too large relative
+	// to the batch.
 	splits, _ := src.Splits(0)
 	r, err := src.Open(t.Context(), splits[0], connect.Scan{Columns: conntest.Columns(src), Alloc: mem})
 	if err != nil {
@@ -144,13 +146,13 @@ func TestDictionaries(t *testing.T) {
 	}
 }
 
-// What cannot be written is told, with its column.
+// TestRefusals checks that errors about unwritable data name the column.
 func TestRefusals(t *testing.T) {
 	for want, schema := range map[string]types.Schema{
 		`column "a": is there twice`:             {{Name: "a", Type: types.INT}, {Name: "a", Type: types.INT}},
 		`column "s.a": is there twice`:           {{Name: "s", Type: types.ListOf(types.StructOf(types.Field{Name: "a", Type: types.INT}, types.Field{Name: "a", Type: types.INT}))}},
 		`column "s": is a STRUCT without fields`: {{Name: "s", Type: types.StructOf()}},
-		"there is no column to write":            {},
+		"there are no columns to write":          {},
 	} {
 		if err := Check(schema); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v: %v, want %s", schema, err, want)
@@ -178,7 +180,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// The option columns reads columns as other types.
+// TestColumnsOption checks that the columns option reads columns as other types.
 func TestColumnsOption(t *testing.T) {
 	mem := checked(t)
 	schema := types.Schema{{Name: "i", Type: types.INT}, {Name: "s", Type: types.STRING}, {Name: "raw", Type: types.BYTES}}
@@ -200,7 +202,7 @@ func TestColumnsOption(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		typ  types.Type
-		want string // of the first row, or of the error
+		want string // the value in the first row, or the error
 	}{
 		{"i", types.FLOAT, "300.0"}, {"i", types.STRING, "300"}, {"i", types.DecimalOf(5, 1), "300.0"},
 		{"i", types.INT8, `f:1: column "i": "300" cannot be read as INT8; read the column as INT`},
@@ -232,7 +234,8 @@ func TestColumnsOption(t *testing.T) {
 	}
 }
 
-// TestWrittenLimits writes the deepest structure and the longest interval that can be read again, and one level more.
+// TestWrittenLimits writes the deepest struct and the longest interval that can be read back, and a
+// struct that is one level too deep.
 func TestWrittenLimits(t *testing.T) {
 	deep := types.INT
 	for range maxColumnDepth - 1 {

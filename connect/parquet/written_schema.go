@@ -8,11 +8,11 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Check reports whether rows of schema can be written: every column needs a
-// name of its own, and every STRUCT a field.
+// Check returns an error if rows of schema cannot be written. Column names must be unique, and
+// every STRUCT must have at least one field.
 func Check(schema types.Schema) error {
 	if len(schema) == 0 {
-		return &connect.Error{Msg: "there is no column to write", Hint: "TRANSFORM to at least one"}
+		return &connect.Error{Msg: "there are no columns to write", Hint: "use TRANSFORM to produce at least one column"}
 	}
 	return checkFields(schema, "")
 }
@@ -21,7 +21,7 @@ func checkFields(fields []types.Field, path string) error {
 	seen := make(map[string]bool, len(fields))
 	for _, f := range fields {
 		if seen[f.Name] {
-			return &connect.Error{Column: path + f.Name, Msg: "is there twice, which Parquet does not allow", Hint: "rename one of them with AS"}
+			return &connect.Error{Column: path + f.Name, Msg: "duplicate column names are not supported in Parquet files", Hint: "rename one of them with AS"}
 		}
 		seen[f.Name] = true
 		t := f.Type
@@ -32,7 +32,7 @@ func checkFields(fields []types.Field, path string) error {
 			continue
 		}
 		if len(t.Fields) == 0 {
-			return &connect.Error{Column: path + f.Name, Msg: "is a STRUCT without fields, which Parquet cannot hold", Hint: "leave the column out"}
+			return &connect.Error{Column: path + f.Name, Msg: "Parquet cannot store a STRUCT without fields", Hint: "remove the column from the output"}
 		}
 		if err := checkFields(t.Fields, path+f.Name+"."); err != nil {
 			return err
@@ -41,14 +41,14 @@ func checkFields(fields []types.Field, path string) error {
 	return nil
 }
 
-// writtenField is a field as it is written: a tree as long as the type's.
+// writtenField is a field of the output. Its tree has the same shape as its type.
 type writtenField struct {
 	typ      types.Type
 	children []*writtenField
 	leaf     *leafWriter
 }
 
-// schemaWriter makes the schema's elements and a writer for each leaf.
+// schemaWriter builds the schema elements and a writer for each leaf.
 type schemaWriter struct {
 	elems  []meta.Element
 	leaves []*leafWriter
@@ -58,7 +58,7 @@ func (p *schemaWriter) field(f types.Field, path []string, def, rep int) (*writt
 	path = append(path[:len(path):len(path)], f.Name)
 	def++
 	if len(path) > maxColumnDepth {
-		return nil, fmt.Errorf("is nested deeper than %d", maxColumnDepth)
+		return nil, fmt.Errorf("the type is nested more than %d levels deep", maxColumnDepth)
 	}
 	w := &writtenField{typ: f.Type}
 	e := meta.Element{Name: f.Name, Repetition: meta.Optional}

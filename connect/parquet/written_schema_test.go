@@ -7,7 +7,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestStorageOfDecimals: a DECIMAL gets the narrowest storage that holds it. INT32 holds 9 digits, INT64 18.
+// TestStorageOfDecimals checks that a DECIMAL uses the narrowest physical type. INT32 holds 9
+// digits and INT64 holds 18.
 func TestStorageOfDecimals(t *testing.T) {
 	for _, c := range []struct {
 		typ  types.Type

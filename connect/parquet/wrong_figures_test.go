@@ -10,7 +10,7 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write down what the tests give now")
 
-// TestWrongFigures changes each byte of small files.
+// TestWrongFigures corrupts each byte of some small files in turn.
 func TestWrongFigures(t *testing.T) {
 	damage.CompareWrongFigures(t, *rewrite, Open, 1,
 		damage.Sample{Name: "numbers", Data: smallFileWith(false, func(*smallFile) {})},

@@ -12,21 +12,23 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 )
 
-// smallFile is a file of one column with the numbers 1 to 3, and all that it says of itself.
+// smallFile describes a file with one column that contains the numbers 1 to 3, including all of its
+// metadata.
 type smallFile struct {
-	elems  []meta.Element // without the root
-	dict   []byte         // the page before the others
+	elems  []meta.Element // excludes the root
+	dict   []byte         // optional dictionary page
 	page   meta.Page
 	body   []byte
-	pages  int // how often the page is there
+	pages  int // number of copies of the page
 	group  meta.WrittenGroup
-	groups int // likewise
+	groups int // number of copies of the row group
 	rows   int64
 }
 
 func (f *smallFile) chunk() *meta.Chunk { return &f.group.Chunks[0] }
 
-// smallFileWith writes the file after a change. The footer is changed if ofFooter is set, else what is before it.
+// smallFileWith applies change and returns the encoded file. The change affects the footer if
+// ofFooter is set, and otherwise the data before it.
 func smallFileWith(ofFooter bool, change func(f *smallFile)) []byte {
 	f := &smallFile{
 		elems: []meta.Element{{Name: "a", IsLeaf: true, Physical: meta.Int32}}, page: meta.Page{Type: meta.DataPage, Values: 3, Encoding: meta.Plain}, pages: 1, groups: 1, rows: 3,
@@ -50,7 +52,8 @@ func smallFileWith(ofFooter bool, change func(f *smallFile)) []byte {
 	return append(binary.LittleEndian.AppendUint32(data, uint32(len(footer))), magic...)
 }
 
-// withTexts makes the column one of texts, x and yy, which the page has as codes.
+// withTexts turns the column into a dictionary-encoded string column with the given dictionary and
+// codes.
 func withTexts(dictionary string, declared int32, enc meta.Encoding, codes ...byte) func(f *smallFile) {
 	return func(f *smallFile) {
 		f.elems[0].Physical, f.body = meta.ByteArray, codes
@@ -60,7 +63,8 @@ func withTexts(dictionary string, declared int32, enc meta.Encoding, codes ...by
 	}
 }
 
-// TestWrongNumbers changes one number of a footer or of the header of a page. What does not go together is told, and read as no other rows.
+// TestWrongNumbers changes one number in a footer or a page header. Any inconsistency must be
+// reported, and must never produce wrong rows.
 func TestWrongNumbers(t *testing.T) {
 	const whole = "[[1] [2] [3]]"
 	for i, c := range []struct {
@@ -80,36 +84,36 @@ func TestWrongNumbers(t *testing.T) {
 		{true, func(f *smallFile) { f.chunk().DataPage = -1 }, `column "a" lies outside of the file`},
 		{true, func(f *smallFile) { f.elems = append(f.elems, f.elems[0]) }, "there are 1 columns where the schema has 2"},
 		{true, func(f *smallFile) { f.group.Chunks = append(f.group.Chunks, *f.chunk()) }, "there are more than the 1 columns of the schema"},
-		{true, func(f *smallFile) { f.groups, f.rows = 2, 6 }, "its row groups lie on top of each other"},
-		{true, func(f *smallFile) { f.groups, f.rows, f.chunk().Compressed = 2, 6, 0 }, "its row groups lie on top of each other"},
+		{true, func(f *smallFile) { f.groups, f.rows = 2, 6 }, "the row groups overlap"},
+		{true, func(f *smallFile) { f.groups, f.rows, f.chunk().Compressed = 2, 6, 0 }, "the row groups overlap"},
 		{true, func(f *smallFile) { f.chunk().Codec = meta.LZO }, "is compressed with lzo, which cannot be read"},
 		{true, func(f *smallFile) { f.chunk().Codec = 99 }, "is compressed with an unknown codec (99)"},
-		{true, func(f *smallFile) { f.chunk().Compressed-- }, "a page reaches beyond the end of its column"},
+		{true, func(f *smallFile) { f.chunk().Compressed-- }, "a page extends past the end of its column chunk"},
 		{true, func(f *smallFile) { f.chunk().DataPage++ }, "a page header"},
 
 		{false, func(f *smallFile) { f.page.Values = 4 }, "a page declares 4 values where 3 are left"},
 		{false, func(f *smallFile) { f.page.Values = 2 }, "the page ends before its last value"},
 		{false, func(f *smallFile) { f.page.Values, f.pages = 2, 2 }, "a page declares 2 values where 1 are left"},
-		{false, func(f *smallFile) { f.page.Values = -1 }, "a page header lacks its number of values"},
-		{false, func(f *smallFile) { f.page.Compressed = 13 }, "a page reaches beyond the end of its column"},
+		{false, func(f *smallFile) { f.page.Values = -1 }, "a page header has no value count"},
+		{false, func(f *smallFile) { f.page.Compressed = 13 }, "a page extends past the end of its column chunk"},
 		{false, func(f *smallFile) { f.page.Uncompressed = 11 }, "a page cannot be unpacked: does not unpack to the size it declares"},
 		{false, func(f *smallFile) { f.page.Uncompressed = 13 }, "a page declares that its 12 bytes unpack to 13, which they cannot"},
 		{false, func(f *smallFile) { f.page.Uncompressed = 1 << 30 }, "a page declares 1073741824 bytes unpacked; up to 268435456 are read"},
 		{false, func(f *smallFile) { f.page.Uncompressed = 1 << 28 }, "a page declares that its 12 bytes unpack to 268435456, which they cannot"},
 		{false, func(f *smallFile) { f.page.CRC++ }, "a page is damaged: its checksum does not match"},
 		{false, func(f *smallFile) { f.page.Encoding = 42 }, "the page has encoding 42, which is not known for this type"},
-		{false, func(f *smallFile) { f.page.Encoding = meta.RLEDictionary }, "the page refers to a dictionary that is not there"},
-		{false, func(f *smallFile) { f.page.Type, f.pages = meta.DictionaryPage, 2 }, "a dictionary comes after the values"},
-		{false, func(f *smallFile) { f.elems[0].Repetition = meta.Optional }, "the page ends before its last value"}, // its first number is taken for the length of levels
+		{false, func(f *smallFile) { f.page.Encoding = meta.RLEDictionary }, "the page refers to a missing dictionary"},
+		{false, func(f *smallFile) { f.page.Type, f.pages = meta.DictionaryPage, 2 }, "a dictionary page follows a data page"},
+		{false, func(f *smallFile) { f.elems[0].Repetition = meta.Optional }, "the page ends before its last value"}, // the first value is misread as the length of the levels
 
 		{false, withTexts("\x01\x00\x00\x00x\x02\x00\x00\x00yy", 2, meta.Plain, 1, 3, 0b010), "[[x] [yy] [x]]"},
 		{false, withTexts("\x01\x00\x00\x00x\x02\x00\x00\x00yy", 2, meta.PlainDictionary, 1, 3, 0b111), "[[yy] [yy] [yy]]"},
 		{false, withTexts("\x01\x00\x00\x00x\x03\x00\x00\x00yy", 2, meta.Plain, 1, 3, 0b010), "the page ends before its last value"},
 		{false, withTexts("\x01\x00\x00\x00x\xFF\xFF\xFF\xFFyy", 2, meta.Plain, 1, 3, 0b010), "the page ends before its last value"},
 		{false, withTexts("\x01\x00\x00\x00x\x02\x00\x00\x00yy", 3, meta.Plain, 1, 3, 0b010), "the page ends before its last value"},
-		{false, withTexts("\x01\x00\x00\x00x\x02\x00\x00\x00yy", 1, meta.Plain, 1, 3, 0b010), "a code is beyond the end of the dictionary"},
+		{false, withTexts("\x01\x00\x00\x00x\x02\x00\x00\x00yy", 1, meta.Plain, 1, 3, 0b010), "a dictionary index is out of range"},
 		{false, withTexts("\x01\x00\x00\x00x\x02\x00\x00\x00yy", 2, meta.DeltaByteArray, 1, 3, 0b010), "the page has encoding 7, which is not known for this type"},
-		{false, withTexts("\x01\x00\x00\x00x\x02\x00\x00\x00yy", 2, meta.Plain, 33, 3, 0b010), "values of more than 32 bits"},
+		{false, withTexts("\x01\x00\x00\x00x\x02\x00\x00\x00yy", 2, meta.Plain, 33, 3, 0b010), "the bit width is greater than 32"},
 		{false, withTexts("\x01\x00\x00\x00x\x02\x00\x00\x00yy", 2, meta.Plain), "the page ends before its last value"},
 	} {
 		rows, err := damage.Read(t, Open, smallFileWith(c.ofFooter, c.change))

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// cell is the value of a cell, as text that the CSV reader can convert.
+// cell is the value of a cell, as a string that the CSV reader can convert.
 type cell struct {
 	text string
 	kind cellKind
@@ -23,10 +23,10 @@ const (
 	errorCell            // such as #N/A; read as NULL
 	pendingCell          // a formula whose result is not stored; read as NULL
 	textCell
-	stringCell // text that Sink wrote for a STRING, and that is never converted
-	headerCell // a column name that Sink wrote
+	stringCell // a STRING value written by Sink, which is never converted
+	headerCell // a column name written by Sink
 	numberCell
-	floatCell // a number stored with a point or an exponent, even if it is whole
+	floatCell // a number stored with a decimal point or an exponent, even if integral
 	otherCell // a boolean, date or time
 )
 
@@ -34,7 +34,7 @@ func (c cell) isText() bool {
 	return c.kind == textCell || c.kind == stringCell || c.kind == headerCell
 }
 
-// cellOf interprets the content of a cell by its t and s attributes.
+// cellOf interprets the contents of a cell according to its t and s attributes.
 func (w *workbook) cellOf(cellType string, style int, c content) (cell, error) {
 	textKind := textCell
 	if w.ours && style == textStyle {
@@ -60,7 +60,7 @@ func (w *workbook) cellOf(cellType string, style int, c content) (cell, error) {
 	case "s":
 		i, err := strconv.Atoi(c.value)
 		if err != nil || i < 0 || i >= w.shared.count {
-			return cell{}, fmt.Errorf("there is no text number %q", c.value)
+			return cell{}, fmt.Errorf("shared string %q does not exist", c.value)
 		}
 		shared, err := w.shared.at(i)
 		return cell{shared, textKind}, err
@@ -80,8 +80,8 @@ func (w *workbook) cellOf(cellType string, style int, c content) (cell, error) {
 	return w.numberOf(c.value, style), nil
 }
 
-// numberOf converts a stored number to a date if its style is one, and otherwise to its shortest
-// form: Excel stores 1.1 as 1.1000000000000001.
+// numberOf converts a stored number to a date if it has a date style. Otherwise it returns the
+// number's shortest form, because Excel stores 1.1 as 1.1000000000000001.
 func (w *workbook) numberOf(stored string, style int) cell {
 	v, ok := text.ParseFloat([]byte(stored))
 	if !ok {
@@ -97,7 +97,7 @@ func (w *workbook) numberOf(stored string, style int) cell {
 		}
 	}
 	switch {
-	case text.IsWhole([]byte(stored)): // it may have more digits than a float64
+	case text.IsWhole([]byte(stored)): // may have more digits than a float64 can hold
 		return cell{stored, numberCell}
 	case v == math.Trunc(v) && math.Abs(v) < 1<<53:
 		return cell{strconv.FormatInt(int64(v), 10), floatCell}

@@ -17,10 +17,10 @@ type csvEncoder struct {
 	display string
 	plain   bool // generate ordinary CSV of all rows instead
 
-	line   int // of the last row
-	blanks int // blank lines to return before left
-	left   []byte
-	buf    []byte
+	line       int // number of the last row written
+	blankLines int // blank lines to emit before left
+	left       []byte
+	buf        []byte
 }
 
 // Read implements io.Reader.
@@ -36,7 +36,7 @@ func (e *csvEncoder) Read(p []byte) (n int, err error) {
 			e.encode(r)
 		}
 	}
-	for ; e.blanks > 0 && n < len(p); e.blanks-- {
+	for ; e.blankLines > 0 && n < len(p); e.blankLines-- {
 		p[n] = '\n'
 		n++
 	}
@@ -50,7 +50,7 @@ func (e *csvEncoder) encode(r row) {
 	if e.plain {
 		columns.from, newline = 0, "\n"
 	} else {
-		e.blanks, e.line = r.number-e.line-1, r.number
+		e.blankLines, e.line = r.number-e.line-1, r.number
 	}
 	e.buf = e.buf[:0]
 	for column := columns.from; column < columns.to; column++ {
@@ -66,7 +66,8 @@ func (e *csvEncoder) encode(r row) {
 	e.left = e.buf
 }
 
-// appendField appends a cell as a CSV field. Text is quoted, with newline in place of each line feed.
+// appendField appends a cell as a CSV field. Text is quoted, and each line feed in it is replaced
+// by the newline argument.
 func appendField(dst []byte, c cell, newline string) []byte {
 	if !c.isText() {
 		return append(dst, c.text...)

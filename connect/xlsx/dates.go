@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// dateKind says what of a date a style shows. The cell itself has a number of days.
+// dateKind specifies which parts of a date a style displays. The cell itself stores a number of
+// days.
 type dateKind uint8
 
 const (
@@ -18,7 +19,8 @@ const (
 	duration // a time whose hours do not wrap at 24, such as [h]:mm
 )
 
-// builtinDates are the styles of dates that every workbook has, some of them in East Asian versions only.
+// builtinDates are the built-in date styles. Some of them exist only in East Asian versions of
+// Excel.
 var builtinDates = func() map[int]dateKind {
 	kinds := map[int]dateKind{22: dateAndTime}
 	for from, to := range map[int]int{14: 17, 27: 31, 36: 36, 50: 54, 57: 58} {
@@ -35,14 +37,14 @@ var builtinDates = func() map[int]dateKind {
 	return kinds
 }()
 
-// kindOfCode reads a style such as yyyy-mm-dd hh:mm or "kg" 0.00.
+// kindOfCode classifies a number format code such as yyyy-mm-dd hh:mm or "kg" 0.00.
 func kindOfCode(code string) dateKind {
 	code, _, _ = strings.Cut(strings.ToLower(code), ";")
 	var letters strings.Builder
 	elapsed := false
 	for i := 0; i < len(code); i++ {
 		switch c := code[i]; c {
-		case '\\', '_', '*': // the next sign stands for itself
+		case '\\', '_', '*': // the next character is literal
 			i++
 		case '"', '[':
 			end := strings.IndexByte(code[i+1:], map[byte]byte{'"': '"', '[': ']'}[c])
@@ -72,12 +74,13 @@ func kindOfCode(code string) dateKind {
 	return noDate
 }
 
-// maxClockDays separates the two uses of a time format without a date, such as h:mm. A smaller value
-// is a sum of hours, and a larger one is a timestamp whose date is not displayed.
+// maxClockDays distinguishes the two uses of a time-only format such as h:mm. A smaller value is a
+// duration, and a larger value is a timestamp whose date is not displayed.
 const maxClockDays = 366
 
 // format converts a number of days to a date, a time or both, rounded to unit. ok is false if the
-// number is out of range. Excel treats 1900 as a leap year, so its first two months are a day off.
+// number is out of range. Excel treats 1900 as a leap year, so January and February 1900 are off by
+// one day.
 func (k dateKind) format(days float64, since1904 bool, unit time.Duration) (text string, ok bool) {
 	first, end := time.Date(1899, 12, 30, 0, 0, 0, 0, time.UTC), 2_958_466.0 // the year 10000
 	switch {

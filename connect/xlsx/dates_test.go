@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// TestKindOfCode has formats of cells as Excel and LibreOffice write them.
+// TestKindOfCode classifies number formats as written by Excel and LibreOffice.
 func TestKindOfCode(t *testing.T) {
 	for code, want := range map[string]dateKind{
 		"General": noDate, "0.00": noDate, "#,##0 \"days\"": noDate, `0 "h"`: noDate, `0\d`: noDate, "[Red]0.00": noDate, "0;[Red]yyyy": noDate, `"yyyy`: noDate, "": noDate,
@@ -20,14 +20,14 @@ func TestKindOfCode(t *testing.T) {
 	}
 }
 
-// TestDays has numbers of days as Excel shows them.
+// TestDays checks that day numbers are converted to the dates that Excel displays.
 func TestDays(t *testing.T) {
 	for _, c := range []struct {
 		kind               dateKind
 		days               float64
 		from1904, from1900 string
 	}{
-		{dateOnly, 0, "1904-01-01", "1899-12-31"}, {dateOnly, 1, "1904-01-02", "1900-01-01"}, {dateOnly, 59, "1904-02-29", "1900-02-28"}, {dateOnly, 61, "1904-03-02", "1900-03-01"}, {dateOnly, 60, "1904-03-01", "1900-02-28"}, // the day that there was not
+		{dateOnly, 0, "1904-01-01", "1899-12-31"}, {dateOnly, 1, "1904-01-02", "1900-01-01"}, {dateOnly, 59, "1904-02-29", "1900-02-28"}, {dateOnly, 61, "1904-03-02", "1900-03-01"}, {dateOnly, 60, "1904-03-01", "1900-02-28"}, // Excel's nonexistent 1900-02-29
 		{dateOnly, 45_658, "2029-01-02", "2025-01-01"}, {dateOnly, 2_958_465, "", "9999-12-31"}, {dateOnly, 2_958_466, "", ""}, {dateOnly, 2_957_003, "9999-12-31", "9995-12-30"}, {dateOnly, 2_957_004, "", "9995-12-31"}, {dateOnly, -1, "", ""},
 		{dateOnly, 45_658.25, "2029-01-02 06:00:00", "2025-01-01 06:00:00"}, {dateAndTime, 45_658, "2029-01-02 00:00:00", "2025-01-01 00:00:00"}, {dateAndTime, 45_658.000_011_574_1, "2029-01-02 00:00:01", "2025-01-01 00:00:01"},
 		{timeOnly, 0, "00:00:00", "00:00:00"}, {timeOnly, 0.75, "18:00:00", "18:00:00"}, {timeOnly, 1, "24:00:00", "24:00:00"}, {timeOnly, 10.5, "252:00:00", "252:00:00"}, {timeOnly, 0.000_017_361_1, "00:00:01.5", "00:00:01.5"},
@@ -42,7 +42,7 @@ func TestDays(t *testing.T) {
 	}
 }
 
-// TestStylesOfDates has the first and the last style of each kind that every workbook has.
+// TestStylesOfDates checks the first and last built-in style of each kind.
 func TestStylesOfDates(t *testing.T) {
 	for id, want := range map[int]dateKind{
 		0: noDate, 13: noDate, 14: dateOnly, 17: dateOnly, 18: timeOnly, 21: timeOnly, 22: dateAndTime, 23: noDate, 27: dateOnly, 31: dateOnly, 36: dateOnly, 37: noDate,

@@ -11,13 +11,13 @@ import (
 	"unicode/utf16"
 )
 
-// decoder reads the tokens of a part. encoding/xml has no limits of its own, so the size of a token
-// and the nesting of elements are checked here, before they can grow.
+// decoder reads the XML tokens of a part. encoding/xml enforces no limits, so decoder limits the
+// token size and the nesting depth while reading.
 type decoder struct {
 	xml        *xml.Decoder
 	in         *tokenLimiter
-	attributes []xml.Attr // of the last element that began
-	open       []int      // for each open element, the bytes of its start tag and those of its ancestors
+	attributes []xml.Attr // attributes of the last start element
+	open       []int      // cumulative size of the start tags of the open elements
 }
 
 func newDecoder(r io.Reader) *decoder {
@@ -36,7 +36,7 @@ func (d *decoder) Token() (xml.Token, error) {
 			bytes += d.open[len(d.open)-1] // their names and namespaces stay in memory
 		}
 		if d.open = append(d.open, bytes); len(d.open) > maxDepth {
-			return nil, limitError("its XML elements are nested more than %d levels deep", maxDepth)
+			return nil, limitError("XML elements are nested more than %d levels deep", maxDepth)
 		}
 		if bytes > maxTagBytes {
 			return nil, longTagError()
@@ -50,13 +50,14 @@ func (d *decoder) Token() (xml.Token, error) {
 // tokenBytes returns the size of the last token in the XML.
 func (d *decoder) tokenBytes() int { return int(d.xml.InputOffset() - d.in.start) }
 
-// tokenLimiter fails as soon as the current token is too long. encoding/xml reads it byte by byte.
+// tokenLimiter fails as soon as the current token is too long. It relies on encoding/xml reading
+// one byte at a time.
 type tokenLimiter struct {
 	*bufio.Reader
 	offset   int64
-	start    int64 // of the current token
+	start    int64 // offset of the current token
 	previous byte
-	inTag    bool // tags have a lower limit: each attribute takes many times its size in memory
+	inTag    bool // tags have a lower limit because attributes use much more memory
 }
 
 // ReadByte implements io.ByteReader.
@@ -86,7 +87,7 @@ func longTextError() error {
 	return limitError("a cell or other text is longer than %d MB", maxRowBytes>>20)
 }
 
-// nextStart returns the name of the next element that begins, without its prefix.
+// nextStart returns the local name of the next start element.
 func (d *decoder) nextStart() (string, error) {
 	for {
 		name, start, err := d.next()
@@ -96,7 +97,7 @@ func (d *decoder) nextStart() (string, error) {
 	}
 }
 
-// next returns the next element that begins or ends.
+// next returns the local name of the next start or end element.
 func (d *decoder) next() (name string, start bool, err error) {
 	for {
 		t, err := d.Token()
@@ -122,11 +123,11 @@ func (d *decoder) attribute(name string) string {
 	return ""
 }
 
-// content is what a cell or a shared string contains.
+// content holds the contents of a cell or a shared string.
 type content struct {
-	value   string // of <v>
-	text    string // of all <t> runs, without phonetic guides
-	inline  bool   // there is a <t> or <is>
+	value   string // contents of <v>
+	text    string // concatenated <t> runs, excluding phonetic guides
+	inline  bool   // a <t> or <is> element is present
 	formula bool
 }
 
@@ -179,7 +180,7 @@ func truncated(err error) error {
 	return err
 }
 
-// unescapeText replaces _xHHHH_, the escape for characters that XML does not allow.
+// unescapeText decodes _xHHHH_, the escape for characters that XML does not allow.
 func unescapeText(text string) string {
 	if !strings.Contains(text, "_x") {
 		return text

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/connect/csv/layout"
 )
 
-// findHeader finds the titles and the header in the first rows, by the same rules as in a CSV file.
+// findHeader detects the titles and the header in the first rows, using the same rules as for a CSV
+// file.
 func (t *table) findHeader(head []row, o connect.Options, ours bool) {
 	if t.columns.width() == 0 {
 		return
@@ -58,8 +59,9 @@ func (t *table) findHeader(head []row, o connect.Options, ours bool) {
 	}
 }
 
-// isCertainHeader reports whether the kinds of the cells identify a row as the header, even if its
-// names look like numbers: it is all text, above a column that has values and no text.
+// isCertainHeader reports whether the cell kinds identify r as the header, even if its names look
+// like numbers. This is the case if all of its cells are text and some column below it has values
+// but no text.
 func (t *table) isCertainHeader(r row, below []row) bool {
 	certain := false
 	for column := t.columns.from; column < t.columns.to; column++ {
@@ -72,8 +74,9 @@ func (t *table) isCertainHeader(r row, below []row) bool {
 	return certain
 }
 
-// headText returns the first rows as CSV, each on the line that has its number. With shortTitles,
-// leading rows that have only their first cell are not padded, which marks them as titles.
+// headText returns the first rows as CSV, with line numbers that match the row numbers. If
+// shortTitles is set, leading rows that have only their first cell are not padded, which marks them
+// as titles.
 func (t *table) headText(head []row, shortTitles bool) (lines []byte) {
 	shortTitles = shortTitles && t.columns.width() > 2
 	line := 0
@@ -93,7 +96,7 @@ func (t *table) headText(head []row, shortTitles bool) (lines []byte) {
 			}
 			c := r.cell(column)
 			c.text = strings.ToValidUTF8(c.text[:min(len(c.text), maxGuessedBytes)], "")
-			if end-t.columns.from == 1 && c.text == "" { // or the row would be a blank line
+			if end-t.columns.from == 1 && c.text == "" { // otherwise the row would be a blank line
 				c.kind = textCell
 			}
 			lines = appendField(lines, c, " ")

@@ -48,8 +48,8 @@ func partName(name string) string {
 	return path.Clean("/" + strings.ReplaceAll(name, `\`, "/"))[1:]
 }
 
-// targetOf returns the first part of a type, or fallback. Only the last segment of the type is
-// compared, because the strict and the transitional variant of the format use different prefixes.
+// targetOf returns the first part of the given type, or fallback. Only the last segment of the type
+// is compared, because the strict and transitional variants of the format use different prefixes.
 func targetOf(links []relationship, partType, fallback string) string {
 	for _, l := range links {
 		if path.Base(l.Type) == partType {
@@ -67,7 +67,7 @@ func (w *workbook) readIndex(ctx context.Context) error {
 	}
 	main := targetOf(links, "officeDocument", "xl/workbook.xml")
 	if strings.HasSuffix(main, ".bin") {
-		return &connect.Error{Msg: "is a binary workbook (.xlsb)", Hint: "save it as .xlsx", Err: errors.ErrUnsupported}
+		return &connect.Error{Msg: "binary workbooks (.xlsb) are not supported", Hint: "save the workbook as .xlsx", Err: errors.ErrUnsupported}
 	}
 	var book struct {
 		Version struct {
@@ -90,7 +90,7 @@ func (w *workbook) readIndex(ctx context.Context) error {
 		return err
 	}
 	parts := map[string]string{}
-	for _, l := range slices.Backward(links) { // of links with the same ID, the first one wins
+	for _, l := range slices.Backward(links) { // for duplicate IDs, the first link wins
 		kind := path.Base(l.Type)
 		if kind != "chartsheet" && kind != "dialogsheet" && !strings.Contains(l.Target, "chartsheets/") {
 			parts[l.ID] = l.Target
@@ -153,7 +153,8 @@ func (w *workbook) open(ctx context.Context, part string) (io.ReadCloser, error)
 	return nil, fmt.Errorf("%w: %s", errNoPart, part)
 }
 
-// partReader stops when its context ends: a small file can decompress to gigabytes.
+// partReader stops reading when its context is canceled, because a small file can decompress to
+// gigabytes.
 type partReader struct {
 	io.ReadCloser
 	ctx context.Context
@@ -167,7 +168,8 @@ func (r *partReader) Read(p []byte) (int, error) {
 	return r.ReadCloser.Read(p)
 }
 
-// tableDecoder bounds a part that is decoded as a whole, by counting the elements that readIndex keeps.
+// tableDecoder limits the size of a part that is decoded as a whole, by counting the elements that
+// readIndex retains.
 type tableDecoder struct {
 	*decoder
 	part  string
@@ -200,7 +202,7 @@ func (w *workbook) readPart(ctx context.Context, part string, into any) error {
 	if err != nil {
 		return err
 	}
-	defer r.Close() //nolint:errcheck // only read
+	defer r.Close() //nolint:errcheck // read-only
 	d := &tableDecoder{decoder: newDecoder(r), part: part}
 	err = xml.NewTokenDecoder(d).Decode(into)
 	w.tableBytes += d.bytes

@@ -76,7 +76,7 @@ func TestSharedStringsOnDisk(t *testing.T) {
 
 var errNoMemory = errors.New("no memory")
 
-// smallBudget refuses more than 2 MB.
+// smallBudget rejects allocations beyond 2 MB.
 type smallBudget struct{}
 
 func (smallBudget) Hold(_ string, _, all int64) error {

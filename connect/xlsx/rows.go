@@ -9,17 +9,16 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// maxRowNumber bounds the blank lines that stand for missing rows. It is above Excel's own limit,
-// which some libraries ignore.
+// maxRowNumber limits the number of blank lines that are generated for missing rows. It exceeds
+// Excel's own limit, which some libraries ignore.
 const maxRowNumber = 16 * maxRows
 
-// row is a row of a sheet.
 type row struct {
-	number int    // as the spreadsheet shows it, from 1
-	cells  []cell // from column A to the last cell that is not blank
+	number int    // 1-based, as displayed in the spreadsheet
+	cells  []cell // from column A to the last non-blank cell
 }
 
-// cell returns the cell of a column, which is blank beyond the end of the row.
+// cell returns the cell in the given column, or a blank cell past the end of the row.
 func (r row) cell(column int) cell {
 	if column < len(r.cells) {
 		return r.cells[column]
@@ -51,7 +50,7 @@ func (r *rows) next() (row, error) {
 		name, start, err := r.d.next()
 		switch {
 		case err != nil:
-			return row{}, truncated(err) // the end of sheetData comes first
+			return row{}, truncated(err) // EOF before the end of sheetData
 		case name == "sheetData" && !start:
 			return row{}, r.finish()
 		case name != "row":
@@ -100,7 +99,7 @@ func (r *rows) readCells() error {
 			}
 		}
 		cellType := r.d.attribute("t")
-		style, _ := strconv.Atoi(r.d.attribute("s")) // none is 0
+		style, _ := strconv.Atoi(r.d.attribute("s")) // defaults to 0
 		c, err := r.d.content("c")
 		if err != nil {
 			return err
@@ -122,13 +121,13 @@ func (r *rows) readCells() error {
 			cells = append(cells, cell{})
 		}
 		if cells[column].kind != blankCell {
-			return fmt.Errorf("cell %s comes twice", reference)
+			return fmt.Errorf("duplicate cell %s", reference)
 		}
 		cells[column] = value
 	}
 }
 
-// columnOf returns the column of a reference such as AB12, from 0.
+// columnOf returns the 0-based column of a cell reference such as AB12.
 func columnOf(reference string) (int, error) {
 	n := 0
 	for _, c := range reference {
@@ -138,7 +137,7 @@ func columnOf(reference string) (int, error) {
 		n = min(n*26+int(c-'A')+1, maxColumns+1)
 	}
 	if n == 0 || n > maxColumns {
-		return 0, fmt.Errorf("there is no cell %q", reference)
+		return 0, fmt.Errorf("invalid cell reference %q", reference)
 	}
 	return n - 1, nil
 }

@@ -13,16 +13,17 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// sharedStrings is the table of strings that cells refer to by number. A workbook is opened during
+// sharedStrings is the table of strings that cells refer to by index. A workbook is opened during
 // planning, before there is a memory budget, so only the first maxSharedInMemory bytes stay in
-// memory. Writers number strings in order of first use, which puts the frequent ones there.
+// memory. Writers number strings in order of first use, so the frequent ones tend to be among them.
 type sharedStrings struct {
 	count    int
-	bytes    int // of all strings, including stringOverhead
+	bytes    int // total size of all strings, including stringOverhead
 	inMemory []string
-	held     int // bytes of inMemory
+	held     int // size of inMemory in bytes
 
-	// The other strings, concatenated, and the offset of each as a uint32. nil until needed.
+	// texts holds the remaining strings, concatenated, and offsets holds the offset of each as a
+	// uint32. Both are nil until needed.
 	texts, offsets *tempFile
 }
 
@@ -33,7 +34,7 @@ func (s *sharedStrings) add(text string) (err error) {
 	s.count++
 	switch s.bytes += len(text) + stringOverhead; {
 	case s.bytes > maxSharedBytes:
-		return limitError("its shared strings take more than %d MB", maxSharedBytes>>20)
+		return limitError("the shared strings take more than %d MB", maxSharedBytes>>20)
 	case s.bytes <= maxSharedInMemory:
 		s.inMemory, s.held = append(s.inMemory, text), s.bytes
 		return nil
@@ -59,12 +60,12 @@ func (s *sharedStrings) addOffset() error {
 	return tempFileError(err)
 }
 
-// finish must be called after the last add and before the first at.
+// finish must be called after the last call to add and before the first call to at.
 func (s *sharedStrings) finish() error {
 	if s.texts == nil {
 		return nil
 	}
-	if err := s.addOffset(); err != nil { // the end of the last string
+	if err := s.addOffset(); err != nil { // record the end of the last string
 		return err
 	}
 	return tempFileError(errors.Join(s.texts.w.Flush(), s.offsets.w.Flush()))
@@ -113,7 +114,7 @@ func tempFileError(err error) error {
 		return nil
 	}
 	return &connect.Error{
-		Msg:  fmt.Sprintf("cannot keep its shared strings in a temporary file: %v", err),
+		Msg:  fmt.Sprintf("cannot store the shared strings in a temporary file: %v", err),
 		Hint: "set TMPDIR to a writable directory with free space",
 		Err:  err,
 	}
@@ -127,7 +128,7 @@ func (w *workbook) readShared(ctx context.Context) error {
 	} else if err != nil {
 		return err
 	}
-	defer r.Close() //nolint:errcheck // only read
+	defer r.Close() //nolint:errcheck // read-only
 	d := newDecoder(r)
 	for {
 		name, err := d.nextStart()

@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Excel's limits. It refuses or truncates a file that exceeds them.
+// Excel's limits. Excel rejects or truncates a file that exceeds them.
 const (
 	maxRows            = 1 << 20 // including the header
 	maxCellLength      = 32_767  // in UTF-16 code units
@@ -26,19 +26,19 @@ const (
 
 const otherFormatsHint = "write csv or parquet, which have no such limit"
 
-// Check reports whether rows of schema can be written with the options.
+// Check returns an error if rows of schema cannot be written with the options.
 func Check(schema types.Schema, o connect.Options) error {
 	const forbidden = `\/?*[]:`
 	switch name := o.Sheet; {
 	case len(schema) > maxColumns:
-		return &connect.Error{Msg: fmt.Sprintf("a sheet holds at most %d columns, and there are %d", maxColumns, len(schema)), Hint: otherFormatsHint}
+		return &connect.Error{Msg: fmt.Sprintf("a sheet can have at most %d columns, but the result has %d", maxColumns, len(schema)), Hint: otherFormatsHint}
 	case len(o.Key) > 0:
 		return &connect.Error{
 			Msg:  "key cannot update a workbook, because rewriting it would lose its other sheets, formulas and formatting",
-			Hint: "keep the table as parquet or csv, and write the workbook from that",
+			Hint: "store the table as parquet or csv, and create the workbook from that table",
 		}
 	case o.Null != nil:
-		return &connect.Error{Msg: "option null does not apply when writing xlsx", Hint: "NULL is an empty cell; use coalesce for another value"}
+		return &connect.Error{Msg: "option null does not apply when writing xlsx", Hint: "NULL is written as an empty cell; use coalesce to write another value"}
 	case utf16Length([]byte(name)) > maxSheetNameLength, strings.ContainsAny(name, forbidden),
 		strings.Trim(name, "'") != name, strings.ContainsFunc(name, func(r rune) bool { return r < ' ' }):
 		return &connect.Error{
@@ -49,8 +49,9 @@ func Check(schema types.Schema, o connect.Options) error {
 	return nil
 }
 
-// NewSink begins to write a workbook with one sheet. The rows are streamed, with strings inline, so
-// memory does not grow with the file. display names the file in errors and may be empty.
+// NewSink returns a sink that writes a workbook with one sheet. Rows are streamed with inline
+// strings, so memory use does not grow with the file. display is the file name used in errors, and
+// may be empty.
 func NewSink(out write.Output, display string, schema types.Schema, o connect.Options) (connect.Sink, error) {
 	if err := Check(schema, o); err != nil {
 		return nil, err
@@ -85,7 +86,7 @@ type packageWriter struct {
 }
 
 func (p *packageWriter) create(name string) (err error) {
-	modified := time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC) // fixed, so that equal rows give equal files
+	modified := time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC) // a fixed time makes the output reproducible
 	p.part, err = p.zip.CreateHeader(&zip.FileHeader{Name: name, Method: zip.Deflate, Modified: modified})
 	return err
 }
@@ -93,7 +94,7 @@ func (p *packageWriter) create(name string) (err error) {
 // Write implements io.Writer.
 func (p *packageWriter) Write(b []byte) (int, error) { return p.part.Write(b) }
 
-// Commit writes the index of the zip file and commits it.
+// Commit writes the zip central directory and commits the output.
 func (p *packageWriter) Commit() error {
 	if err := p.zip.Close(); err != nil {
 		return errors.Join(err, p.Abort())
@@ -107,10 +108,11 @@ type sheetEncoder struct {
 	columns []cellWriter
 	start   []byte // everything before the first data row
 	rows    int
-	number  []byte // rows as text
+	number  []byte // the current row number in decimal
 }
 
-// begin prepares the column widths and the header, which stays visible when scrolling.
+// begin prepares the column widths and the header row, which is frozen so that it stays visible
+// when scrolling.
 func (e *sheetEncoder) begin(header bool) (err error) {
 	dst := []byte(xmlDeclaration + `<worksheet xmlns="` + mainNamespace + `">`)
 	if header {
@@ -154,7 +156,7 @@ func (e *sheetEncoder) Row(cols []arrow.Array) (func(dst []byte, i int) ([]byte,
 func (e *sheetEncoder) appendRow(dst []byte, appendCell func(dst []byte, column int) ([]byte, error)) (_ []byte, err error) {
 	if e.rows++; e.rows > maxRows {
 		return dst, &connect.Error{
-			File: e.display, Msg: fmt.Sprintf("a sheet holds at most %d rows including the header, and the result has more", maxRows),
+			File: e.display, Msg: fmt.Sprintf("a sheet can have at most %d rows including the header, but the result has more", maxRows),
 			Hint: "split the rows with partition_by, or " + otherFormatsHint,
 		}
 	}

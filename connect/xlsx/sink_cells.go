@@ -16,18 +16,18 @@ import (
 )
 
 const (
-	maxDigits = 15 // the significant digits that Excel keeps of a number
+	maxDigits = 15 // number of significant digits that Excel preserves
 
-	// Dates are numbers of days since 1899-12-30.
+	// Dates are stored as days since 1899-12-30.
 	unixEpochDays      = 25_569
-	firstExactDay      = 61        // 1900-03-01; programs disagree about earlier days
+	firstExactDay      = 61        // 1900-03-01; spreadsheet programs disagree about earlier days
 	endOfDays          = 2_958_466 // 10000-01-01
-	maxMicrosecondDays = 1 << 16   // in 2079; after that a float64 does not resolve microseconds
+	maxMicrosecondDays = 1 << 16   // in 2079; later, a float64 cannot represent microseconds
 	microsecondsPerDay = 86_400_000_000
 )
 
-// cellWriter writes the cells of one column. A value that a number cell would change is written as
-// text instead. It never writes a formula.
+// cellWriter writes the cells of one column. A value that a number cell cannot represent exactly is
+// written as text instead. It never writes formulas.
 type cellWriter struct {
 	field   types.Field
 	letters string
@@ -54,7 +54,7 @@ func (w *cellWriter) width() int {
 	return min(max(width, utf8.RuneCountInString(w.field.Name)+2), widest)
 }
 
-// appendCell appends value i as a cell of the given row. NULL is a missing cell.
+// appendCell appends value i as a cell of the given row. No cell is written for NULL.
 func (w *cellWriter) appendCell(dst, row []byte, i int) ([]byte, error) {
 	if w.nulls.Null(i) {
 		return dst, nil
@@ -89,8 +89,8 @@ func (w *cellWriter) appendCell(dst, row []byte, i int) ([]byte, error) {
 	return w.appendText(dst, row, generalStyle, v)
 }
 
-// significantDigits counts the digits of an INT or DECIMAL, without the leading zeros and the
-// trailing zeros of the fraction.
+// significantDigits counts the digits of an INT or DECIMAL, ignoring leading zeros and trailing
+// zeros in the fraction.
 func significantDigits(v []byte) int {
 	if bytes.IndexByte(v, '.') >= 0 {
 		v = bytes.TrimRight(v, "0")
@@ -99,8 +99,8 @@ func significantDigits(v []byte) int {
 	return len(v) - bytes.Count(v, []byte{'.'})
 }
 
-// serialDate converts a printed date or timestamp to days. A sheet has no time zones, so it gets the
-// local time. ok is false if a number cell cannot hold the value.
+// serialDate converts a formatted date or timestamp to a number of days. Sheets have no time zones,
+// so the local time is used. ok is false if a number cell cannot represent the value.
 func serialDate(v []byte) (days float64, ok bool) {
 	var micros int64
 	if date, ok := text.ParseDate(v); ok {
@@ -133,7 +133,7 @@ func (w *cellWriter) appendText(dst, row []byte, style int, v []byte) ([]byte, e
 	case len(v) > maxCellLength && utf16Length(v) > maxCellLength:
 		return dst, &connect.Error{
 			Column: w.field.Name,
-			Msg:    fmt.Sprintf("a cell holds at most %d characters, and %s%s would have %d", maxCellLength, w.letters, row, utf16Length(v)),
+			Msg:    fmt.Sprintf("a cell can have at most %d characters, but %s%s would have %d", maxCellLength, w.letters, row, utf16Length(v)),
 			Hint:   "shorten the value with left(), or " + otherFormatsHint,
 		}
 	case !utf8.Valid(v):
@@ -165,7 +165,7 @@ func appendEscaped(dst, v []byte) []byte {
 	return dst
 }
 
-// startsEscape reports whether a reader could take the start of v for an escape. The closing
+// startsEscape reports whether a reader could mistake the start of v for an escape. The closing
 // underscore is not checked, because the escape of the next character may supply it.
 func startsEscape(v []byte) bool {
 	if len(v) < escapeLength || v[1] != 'x' {

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// applicationName marks the workbooks that Sink wrote. Other programs replace it when they save.
+// applicationName identifies workbooks written by Sink. Other programs replace it when they save
+// the file.
 const applicationName = "rainsql"
 
 const (
@@ -20,15 +21,15 @@ const (
 const (
 	generalStyle = iota
 	headerStyle
-	textStyle // the format Text, with which Excel does not reinterpret a cell that is edited
+	textStyle // the Text format, which stops Excel from reinterpreting edited cells
 	dateStyle
 	timestampStyle
-	decimalStyle // for scale 0; the styles for the scales up to maxDigits follow
+	decimalStyle // scale 0, followed by the styles for scales up to maxDigits
 )
 
 type part struct{ name, content string }
 
-// fixedParts returns all parts but the sheet.
+// fixedParts returns all parts except the sheet.
 func fixedParts(sheetName string) []part {
 	contentType := func(name, kind string) string {
 		return `<Override PartName="/` + name + `" ContentType="application/vnd.openxmlformats-officedocument.spreadsheetml.` + kind + `+xml"/>`
@@ -53,14 +54,15 @@ func fixedParts(sheetName string) []part {
 			`<sheets><sheet name="` + string(appendEscaped(nil, []byte(sheetName))) + `" sheetId="1" r:id="rId1"/></sheets></workbook>`},
 		{"xl/_rels/workbook.xml.rels", links("worksheet", "worksheets/sheet1.xml", "styles", "styles.xml", "sharedStrings", "sharedStrings.xml")},
 		{"xl/styles.xml", stylesPart()},
-		// Readers take an empty inline string for a blank cell, so the empty string is shared.
+		// Readers treat an empty inline string as a blank cell, so the empty string is stored as a
+		// shared string.
 		{"xl/sharedStrings.xml", `<sst xmlns="` + mainNamespace + `"><si><t></t></si></sst>`},
 	}
 }
 
 func stylesPart() string {
 	const builtinText, firstCustom = 49, 164
-	codes := []string{`yyyy\-mm\-dd`, `yyyy\-mm\-dd\ hh:mm:ss`, "0"} // from dateStyle on
+	codes := []string{`yyyy\-mm\-dd`, `yyyy\-mm\-dd\ hh:mm:ss`, "0"} // format codes, starting at dateStyle
 	for scale := 1; scale <= maxDigits; scale++ {
 		codes = append(codes, "0."+strings.Repeat("0", scale))
 	}

@@ -13,8 +13,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// grid returns the XML of a sheet with one row for each line. Cells are separated by |. A cell that
-// begins with ' is text, with # an error, and with = a formula without a value; others are numbers.
+// grid returns the XML of a sheet with one row for each line. Cells are separated by |. A cell is
+// text if it starts with ', an error if it starts with #, a formula without a value if it starts
+// with =, and otherwise a number.
 func grid(lines ...string) string {
 	var b strings.Builder
 	for i, line := range lines {

@@ -16,27 +16,27 @@ import (
 )
 
 const (
-	// The first rows are kept until the width of the table is known, to find the header in them.
+	// The first rows are buffered for header detection until the width of the table is known.
 	maxHeadRows  = 1000
 	maxHeadBytes = 1 << 20
 	cellBytes    = 24
 
-	// maxGuessedBytes bounds the text that detection looks at, and of which a guess keeps copies.
-	// A longer cell is no number or date.
+	// maxGuessedBytes limits the length of the cells that detection examines and that a guess
+	// retains. A longer cell cannot be a number or a date.
 	maxGuessedBytes = 256
 )
 
-// table is what the first pass finds out about a sheet.
+// table holds the results of the first pass over a sheet.
 type table struct {
-	columns   columnRange // that have values
-	above     int         // number of the last row that is not data: a title or the header
-	names     []string    // nil: there is no header
+	columns   columnRange // the columns that have values
+	above     int         // number of the last title or header row
+	names     []string    // nil if there is no header
 	guesses   []infer.ColumnGuess
 	notices   []string
 	emptyHint string
 
-	null            string      // the option
-	nullColumns     columnRange // that have cells which are read as NULL
+	null            string      // value of the null option
+	nullColumns     columnRange // the columns that have cells that are read as NULL
 	errors, pending cellCount
 }
 
@@ -52,7 +52,7 @@ func (r *columnRange) add(column int) {
 
 func (r columnRange) width() int { return r.to - r.from }
 
-// cellCount counts cells and remembers the topmost one.
+// cellCount counts cells and records the position of the topmost one.
 type cellCount struct{ n, row, column int }
 
 func (c *cellCount) add(row, column int) {
@@ -69,14 +69,14 @@ func (c cellCount) String() string {
 	return fmt.Sprintf("%d cells, starting at %s", c.n, first)
 }
 
-// findTable reads a whole sheet. The dimension that a sheet declares is of no use: it includes empty
-// cells that have a style, and many writers get it wrong.
+// findTable scans a whole sheet. The dimension that a sheet declares is not used, because it
+// includes empty cells that have a style and many writers get it wrong.
 func (w *workbook) findTable(ctx context.Context, part string, o connect.Options) (*table, error) {
 	rows, err := w.newRows(ctx, part)
 	if err != nil {
 		return nil, err
 	}
-	defer rows.close() //nolint:errcheck // only read
+	defer rows.close() //nolint:errcheck // read-only
 	t := &table{}
 	if o.Skip != nil {
 		t.above = *o.Skip
@@ -116,7 +116,7 @@ func (w *workbook) findTable(ctx context.Context, part string, o connect.Options
 	return t, nil
 }
 
-// measure extends the table to the cells of a row, and returns the memory that the row takes.
+// measure extends the table's column range to cover a row, and returns the row's size in memory.
 func (t *table) measure(r row) (bytes int) {
 	for column, c := range r.cells {
 		bytes += cellBytes + len(c.text)
@@ -129,8 +129,8 @@ func (t *table) measure(r row) (bytes int) {
 	return bytes
 }
 
-// addHead adds the data rows of the head. The later rows were added first, so the guesses are merged
-// in the order of the sheet.
+// addHead adds the buffered data rows. The later rows were added first, so their guesses are merged
+// afterward to preserve the order of the sheet.
 func (t *table) addHead(head []row) {
 	later := t.guesses
 	t.guesses = make([]infer.ColumnGuess, max(t.columns.to, len(later)))
@@ -164,7 +164,7 @@ func (t *table) addRow(r row) {
 		case c.kind == textCell:
 			g.AddTextCell([]byte(c.text))
 		case c.kind == floatCell && text.IsWhole([]byte(c.text)):
-			g.AddNumberCell([]byte("0.0")) // any FLOAT
+			g.AddNumberCell([]byte("0.0")) // force the type to FLOAT
 		case c.kind == otherCell:
 			g.Add([]byte(c.text))
 		default:

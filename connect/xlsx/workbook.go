@@ -4,8 +4,8 @@
 // streams the rows as CSV text, so that options, errors and _line work as they do for a CSV file.
 // Only the styles and the first shared strings are held in memory.
 //
-// excelize, the maintained library, would make every query start 4.6 ms later, and the small
-// libraries stop silently where a file is truncated.
+// The package uses no third-party library. Linking excelize would add 4.6 ms to the startup of
+// every query, and the smaller libraries silently ignore truncated files.
 package xlsx
 
 import (
@@ -25,14 +25,14 @@ import (
 // budget. They are far above what spreadsheet programs write: Excel allows 32,767 characters in a
 // cell and 65,490 cell styles. docs/FILES.md lists them.
 const (
-	maxPartBytes      = 64 << 20  // of each part that describes the workbook, decompressed
-	maxTableBytes     = 8 << 20   // of the sheets, links or styles that are kept of such a part
-	maxSharedBytes    = 512 << 20 // of the shared strings
-	maxSharedInMemory = 8 << 20   // of these; the rest is in a temporary file
-	maxRowBytes       = 16 << 20  // of the values of a row, and therefore of one cell
-	maxTagBytes       = 1 << 20   // of a start tag plus the start tags of its ancestors
-	maxDepth          = 1000      // of nested elements
-	maxColumns        = 16_384    // as Excel has it
+	maxPartBytes      = 64 << 20  // decompressed size of each metadata part
+	maxTableBytes     = 8 << 20   // sheets, links or styles retained from such a part
+	maxSharedBytes    = 512 << 20 // total size of the shared strings
+	maxSharedInMemory = 8 << 20   // shared strings held in memory; the rest go to a temporary file
+	maxRowBytes       = 16 << 20  // total size of a row's values, and therefore of one cell
+	maxTagBytes       = 1 << 20   // size of a start tag plus the start tags of its ancestors
+	maxDepth          = 1000      // nesting depth of elements
+	maxColumns        = 16_384    // Excel's limit
 )
 
 func limitError(format string, args ...any) error {
@@ -43,20 +43,20 @@ func limitError(format string, args ...any) error {
 	}
 }
 
-// workbook is an open workbook.
 type workbook struct {
 	files      *zip.Reader
 	sheets     []sheet
 	sharedPart string
 	shared     sharedStrings
-	dates      []dateKind // by style
+	dates      []dateKind // indexed by style
 	from1904   bool       // dates count from 1904 instead of 1900
 
-	// ours is set if Sink wrote the file and no other program has saved it since. Blank rows are
-	// then rows of NULLs, styles mark the header and STRING values, and timestamps have microseconds.
+	// ours is set if Sink wrote the file and no other program has saved it since. In that case,
+	// blank rows are rows of NULLs, styles identify the header and STRING values, and timestamps
+	// have microsecond precision.
 	ours bool
 
-	tableBytes int // an estimate for sheets and dates
+	tableBytes int // estimated memory used by sheets and dates
 }
 
 // sheet is a worksheet and the part that holds its cells.
@@ -65,8 +65,8 @@ type sheet struct {
 	hidden     bool
 }
 
-// OpenSource opens the sheet that o selects, by default the first visible one. The source owns in
-// unless there is an error. Opening reads the whole sheet once; ctx bounds only that.
+// OpenSource opens the sheet that o selects, by default the first visible one, and takes ownership
+// of in on success. Opening reads the whole sheet once, and ctx applies only to that pass.
 func OpenSource(ctx context.Context, in scan.Input, display string, o connect.Options) (*scan.Source, error) {
 	text, err := openSheet(ctx, in, display, o)
 	if err != nil {
@@ -76,18 +76,18 @@ func OpenSource(ctx context.Context, in scan.Input, display string, o connect.Op
 	if err != nil {
 		return nil, errors.Join(err, text.release())
 	}
-	text.table.guesses = nil // they are not charged to the budget, and not needed any more
+	text.table.guesses = nil // no longer needed, and not charged to the budget
 	src.HeldBytes = int64(text.book.shared.held + text.book.tableBytes)
 	if others := text.otherSheets(); len(others) > 0 && o.Sheet == "" {
-		src.Notices = append(src.Notices, fmt.Sprintf("read its first visible sheet, '%s'; %s", text.sheet.name, sheetHint(others)))
+		src.Notices = append(src.Notices, fmt.Sprintf("read the first visible sheet, '%s'; %s", text.sheet.name, sheetHint(others)))
 	}
 	return src, nil
 }
 
 // Open returns all rows of a sheet as CSV, and the names of the other sheets. An empty sheetName
-// selects the first visible sheet. The result owns in unless there is an error.
+// selects the first visible sheet. On success, the result takes ownership of in.
 //
-// Deprecated: Use OpenSource, which keeps the types of the cells.
+// Deprecated: Use OpenSource, which preserves the types of the cells.
 func Open(in scan.Input, sheetName, display string) (text scan.Input, others []string, err error) {
 	opened, err := openSheet(context.Background(), in, display, connect.Options{Sheet: sheetName})
 	if err != nil {
@@ -116,7 +116,7 @@ func openSheet(ctx context.Context, in scan.Input, display string, o connect.Opt
 		if err == nil {
 			return
 		}
-		_ = w.shared.close() // only temporary files
+		_ = w.shared.close() // closes only temporary files
 		if err = readError(err, display); ctx.Err() != nil {
 			err = context.Cause(ctx)
 		}
@@ -149,7 +149,7 @@ func openSheet(ctx context.Context, in scan.Input, display string, o connect.Opt
 	return s, nil
 }
 
-// readError names the file in err. Errors of the zip and XML readers mean that it is damaged.
+// readError adds the file name to err. Errors from the zip and XML readers are reported as damage.
 func readError(err error, display string) error {
 	if _, described := errors.AsType[*connect.Error](err); described {
 		return connect.WithFile(err, display)
@@ -162,7 +162,7 @@ func readError(err error, display string) error {
 // openPackage opens the zip container of a workbook.
 func openPackage(in scan.Input) (*zip.Reader, error) {
 	if in.Size() < 0 {
-		return nil, &connect.Error{Msg: "a workbook cannot be read from a pipe, as its index is at the end", Hint: "write it to a file first"}
+		return nil, &connect.Error{Msg: "cannot read a workbook from a pipe because its index is at the end", Hint: "write it to a file first"}
 	}
 	scan.Prefetch(in, 0, in.Size())
 	files, err := zip.NewReader(in, in.Size())
@@ -173,11 +173,11 @@ func openPackage(in scan.Input) (*zip.Reader, error) {
 	head := make([]byte, len(compoundFile))
 	if n, _ := in.ReadAt(head, 0); string(head[:n]) == compoundFile {
 		return nil, &connect.Error{
-			Msg:  "is a password-protected workbook, or one in the old .xls format",
+			Msg:  "the workbook is password-protected or in the old .xls format",
 			Hint: "save it as .xlsx without a password", Err: errors.ErrUnsupported,
 		}
 	}
-	return nil, &connect.Error{Msg: "is not an Excel workbook: " + err.Error(), Hint: "give its true format: (format = '…')", Err: err}
+	return nil, &connect.Error{Msg: "not an Excel workbook: " + err.Error(), Hint: "specify its actual format: (format = '…')", Err: err}
 }
 
 func (w *workbook) chooseSheet(name string) (sheet, error) {
@@ -190,14 +190,14 @@ func (w *workbook) chooseSheet(name string) (sheet, error) {
 			return s, nil
 		}
 	}
-	return sheet{}, &connect.Error{Msg: fmt.Sprintf("has no sheet %q", name), Hint: connect.Suggest(name, names)}
+	return sheet{}, &connect.Error{Msg: fmt.Sprintf("sheet %q does not exist", name), Hint: connect.Suggest(name, names)}
 }
 
 func (s *sheetText) otherSheets() []sheet {
 	return slices.DeleteFunc(slices.Clone(s.book.sheets), func(other sheet) bool { return other == s.sheet })
 }
 
-// sheetHint explains how to select one of the other sheets.
+// sheetHint returns a hint that explains how to select one of the other sheets.
 func sheetHint(others []sheet) string {
 	names := make([]string, len(others))
 	for i, s := range others {
@@ -206,10 +206,10 @@ func sheetHint(others []sheet) string {
 		}
 	}
 	example := strings.ReplaceAll(others[0].name, "'", "''")
-	return fmt.Sprintf("(sheet = '%s') after the file name reads another: %s", example, strings.Join(names, ", "))
+	return fmt.Sprintf("add (sheet = '%s') after the file name to read one of the other sheets: %s", example, strings.Join(names, ", "))
 }
 
-// release frees everything but the workbook file.
+// release frees all resources except the workbook file.
 func (s *sheetText) release() error {
 	return errors.Join(s.encoder.rows.close(), s.book.shared.close())
 }

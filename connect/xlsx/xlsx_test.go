@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/connect/xlsx"
 )
 
-// book makes a workbook of the cells of a sheet, as ISO/IEC 29500 has it. changes are texts in its parts, each with what takes their place.
+// book builds an ISO/IEC 29500 workbook around the cells of a sheet. changes lists pairs of old and
+// new strings to replace in its parts.
 func book(t testing.TB, sheet, settings string, changes ...string) []byte {
 	t.Helper()
 	var b bytes.Buffer
@@ -49,7 +50,7 @@ func read(data []byte, sheet string) (string, error) {
 	for part := make([]byte, 1000); ; {
 		n, err := in.ReadAt(part, int64(len(text)))
 		text = append(text, part[:n]...)
-		if err == io.EOF { //nolint:errorlint // a wrapped one is an error
+		if err == io.EOF { //nolint:errorlint // a wrapped EOF is an error
 			return string(text), nil
 		} else if err != nil {
 			return string(text), err
@@ -61,7 +62,8 @@ func TestCells(t *testing.T) {
 	for _, tt := range []struct{ cells, settings, want string }{
 		{`<row r="1"><c r="A1" t="s"><v>0</v></c><c r="C1" t="s"><v>1</v></c></row><row r="9"><c r="B9" t="s"><v>2</v></c><c r="D9" s="3"/></row>`, "", "\"plain\",,\"rich \"\"text\"\"\"\n,\"a\nb\",\n"},
 		{`<row><c><v>1.5</v></c><c t="b"><v>1</v></c><c t="e"><v>#N/A</v></c><c t="str"><f>A1</f><v>x</v></c><c t="inlineStr"><is><t>in</t></is></c></row>`, "", "1.5,true,,\"x\",\"in\"\n"},
-		// 1 is the first of January 1900, 60 the day that there was not, 61 the first of March; 46023 the first of January 2026.
+		// Day 1 is 1900-01-01, day 60 is the nonexistent leap day, day 61 is 1900-03-01, and day
+		// 46023 is 2026-01-01.
 		{`<row><c s="1"><v>1</v></c><c s="1"><v>59</v></c><c s="1"><v>61</v></c><c s="1"><v>46023</v></c><c s="2"><v>46023.75</v></c><c s="3"><v>0.5</v></c><c s="4"><v>46023</v></c><c s="5"><v>1.25</v></c></row>`, "",
 			"1900-01-01,1900-02-28,1900-03-01,2026-01-01,2026-01-01 18:00:00,12:00:00,46023,30:00:00\n"},
 		{`<row><c s="1"><v>0</v></c><c t="d"><v>2026-01-01T00:00:00</v></c></row>`, `date1904="1"`, "1904-01-01,2026-01-01\n"},
@@ -76,9 +78,9 @@ func TestCells(t *testing.T) {
 		}
 	}
 	for changed, tt := range map[string]struct{ to, cells, want string }{
-		`<xf numFmtId="0"/>`:    {`<xf numFmtId="14"/>`, `<row><c><v>46023</v></c></row>`, "2026-01-01\n"}, // the first style is for cells that name none
+		`<xf numFmtId="0"/>`:    {`<xf numFmtId="14"/>`, `<row><c><v>46023</v></c></row>`, "2026-01-01\n"}, // the first style applies to cells that specify none
 		"/officeDocument/2006/": {"/officeDocument/", `<row><c><v>1</v></c></row>`, ""},
-		"http://schemas.openxmlformats.org/officeDocument/2006/relationships": {"http://purl.oclc.org/ooxml/officeDocument/relationships", `<row><c><v>1</v></c></row>`, "1\n"}, // as the strict variant has it
+		"http://schemas.openxmlformats.org/officeDocument/2006/relationships": {"http://purl.oclc.org/ooxml/officeDocument/relationships", `<row><c><v>1</v></c></row>`, "1\n"}, // the namespace of the strict variant
 	} {
 		got, err := read(book(t, tt.cells, "", changed, tt.to), "")
 		if got != tt.want || (err == nil) != (tt.want != "") {
@@ -98,7 +100,7 @@ func TestCells(t *testing.T) {
 	}
 }
 
-// What is wrong with a workbook is an error, and never fewer rows.
+// TestDamage checks that a damaged workbook causes an error and never silently loses rows.
 func TestDamage(t *testing.T) {
 	for cells, want := range map[string]string{
 		`<row><c t="s"><v>3</v></c></row>`:                   "no text number",

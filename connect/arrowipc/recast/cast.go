@@ -14,9 +14,12 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// CanCast reports whether Cast knows the way from one type to another: all scalars
-// to STRING and back, all to JSON, numbers among each other except from FLOAT to what holds
-// less, DATE and TIMESTAMP, STRING and BYTES, LIST and STRUCT to STRING, and to those of wider elements and more fields.
+// CanCast reports whether Cast can convert between two types. It supports these conversions:
+//   - any scalar type to and from STRING, including BYTES
+//   - any type to JSON
+//   - between numeric types, except from a float to a non-float type
+//   - between DATE and TIMESTAMP
+//   - LIST and STRUCT to STRING, or to a type with wider elements or more fields
 func CanCast(from, to types.Type) bool {
 	switch {
 	case from.Equal(to), to.Kind == types.Json:
@@ -35,9 +38,9 @@ func CanCast(from, to types.Type) bool {
 	return from.IsTemporal() && to.IsTemporal()
 }
 
-// Cast returns a as a column of another type, by the text of its values as
-// CAST of a query has it. A value that does not fit is an *Error with its row.
-// The types are such as CanCast allows.
+// Cast converts a to another type through the text form of its values, like CAST in a query. If a
+// value cannot be converted, Cast returns an *Error that identifies the row. CanCast must be true
+// for the types.
 func Cast(mem memory.Allocator, a arrow.Array, from, to types.Type) (arrow.Array, error) {
 	switch {
 	case from.Equal(to):
@@ -104,7 +107,7 @@ type caster struct {
 	print    func(dst []byte, i int) []byte
 }
 
-// printer returns what prints a row as CAST to STRING does.
+// printer returns a function that formats a row as CAST to STRING does.
 func printer(a arrow.Array, from types.Type) func(dst []byte, i int) []byte {
 	switch from.Kind {
 	case types.Bytes, types.String:

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// ToJSON makes JSON of texts that a file marks as such. One that is none becomes a JSON string, and null is NULL.
+// ToJSON converts strings that a file marks as JSON to the JSON type. A string that is not valid
+// JSON becomes a JSON string, and JSON null becomes NULL.
 func ToJSON(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	r := vec.Strings(a)
 	out := vec.NewViewBuilder(mem, types.JSON.Arrow(), a.Len())

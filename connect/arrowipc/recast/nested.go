@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// canNested is CanCast for LISTs and STRUCTs.
+// canNested implements CanCast for LIST and STRUCT types.
 func canNested(from, to types.Type) bool {
 	if from.Kind != to.Kind {
 		return false
@@ -51,7 +51,7 @@ func castStruct(mem memory.Allocator, a arrow.Array, from, to types.Type) (arrow
 	return vec.WithFields(mem, s, fields, names), nil
 }
 
-// castField converts field k of a struct, or makes one of NULLs for -1.
+// castField converts field k of a struct. If k is -1, it returns a column of NULLs.
 func castField(mem memory.Allocator, s *array.Struct, k int, of, to types.Type) (arrow.Array, error) {
 	if k < 0 {
 		return vec.FromLiteral(mem, nil, to, s.Len())

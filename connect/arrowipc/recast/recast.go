@@ -1,9 +1,9 @@
-// Package recast converts the values of columnar files (decimals as big-endian
-// bytes, identifiers, times of day) to columns in the engine's layouts, and
-// reads a column as another type where the option columns asks for one.
+// Package recast converts values from columnar files, such as big-endian decimals, UUIDs and times
+// of day, to the engine's layouts. It also casts a column to another type when the columns option
+// requests it.
 //
-// Functions borrow the arrays passed to them and return arrays that the caller
-// owns. They may be called concurrently.
+// All functions borrow the arrays passed to them and return arrays that the caller owns. They are
+// safe for concurrent use.
 package recast
 
 import (
@@ -22,7 +22,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Error is a value that does not fit.
+// An Error reports a value that cannot be converted.
 type Error struct {
 	Row int
 	Msg string
@@ -31,8 +31,8 @@ type Error struct {
 // Error returns the message.
 func (e *Error) Error() string { return e.Msg }
 
-// FromBytes makes a column of t of a column of bytes, each converted by f; a
-// dictionary is converted value by value.
+// FromBytes converts a binary column to type t by applying f to each value. For a
+// dictionary-encoded column, f is applied once per dictionary value.
 func FromBytes[R vec.FixedWidth](mem memory.Allocator, a arrow.Array, t types.Type, f func([]byte) (R, bool)) (arrow.Array, error) {
 	out := vec.NewFixedBuilder[R](mem, t.Arrow(), a.Len())
 	out.Merge(vec.ValidityOf(a))
@@ -80,16 +80,17 @@ func castError(row int, v []byte, t types.Type) error {
 	if len(v) > most {
 		v, tail = v[:most], "…"
 	}
-	return &Error{Row: row, Msg: fmt.Sprintf("the bytes %x%s are not %s", v, tail, t)}
+	return &Error{Row: row, Msg: fmt.Sprintf("the bytes %x%s are not a valid %s", v, tail, t)}
 }
 
-// ParseBigEndian reads a signed number of any length, if 128 bits hold it.
+// ParseBigEndian parses a big-endian two's complement integer of any length. It returns false if
+// the value does not fit in 128 bits.
 func ParseBigEndian(b []byte) (decimal128.Num, bool) {
 	if len(b) == 0 {
 		return decimal128.Num{}, true
 	}
 	sign := int64(int8(b[0])) >> 63
-	for len(b) > 16 { // only more copies of the sign may go
+	for len(b) > 16 { // only sign-extension bytes can be dropped
 		if int8(b[0]) != int8(sign) || int64(int8(b[1]))>>63 != sign {
 			return decimal128.Num{}, false
 		}
@@ -103,7 +104,7 @@ func ParseBigEndian(b []byte) (decimal128.Num, bool) {
 	return decimal128.New(hi, lo), true
 }
 
-// ParseHalfFloat reads a little-endian float of two bytes.
+// ParseHalfFloat parses a little-endian 16-bit float.
 func ParseHalfFloat(b []byte) (float32, bool) {
 	if len(b) != 2 {
 		return 0, false
@@ -111,24 +112,25 @@ func ParseHalfFloat(b []byte) (float32, bool) {
 	return HalfFloat(binary.LittleEndian.Uint16(b)), true
 }
 
-// HalfFloat returns the float of 16 bits. Arrow's own conversion takes those next to zero for others.
+// HalfFloat converts a 16-bit float to float32. The conversion in arrow-go is wrong for subnormal
+// values.
 func HalfFloat(bits uint16) float32 {
 	sign, exponent, fraction := uint32(bits>>15)<<31, uint32(bits>>10&31), uint32(bits&1023)
 	switch exponent {
 	case 0:
 		return math.Float32frombits(sign | math.Float32bits(float32(fraction)/(1<<24)))
-	case 31: // infinite, or NaN
+	case 31: // infinity or NaN
 		return math.Float32frombits(sign | 255<<23 | fraction<<13)
 	}
 	return math.Float32frombits(sign | (exponent+127-15)<<23 | fraction<<13)
 }
 
-// FormatUUIDs prints identifiers of sixteen bytes the usual way.
+// FormatUUIDs formats 16-byte values as canonical UUID strings.
 func FormatUUIDs(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	r := vec.Strings(a)
 	for i := range a.Len() {
 		if !r.Null(i) && len(r.At(i)) != 16 {
-			return nil, &Error{Row: i, Msg: "is not a UUID of 16 bytes"}
+			return nil, &Error{Row: i, Msg: "the value is not a 16-byte UUID"}
 		}
 	}
 	var b [36]byte
@@ -149,8 +151,8 @@ func FormatUUIDs(mem memory.Allocator, a arrow.Array) (arrow.Array, error) {
 	}), nil
 }
 
-// FormatTimesOfDay prints INT microseconds since midnight as hh:mm:ss and as much of a
-// fraction as there is: text that sorts as the times do.
+// FormatTimesOfDay formats INT microseconds since midnight as hh:mm:ss, followed by fractional
+// seconds if there are any. The strings sort in time order.
 func FormatTimesOfDay(mem memory.Allocator, a arrow.Array) arrow.Array {
 	us := vec.Values[int64](a)
 	return texts(mem, a, func(dst []byte, i int) []byte {
@@ -158,7 +160,7 @@ func FormatTimesOfDay(mem memory.Allocator, a arrow.Array) arrow.Array {
 	})
 }
 
-// texts builds a STRING column from the text that f appends for each row that is not NULL in a.
+// texts builds a STRING column by calling f to append the value of each non-NULL row of a.
 func texts(mem memory.Allocator, a arrow.Array, f func(dst []byte, i int) []byte) arrow.Array {
 	out := vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, a.Len())
 	valid := vec.ValidityOf(a)

@@ -19,7 +19,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestParseBigEndian compares with math/big, for numbers of any length whose first bytes may be copies of the sign.
+// TestParseBigEndian compares the results with math/big for numbers of various lengths, including
+// sign-extended ones.
 func TestParseBigEndian(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	for range 5000 {
@@ -41,7 +42,7 @@ func TestParseBigEndian(t *testing.T) {
 	}
 }
 
-// TestParseHalfFloat computes each of the 65,536 numbers from its bits.
+// TestParseHalfFloat checks all 65,536 values against the IEEE 754 formula.
 func TestParseHalfFloat(t *testing.T) {
 	for n := range 1 << 16 {
 		exponent, fraction := n>>10&31, float64(n&1023)/1024
@@ -76,7 +77,8 @@ func column(t *testing.T, mem memory.Allocator, typ types.Type, values string) a
 	return a
 }
 
-// TestCast reads columns as other types, by the text of their values. The last value of a column that does not fit is the one that is told.
+// TestCast casts columns to other types. In the failing cases, the error must identify the last
+// value, which is the invalid one.
 func TestCast(t *testing.T) {
 	for _, c := range []struct{ from, values, to, want string }{
 		{"INT", `[1, null, -300]`, "FLOAT", "1.0 ∅ -300.0"}, {"INT", `[1, null, -300]`, "INT16", "1 ∅ -300"}, {"INT", `[1, -300]`, "INT8", `1: "-300" cannot be read as INT8`}, {"INT", `[1, 0]`, "BOOL", ""}, {"INT", `[7, null]`, "STRING", "7 ∅"},
@@ -127,7 +129,8 @@ func TestCast(t *testing.T) {
 	}
 }
 
-// TestIsASCII has one other byte at each place of texts that are looked at in words.
+// TestIsASCII puts a non-ASCII byte at each position of strings of various lengths, to cover the
+// word-at-a-time loop.
 func TestIsASCII(t *testing.T) {
 	for length := range 20 {
 		b := []byte(strings.Repeat("\x7f", length))
@@ -143,7 +146,8 @@ func TestIsASCII(t *testing.T) {
 	}
 }
 
-// TestToJSON: texts that a file marks as JSON stay as they are, but for null, which is NULL, and those that are none.
+// TestToJSON checks that valid JSON is preserved, null becomes NULL, and invalid JSON becomes a
+// JSON string.
 func TestToJSON(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	a := column(t, mem, types.STRING, `["{\"a\":1}", " [1] ", "null", "no JSON", null, "nu", "true", "\"x\""]`)
@@ -166,7 +170,7 @@ func TestToJSON(t *testing.T) {
 	mem.AssertSize(t, 0)
 }
 
-// TestNoCastOfNull: the type of a bare NULL is neither read as text nor made of it.
+// TestNoCastOfNull checks that the type of an untyped NULL cannot be cast to or from STRING.
 func TestNoCastOfNull(t *testing.T) {
 	null := types.Type{Kind: types.Null}
 	if CanCast(null, types.STRING) || CanCast(types.STRING, null) {

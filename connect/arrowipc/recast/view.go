@@ -5,8 +5,8 @@ import (
 	"unsafe"
 )
 
-// View is a value of a view array: its length, then either up to twelve bytes,
-// or the first four, the number of a buffer and where in it the value lies.
+// A View is an element of an Arrow view array. It holds the value's length, followed either by the
+// value itself, if that is at most 12 bytes, or by a 4-byte prefix, a buffer index and an offset.
 type View struct {
 	Size   int32
 	prefix [4]byte
@@ -15,17 +15,16 @@ type View struct {
 }
 
 const (
-	// InlineMax is the longest value that lies in its view.
+	// InlineMax is the maximum length of a value that is stored inline in its view.
 	InlineMax = 12
-	// ViewSize is the bytes of a view.
+	// ViewSize is the size of a View in bytes.
 	ViewSize = int(unsafe.Sizeof(View{}))
-	// DictShare bounds dictionaries: a batch's dictionary may have one value for
-	// so many rows. Work on the values of a larger one would cost more than
-	// it saves.
+	// DictShare is the minimum number of rows per dictionary value for a batch to stay
+	// dictionary-encoded. Processing a larger dictionary would cost more than it saves.
 	DictShare = 2
 )
 
-// ViewOf returns the view of a value that lies at off of buffer buf.
+// ViewOf returns the view of value v, which is stored at offset off in buffer buf.
 func ViewOf(v []byte, buf, off int32) View {
 	w := View{Size: int32(len(v))}
 	if len(v) <= InlineMax {
@@ -37,10 +36,10 @@ func ViewOf(v []byte, buf, off int32) View {
 	return w
 }
 
-// Inline returns the bytes that hold a short value; they are those of the view.
+// Inline returns the view's storage for a short value. The slice aliases v.
 func (v *View) Inline() []byte { return unsafe.Slice(&v.prefix[0], InlineMax) }
 
-// Slice reads bytes as values, which share their memory; bytes left over are cut.
+// Slice reinterprets b as a slice of T that shares its memory. Leftover bytes are ignored.
 func Slice[T any](b []byte) []T {
 	var t T
 	n := len(b) / int(unsafe.Sizeof(t))
@@ -50,7 +49,7 @@ func Slice[T any](b []byte) []T {
 	return unsafe.Slice((*T)(unsafe.Pointer(&b[0])), n)
 }
 
-// IsASCII reports whether b holds nothing but ASCII, and so valid UTF-8.
+// IsASCII reports whether b contains only ASCII, which implies that it is valid UTF-8.
 func IsASCII(b []byte) bool {
 	for len(b) >= 8 {
 		if *(*uint64)(unsafe.Pointer(&b[0]))&0x8080808080808080 != 0 {

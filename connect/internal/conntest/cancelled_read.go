@@ -8,8 +8,9 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// CheckCancelledRead reads the first batch of a source, which must have two rows, and checks their places in the file. It then cancels the read, which must
-// end with the cause.
+// CheckCancelledRead reads the first batch of a source, which must have two rows, and checks their
+// locations in the file. It then cancels the read and checks that it fails with the cancellation
+// cause.
 func CheckCancelledRead(ctx context.Context, src connect.Source, scan connect.Scan) (err error) {
 	splits, err := src.Splits(0)
 	if err != nil {
@@ -35,7 +36,7 @@ func CheckCancelledRead(ctx context.Context, src connect.Source, scan connect.Sc
 	cause := errors.New("enough")
 	cancel(cause)
 	if _, err := r.Next(); !errors.Is(err, cause) {
-		return errors.Join(errors.New("the read does not end with the cause of its context"), err)
+		return errors.Join(errors.New("the read did not fail with the context's cancellation cause"), err)
 	}
 	return nil
 }

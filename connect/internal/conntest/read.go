@@ -1,4 +1,5 @@
-// Package conntest helps the tests of formats: it reads sources whole, as text.
+// Package conntest provides test helpers for file formats. It reads whole sources and returns their
+// values as strings.
 package conntest
 
 import (
@@ -17,16 +18,16 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// Null is how NULL shows in the rows that Read returns.
+// Null represents NULL in the rows that Read returns.
 const Null = "∅"
 
-// File is an input in memory. It implements scan.Input.
+// File is an in-memory input. It implements scan.Input.
 type File struct {
 	Data   []byte
-	Stream bool // of unknown size
+	Stream bool // report an unknown size
 }
 
-// ReadAt reads from the data.
+// ReadAt implements io.ReaderAt.
 func (f File) ReadAt(p []byte, off int64) (int, error) {
 	if off >= int64(len(f.Data)) {
 		return 0, io.EOF
@@ -38,7 +39,7 @@ func (f File) ReadAt(p []byte, off int64) (int, error) {
 	return n, nil
 }
 
-// Size is the length of the data, or -1 for a stream.
+// Size returns the length of the data, or -1 for a stream.
 func (f File) Size() int64 {
 	if f.Stream {
 		return -1
@@ -52,7 +53,7 @@ func (File) Forget(int64) {}
 // Close does nothing.
 func (File) Close() error { return nil }
 
-// Columns asks for all stored columns of a source.
+// Columns selects all stored columns of a source.
 func Columns(src connect.Source) []connect.Column {
 	cols := make([]connect.Column, len(src.Schema()))
 	for i := range cols {
@@ -61,20 +62,21 @@ func Columns(src connect.Source) []connect.Column {
 	return cols
 }
 
-// Result is the result of a scan.
+// Result holds the rows and the statistics of a scan.
 type Result struct {
-	Rows  [][]string // none where no columns were asked for
+	Rows  [][]string // empty if no columns were requested
 	Count int
-	Lines []int64 // by Origin, of each row
+	Lines []int64 // line number of each row, from Origin
 	Stats connect.Stats
 }
 
-// Read scans a source with splits of the given size, one after another. An error of a reader has to come again with the next call.
+// Read scans a source sequentially, using splits of the given size. It checks that a reader that
+// has failed returns the same error on the next call.
 func Read(src connect.Source, split int64, alloc memory.Allocator, cols []connect.Column, batchRows int) (Result, error) {
 	return Scan(src, split, connect.Scan{Columns: cols, BatchRows: batchRows, Alloc: alloc})
 }
 
-// Scan is Read for any scan.
+// Scan is like Read but takes an arbitrary connect.Scan.
 func Scan(src connect.Source, split int64, scan connect.Scan) (Result, error) {
 	var all Result
 	splits, err := src.Splits(split)
@@ -89,7 +91,7 @@ func Scan(src connect.Source, split int64, scan connect.Scan) (Result, error) {
 	return all, nil
 }
 
-// ReadConcurrently is Read with several readers at once.
+// ReadConcurrently is like Read but uses several concurrent readers.
 func ReadConcurrently(src connect.Source, split int64, alloc memory.Allocator, cols []connect.Column, workers int) (Result, error) {
 	var all Result
 	splits, err := src.Splits(split)
@@ -141,7 +143,7 @@ func (all *Result) add(src connect.Source, s connect.Split, scan connect.Scan) e
 		}
 		if err != nil {
 			if _, again := r.Next(); again == nil || again.Error() != err.Error() {
-				return fmt.Errorf("%w, and the next call gives %v", err, again)
+				return fmt.Errorf("%w, but the next call returned %v", err, again)
 			}
 			return err
 		}
@@ -155,7 +157,7 @@ func (all *Result) add(src connect.Source, s connect.Split, scan connect.Scan) e
 	}
 }
 
-// Row returns row i as text.
+// Row returns the values of row i as strings.
 func Row(cols []arrow.Array, i int) []string {
 	row := make([]string, len(cols))
 	for c, col := range cols {
@@ -164,7 +166,7 @@ func Row(cols []arrow.Array, i int) []string {
 	return row
 }
 
-// ReadRaw is Read for columns of BYTES, which are returned as they are.
+// ReadRaw is like Read for BYTES columns, whose values it returns unescaped.
 func ReadRaw(src connect.Source, split int64, alloc memory.Allocator) ([][]string, error) {
 	splits, err := src.Splits(split)
 	if err != nil {
@@ -200,7 +202,7 @@ func ReadRaw(src connect.Source, split int64, alloc memory.Allocator) ([][]strin
 	return rows, nil
 }
 
-// Cell is a value as the rows of Read have it.
+// Cell formats a value in the same way as Read.
 func Cell(col arrow.Array, row int) string {
 	if col.IsNull(row) {
 		return Null

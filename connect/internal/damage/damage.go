@@ -17,14 +17,14 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// Break returns a copy of a file with damage of one of several kinds.
+// Break returns a copy of a file with a random kind of corruption.
 func Break(r *rand.Rand, file []byte) []byte {
 	b := bytes.Clone(file)
 	if len(b) < 32 {
 		return b
 	}
 	at := func() int { return r.IntN(len(b) - 16) }
-	tail := func() int { return len(b) - 1 - r.IntN(min(len(b)-16, max(64, len(b)/4))) } // where the metadata is
+	tail := func() int { return len(b) - 1 - r.IntN(min(len(b)-16, max(64, len(b)/4))) } // the metadata is near the end
 	switch r.IntN(7) {
 	case 0:
 		for range 1 + r.IntN(8) {
@@ -39,32 +39,32 @@ func Break(r *rand.Rand, file []byte) []byte {
 	case 3:
 		from := at()
 		clear(b[from:min(len(b), from+1+r.IntN(64))])
-	case 4: // two ranges change places
+	case 4: // swap two ranges
 		n := 1 + r.IntN(16)
 		i, k := r.IntN(len(b)-n), r.IntN(len(b)-n)
 		x := bytes.Clone(b[i : i+n])
 		copy(b[i:], b[k:k+n])
 		copy(b[k:], x)
-	case 5: // huge numbers, as FlatBuffers have them
+	case 5: // huge numbers in FlatBuffers encoding
 		for range 1 + r.IntN(4) {
 			p := min(at()&^7, len(b)-8)
 			binary.LittleEndian.PutUint64(b[p:], []uint64{1 << 31, 1 << 40, 1<<63 - 1, 1<<64 - 2, 1<<32 - 1}[r.IntN(5)])
 		}
-	default: // huge numbers, as Thrift has them
+	default: // huge numbers in Thrift encoding
 		p := min(tail(), len(b)-10)
 		copy(b[p:], binary.AppendUvarint(nil, []uint64{1 << 31, 1<<32 - 2, 1 << 40, 1<<63 - 1, 1<<64 - 2}[r.IntN(5)]))
 	}
 	return b
 }
 
-// Opener opens a format.
+// An Opener opens a file in a particular format.
 type Opener func(ctx context.Context, in scan.Input, display string, o connect.Options) (connect.Source, error)
 
-// mostBytes bounds the allocations of reading a broken file of a few KB.
+// mostBytes is the allocation limit for reading a damaged file of a few KB.
 const mostBytes = 256 << 20
 
-// Read reads a file whole and makes sure that, whatever becomes of it, no
-// memory is lost, no absurd amount is asked for, and no panic had to be caught.
+// Read reads a whole file. Whether or not the read succeeds, it fails the test on a memory leak, an
+// excessive allocation or a recovered panic.
 func Read(t testing.TB, open Opener, data []byte) (rows [][]string, err error) {
 	t.Helper()
 	alloc := memory.NewCheckedAllocator(memory.NewGoAllocator())

@@ -1,5 +1,5 @@
-// Package damage helps the tests of binary formats: tables with every type to
-// write, and files that are broken in every way.
+// Package damage provides test helpers for binary formats. It generates tables of every type and
+// corrupts files in various ways.
 package damage
 
 import (
@@ -18,7 +18,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Every is a schema with each type, also nested.
+// Every returns a schema that has a column of each type, including nested types.
 func Every() types.Schema {
 	s := types.Schema{}
 	add := func(name string, t types.Type) { s = append(s, types.Field{Name: name, Type: t}) }
@@ -45,8 +45,8 @@ func Every() types.Schema {
 	return s
 }
 
-// Table makes rows of random values, extremes and NULLs among them. The arrays
-// come from mem, and the test releases them.
+// Table generates columns of random values, including extremes and NULLs. The arrays are allocated
+// from mem and released when the test ends.
 func Table(t testing.TB, mem memory.Allocator, seed uint64, schema types.Schema, rows int) []arrow.Array {
 	t.Helper()
 	r := rand.New(rand.NewPCG(seed, 1))
@@ -85,7 +85,7 @@ func literalRows(t testing.TB, mem memory.Allocator, v any, typ types.Type, n in
 
 func pick[T any](r *rand.Rand, vals ...T) T { return vals[r.IntN(len(vals))] }
 
-// value returns a random value in the form of an expression's literals.
+// value returns a random value in the representation used for expression literals.
 func value(r *rand.Rand, t types.Type) any {
 	if r.IntN(6) == 0 {
 		return nil
@@ -134,7 +134,7 @@ func value(r *rand.Rand, t types.Type) any {
 	return nil
 }
 
-// Text returns the rows of columns as text.
+// Text returns the rows of cols as strings.
 func Text(cols []arrow.Array) [][]string {
 	rows := make([][]string, cols[0].Len())
 	for i := range rows {
@@ -143,19 +143,19 @@ func Text(cols []arrow.Array) [][]string {
 	return rows
 }
 
-// Out is a place in memory. It implements write.Output.
+// Out is an in-memory write.Output.
 type Out struct {
 	bytes.Buffer
 	Committed, Aborted bool
 }
 
-// Commit notes that it was called.
+// Commit records that it was called.
 func (o *Out) Commit() error {
 	o.Committed = true
 	return nil
 }
 
-// Abort notes that it was called.
+// Abort records that it was called.
 func (o *Out) Abort() error {
 	o.Aborted = true
 	return nil

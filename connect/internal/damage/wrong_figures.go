@@ -13,15 +13,19 @@ import (
 	"testing"
 )
 
-// Sample is a whole file.
+// A Sample is a named, intact file.
 type Sample struct {
 	Name string
 	Data []byte
 }
 
-// CompareWrongFigures replaces each figure of small files by others, in turn, and compares what is read then with testdata/wrong_figures.txt. A figure has
-// so many bytes, 1 or 4. In that file each error, and all other rows that come, stand above the places that lead to them, with the number that was put there.
-// A place without a number is for all numbers. With rewrite it writes down what is read now.
+// CompareWrongFigures corrupts each integer in some small files in turn, and compares the results
+// of reading them with testdata/wrong_figures.txt. width is the size of an integer in bytes, either
+// 1 or 4.
+//
+// The golden file lists each distinct error or wrong result, followed by the corruptions that cause
+// it, written as offset=value. An offset without a value applies to all values. If rewrite is set,
+// the golden file is updated.
 func CompareWrongFigures(t *testing.T, rewrite bool, open Opener, width int, files ...Sample) {
 	t.Helper()
 	var out strings.Builder
@@ -45,12 +49,13 @@ func CompareWrongFigures(t *testing.T, rewrite bool, open Opener, width int, fil
 	got, want := strings.Split(out.String(), "\n"), strings.Split(string(text), "\n")
 	for i := range max(len(got), len(want)) {
 		if i >= len(got) || i >= len(want) || got[i] != want[i] {
-			t.Fatalf("line %d is %q, not %q", i+1, got[min(i, len(got)-1)], want[min(i, len(want)-1)])
+			t.Fatalf("line %d: got %q, want %q", i+1, got[min(i, len(got)-1)], want[min(i, len(want)-1)])
 		}
 	}
 }
 
-// readWrongFigures returns the places of changed figures by what is read then. Those that change no row are left out.
+// readWrongFigures maps each outcome to the corruptions that cause it. Corruptions that do not
+// affect the rows are omitted.
 func readWrongFigures(t *testing.T, open Opener, width int, data []byte) map[string][]string {
 	t.Helper()
 	whole, err := Read(t, open, data)

@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// OnlyArrow are types that Arrow IPC has and Parquet has not.
+// OnlyArrow returns the types that Arrow IPC supports and Parquet does not.
 func OnlyArrow() []Leaf {
 	noise := func(r *rand.Rand) int64 { return r.Int64N(1<<40) - 1<<39 }
 	coded := func(index, value arrow.DataType, most int) Leaf {
@@ -36,7 +36,7 @@ func OnlyArrow() []Leaf {
 		textLeaf(arrow.BinaryTypes.StringView), bytesLeaf(arrow.BinaryTypes.BinaryView, raw),
 		leaf(arrow.FixedWidthTypes.Date64, types.DATE, func(r *rand.Rand) arrow.Date64 { return arrow.Date64(r.IntN(100_000)-50_000) * 86_400_000 },
 			func(v arrow.Date64) any { return arrow.Date32(v / 86_400_000) }, add[arrow.Date64]),
-		clock[arrow.Time32](arrow.FixedWidthTypes.Time32s, 1), moments(arrow.Second, 1_000_000_000),
+		clock[arrow.Time32](arrow.FixedWidthTypes.Time32s, 1), timestamps(arrow.Second, 1_000_000_000),
 		leaf(arrow.FixedWidthTypes.Duration_ms, types.INTERVAL, func(r *rand.Rand) arrow.Duration { return arrow.Duration(noise(r)) },
 			func(v arrow.Duration) any { return interval(0, 0, int64(v)*1_000_000) }, add[arrow.Duration]),
 		leaf(arrow.FixedWidthTypes.MonthInterval, types.INTERVAL, func(r *rand.Rand) arrow.MonthInterval { return arrow.MonthInterval(bits[int32](r)) },

@@ -1,5 +1,5 @@
-// Package foreign helps the tests of columnar formats: random tables of the
-// types that other programs have, each with what it must read as.
+// Package foreign provides test helpers for columnar formats. It generates random tables with the
+// types that other tools write, along with the values that rainsql should read.
 package foreign
 
 import (
@@ -13,26 +13,26 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Column is a column as another program has it.
+// A Column is a column in another tool's representation.
 type Column struct {
 	Field  arrow.Field
-	Type   types.Type // as which it is read
-	Values []any      // what its rows read as, in the form of vec.ValueAt
+	Type   types.Type // the type that rainsql should read
+	Values []any      // expected values, in the representation of vec.ValueAt
 	Array  arrow.Array
 
 	kids []*Column
 	leaf *Leaf
 }
 
-// Options describe a table.
+// Options controls the generated table.
 type Options struct {
 	Leaves   []Leaf
 	Lists    []func(arrow.Field) arrow.DataType // the list types to choose from
 	MaxDepth int
-	Required bool // fields may be such that are never NULL
+	Required bool // allow non-nullable fields
 }
 
-// Table makes a table of n columns. Its arrays come from mem.
+// Table generates a table with n columns. Its arrays are allocated from mem.
 func Table(r *rand.Rand, mem memory.Allocator, o Options, n, rows int) []*Column {
 	cols := make([]*Column, n)
 	for i := range cols {
@@ -86,8 +86,8 @@ func newColumn(r *rand.Rand, o Options, name string, depth int) *Column {
 	return c
 }
 
-// source returns what makes one raw value after another: noise, few values
-// often, runs of equal ones, values that ascend, or nothing but NULL.
+// source returns a generator of raw values with a random distribution: all distinct, a few frequent
+// values, runs of equal values, or only NULLs.
 func (c *Column) source(r *rand.Rand) func() any {
 	nulls := 0
 	if c.Field.Nullable {
@@ -117,7 +117,7 @@ func (c *Column) source(r *rand.Rand) func() any {
 	}
 }
 
-// fresh returns what makes new values that are not NULL.
+// fresh returns a generator of new non-NULL values.
 func (c *Column) fresh(r *rand.Rand) func() any {
 	if c.leaf != nil {
 		return func() any { return c.leaf.Make(r) }
@@ -219,7 +219,7 @@ func (c *Column) put(b array.Builder, raw any) {
 	}
 }
 
-// Schema returns the schema that the columns make up.
+// Schema returns the Arrow schema of the columns.
 func Schema(cols []*Column) *arrow.Schema {
 	fields := make([]arrow.Field, len(cols))
 	for i, c := range cols {
@@ -228,7 +228,7 @@ func Schema(cols []*Column) *arrow.Schema {
 	return arrow.NewSchema(fields, nil)
 }
 
-// Record returns the columns from row from to row to, which the caller releases.
+// Record returns the rows in [from, to) as a record batch, which the caller must release.
 func Record(cols []*Column, from, to int) arrow.RecordBatch {
 	parts := make([]arrow.Array, len(cols))
 	for i, c := range cols {
@@ -238,7 +238,7 @@ func Record(cols []*Column, from, to int) arrow.RecordBatch {
 	return array.NewRecordBatch(Schema(cols), parts, int64(to-from))
 }
 
-// Release gives the arrays back.
+// Release releases the arrays of the columns.
 func Release(cols []*Column) {
 	for _, c := range cols {
 		c.Array.Release()

@@ -16,16 +16,17 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Leaf is a type without others in it.
+// A Leaf describes a non-nested type.
 type Leaf struct {
 	Stored arrow.DataType
-	Type   types.Type             // as which it is read
-	Make   func(r *rand.Rand) any // a raw value
-	Want   func(raw any) any      // what it reads as
+	Type   types.Type             // the type that rainsql should read
+	Make   func(r *rand.Rand) any // generates a raw value
+	Want   func(raw any) any      // returns the expected value for a raw value
 	Put    func(b array.Builder, raw any)
 }
 
-// leaf makes one of functions over a Go type; want nil: values read as they are.
+// leaf builds a Leaf from functions over a Go type. If want is nil, values are expected to be read
+// unchanged.
 func leaf[T any](dt arrow.DataType, t types.Type, gen func(r *rand.Rand) T, want func(T) any, put func(array.Builder, T)) Leaf {
 	l := Leaf{Stored: dt, Type: t, Make: func(r *rand.Rand) any { return gen(r) }, Want: func(v any) any { return v }}
 	if want != nil {
@@ -43,7 +44,7 @@ type number interface {
 
 type appender[T any] interface{ Append(T) }
 
-// bits makes integers: extremes, small ones, noise.
+// bits returns a random integer, favoring extreme and small values.
 func bits[T number](r *rand.Rand) T {
 	top := T(1) << (8*unsafe.Sizeof(T(0)) - 1)
 	return pick(r, T(r.Uint64()), T(r.Uint64())>>1, T(r.IntN(100)), T(0)-1, T(0), top, top-1)
@@ -80,7 +81,7 @@ func float32s(r *rand.Rand) float32 {
 	return pick(r, float32(math.NaN()), float32(math.Copysign(0, -1)), 0, math.MaxFloat32, float32(r.NormFloat64()), 2.5)
 }
 
-// DecimalOf makes decimals of 128 bits.
+// DecimalOf returns a Leaf for 128-bit decimals.
 func DecimalOf(precision, scale int32) Leaf {
 	most := decimal128.GetMaxValue(precision)
 	gen := func(r *rand.Rand) decimal128.Num {
@@ -105,7 +106,7 @@ func textLeaf(dt arrow.DataType) Leaf {
 	return leaf(dt, types.STRING, text, nil, add[string])
 }
 
-// clock makes times of day in units of which there are perSecond.
+// clock returns a Leaf for times of day with perSecond units per second.
 func clock[T arrow.Time32 | arrow.Time64](dt arrow.DataType, perSecond int64) Leaf {
 	gen := func(r *rand.Rand) T {
 		return pick(r, T(r.Int64N(86_400*perSecond)), 0, T(86_400*perSecond-1), T(r.Int64N(86_400))*T(perSecond))
@@ -121,8 +122,8 @@ func clock[T arrow.Time32 | arrow.Time64](dt arrow.DataType, perSecond int64) Le
 	return leaf(dt, types.STRING, gen, want, add[T])
 }
 
-// moments makes timestamps in units of so many nanoseconds.
-func moments(unit arrow.TimeUnit, nanos int64) Leaf {
+// timestamps returns a Leaf for timestamps whose unit is the given number of nanoseconds.
+func timestamps(unit arrow.TimeUnit, nanos int64) Leaf {
 	most := int64(math.MaxInt64)
 	if nanos > 1000 {
 		most /= nanos / 1000
@@ -136,12 +137,12 @@ func moments(unit arrow.TimeUnit, nanos int64) Leaf {
 		if nanos >= 1000 {
 			return v * arrow.Timestamp(nanos/1000)
 		}
-		return (v - (v%1000+1000)%1000) / 1000 // the floor; see most
+		return (v - (v%1000+1000)%1000) / 1000 // round down; most leaves space for this
 	}
 	return leaf(&arrow.TimestampType{Unit: unit, TimeZone: "UTC"}, types.TIMESTAMP, gen, want, add[arrow.Timestamp])
 }
 
-// Common are types that both Parquet and Arrow IPC have.
+// Common returns the types that both Parquet and Arrow IPC support.
 func Common() []Leaf {
 	fixed := &arrow.FixedSizeBinaryType{ByteWidth: 7}
 	return []Leaf{
@@ -159,13 +160,13 @@ func Common() []Leaf {
 		textLeaf(arrow.BinaryTypes.LargeString), bytesLeaf(arrow.BinaryTypes.LargeBinary, raw),
 		bytesLeaf(fixed, func(r *rand.Rand) []byte { return []byte(fmt.Sprintf("%07d", r.IntN(1e7))) }),
 		leaf(arrow.FixedWidthTypes.Date32, types.DATE, func(r *rand.Rand) arrow.Date32 { return arrow.Date32(bits[int32](r)) }, nil, add[arrow.Date32]),
-		moments(arrow.Millisecond, 1_000_000), moments(arrow.Microsecond, 1000), moments(arrow.Nanosecond, 1),
+		timestamps(arrow.Millisecond, 1_000_000), timestamps(arrow.Microsecond, 1000), timestamps(arrow.Nanosecond, 1),
 		clock[arrow.Time32](arrow.FixedWidthTypes.Time32ms, 1000), clock[arrow.Time64](arrow.FixedWidthTypes.Time64us, 1_000_000),
 		clock[arrow.Time64](arrow.FixedWidthTypes.Time64ns, 1_000_000_000),
 	}
 }
 
-// Same reports whether a value that was read is the wanted one, to the bit.
+// Same reports whether got is bit-for-bit equal to want.
 func Same(got, want any) bool {
 	switch w := want.(type) {
 	case []any:

@@ -1,6 +1,6 @@
-// Package flat looks into FlatBuffers, in which Arrow keeps its metadata,
-// without trusting them: every offset is checked before it is followed, and
-// what does not fit reads as absent and leaves an error. Nothing is copied.
+// Package flat reads untrusted FlatBuffers, the format of Arrow's metadata, without copying. Every
+// offset is checked before it is followed. A value that is out of bounds reads as absent and
+// records an error.
 package flat
 
 import (
@@ -8,16 +8,16 @@ import (
 	"errors"
 )
 
-// ErrDamaged means that an offset leads out of the buffer.
+// ErrDamaged indicates that an offset points outside the buffer.
 var ErrDamaged = errors.New("metadata is damaged")
 
-// Buffer is a FlatBuffer. Its first error sticks.
+// A Buffer is a FlatBuffer. It retains the first error that occurs.
 type Buffer struct {
 	b   []byte
 	err error
 }
 
-// New returns a buffer over b.
+// New returns a Buffer that reads from b.
 func New(b []byte) *Buffer { return &Buffer{b: b} }
 
 // Err returns the first error.
@@ -25,7 +25,8 @@ func (f *Buffer) Err() error { return f.err }
 
 func (f *Buffer) fail() { f.err = ErrDamaged }
 
-// has reports whether n bytes lie at pos.
+// has reports whether the n bytes at pos are within the buffer, and records an error if they are
+// not.
 func (f *Buffer) has(pos, n int) bool {
 	if pos < 0 || n < 0 || pos > len(f.b) || n > len(f.b)-pos {
 		f.fail()
@@ -44,7 +45,7 @@ func (f *Buffer) u32(pos int) int {
 // Root returns the root table.
 func (f *Buffer) Root() Table { return f.table(0) }
 
-// table follows the offset at pos.
+// table returns the table that the offset at pos points to.
 func (f *Buffer) table(pos int) Table {
 	at := pos + f.u32(pos)
 	if f.err != nil || !f.has(at, 4) {
@@ -62,17 +63,18 @@ func (f *Buffer) table(pos int) Table {
 	return Table{f: f, pos: at, vtable: f.b[vt : vt+n]}
 }
 
-// Table is a table of fields by number. The zero Table has none.
+// A Table is a set of fields that are identified by number. The zero Table has no fields.
 type Table struct {
 	f      *Buffer
 	pos    int
 	vtable []byte
 }
 
-// IsZero reports an absent table.
+// IsZero reports whether the table is absent.
 func (t Table) IsZero() bool { return t.f == nil }
 
-// field returns where field id lies, if it is there and n bytes long at least.
+// field returns the position of field id. It returns false if the field is absent or its n bytes
+// are out of bounds.
 func (t Table) field(id, n int) (int, bool) {
 	at := 4 + 2*id
 	if t.f == nil || at+2 > len(t.vtable) {
@@ -85,7 +87,7 @@ func (t Table) field(id, n int) (int, bool) {
 	return t.pos + off, true
 }
 
-// Int8 returns a field of one byte.
+// Int8 returns the 8-bit field id, or absent if it is not set.
 func (t Table) Int8(id int, absent int8) int8 {
 	if p, ok := t.field(id, 1); ok {
 		return int8(t.f.b[p])
@@ -96,7 +98,7 @@ func (t Table) Int8(id int, absent int8) int8 {
 // Bool returns a boolean field.
 func (t Table) Bool(id int) bool { return t.Int8(id, 0) != 0 }
 
-// Int16 returns a field of two bytes.
+// Int16 returns the 16-bit field id, or absent if it is not set.
 func (t Table) Int16(id int, absent int16) int16 {
 	if p, ok := t.field(id, 2); ok {
 		return int16(binary.LittleEndian.Uint16(t.f.b[p:]))
@@ -104,7 +106,7 @@ func (t Table) Int16(id int, absent int16) int16 {
 	return absent
 }
 
-// Int32 returns a field of four bytes.
+// Int32 returns the 32-bit field id, or absent if it is not set.
 func (t Table) Int32(id int, absent int32) int32 {
 	if p, ok := t.field(id, 4); ok {
 		return int32(binary.LittleEndian.Uint32(t.f.b[p:]))
@@ -112,7 +114,7 @@ func (t Table) Int32(id int, absent int32) int32 {
 	return absent
 }
 
-// Int64 returns a field of eight bytes.
+// Int64 returns the 64-bit field id, or absent if it is not set.
 func (t Table) Int64(id int, absent int64) int64 {
 	if p, ok := t.field(id, 8); ok {
 		return int64(binary.LittleEndian.Uint64(t.f.b[p:]))
@@ -120,7 +122,7 @@ func (t Table) Int64(id int, absent int64) int64 {
 	return absent
 }
 
-// Table returns a field that is a table.
+// Table returns the nested table in field id.
 func (t Table) Table(id int) Table {
 	if p, ok := t.field(id, 4); ok {
 		return t.f.table(p)
@@ -128,10 +130,10 @@ func (t Table) Table(id int) Table {
 	return Table{}
 }
 
-// String returns a field of text.
+// String returns the string in field id.
 func (t Table) String(id int) string { return string(t.Vector(id, 1).raw) }
 
-// Vector is a list of elements of one size.
+// A Vector is a list of fixed-size elements.
 type Vector struct {
 	f    *Buffer
 	pos  int
@@ -139,7 +141,7 @@ type Vector struct {
 	size int
 }
 
-// Vector returns a field that is a list, each element of size bytes.
+// Vector returns the vector in field id, whose elements are size bytes each.
 func (t Table) Vector(id, size int) Vector {
 	p, ok := t.field(id, 4)
 	if !ok {
@@ -162,15 +164,15 @@ func (v Vector) Len() int {
 	return len(v.raw) / v.size
 }
 
-// Int64 returns eight bytes at an offset within element i.
+// Int64 returns the 64-bit integer at offset off within element i.
 func (v Vector) Int64(i, off int) int64 {
 	return int64(binary.LittleEndian.Uint64(v.raw[i*v.size+off:]))
 }
 
-// Int32 returns four bytes at an offset within element i.
+// Int32 returns the 32-bit integer at offset off within element i.
 func (v Vector) Int32(i, off int) int32 {
 	return int32(binary.LittleEndian.Uint32(v.raw[i*v.size+off:]))
 }
 
-// Table returns element i of a list of tables, whose elements have four bytes.
+// Table returns element i of a vector of tables. The elements of such a vector are 4-byte offsets.
 func (v Vector) Table(i int) Table { return v.f.table(v.pos + 4*i) }

@@ -1,5 +1,5 @@
-// Package codec packs and unpacks pages. A page is unpacked into memory whose size
-// the caller has set, never more: a damaged page cannot make it allocate by a false
+// Package codec compresses and decompresses Parquet pages. A page is decompressed into a buffer
+// that the caller provides, so a damaged page cannot trigger an allocation by declaring a false
 // length.
 package codec
 
@@ -22,31 +22,31 @@ import (
 
 var names = [...]string{"uncompressed", "snappy", "gzip", "lzo", "brotli", "lz4", "zstd", "lz4_raw"}
 
-// Check returns an error that names the codec if Unpack does not know it.
+// Check returns an error that names the codec if Unpack does not support it.
 func Check(c meta.Codec) error {
 	switch c {
 	case meta.Uncompressed, meta.Snappy, meta.Gzip, meta.Brotli, meta.Zstd, meta.LZ4, meta.LZ4Raw:
 		return nil
 	case meta.LZO:
-		return fmt.Errorf("is compressed with %s, which cannot be read", names[c])
+		return fmt.Errorf("%s compression is not supported", names[c])
 	}
-	return fmt.Errorf("is compressed with an unknown codec (%d)", c)
+	return fmt.Errorf("unknown compression codec (%d)", c)
 }
 
-// MaxUnpacked is the most bytes that packed ones can plausibly become: what
-// each format can express, with room to spare.
+// MaxUnpacked returns an upper bound on the decompressed size of packed bytes. It is based on the
+// maximum compression ratio of the codec, plus a margin.
 func MaxUnpacked(c meta.Codec, packed int) int64 {
 	ratio := int64(1)
 	switch c {
-	case meta.Snappy: // three bytes copy 64
+	case meta.Snappy: // three bytes can copy 64 bytes
 		ratio = 32
-	case meta.LZ4, meta.LZ4Raw: // a byte adds 255 to a length
+	case meta.LZ4, meta.LZ4Raw: // each byte adds at most 255 to a length
 		ratio = 256
 	case meta.Gzip:
 		ratio = 1100
-	case meta.Zstd: // four bytes repeat one 128 K times
+	case meta.Zstd: // four bytes can repeat one byte 128K times
 		ratio = 1 << 15
-	case meta.Brotli: // a block of a few bytes repeats one 16 M times
+	case meta.Brotli: // a block of a few bytes can repeat one byte 16M times
 		ratio = 1 << 22
 	case meta.Uncompressed:
 		return int64(packed)
@@ -54,18 +54,18 @@ func MaxUnpacked(c meta.Codec, packed int) int64 {
 	return 64 + int64(packed)*ratio
 }
 
-// zstdDecoder is shared: DecodeAll may be called concurrently. It decodes in
-// the goroutine of the caller.
+// zstdDecoder is shared, because DecodeAll is safe for concurrent use. It decodes on the caller's
+// goroutine.
 var zstdDecoder = sync.OnceValues(func() (*zstd.Decoder, error) {
 	return zstd.NewReader(nil, zstd.WithDecoderConcurrency(0), zstd.WithDecodeAllCapLimit(true), zstd.WithDecoderMaxWindow(256<<20))
 })
 
-// MaxPage is the most bytes that a page may unpack to.
+// MaxPage is the maximum decompressed size of a page.
 const MaxPage = 256 << 20
 
-var errSize = errors.New("does not unpack to the size it declares")
+var errSize = errors.New("the data does not decompress to its declared size")
 
-// Unpack fills dst exactly with the content of src.
+// Unpack decompresses src into dst. The decompressed data must fill dst exactly.
 func Unpack(c meta.Codec, dst, src []byte) error {
 	switch c {
 	case meta.Uncompressed:
@@ -103,7 +103,7 @@ func Unpack(c meta.Codec, dst, src []byte) error {
 		if hadoopLZ4(dst, src) == nil {
 			return nil
 		}
-		return rawLZ4(dst, src) // as some programs wrote it
+		return rawLZ4(dst, src) // some writers omit the Hadoop framing
 	case meta.Gzip:
 		z, err := gzip.NewReader(bytes.NewReader(src))
 		if err != nil {
@@ -124,8 +124,8 @@ func rawLZ4(dst, src []byte) error {
 	return err
 }
 
-// hadoopLZ4 unpacks what Hadoop's library wrote, before there was LZ4_RAW: how
-// much comes, then blocks that make it up, each after its packed size.
+// hadoopLZ4 decompresses the Hadoop LZ4 framing, which predates LZ4_RAW. A frame consists of its
+// decompressed size followed by blocks, each prefixed with its compressed size.
 func hadoopLZ4(dst, src []byte) error {
 	left := uint32(0)
 	number := func() (n uint32) {
@@ -157,7 +157,7 @@ func hadoopLZ4(dst, src []byte) error {
 	return nil
 }
 
-// fill reads dst and then the end, where checksums are.
+// fill reads exactly len(dst) bytes and then reads to EOF, which verifies any checksum.
 func fill(dst []byte, r io.Reader) error {
 	if _, err := io.ReadFull(r, dst); err != nil {
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
@@ -176,7 +176,7 @@ func fill(dst []byte, r io.Reader) error {
 	return err
 }
 
-// Pack appends src to dst, packed with snappy.
+// Pack compresses src with Snappy and appends the result to dst.
 func Pack(dst, src []byte) []byte {
 	at := len(dst)
 	need := s2.MaxEncodedLen(len(src))

@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 )
 
-// block packs b as one block of LZ4.
+// block compresses b as a single LZ4 block.
 func block(t *testing.T, b []byte) []byte {
 	t.Helper()
 	dst := make([]byte, lz4.CompressBlockBound(len(b)))
@@ -28,7 +28,7 @@ func block(t *testing.T, b []byte) []byte {
 
 func be(n int) []byte { return binary.BigEndian.AppendUint32(nil, uint32(n)) }
 
-// The codec LZ4 is Hadoop's framing of blocks, or a block without any.
+// TestHadoopLZ4 checks that the LZ4 codec accepts both Hadoop-framed and raw blocks.
 func TestHadoopLZ4(t *testing.T) {
 	want := bytes.Repeat([]byte("some words, "), 1000)
 	one, two := block(t, want[:5000]), block(t, want[5000:])
@@ -54,14 +54,14 @@ func TestHadoopLZ4(t *testing.T) {
 		}
 	}
 	r := rand.New(rand.NewPCG(1, 1))
-	for range 2000 { // whatever comes, no panic
+	for range 2000 { // random input must not cause a panic
 		src := join(be(r.IntN(100)), be(r.IntN(100)), one[:r.IntN(len(one))])
 		src[r.IntN(len(src))] ^= byte(r.IntN(256))
 		_ = Unpack(meta.LZ4, make([]byte, r.IntN(200)), src)
 	}
 }
 
-// What compresses best is no more than MaxUnpacked allows.
+// TestMaxUnpacked checks that the most compressible data stays within the limit of MaxUnpacked.
 func TestMaxUnpacked(t *testing.T) {
 	zeros := make([]byte, 8<<20)
 	var out bytes.Buffer
@@ -83,7 +83,8 @@ func TestMaxUnpacked(t *testing.T) {
 	}
 }
 
-// TestUnpack: each codec gives the bytes that were packed, and an error where they are more or fewer than the page declares, or were cut off.
+// TestUnpack checks that each codec restores the original bytes, and fails if the data is truncated
+// or does not have the declared size.
 func TestUnpack(t *testing.T) {
 	want := bytes.Repeat([]byte("some words, 0123456789 "), 400)
 	written := func(open func(w io.Writer) io.WriteCloser) []byte {

@@ -6,29 +6,29 @@ import (
 	"math/bits"
 )
 
-var errDelta = errors.New("a block of differences is damaged")
+var errDelta = errors.New("a delta-encoded block is damaged")
 
-// Delta decodes DELTA_BINARY_PACKED: numbers as differences from one to the
-// next, packed in blocks.
+// Delta decodes the DELTA_BINARY_PACKED encoding, which stores the differences between consecutive
+// numbers in bit-packed blocks.
 type Delta struct {
-	data      []byte // padded
+	data      []byte // followed by Padding readable bytes
 	pos       int
 	perBlock  int
 	miniCount int
-	left      int // values that have not been returned, those of the header's count
+	left      int // values not yet returned, based on the header's count
 	last      int64
-	first     bool // last is the next value
+	first     bool // the header's first value, in last, has not been returned yet
 
-	min    int64  // difference of the block
-	widths []byte // of its miniblocks, those that are left
-	mini   int    // values left in the miniblock
-	bit    int    // where they begin
+	min    int64  // minimum delta of the current block
+	widths []byte // bit widths of the block's remaining miniblocks
+	mini   int    // values left in the current miniblock
+	bit    int    // bit offset of the next value
 	width  uint
 }
 
-// Reset starts on data, whose capacity includes the padding, and returns how
-// many values it declares, which may be more than it has. A page of NULLs may
-// lack even the header.
+// Reset starts decoding data, whose capacity must include the padding. It returns the declared
+// number of values, which may exceed the actual number. An all-NULL page may not even have a
+// header.
 func (d *Delta) Reset(data []byte) (int, error) {
 	*d = Delta{data: data}
 	if len(data) == 0 {
@@ -46,7 +46,7 @@ func (d *Delta) Reset(data []byte) (int, error) {
 
 func unzigzag(u uint64) int64 { return int64(u>>1) ^ -int64(u&1) }
 
-// uvarint sets pos to -1 where there is none.
+// uvarint reads a varint. It sets pos to -1 if the varint is missing or invalid.
 func (d *Delta) uvarint() uint64 {
 	if d.pos < 0 {
 		return 0
@@ -60,10 +60,11 @@ func (d *Delta) uvarint() uint64 {
 	return v
 }
 
-// End returns where the bytes after the numbers begin; all must have been decoded.
+// End returns the offset of the first byte after the encoded numbers. All numbers must have been
+// decoded.
 func (d *Delta) End() int { return d.pos }
 
-// nextMini begins the next miniblock, and the next block where that is needed.
+// nextMini starts the next miniblock, and the next block if necessary.
 func (d *Delta) nextMini() error {
 	if len(d.widths) == 0 {
 		d.min = unzigzag(d.uvarint())
@@ -85,7 +86,7 @@ func (d *Delta) nextMini() error {
 	return nil
 }
 
-// DecodeDelta fills dst; int32 wraps around, as the format wants.
+// DecodeDelta fills dst with the next values. int32 values wrap around, as the format requires.
 func DecodeDelta[T int32 | int64](d *Delta, dst []T) error {
 	if len(dst) > d.left {
 		return ErrEnd
@@ -113,7 +114,7 @@ func DecodeDelta[T int32 | int64](d *Delta, dst []T) error {
 	return nil
 }
 
-// bits takes the next packed difference.
+// bits consumes the next bit-packed delta.
 func (d *Delta) bits() uint64 {
 	data := d.data[:cap(d.data)]
 	at, shift := d.bit>>3, uint(d.bit&7)
@@ -128,7 +129,7 @@ func (d *Delta) bits() uint64 {
 	return w & (1<<d.width - 1)
 }
 
-// SkipDelta passes over n values.
+// SkipDelta skips n values.
 func SkipDelta(d *Delta, n int) error {
 	var scratch [256]int64
 	for n > 0 {
@@ -141,5 +142,5 @@ func SkipDelta(d *Delta, n int) error {
 	return nil
 }
 
-// Width returns how many bits numbers up to maxValue need.
+// Width returns the number of bits needed to store numbers up to maxValue.
 func Width(maxValue int) int { return bits.Len(uint(maxValue)) }

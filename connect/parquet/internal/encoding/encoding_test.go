@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 )
 
-// Worked by hand from the format's description: the numbers 0 to 7 in three
-// bits, then 300 times the value 4 of ten bits.
+// TestHybridByHand decodes examples derived from the format specification: the numbers 0 to 7 with
+// a width of 3 bits, and a run of 300 4s with a width of 10 bits.
 func TestHybridByHand(t *testing.T) {
 	var h Hybrid
 	for _, c := range []struct {
@@ -37,7 +37,7 @@ func TestHybridByHand(t *testing.T) {
 	}
 }
 
-// TestHybridOfNoBits: numbers of no bits need no bytes.
+// TestHybridOfNoBits checks that zero-width values need no bytes.
 func TestHybridOfNoBits(t *testing.T) {
 	var h Hybrid
 	if err := h.Reset(make([]byte, Padding)[:0], 0); err != nil {
@@ -49,7 +49,8 @@ func TestHybridOfNoBits(t *testing.T) {
 	}
 }
 
-// What is encoded decodes again, in pieces of any size, whatever its runs and width.
+// TestHybridRoundTrip encodes values with random runs at every width and decodes them in randomly
+// sized reads.
 func TestHybridRoundTrip(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for width := range 32 {
@@ -84,7 +85,7 @@ func TestHybridRoundTrip(t *testing.T) {
 	}
 }
 
-// The examples of the format's description: 1 to 5, and 7 5 3 1 2 3 4 5.
+// TestDelta decodes the examples from the format specification: 1 to 5, and 7 5 3 1 2 3 4 5.
 func TestDelta(t *testing.T) {
 	for _, c := range []struct {
 		data []byte
@@ -105,12 +106,12 @@ func TestDelta(t *testing.T) {
 	}
 }
 
-// A page of NULLs has no values, of which each writer makes something else.
+// TestNoValues checks the different ways in which writers encode an all-NULL page.
 func TestNoValues(t *testing.T) {
-	header := []byte{0x80, 1, 4, 0, 0} // blocks of 128, four parts, no value
+	header := []byte{0x80, 1, 4, 0, 0} // block size 128, four miniblocks, no values
 	for name, data := range map[string][]byte{
 		"nothing": {}, "header": header, "two headers": append(bytes.Clone(header), header...),
-		"header and an empty block": append(bytes.Clone(header), append(make([]byte, 5), header...)...), // by arrow-go
+		"header and an empty block": append(bytes.Clone(header), append(make([]byte, 5), header...)...), // as written by arrow-go
 	} {
 		data = append(data, make([]byte, Padding)...)[:len(data)]
 		var s Strings
@@ -136,7 +137,8 @@ func TestNoValues(t *testing.T) {
 	}
 }
 
-// TestDeltaWidths packs differences of each width bit by bit, as the format describes them.
+// TestDeltaWidths decodes deltas of every width that were packed bit by bit according to the
+// specification.
 func TestDeltaWidths(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	for width := range 65 {
@@ -164,7 +166,7 @@ func TestDeltaWidths(t *testing.T) {
 	}
 }
 
-// TestDeltaHeaders has the sizes of blocks and miniblocks that the format allows, and some that it does not.
+// TestDeltaHeaders checks valid and invalid block and miniblock sizes.
 func TestDeltaHeaders(t *testing.T) {
 	for _, c := range []struct {
 		block, miniblocks, values uint64
@@ -182,7 +184,7 @@ func TestDeltaHeaders(t *testing.T) {
 	}
 }
 
-// TestDeltaAfterEmptyRead reads no values first, as a batch of NULLs does.
+// TestDeltaAfterEmptyRead starts with an empty read, as an all-NULL batch does.
 func TestDeltaAfterEmptyRead(t *testing.T) {
 	var d Delta
 	_, err := d.Reset(padded(string(appendDelta(nil, []int64{7, 9}))))
@@ -192,7 +194,7 @@ func TestDeltaAfterEmptyRead(t *testing.T) {
 	}
 }
 
-// TestHybridLimits has the widest value, a run that is too long, and a skip beyond the end.
+// TestHybridLimits checks the maximum width, an overlong run, and a skip past the end.
 func TestHybridLimits(t *testing.T) {
 	var h Hybrid
 	got := make([]int32, 1)
@@ -207,7 +209,8 @@ func TestHybridLimits(t *testing.T) {
 	}
 }
 
-// TestDictionaryLength: a dictionary of numbers has the bytes of all values that it declares.
+// TestDictionaryLength checks that a numeric dictionary must be large enough for the values that it
+// declares.
 func TestDictionaryLength(t *testing.T) {
 	for n, fits := range map[int]bool{-1: false, 0: true, 2: true, 3: false} {
 		var p Numbers[int32]
@@ -217,7 +220,7 @@ func TestDictionaryLength(t *testing.T) {
 	}
 }
 
-// TestCutRunHeader: a page that ends within the header of a run is an error, whatever the width of its values.
+// TestCutRunHeader checks that a page that ends within a run header is an error at every width.
 func TestCutRunHeader(t *testing.T) {
 	for _, width := range []int{0, 1, 8} {
 		var h Hybrid
@@ -227,7 +230,8 @@ func TestCutRunHeader(t *testing.T) {
 	}
 }
 
-// TestSkipFrontCoded: values of a fixed width that are stored with common prefixes have no fixed places in their page.
+// TestSkipFrontCoded checks that skipping works for front-coded fixed-width values, which are not
+// at fixed offsets in the page.
 func TestSkipFrontCoded(t *testing.T) {
 	page := append(appendDelta(appendDelta(nil, []int64{0, 1, 0}), []int64{2, 1, 2}), "abcde"...) // ab, ac, de
 	var p Strings

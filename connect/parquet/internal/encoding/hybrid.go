@@ -1,7 +1,7 @@
-// Package encoding decodes the values of Parquet pages, and encodes those that
-// a writer needs. Decoders work on bytes in memory, of which the Padding bytes
-// after the end must be readable; they return errors, whatever the bytes are,
-// and allocate nothing by lengths that the bytes declare.
+// Package encoding decodes the values in Parquet pages, and implements the encodings that the
+// writer needs. Decoders operate on in-memory data, which must be followed by Padding readable
+// bytes. They return errors for any invalid input, and never allocate memory based on a length that
+// the input declares.
 package encoding
 
 import (
@@ -9,27 +9,27 @@ import (
 	"errors"
 )
 
-// Padding is how many bytes past the end of a page must be readable.
+// Padding is the number of bytes past the end of a page that must be readable.
 const Padding = 8
 
-// ErrEnd means that a page holds fewer values than it declares.
+// ErrEnd indicates that a page contains fewer values than it declares.
 var ErrEnd = errors.New("the page ends before its last value")
 
-var errWidth = errors.New("values of more than 32 bits")
+var errWidth = errors.New("the bit width is greater than 32")
 
-// Hybrid decodes runs of repeated and of bit-packed numbers: levels, and codes
-// of a dictionary.
+// Hybrid decodes the RLE/bit-packing hybrid encoding, which is used for levels and dictionary
+// codes.
 type Hybrid struct {
-	data  []byte // padded
+	data  []byte // followed by Padding readable bytes
 	pos   int
 	width uint
-	run   int    // values left of a repeated run
-	value uint32 // which it repeats
-	group int    // values left of a packed run
-	bit   int    // where in data they begin, in bits
+	run   int    // values left in the current RLE run
+	value uint32 // value of the current RLE run
+	group int    // values left in the current bit-packed run
+	bit   int    // bit offset of the next bit-packed value
 }
 
-// Reset starts on data, whose capacity includes the padding.
+// Reset starts decoding data, whose capacity must include the padding.
 func (h *Hybrid) Reset(data []byte, width int) error {
 	if width < 0 || width > 32 {
 		return errWidth
@@ -38,10 +38,10 @@ func (h *Hybrid) Reset(data []byte, width int) error {
 	return nil
 }
 
-// next begins the next run.
+// next starts the next run if the current one is exhausted.
 func (h *Hybrid) next() error {
 	for h.run == 0 && h.group == 0 {
-		if h.width == 0 && h.pos >= len(h.data) { // nothing but zeros needs no bytes
+		if h.width == 0 && h.pos >= len(h.data) { // zero-width values need no bytes
 			h.run, h.value = 1<<31-1, 0
 			return nil
 		}
@@ -52,7 +52,7 @@ func (h *Hybrid) next() error {
 		h.pos += n
 		if head&1 == 1 {
 			groups := head >> 1
-			// The last run may be cut short by the page's end.
+			// The last run may be truncated at the end of the page.
 			left := uint64(len(h.data) - h.pos)
 			if h.width > 0 {
 				groups = min(groups, left/uint64(h.width)+1)
@@ -79,14 +79,14 @@ func (h *Hybrid) next() error {
 	return nil
 }
 
-// Run returns a value and how often it comes next, if it is repeated; 0 where
-// the next value is packed. It takes nothing.
+// Run returns the value and the remaining length of the current RLE run without consuming it. n is
+// 0 if the next value is bit-packed.
 func (h *Hybrid) Run() (value uint32, n int, err error) {
 	err = h.next()
 	return h.value, h.run, err
 }
 
-// Skip passes over n values.
+// Skip skips n values.
 func (h *Hybrid) Skip(n int) error {
 	for n > 0 {
 		if err := h.next(); err != nil {
@@ -106,10 +106,10 @@ func (h *Hybrid) Skip(n int) error {
 	return nil
 }
 
-// Number is what levels and codes are decoded to.
+// Number is the set of types that levels and dictionary codes are decoded to.
 type Number interface{ uint8 | int32 }
 
-// Decode fills dst.
+// Decode fills dst with the next values.
 func Decode[T Number](h *Hybrid, dst []T) error {
 	for len(dst) > 0 {
 		if err := h.next(); err != nil {

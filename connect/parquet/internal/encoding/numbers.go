@@ -9,10 +9,10 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 )
 
-// ErrCode means that a value stands for none of its dictionary.
-var ErrCode = errors.New("a code is beyond the end of the dictionary")
+// ErrCode indicates that a dictionary code is out of range.
+var ErrCode = errors.New("a dictionary index is out of range")
 
-// Fixed is a Go type with the memory of a stored number.
+// Fixed is the set of Go types that have the same representation as a stored number.
 type Fixed interface {
 	int32 | int64 | float32 | float64
 }
@@ -21,15 +21,16 @@ type Fixed interface {
 type Numbers[T Fixed] struct {
 	dict  []T
 	enc   meta.Encoding
-	plain []byte // what is left; or all, split
+	plain []byte // unread plain values, or the whole page for BYTE_STREAM_SPLIT
 	codes Hybrid
 	delta Delta
-	split int     // values in all, of a byte stream split
-	at    int     // values returned of them
-	idx   []int32 // codes that were just decoded
+	split int     // total number of values, for BYTE_STREAM_SPLIT
+	at    int     // number of values returned, for BYTE_STREAM_SPLIT
+	idx   []int32 // scratch space for dictionary codes
 }
 
-// Few is how many values are decoded before the next step takes them: they are in the processor's nearest cache then.
+// Few is the number of values to decode at a time, so that they are still in the L1 cache for the
+// next step.
 const Few = 512
 
 func size[T any]() int {
@@ -37,7 +38,8 @@ func size[T any]() int {
 	return int(unsafe.Sizeof(t))
 }
 
-// Dictionary takes n plain values as the dictionary. The data must stay until the next one, and begin where a T may lie.
+// Dictionary sets the dictionary to the n plain values in data. data must be aligned for T and must
+// remain valid until the next call.
 func (p *Numbers[T]) Dictionary(data []byte, n int) error {
 	if n < 0 || n > len(data)/size[T]() {
 		return ErrEnd
@@ -50,14 +52,14 @@ func (p *Numbers[T]) Dictionary(data []byte, n int) error {
 	return nil
 }
 
-// copyPlain fills dst from little-endian bytes, the order of this machine.
+// copyPlain fills dst from little-endian bytes. It assumes a little-endian machine.
 func copyPlain[T any](dst []T, data []byte) {
 	if len(dst) > 0 {
 		copy(unsafe.Slice((*byte)(unsafe.Pointer(&dst[0])), len(dst)*size[T]()), data)
 	}
 }
 
-// Page starts on the values of a page, which must stay until the next.
+// Page starts decoding the values of a page. data must remain valid until the next call.
 func (p *Numbers[T]) Page(enc meta.Encoding, data []byte) error {
 	p.enc, p.plain = enc, data
 	switch enc {
@@ -79,20 +81,21 @@ func (p *Numbers[T]) Page(enc meta.Encoding, data []byte) error {
 	return Unknown(enc)
 }
 
-// Codes starts on the codes of a page: a byte with their width, then runs.
+// Codes starts decoding the dictionary codes of a page, which consist of a bit width byte followed
+// by runs.
 func Codes(h *Hybrid, data []byte, hasDict bool) error {
 	if !hasDict {
-		return errors.New("the page refers to a dictionary that is not there")
+		return errors.New("the page refers to a missing dictionary")
 	}
-	if len(data) == 0 { // a page of NULLs, of which no code is read
+	if len(data) == 0 { // an all-NULL page, from which no code is read
 		return h.Reset(data, 1)
 	}
 	return h.Reset(data[1:], int(data[0]))
 }
 
-// Unknown is the error for an encoding that the type of a column does not have.
+// Unknown returns the error for an encoding that is not supported for a column's type.
 func Unknown(enc meta.Encoding) error {
-	return fmt.Errorf("the page has encoding %d, which is not known for this type", enc)
+	return fmt.Errorf("page encoding %d is not supported for this type", enc)
 }
 
 // Read fills dst with the next values.
@@ -165,7 +168,8 @@ func (p *Numbers[T]) gather(dst []T) error {
 	return nil
 }
 
-// gatherByteStreams puts together values whose bytes lie apart: all first bytes, then all second ones.
+// gatherByteStreams decodes BYTE_STREAM_SPLIT, which stores the first bytes of all values, then the
+// second bytes, and so on.
 func gatherByteStreams[T any](dst []T, data []byte, n, at int) {
 	w := size[T]()
 	for i := range dst {
@@ -177,7 +181,7 @@ func gatherByteStreams[T any](dst []T, data []byte, n, at int) {
 	}
 }
 
-// Skip passes over n values.
+// Skip skips n values.
 func (p *Numbers[T]) Skip(n int) error {
 	switch p.enc {
 	case meta.PlainDictionary, meta.RLEDictionary:
@@ -198,7 +202,7 @@ func (p *Numbers[T]) Skip(n int) error {
 	return nil
 }
 
-// Bools decodes BOOLEAN pages to bytes of 0 and 1.
+// Bools decodes BOOLEAN pages into bytes that are 0 or 1.
 type Bools struct {
 	rle  bool
 	runs Hybrid
@@ -206,14 +210,14 @@ type Bools struct {
 	at   int
 }
 
-// Page starts on the values of a page.
+// Page starts decoding the values of a page.
 func (p *Bools) Page(enc meta.Encoding, data []byte) error {
 	switch enc {
 	case meta.Plain:
 		*p = Bools{bits: data}
 		return nil
 	case meta.RLE:
-		if len(data) == 0 { // a page of NULLs
+		if len(data) == 0 { // an all-NULL page
 			*p = Bools{}
 			return nil
 		}
@@ -226,7 +230,7 @@ func (p *Bools) Page(enc meta.Encoding, data []byte) error {
 	return Unknown(enc)
 }
 
-// Read fills dst.
+// Read fills dst with the next values.
 func (p *Bools) Read(dst []uint8) error {
 	if p.rle {
 		return Decode(&p.runs, dst)
@@ -241,7 +245,7 @@ func (p *Bools) Read(dst []uint8) error {
 	return nil
 }
 
-// Skip passes over n values.
+// Skip skips n values.
 func (p *Bools) Skip(n int) error {
 	if p.rle {
 		return p.runs.Skip(n)

@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 )
 
-// appendDelta encodes numbers as DELTA_BINARY_PACKED, each difference in 32 bits.
+// appendDelta encodes numbers as DELTA_BINARY_PACKED, using 32 bits for each delta.
 func appendDelta(dst []byte, vals []int64) []byte {
 	zigzag := func(v int64) { dst = binary.AppendUvarint(dst, uint64(v<<1)^uint64(v>>63)) }
 	const block, parts = 128, 4
@@ -38,7 +38,7 @@ func appendDelta(dst []byte, vals []int64) []byte {
 	return dst
 }
 
-// splitBytes puts the first bytes of all values before the second ones, and so on.
+// splitBytes encodes values as BYTE_STREAM_SPLIT.
 func splitBytes(plain []byte, width int) (out []byte) {
 	for b := range width {
 		for at := b; at < len(plain); at += width {
@@ -48,7 +48,7 @@ func splitBytes(plain []byte, width int) (out []byte) {
 	return out
 }
 
-// pageReader reads or passes over the next values of a page.
+// pageReader reads or skips the next values of a page.
 type pageReader struct {
 	page func(enc meta.Encoding, data []byte) error
 	read func(n int) ([]string, error)
@@ -95,7 +95,8 @@ func stringReader(width, values int) pageReader {
 	}, p.Skip}
 }
 
-// readCutPage reads a page that was cut off, value by value, and passes over as many: what comes before the end is right, and behind it is an error.
+// readCutPage reads a truncated page one value at a time, and also tries to skip all of its values.
+// The values before the truncation must be correct, and going past it must fail.
 func readCutPage(t *testing.T, name string, open func() pageReader, enc meta.Encoding, data []byte, want []string) {
 	t.Helper()
 	p, other := open(), open()
@@ -112,7 +113,7 @@ func readCutPage(t *testing.T, name string, open func() pageReader, enc meta.Enc
 		if err != nil {
 			break
 		}
-		if got[0] != want[read] && enc != meta.ByteStreamSplit { // whose parts lie elsewhere
+		if got[0] != want[read] && enc != meta.ByteStreamSplit { // truncation shifts the byte streams
 			t.Errorf("%s, %d bytes: value %d is %s, not %s", name, len(data), read, got[0], want[read])
 			return
 		}
@@ -121,11 +122,12 @@ func readCutPage(t *testing.T, name string, open func() pageReader, enc meta.Enc
 		t.Errorf("%s, %d bytes: all values are there", name, len(data))
 	}
 	if err := other.skip(len(want)); err == nil {
-		t.Errorf("%s, %d bytes: all values are passed over", name, len(data))
+		t.Errorf("%s, %d bytes: all values are skipped", name, len(data))
 	}
 }
 
-// TestPagesInPieces reads some values of a page and passes over others, up to its last one: in every encoding these are the values that were written.
+// TestPagesInPieces alternately reads and skips values up to the end of a page, and checks the
+// values in every encoding.
 func TestPagesInPieces(t *testing.T) {
 	const values = 200
 	r := rand.New(rand.NewPCG(5, 6))
@@ -184,7 +186,7 @@ func TestPagesInPieces(t *testing.T) {
 				n := min(1+r.IntN(60), values-at)
 				if r.IntN(2) == 0 {
 					if err := p.skip(n); err != nil {
-						t.Fatalf("%s: %d values from %d on are not passed over: %v", tc.name, n, at, err)
+						t.Fatalf("%s: %d values from %d on are not skipped: %v", tc.name, n, at, err)
 					}
 				} else if got, err := p.read(n); err != nil || !slices.Equal(got, tc.want[at:at+n]) {
 					t.Fatalf("%s from %d on: %q, not %q, %v", tc.name, at, got, tc.want[at:at+n], err)
@@ -192,7 +194,7 @@ func TestPagesInPieces(t *testing.T) {
 				at += n
 			}
 			if p.skip(1) == nil {
-				t.Errorf("%s: one value more is passed over", tc.name)
+				t.Errorf("%s: one value more is skipped", tc.name)
 			}
 			if _, err := p.read(1); err == nil {
 				t.Errorf("%s: one value more is read", tc.name)
@@ -204,7 +206,8 @@ func TestPagesInPieces(t *testing.T) {
 	}
 }
 
-// TestTooManyLengths: a page says how many values it has at most, and its lengths may not be more.
+// TestTooManyLengths checks that a page is rejected if it has more lengths than its declared number
+// of values.
 func TestTooManyLengths(t *testing.T) {
 	data := append(appendDelta(nil, []int64{1, 1, 1}), "abc"...)
 	data = append(data, make([]byte, Padding)...)[:len(data)]
@@ -218,7 +221,7 @@ func TestTooManyLengths(t *testing.T) {
 
 func padded(data string) []byte { return append([]byte(data), make([]byte, Padding)...)[:len(data)] }
 
-// TestWrongLengths reads two values of pages whose lengths or codes do not fit their bytes.
+// TestWrongLengths reads two values from pages whose lengths or codes are out of range.
 func TestWrongLengths(t *testing.T) {
 	frontCoded := func(shared, rest []int64) string {
 		return string(appendDelta(appendDelta(nil, shared), rest)) + "abcdef"
@@ -254,7 +257,7 @@ func TestWrongLengths(t *testing.T) {
 	}
 }
 
-// TestNoBooleans: a page of NULLs may have the length of its runs, which is 0.
+// TestNoBooleans checks that an all-NULL page may contain a run length prefix of 0.
 func TestNoBooleans(t *testing.T) {
 	var p Bools
 	if err := errors.Join(p.Page(meta.RLE, padded("\x00\x00\x00\x00")), p.Read(nil)); err != nil {

@@ -7,31 +7,31 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/meta"
 )
 
-// Span is where a value lies in the bytes that hold it.
+// A Span is the location of a value within a buffer.
 type Span struct{ Off, Len int32 }
 
-// maxArena bounds what front-coded values of one Read may expand to.
+// maxArena is the maximum total size to which the front-coded values of one Read may expand.
 const maxArena = 128 << 20
 
-// Strings decodes byte strings, of any length or of a fixed one.
+// Strings decodes variable-length and fixed-length byte arrays.
 type Strings struct {
-	width int // of every value; 0: each has its own
+	width int // length of every value; 0 for variable length
 	enc   meta.Encoding
 	data  []byte
-	pos   int // of the next value
+	pos   int // offset of the next value
 
-	split, at int // of a byte stream split, as in Numbers
+	split, at int // BYTE_STREAM_SPLIT state, as in Numbers
 
 	lens, prefixes Delta
 	scratch        []int32
-	last           []byte // the value before, which the next one may begin like
+	last           []byte // previous value, which the next one may share a prefix with
 }
 
-// SetWidth sets the length of every value; 0: its length comes before it.
+// SetWidth sets the length of every value. A width of 0 means that values are length-prefixed.
 func (p *Strings) SetWidth(width int) { p.width = width }
 
-// Page starts on the values of a page, which must stay until the next; at most
-// n of them are wanted. Codes are not for it.
+// Page starts decoding a page that has at most n values. data must remain valid until the next
+// call. Dictionary encodings are not handled here.
 func (p *Strings) Page(enc meta.Encoding, data []byte, n int) error {
 	p.enc, p.data, p.pos = enc, data, 0
 	switch enc {
@@ -53,7 +53,7 @@ func (p *Strings) Page(enc meta.Encoding, data []byte, n int) error {
 		if err != nil {
 			return err
 		}
-		if p.prefixes.left == 0 { // nothing but NULLs: what follows does not matter, and some leave rubbish there
+		if p.prefixes.left == 0 { // all NULL; some writers leave garbage in the rest of the page
 			p.lens = Delta{}
 			return nil
 		}
@@ -64,8 +64,8 @@ func (p *Strings) Page(enc meta.Encoding, data []byte, n int) error {
 	return Unknown(enc)
 }
 
-// lengths starts on a list of lengths and returns where it ends, which only
-// passing over it can tell. The list is not kept: it may be longer than memory.
+// lengths starts decoding a list of lengths and returns its end offset, which can be found only by
+// skipping over the list. The list is not retained, because it may not fit in memory.
 func lengths(d *Delta, data []byte, n int) (int, error) {
 	count, err := d.Reset(data)
 	if err != nil {
@@ -82,8 +82,8 @@ func lengths(d *Delta, data []byte, n int) (int, error) {
 	return end, err
 }
 
-// Read finds the next values. They lie in the page's data, unless arena is not
-// nil: alloc has then made it, and they lie there.
+// Read locates the next values. The spans refer to the page's data if arena is nil. Otherwise they
+// refer to arena, which was allocated by alloc.
 func (p *Strings) Read(dst []Span, alloc func(n int) []byte) (arena []byte, err error) {
 	switch p.enc {
 	case meta.DeltaLengthByteArray:
@@ -142,7 +142,7 @@ func (p *Strings) decodeByLength(dst []Span) error {
 	return nil
 }
 
-// decodeFrontCoded puts together values of a prefix of the value before and the rest.
+// decodeFrontCoded reconstructs each value from a prefix of the previous value and a suffix.
 func (p *Strings) decodeFrontCoded(dst []Span, alloc func(n int) []byte) ([]byte, error) {
 	both := p.ints(2 * len(dst))
 	shared, rest := both[:len(dst)], both[len(dst):]
@@ -160,7 +160,7 @@ func (p *Strings) decodeFrontCoded(dst []Span, alloc func(n int) []byte) ([]byte
 		before = int(shared[i]) + int(rest[i])
 		pos += int(rest[i])
 		if total += before; total > maxArena {
-			return nil, fmt.Errorf("values that share beginnings expand to more than %d MB", maxArena>>20)
+			return nil, fmt.Errorf("prefix-encoded values expand to more than %d MB", maxArena>>20)
 		}
 	}
 	arena := alloc(total)
@@ -192,7 +192,7 @@ func (p *Strings) decodeByteStreamSplit(dst []Span, alloc func(n int) []byte) ([
 	return arena, nil
 }
 
-// Skip passes over n values.
+// Skip skips n values.
 func (p *Strings) Skip(n int) error {
 	switch {
 	case p.enc == meta.ByteStreamSplit:

@@ -2,12 +2,12 @@ package encoding
 
 import "encoding/binary"
 
-// unpack takes values of width bits each from the given bit on. Padding more
-// bytes than they need are readable.
+// unpack decodes bit-packed values of the given width, starting at the given bit offset. The data
+// must be followed by Padding readable bytes.
 func unpack[T Number](dst []T, data []byte, bit int, width uint) {
 	mask := uint64(1)<<width - 1
 	for done := false; len(dst) > 0; {
-		if bit&7 == 0 && !done { // eight values are as many bytes as each has bits
+		if bit&7 == 0 && !done { // eight values take exactly width bytes
 			n := unpackMultiplesOfEight(dst, data[bit>>3:], width)
 			dst, bit, done = dst[n:], bit+n*int(width), true
 			continue
@@ -18,7 +18,8 @@ func unpack[T Number](dst []T, data []byte, bit int, width uint) {
 	}
 }
 
-// unpackMultiplesOfEight unpacks values from the first bit on, eight at a time, and returns how many.
+// unpackMultiplesOfEight decodes byte-aligned values in groups of eight and returns the number of
+// values decoded.
 func unpackMultiplesOfEight[T Number](dst []T, data []byte, width uint) int {
 	switch width {
 	case 1:
@@ -65,7 +66,8 @@ func unpackMultiplesOfEight[T Number](dst []T, data []byte, width uint) int {
 	return 0
 }
 
-// packed stands for a number of bits by the length of an array, so that the compiler makes a function for each, with shifts by constants.
+// packed encodes a bit width as an array length, so that the compiler generates a function with
+// constant shifts for each width.
 type packed interface {
 	[1]byte | [2]byte | [3]byte | [4]byte | [5]byte | [6]byte | [7]byte | [8]byte | [9]byte | [10]byte |
 		[11]byte | [12]byte | [13]byte | [14]byte | [15]byte | [16]byte | [17]byte | [18]byte | [19]byte | [20]byte

@@ -2,8 +2,8 @@ package encoding
 
 import "encoding/binary"
 
-// AppendHybrid encodes levels or codes as Hybrid reads them: what repeats eight
-// times or more as a run, the rest packed.
+// AppendHybrid encodes levels or codes in the format that Hybrid decodes. Values that repeat at
+// least eight times become RLE runs, and the rest are bit-packed.
 func AppendHybrid[T Number](dst []byte, vals []T, width int) []byte {
 	for i := 0; i < len(vals); {
 		if n := runLength(vals, i); n >= 8 {
@@ -24,7 +24,7 @@ func AppendHybrid[T Number](dst []byte, vals []T, width int) []byte {
 	return dst
 }
 
-// runLength counts how often the value at i is repeated.
+// runLength returns the length of the run of equal values that starts at i.
 func runLength[T Number](vals []T, i int) int {
 	n := 1
 	for i+n < len(vals) && vals[i+n] == vals[i] {

@@ -6,7 +6,7 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/thrift"
 )
 
-// converted maps the old way to say what values mean, by number.
+// converted maps the numbers of the deprecated converted types to logical types.
 var converted = [...]Logical{
 	0: String, 1: Map, 2: Map /* MAP_KEY_VALUE: old writers have it on either group of a map */, 3: List, 4: Enum, 5: Decimal, 6: Date,
 	7: TimeMillis, 8: TimeMicros, 9: TimestampMillis, 10: TimestampMicros,
@@ -52,16 +52,16 @@ func readElement(r *thrift.Reader, t thrift.Type) Element {
 	switch {
 	case r.Err() != nil:
 	case e.Repetition < Required || e.Repetition > Repeated:
-		r.Fail(fmt.Errorf("field %q has the unknown repetition %d", e.Name, e.Repetition))
+		r.Fail(fmt.Errorf("field %q has unknown repetition type %d", e.Name, e.Repetition))
 	case e.IsLeaf && (e.Physical < Boolean || e.Physical > FixedByteArray):
-		r.Fail(fmt.Errorf("field %q has the unknown physical type %d", e.Name, e.Physical))
+		r.Fail(fmt.Errorf("field %q has unknown physical type %d", e.Name, e.Physical))
 	case e.Children < 0 || e.IsLeaf && e.Children > 0:
 		r.Fail(fmt.Errorf("field %q has %d children", e.Name, e.Children))
 	}
 	return e
 }
 
-// plainLogical are the logical types without parameters, by number.
+// plainLogical maps field numbers to the logical types that have no parameters.
 var plainLogical = map[int16]Logical{
 	1: String, 2: Map, 3: List, 4: Enum, 6: Date, 11: Unknown, 12: JSON, 13: BSON, 14: UUID, 15: Float16,
 }
@@ -105,7 +105,8 @@ func (e *Element) readLogical(r *thrift.Reader, t thrift.Type) (known bool) {
 	return known
 }
 
-// readUnit reads a time or timestamp: 0 for milliseconds, 1 micro, 2 nano.
+// readUnit reads a time or timestamp type and returns its unit: 0 for milliseconds, 1 for
+// microseconds or 2 for nanoseconds.
 func (e *Element) readUnit(r *thrift.Reader, t thrift.Type) int16 {
 	unit := int16(0)
 	r.Fields(t, func(id int16, t thrift.Type) {
@@ -119,7 +120,7 @@ func (e *Element) readUnit(r *thrift.Reader, t thrift.Type) int16 {
 		}
 	})
 	if r.Err() == nil && (unit < 1 || unit > 3) {
-		r.Fail(fmt.Errorf("field %q has an unknown unit of time", e.Name))
+		r.Fail(fmt.Errorf("field %q has an unknown time unit", e.Name))
 		return 0
 	}
 	return unit - 1
@@ -147,7 +148,7 @@ func (e *Element) readInteger(r *thrift.Reader, t thrift.Type) {
 	case 64:
 		e.Logical = Uint64
 	default:
-		r.Fail(fmt.Errorf("field %q has integers of %d bits", e.Name, bits))
+		r.Fail(fmt.Errorf("field %q has an invalid integer width of %d bits", e.Name, bits))
 	}
 	if signed {
 		e.Logical += Int8 - Uint8

@@ -16,7 +16,8 @@ func elementOf(fields func(w *thrift.Writer)) (Element, error) {
 	return readElement(r, thrift.Struct), r.Err()
 }
 
-// TestConvertedTypes reads columns of old writers, which give the meaning of values by a number alone. The numbers are those of parquet.thrift.
+// TestConvertedTypes reads columns that have only a deprecated converted type. The numbers come
+// from parquet.thrift.
 func TestConvertedTypes(t *testing.T) {
 	for number, want := range map[int32]Logical{
 		-1: Foreign, 0: String, 1: Map, 2: Map, 3: List, 4: Enum, 5: Decimal, 6: Date, 7: TimeMillis, 8: TimeMicros, 9: TimestampMillis, 10: TimestampMicros,
@@ -29,7 +30,8 @@ func TestConvertedTypes(t *testing.T) {
 	}
 }
 
-// TestElementBounds: the first and the last number of each kind are read, those beside them are damage.
+// TestElementBounds checks that the smallest and largest valid value of each field are accepted,
+// and that values outside that range are rejected.
 func TestElementBounds(t *testing.T) {
 	for _, tc := range []struct {
 		what        string
@@ -53,12 +55,13 @@ func TestElementBounds(t *testing.T) {
 	}
 }
 
-// TestLogicalTypes reads columns of new writers. The numbers are those of parquet.thrift, which has a structure for each type.
+// TestLogicalTypes reads columns that have a logical type. The numbers come from parquet.thrift,
+// which defines a struct for each type.
 func TestLogicalTypes(t *testing.T) {
 	const failed = Logical(255)
 	read := func(kind int16, fields func(w *thrift.Writer)) (Element, Logical) {
 		e, err := elementOf(func(w *thrift.Writer) {
-			w.I32(6, 0) // a converted type, which does not matter beside it
+			w.I32(6, 0) // a converted type, which the logical type overrides
 			w.Struct(10)
 			w.Struct(kind)
 			fields(w)
@@ -113,11 +116,13 @@ func TestLogicalTypes(t *testing.T) {
 	}
 }
 
-// TestDecimalForOldReaders: scale and precision are also written where readers without logical types look for them, in fields 7 and 8.
+// TestDecimalForOldReaders checks that the scale and the precision are also written to fields 7 and
+// 8, for readers that do not support logical types.
 func TestDecimalForOldReaders(t *testing.T) {
 	var got thrift.Writer
 	writeElement(&got, Element{Name: "a", IsLeaf: true, Physical: Int32, Logical: Decimal, Precision: 9, Scale: 2}, false)
-	// In the compact protocol, 0x15 begins an i32 that is the next field, and 0x25 one that is the second next. Numbers are doubled.
+	// In the compact protocol, 0x15 starts an i32 field with an ID delta of 1, and 0x25 starts one
+	// with a delta of 2. Zigzag encoding doubles the values.
 	want := []byte{'a', 0x25, 2 * 5, 0x15, 2 * 2, 0x15, 2 * 9}
 	if !bytes.Contains(got.Buf, want) {
 		t.Errorf("% x lacks % x", got.Buf, want)

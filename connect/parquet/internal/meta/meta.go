@@ -1,9 +1,8 @@
-// Package meta is the metadata of a Parquet file as plain data: the footer and
-// the headers of pages, read and written. It checks form, not sense: numbers
-// may still be anything.
+// Package meta reads and writes the metadata of a Parquet file, namely the footer and the page
+// headers, as plain data. It validates only the structure, so callers must validate the values.
 package meta
 
-// Physical is how values are stored.
+// Physical is the storage type of values.
 type Physical int32
 
 // The physical types.
@@ -18,17 +17,18 @@ const (
 	FixedByteArray
 )
 
-// Repetition says how often a field occurs.
+// Repetition specifies whether a field is required, optional or repeated.
 type Repetition int32
 
-// The repetitions.
+// The repetition types.
 const (
 	Required Repetition = iota
 	Optional
 	Repeated
 )
 
-// Logical is the meaning of values, whether the file has it in the new way or the old.
+// Logical specifies how to interpret stored values. It covers both logical types and the deprecated
+// converted types.
 type Logical uint8
 
 // The logical types.
@@ -60,10 +60,10 @@ const (
 	Interval
 	Float16
 	Unknown // always NULL
-	Foreign // one that this reader does not know; Element.Name tells
+	Foreign // an unsupported type, named by Element.LogicalName
 )
 
-// Encoding is how the values of a page are laid out.
+// Encoding is the encoding of the values in a page.
 type Encoding int32
 
 // The encodings.
@@ -79,7 +79,7 @@ const (
 	ByteStreamSplit      Encoding = 9
 )
 
-// Codec is how pages are compressed.
+// Codec is the compression codec of pages.
 type Codec int32
 
 // The codecs.
@@ -94,7 +94,7 @@ const (
 	LZ4Raw
 )
 
-// Element is a node of the schema, which is a tree in preorder.
+// An Element is a node of the schema tree. Elements are stored in preorder.
 type Element struct {
 	Name        string
 	Physical    Physical
@@ -103,52 +103,52 @@ type Element struct {
 	Repetition  Repetition
 	Children    int32
 	Logical     Logical
-	LogicalName string // of a Foreign one
+	LogicalName string // name of a Foreign logical type
 	Scale       int32
 	Precision   int32
-	LocalTime   bool // a TIMESTAMP without zone
+	LocalTime   bool // a TIMESTAMP without a time zone
 }
 
-// File is the footer. RowGroups are as the file lists them.
+// File is the decoded footer. Groups are in footer order.
 type File struct {
 	Schema    []Element
 	Rows      int64
 	Groups    []Group
 	CreatedBy string
 	Encrypted bool
-	Orders    []bool // for each leaf, whether its min_value and max_value follow the order of its type; nil: not said
+	Orders    []bool // per leaf, whether min_value and max_value use the type's sort order; nil if unspecified
 }
 
-// Group is a row group. Its columns stay encoded until they are needed.
+// A Group is a row group. Its column metadata is decoded on demand.
 type Group struct {
 	Rows    int64
-	Columns []byte // the encoded list
+	Columns []byte // the Thrift-encoded list of column chunks
 }
 
-// Chunk is a column of a row group.
+// A Chunk is the metadata of one column in a row group.
 type Chunk struct {
 	Elsewhere    bool // stored in another file
 	Encrypted    bool
 	HasMeta      bool
 	Physical     Physical
 	Codec        Codec
-	Values       int64 // with NULLs
-	Compressed   int64 // bytes, headers included
-	DataPage     int64 // where the first data page lies
-	Dictionary   int64 // where the dictionary page lies; 0: not said
+	Values       int64 // number of values, including NULLs
+	Compressed   int64 // size in bytes, including page headers
+	DataPage     int64 // offset of the first data page
+	Dictionary   int64 // offset of the dictionary page; 0 if unspecified
 	Stats        Statistics
-	Path         []string // not read, only written
+	Path         []string // used only for writing
 	Encodings    []Encoding
 	Uncompressed int64
 }
 
-// Statistics are the bounds of a chunk or page. Nil bounds are not known; bounds share
-// the memory of the footer.
+// Statistics holds the bounds of a chunk or page. A nil bound is unknown. The bounds share memory
+// with the footer.
 type Statistics struct {
-	Min, Max       []byte // in the order of the type
-	OldMin, OldMax []byte // in signed order, by old writers
-	Nulls          int64  // -1: not known
-	NaNs           int64  // likewise
+	Min, Max       []byte // in the type's sort order
+	OldMin, OldMax []byte // deprecated bounds, in signed order
+	Nulls          int64  // -1 if unknown
+	NaNs           int64  // -1 if unknown
 	MaxExact       bool
 }
 
@@ -167,14 +167,14 @@ type Page struct {
 	Compressed   int32
 	CRC          uint32
 	HasCRC       bool
-	HasHeader    bool // of its type
+	HasHeader    bool // the type-specific header is present
 	Values       int32
 	Encoding     Encoding
 	DefEncoding  Encoding
 	RepEncoding  Encoding
-	Nulls        int32 // of version 2
-	Rows         int32 // of version 2
-	DefBytes     int32 // of version 2
-	RepBytes     int32 // of version 2
+	Nulls        int32 // only in version 2 data pages
+	Rows         int32 // only in version 2 data pages
+	DefBytes     int32 // only in version 2 data pages
+	RepBytes     int32 // only in version 2 data pages
 	Packed       bool  // the values are compressed with the chunk's codec
 }

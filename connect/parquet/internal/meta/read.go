@@ -7,10 +7,10 @@ import (
 	"github.com/rainsql/rainsql/connect/parquet/internal/thrift"
 )
 
-// MaxElements bounds the nodes of a schema.
+// MaxElements is the maximum number of nodes in a schema.
 const MaxElements = 100_000
 
-// ReadFile decodes a footer. Groups share its memory.
+// ReadFile decodes a footer. The resulting Groups share memory with footer.
 func ReadFile(footer []byte) (*File, error) {
 	r := thrift.NewReader(footer)
 	f := &File{Rows: -1}
@@ -47,12 +47,12 @@ func ReadFile(footer []byte) (*File, error) {
 	case len(f.Schema) == 0:
 		return nil, errors.New("the footer has no schema")
 	case f.Rows < 0:
-		return nil, errors.New("the footer has no number of rows")
+		return nil, errors.New("the footer has no row count")
 	}
 	return f, nil
 }
 
-// readUnion returns which member of a union is set, 0 for none.
+// readUnion returns the field ID of the union member that is set, or 0 if there is none.
 func readUnion(r *thrift.Reader, t thrift.Type) (member int16) {
 	r.Fields(t, func(id int16, t thrift.Type) {
 		member = id
@@ -74,13 +74,13 @@ func readGroup(r *thrift.Reader, t thrift.Type) Group {
 		}
 	})
 	if r.Err() == nil && (g.Rows < 0 || g.Columns == nil) {
-		r.Fail(errors.New("a row group lacks its columns or number of rows"))
+		r.Fail(errors.New("a row group has no column list or no row count"))
 	}
 	return g
 }
 
-// Chunks calls f with the columns of the group, in the order of the schema's
-// leaves. The chunk is reused by the next call.
+// Chunks calls f for each column chunk of the group, in the order of the schema's leaves. The Chunk
+// is reused between calls.
 func (g Group) Chunks(f func(i int, c *Chunk) error) error {
 	r := thrift.NewReader(g.Columns)
 	i := 0
@@ -159,8 +159,8 @@ func readStatistics(r *thrift.Reader, t thrift.Type, s *Statistics) {
 	})
 }
 
-// ReadPage decodes a page header at the head of b and returns how long it is.
-// thrift.ErrShort means that b does not hold it whole.
+// ReadPage decodes the page header at the start of b and returns its length. It returns
+// thrift.ErrShort if b does not contain the whole header.
 func ReadPage(b []byte) (p Page, n int, err error) {
 	r := thrift.NewReader(b)
 	p = Page{Type: -1, Uncompressed: -1, Compressed: -1, Packed: true, Values: -1, Encoding: -1}
@@ -185,7 +185,7 @@ func ReadPage(b []byte) (p Page, n int, err error) {
 		}
 	})
 	if r.Err() == nil && (p.Type < 0 || p.Compressed < 0 || p.Uncompressed < 0) {
-		return p, 0, errors.New("a page header lacks its type or sizes")
+		return p, 0, errors.New("a page header is missing its type or sizes")
 	}
 	return p, r.Pos(), r.Err()
 }

@@ -2,7 +2,7 @@ package meta
 
 import "github.com/rainsql/rainsql/connect/parquet/internal/thrift"
 
-// oldNames are the converted types to write beside logical ones, for old readers.
+// oldNames maps logical types to the converted types that are also written for old readers.
 var oldNames = map[Logical]int32{
 	String: 0, List: 3, Decimal: 5, Date: 6, TimestampMicros: 10, Int8: 15, Int16: 16, JSON: 19, Interval: 21,
 }
@@ -29,7 +29,7 @@ func AppendFile(dst []byte, schema []Element, leaves int, rows int64, groups []W
 	}
 	w.Bytes(6, []byte(createdBy))
 	w.List(7, thrift.Struct, leaves)
-	for range leaves { // the order of the type
+	for range leaves { // TypeDefinedOrder
 		w.Begin()
 		w.Struct(1)
 		w.End()
@@ -54,7 +54,7 @@ func writeElement(w *thrift.Writer, e Element, root bool) {
 	if !e.IsLeaf {
 		w.I32(5, e.Children)
 	}
-	if old, ok := oldNames[e.Logical]; ok && !e.LocalTime { // the old name means a moment
+	if old, ok := oldNames[e.Logical]; ok && !e.LocalTime { // the converted type implies UTC
 		w.I32(6, old)
 	}
 	if e.Logical == Decimal {
@@ -147,8 +147,8 @@ func writeChunk(w *thrift.Writer, c *Chunk) {
 	w.End()
 }
 
-// Extent returns where the pages of a chunk lie. The dictionary page comes
-// first, though not all writers say where it is.
+// Extent returns the byte range of a chunk's pages. The dictionary page comes first, although not
+// all writers record its offset.
 func (c *Chunk) Extent() (start, end int64) {
 	start = c.DataPage
 	if c.Dictionary > 0 && c.Dictionary < start {

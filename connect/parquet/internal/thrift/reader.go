@@ -1,7 +1,6 @@
-// Package thrift reads and writes Thrift's compact protocol, in which Parquet
-// keeps its footer and page headers. It works on bytes in memory and trusts
-// none of them: the declared length of a list or string is compared with the bytes
-// that are left before it is used.
+// Package thrift reads and writes the Thrift compact protocol, which Parquet uses for its footer
+// and page headers. It operates on untrusted in-memory data: the declared length of a list or
+// string is checked against the remaining bytes before it is used.
 package thrift
 
 import (
@@ -10,10 +9,10 @@ import (
 	"fmt"
 )
 
-// Type is how a value is encoded.
+// Type is the wire type of a value.
 type Type byte
 
-// The types of the compact protocol. As fields, booleans carry their value in the type.
+// The types of the compact protocol. For a boolean field, the type also encodes the value.
 const (
 	Stop   Type = 0
 	True   Type = 1
@@ -31,15 +30,15 @@ const (
 	UUID   Type = 13
 )
 
-// ErrShort means that the bytes end within a value: more of them may help.
-var ErrShort = errors.New("metadata is cut off")
+// ErrShort indicates that the input ends in the middle of a value. Retrying with more input may
+// succeed.
+var ErrShort = errors.New("metadata is truncated")
 
-// maxDepth bounds nesting, which the format itself keeps below ten.
+// maxDepth limits nesting. Valid Parquet metadata has fewer than ten levels.
 const maxDepth = 32
 
-// Reader takes values off a slice. The first error sticks: every later call
-// returns zero values, so that callers look at Err once, in the end. What it
-// returns may point into the slice.
+// A Reader decodes values from a byte slice. After the first error, all calls return zero values,
+// so callers need to check Err only once at the end. Returned slices may point into the input.
 type Reader struct {
 	b     []byte
 	pos   int
@@ -47,16 +46,16 @@ type Reader struct {
 	err   error
 }
 
-// NewReader reads b.
+// NewReader returns a Reader that reads from b.
 func NewReader(b []byte) *Reader { return &Reader{b: b} }
 
 // Err returns the first error.
 func (r *Reader) Err() error { return r.err }
 
-// Pos is how many bytes have been taken.
+// Pos returns the number of bytes consumed.
 func (r *Reader) Pos() int { return r.pos }
 
-// Fail makes err the reader's error unless it has one.
+// Fail records err unless an error has already been recorded.
 func (r *Reader) Fail(err error) {
 	if r.err == nil {
 		r.err = err
@@ -85,7 +84,7 @@ func (r *Reader) uvarint() uint64 {
 		r.err = ErrShort
 		return 0
 	case n < 0:
-		r.err = errors.New("metadata holds a number of more than 64 bits")
+		r.err = errors.New("metadata contains a number larger than 64 bits")
 		return 0
 	}
 	r.pos += n
@@ -97,7 +96,7 @@ func (r *Reader) zigzag() int64 {
 	return int64(u>>1) ^ -int64(u&1)
 }
 
-// Int reads an integer of the given type; any other type is an error.
+// Int reads an integer of wire type t. A non-integer type is an error.
 func (r *Reader) Int(t Type) int64 {
 	switch t {
 	case I8:
@@ -109,16 +108,16 @@ func (r *Reader) Int(t Type) int64 {
 	return 0
 }
 
-// Int32 is Int where only 32 bits are allowed.
+// Int32 is like Int but fails if the value does not fit in 32 bits.
 func (r *Reader) Int32(t Type) int32 {
 	v := r.Int(t)
 	if v != int64(int32(v)) {
-		r.Fail(fmt.Errorf("metadata holds %d where 32 bits are the most", v))
+		r.Fail(fmt.Errorf("metadata value %d does not fit in 32 bits", v))
 	}
 	return int32(v)
 }
 
-// Bool reads a boolean field, whose value is its type.
+// Bool reads a boolean field, whose value is encoded in its type.
 func (r *Reader) Bool(t Type) bool {
 	if t != True && t != False {
 		r.mismatch(t, "a boolean")
@@ -126,7 +125,7 @@ func (r *Reader) Bool(t Type) bool {
 	return t == True
 }
 
-// Bytes reads a string; it shares the reader's memory.
+// Bytes reads a string. The result shares memory with the input.
 func (r *Reader) Bytes(t Type) []byte {
 	if t != Binary {
 		r.mismatch(t, "a string")
@@ -144,10 +143,10 @@ func (r *Reader) Bytes(t Type) []byte {
 	return r.b[r.pos-int(n) : r.pos : r.pos]
 }
 
-// Fields calls f with each field of a struct; f reads or skips its value.
+// Fields calls f for each field of a struct. f must read or skip the field's value.
 func (r *Reader) Fields(t Type, f func(id int16, t Type)) {
 	if t != Struct {
-		r.mismatch(t, "a structure")
+		r.mismatch(t, "a struct")
 		return
 	}
 	if !r.enter() {
@@ -172,7 +171,7 @@ func (r *Reader) Fields(t Type, f func(id int16, t Type)) {
 	}
 }
 
-// Elements calls f for each element of a list, which f reads or skips.
+// Elements calls f for each element of a list. f must read or skip the element.
 func (r *Reader) Elements(t Type, f func(t Type)) {
 	if t != List && t != Set {
 		r.mismatch(t, "a list")
@@ -191,14 +190,14 @@ func (r *Reader) Elements(t Type, f func(t Type)) {
 	}
 }
 
-// ListHeader reads the head of a list. There are at least n bytes after it.
+// ListHeader reads the header of a list. It guarantees that at least n bytes follow.
 func (r *Reader) ListHeader() (elem Type, n int) {
 	h := r.byte()
 	size := uint64(h >> 4)
 	if size == 15 {
 		size = r.uvarint()
 	}
-	if r.err == nil && size > uint64(len(r.b)-r.pos) { // an element has a byte at least
+	if r.err == nil && size > uint64(len(r.b)-r.pos) { // each element takes at least one byte
 		r.err = ErrShort
 	}
 	if r.err != nil {
@@ -214,7 +213,7 @@ func (r *Reader) Raw(t Type) []byte {
 	return r.b[from:r.pos:r.pos]
 }
 
-// Skip passes over the value of a field.
+// Skip skips the value of a field.
 func (r *Reader) Skip(t Type) {
 	switch t {
 	case True, False:
@@ -237,7 +236,7 @@ func (r *Reader) Skip(t Type) {
 	}
 }
 
-// skipElement differs from Skip in that booleans have a byte of their own.
+// skipElement is like Skip for a list or map element, where a boolean takes one byte.
 func (r *Reader) skipElement(t Type) {
 	if t == True || t == False {
 		r.byte()
@@ -273,7 +272,7 @@ func (r *Reader) jump(n int) {
 
 func (r *Reader) enter() bool {
 	if r.err == nil && r.depth >= maxDepth {
-		r.err = fmt.Errorf("metadata is nested deeper than %d", maxDepth)
+		r.err = fmt.Errorf("metadata is nested more than %d levels deep", maxDepth)
 	}
 	if r.err == nil {
 		r.depth++
@@ -282,5 +281,5 @@ func (r *Reader) enter() bool {
 }
 
 func (r *Reader) mismatch(t Type, want string) {
-	r.Fail(fmt.Errorf("metadata holds type %d where %s belongs", t, want))
+	r.Fail(fmt.Errorf("metadata has type %d, expected %s", t, want))
 }

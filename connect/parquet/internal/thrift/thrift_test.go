@@ -10,7 +10,8 @@ import (
 	"testing"
 )
 
-// writeFields writes random fields of all types to an open struct, and returns their values as text. Types that Parquet does not use are written by hand.
+// writeFields writes random fields of all types to an open struct and returns their values as a
+// string. Types that Parquet does not use are encoded by hand.
 func writeFields(r *rand.Rand, w *Writer, depth int) string {
 	var text strings.Builder
 	id := int16(0)
@@ -47,22 +48,22 @@ func writeFields(r *rand.Rand, w *Writer, depth int) string {
 		case 8:
 			w.field(id, Double)
 			w.Buf = binary.LittleEndian.AppendUint64(w.Buf, uint64(n))
-			value = "passed over"
+			value = "skipped"
 		case 9:
 			w.field(id, UUID)
 			w.Buf = append(w.Buf, make([]byte, 16)...)
-			value = "passed over"
+			value = "skipped"
 		case 10:
 			w.field(id, Map)
-			if w.Buf = append(w.Buf, 0); n > 0 { // two pairs of a text and a boolean
+			if w.Buf = append(w.Buf, 0); n > 0 { // two string-to-boolean entries
 				w.Buf = append(w.Buf[:len(w.Buf)-1], 2, byte(Binary)<<4|byte(True), 1, 'a', 1, 2, 'b', 'c', 2)
 			}
-			value = "passed over"
+			value = "skipped"
 		case 11:
 			if depth == 0 {
-				w.field(id, Set) // of booleans
+				w.field(id, Set) // a set of booleans
 				w.Buf = append(w.Buf, 2<<4|byte(False), 1, 2)
-				value = "passed over"
+				value = "skipped"
 				break
 			}
 			w.Struct(id)
@@ -77,7 +78,7 @@ func writeFields(r *rand.Rand, w *Writer, depth int) string {
 func readFields(r *Reader) string {
 	var text strings.Builder
 	r.Fields(Struct, func(id int16, t Type) {
-		value := "passed over"
+		value := "skipped"
 		switch t {
 		case I8, I16, I32, I64:
 			value = fmt.Sprint(r.Int(t))
@@ -98,7 +99,8 @@ func readFields(r *Reader) string {
 	return text.String()
 }
 
-// TestRandomValues reads what was written, and passes over it whole. Bytes that end within it are told as such.
+// TestRandomValues checks that random structs can be read back and skipped, and that truncated
+// input is reported as ErrShort.
 func TestRandomValues(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 9))
 	for n := range 500 {
@@ -111,7 +113,7 @@ func TestRandomValues(t *testing.T) {
 			t.Fatalf("%d: %s, %v, want %s", n, readFields(NewReader(all)), got.Err(), want)
 		}
 		if over := NewReader(all); len(over.Raw(Struct)) != len(w.Buf) || over.Err() != nil {
-			t.Fatalf("%d: %d of %d bytes are passed over, %v", n, over.Pos(), len(w.Buf), over.Err())
+			t.Fatalf("%d: %d of %d bytes are skipped, %v", n, over.Pos(), len(w.Buf), over.Err())
 		}
 		for range 10 {
 			cut := w.Buf[:r.IntN(len(w.Buf))]
@@ -124,7 +126,8 @@ func TestRandomValues(t *testing.T) {
 	}
 }
 
-// TestWrongValues: what is no value of the type that belongs there is an error, and stays the first one.
+// TestWrongValues checks that invalid or mistyped values cause an error, and that later calls
+// preserve the first error.
 func TestWrongValues(t *testing.T) {
 	deep := func(n int) string { return strings.Repeat("\x1c", n-1) + strings.Repeat("\x00", n) }
 	for _, c := range []struct {
@@ -136,8 +139,8 @@ func TestWrongValues(t *testing.T) {
 		{"\x00", func(r *Reader) { r.Bytes(List) }, "metadata holds type 9 where a string belongs"}, {"\x00", func(r *Reader) { r.Fields(Binary, nil) }, "metadata holds type 8 where a structure belongs"},
 		{"\x00", func(r *Reader) { r.Elements(Struct, nil) }, "metadata holds type 12 where a list belongs"}, {"\x00", func(r *Reader) { r.Skip(14) }, "metadata holds type 14 where a known type belongs"},
 		{"\xfe\xff\xff\xff\x0f", func(r *Reader) { r.Int32(I64) }, ""}, {"\x80\x80\x80\x80\x10", func(r *Reader) { r.Int32(I64) }, "metadata holds 2147483648 where 32 bits are the most"},
-		{strings.Repeat("\xff", 11), func(r *Reader) { r.Int(I64) }, "metadata holds a number of more than 64 bits"}, {deep(maxDepth + 1), func(r *Reader) { r.Skip(Struct) }, "metadata is nested deeper than 32"}, {deep(maxDepth), func(r *Reader) { r.Skip(Struct) }, ""},
-		{strings.Repeat("\x01\x3b\x00", maxDepth+1) + "\x00", func(r *Reader) { r.Skip(Map) }, "metadata is nested deeper than 32"}, // maps as the values of maps
+		{strings.Repeat("\xff", 11), func(r *Reader) { r.Int(I64) }, "metadata contains a number larger than 64 bits"}, {deep(maxDepth + 1), func(r *Reader) { r.Skip(Struct) }, "metadata is nested deeper than 32"}, {deep(maxDepth), func(r *Reader) { r.Skip(Struct) }, ""},
+		{strings.Repeat("\x01\x3b\x00", maxDepth+1) + "\x00", func(r *Reader) { r.Skip(Map) }, "metadata is nested deeper than 32"}, // deeply nested maps
 	} {
 		r := NewReader([]byte(c.bytes))
 		c.read(r)
@@ -145,7 +148,7 @@ func TestWrongValues(t *testing.T) {
 			t.Errorf("%x: %v, want %s", c.bytes, err, c.want)
 		}
 		if first := r.Err(); first != nil {
-			if n := r.Int(I32); n != 0 || len(r.Bytes(Binary)) > 0 || r.Err() != first { //nolint:errorlint // the very same
+			if n := r.Int(I32); n != 0 || len(r.Bytes(Binary)) > 0 || r.Err() != first { //nolint:errorlint // must be the identical error
 				t.Errorf("%x: behind an error %d is read, %v", c.bytes, n, r.Err())
 			}
 		}

@@ -2,17 +2,17 @@ package thrift
 
 import "encoding/binary"
 
-// Writer appends values to Buf. Fields are written in ascending order of their
-// numbers. It cannot fail.
+// A Writer appends encoded values to Buf. Fields must be written in ascending order of ID. Writing
+// cannot fail.
 type Writer struct {
 	Buf  []byte
-	last []int16 // the last field written, of each open struct
+	last []int16 // ID of the last field written in each open struct
 }
 
-// Begin opens a struct: the top-level one, or an element of a list.
+// Begin opens the top-level struct or a struct that is a list element.
 func (w *Writer) Begin() { w.last = append(w.last, 0) }
 
-// End closes the struct opened last.
+// End closes the innermost open struct.
 func (w *Writer) End() {
 	w.Buf = append(w.Buf, byte(Stop))
 	w.last = w.last[:len(w.last)-1]
@@ -33,19 +33,19 @@ func (w *Writer) zigzag(v int64) {
 	w.Buf = binary.AppendUvarint(w.Buf, uint64(v<<1)^uint64(v>>63))
 }
 
-// I32 writes a field of 32 bits.
+// I32 writes a 32-bit integer field.
 func (w *Writer) I32(id int16, v int32) {
 	w.field(id, I32)
 	w.zigzag(int64(v))
 }
 
-// I64 writes a field of 64 bits.
+// I64 writes a 64-bit integer field.
 func (w *Writer) I64(id int16, v int64) {
 	w.field(id, I64)
 	w.zigzag(v)
 }
 
-// I8 writes a field of 8 bits.
+// I8 writes an 8-bit integer field.
 func (w *Writer) I8(id int16, v int8) {
 	w.field(id, I8)
 	w.Buf = append(w.Buf, byte(v))
@@ -75,13 +75,13 @@ func (w *Writer) Element(v []byte) {
 // Int writes an integer as an element of a list.
 func (w *Writer) Int(v int64) { w.zigzag(v) }
 
-// Struct opens a field that is a struct; End closes it.
+// Struct opens a struct field, which must be closed with End.
 func (w *Writer) Struct(id int16) {
 	w.field(id, Struct)
 	w.Begin()
 }
 
-// List begins a field that is a list of n elements, which follow.
+// List starts a list field. The caller must then write its n elements.
 func (w *Writer) List(id int16, elem Type, n int) {
 	w.field(id, List)
 	if n < 15 {
@@ -92,7 +92,7 @@ func (w *Writer) List(id int16, elem Type, n int) {
 	w.Buf = binary.AppendUvarint(w.Buf, uint64(n))
 }
 
-// I16 writes a field of 16 bits.
+// I16 writes a 16-bit integer field.
 func (w *Writer) I16(id int16, v int16) {
 	w.field(id, I16)
 	w.zigzag(int64(v))
