@@ -1,4 +1,4 @@
-// Package archive reads a file within a zip archive.
+// Package archive reads files from zip archives.
 package archive
 
 import (
@@ -13,18 +13,20 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// IsZip reports whether a file begins as an archive does.
+// IsZip reports whether head starts with the zip signature.
 func IsZip(head []byte) bool { return strings.HasPrefix(string(head), "PK\x03\x04") }
 
-// Open returns the content of a member of an archive, and its name. Without a name it is the only one for which isData holds, or the only one at all. It owns in unless it fails.
+// Open returns the contents and the name of a member of a zip archive. If member is empty, Open
+// selects the only file for which isData returns true, or the only file in the archive. On success,
+// the result takes ownership of in.
 func Open(in scan.Input, member, display string, isData func(name string) bool) (scan.Input, string, error) {
 	if in.Size() < 0 {
-		return nil, "", &connect.Error{File: display, Msg: "a zip archive cannot be read from a pipe, as its index is at the end", Hint: "write it to a file first"}
+		return nil, "", &connect.Error{File: display, Msg: "cannot read a zip archive from a pipe because its index is at the end", Hint: "write it to a file first"}
 	}
 	scan.Prefetch(in, 0, in.Size())
 	z, err := zip.NewReader(in, in.Size())
 	if err != nil {
-		return nil, "", &connect.Error{File: display, Msg: "is not a zip archive that can be read: " + err.Error(), Hint: "copy or load it again", Err: err}
+		return nil, "", &connect.Error{File: display, Msg: "not a valid zip archive: " + err.Error(), Hint: "copy or download it again", Err: err}
 	}
 	var files, data []*zip.File
 	names := []string{}
@@ -41,33 +43,33 @@ func Open(in scan.Input, member, display string, isData func(name string) bool) 
 		data = files
 	}
 	if exact := slices.IndexFunc(data, func(f *zip.File) bool { return f.Name == member }); exact >= 0 {
-		data = data[exact : exact+1] // other names differ from it only in case
+		data = data[exact : exact+1] // the other matches differ only in case
 	}
 	switch {
 	case len(files) == 0:
-		return nil, "", &connect.Error{File: display, Msg: "is an archive without files", Err: connect.ErrEmpty}
+		return nil, "", &connect.Error{File: display, Msg: "the archive contains no files", Err: connect.ErrEmpty}
 	case len(data) == 0 && member != "":
-		return nil, "", &connect.Error{File: display, Msg: "has no file " + member, Hint: connect.Suggest(member, names)}
+		return nil, "", &connect.Error{File: display, Msg: "the archive does not contain " + member, Hint: connect.Suggest(member, names)}
 	case len(data) != 1:
-		return nil, "", &connect.Error{File: display, Msg: "is an archive of several files: " + listed(names), Hint: "name one behind it: (member = '" + names[0] + "')"}
+		return nil, "", &connect.Error{File: display, Msg: "the archive contains multiple files: " + listed(names), Hint: "select one after the file name: (member = '" + names[0] + "')"}
 	}
 	name := data[0].Name
 	r, err := OpenFile(z, data[0])
 	if _, described := errors.AsType[*connect.Error](err); described {
 		return nil, "", connect.WithFile(err, display)
 	} else if err != nil {
-		return nil, "", &connect.Error{File: display, Msg: name + " cannot be unpacked: " + err.Error(), Hint: "unpack the archive with another program", Err: err}
+		return nil, "", &connect.Error{File: display, Msg: name + " cannot be decompressed: " + err.Error(), Hint: "extract the archive with another tool", Err: err}
 	}
 	m := &Member{content: &memberReader{r, name, display}, archive: in, size: data[0].UncompressedSize64}
 	m.BufferedStream = scan.NewBufferedStream(m.content)
 	if others := slices.DeleteFunc(names, func(other string) bool { return other == name }); member == "" && len(others) > 0 {
-		m.Notice = fmt.Sprintf("read %s from the archive; (member = '%s') after the file name reads another: %s",
+		m.Notice = fmt.Sprintf("read %s from the archive; add (member = '%s') after the file name to read one of the other files: %s",
 			name, strings.ReplaceAll(others[0], "'", "''"), listed(others))
 	}
 	return m, name, nil
 }
 
-// maxListed is how many names a message has.
+// maxListed is the maximum number of names in a message.
 const maxListed = 10
 
 func listed(names []string) string {

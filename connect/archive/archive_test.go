@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// zipOf makes an archive of files whose content is their name.
+// zipOf builds an archive in which each file contains its own name.
 func zipOf(t *testing.T, names ...string) []byte {
 	t.Helper()
 	var b bytes.Buffer
@@ -34,7 +34,7 @@ func zipOf(t *testing.T, names ...string) []byte {
 	return b.Bytes()
 }
 
-// TestMembers finds the one file of an archive that is meant, or tells why there is none.
+// TestMembers checks which member of an archive is selected, and the error when none can be.
 func TestMembers(t *testing.T) {
 	var ten []string
 	for i := range 10 {
@@ -44,7 +44,7 @@ func TestMembers(t *testing.T) {
 	for _, tc := range []struct {
 		names  []string
 		member string
-		want   string // the file, or the beginning of the error
+		want   string // the selected file, or a prefix of the error
 	}{
 		{[]string{"a.csv"}, "", "a.csv"},
 		{[]string{"a.txt"}, "", "a.txt"},
@@ -77,12 +77,13 @@ func TestMembers(t *testing.T) {
 	}
 }
 
-// TestRefusals has files that are no archives, and such whose content cannot be unpacked.
+// TestRefusals checks the errors for files that are not archives and for members that cannot be
+// decompressed.
 func TestRefusals(t *testing.T) {
 	whole := zipOf(t, "a.csv")
 	unknown := bytes.Clone(whole)
 	index := bytes.LastIndex(unknown, []byte("PK\x01\x02"))
-	unknown[index+10] = 97 // the method of compression
+	unknown[index+10] = 97 // the compression method
 	for want, in := range map[string]conntest.File{
 		"t: a zip archive cannot be read from a pipe":                     {Data: whole, Stream: true},
 		"t: is not a zip archive that can be read: zip: not a valid":      {Data: whole[:len(whole)-1]},

@@ -13,7 +13,7 @@ import (
 // klauspost/compress decodes it.
 const (
 	windowBytes = 64 << 10
-	outputBytes = 256 << 10 // decoded at once
+	outputBytes = 256 << 10 // bytes decoded at a time
 	maxCodeBits = 15
 	fastBits    = 10 // codes up to this length are decoded by one table lookup
 	endOfBlock  = 256
@@ -24,12 +24,12 @@ var errDeflate64 = errors.New("invalid Deflate64 data")
 // deflate64Reader decompresses a Deflate64 stream.
 type deflate64Reader struct {
 	in    *bufio.Reader
-	bits  uint64 // input that is not consumed yet, least significant bit first
+	bits  uint64 // unconsumed input, least significant bit first
 	nbits int
-	err   error // the first one; the functions that read bits return zeros after it
+	err   error // first error; once set, bit reads return zeros
 
-	out  []byte // the window, followed by the output that Read has not returned
-	from int    // start of that output
+	out  []byte // the window, followed by output not yet returned by Read
+	from int    // index in out of the first unreturned byte
 
 	inBlock, lastBlock  bool // inBlock is set within a Huffman-coded block
 	literals, distances huffmanCode
@@ -222,12 +222,13 @@ func (d *deflate64Reader) symbol(h *huffmanCode) int {
 
 // huffmanCode is a canonical Huffman code (section 3.2.2).
 type huffmanCode struct {
-	fast    [1 << fastBits]uint16     // symbol<<4 | length, by the next bits of input; 0: no short code
+	fast    [1 << fastBits]uint16     // symbol<<4 | length, indexed by the next input bits; 0 for longer codes
 	first   [maxCodeBits + 1]int      // the first code of each length
-	symbols [maxCodeBits + 1][]uint16 // by length, in the order of their codes
+	symbols [maxCodeBits + 1][]uint16 // indexed by code length, sorted by code
 }
 
-// set builds the code from the length for each symbol. It returns false if there are too many codes.
+// set builds the code from the code length of each symbol. It returns false if the code is
+// oversubscribed.
 func (h *huffmanCode) set(lengths []uint8) bool {
 	clear(h.fast[:])
 	for length := range h.symbols {

@@ -12,29 +12,30 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// maxExtractedBytes bounds the temporary file of Extract.
+// maxExtractedBytes is the maximum size of the temporary file that Extract creates.
 const maxExtractedBytes = 4 << 30
 
-// Member is the input that Open returns: a stream of the content of a member. It owns the archive.
+// A Member is the input that Open returns. It streams the contents of one archive member and owns
+// the archive.
 type Member struct {
 	*scan.BufferedStream
-	Notice string // names the member that was chosen among several; empty if there was no choice
+	Notice string // says which member was chosen; empty if there was only one
 
 	content *memberReader
 	archive scan.Input
-	size    uint64 // the zip reader fails if the content is longer
+	size    uint64 // uncompressed size, enforced by the zip reader
 }
 
 // Close closes the archive.
 func (m *Member) Close() error { return errors.Join(m.content.Close(), m.archive.Close()) }
 
 // Extract copies the member to a temporary file, for formats that need random access. Closing the
-// result closes m as well; discard instead removes only the temporary file.
+// result also closes m. Calling discard instead removes only the temporary file.
 func (m *Member) Extract(ctx context.Context) (_ scan.Input, discard func() error, err error) {
 	name, display := m.content.name, m.content.display
 	if m.size > maxExtractedBytes {
 		return nil, nil, &connect.Error{
-			File: display, Msg: fmt.Sprintf("%s is larger than %d GB, which is the limit for its format in an archive", name, maxExtractedBytes>>30),
+			File: display, Msg: fmt.Sprintf("%s is larger than %d GB, the limit for reading this format from an archive", name, maxExtractedBytes>>30),
 			Hint: "extract it first", Err: errors.ErrUnsupported,
 		}
 	}
@@ -73,7 +74,7 @@ func (e *extractedMember) Size() int64  { return e.size }
 func (e *extractedMember) Forget(int64) {}
 func (e *extractedMember) Close() error { return errors.Join(e.File.Close(), e.member.Close()) }
 
-// memberReader names the archive and the member in errors.
+// memberReader adds the names of the archive and the member to read errors.
 type memberReader struct {
 	io.ReadCloser
 	name, display string
@@ -82,7 +83,7 @@ type memberReader struct {
 // Read implements io.Reader.
 func (r *memberReader) Read(p []byte) (int, error) {
 	n, err := r.ReadCloser.Read(p)
-	if _, described := errors.AsType[*connect.Error](err); err != nil && err != io.EOF && !described { //nolint:errorlint // as above
+	if _, described := errors.AsType[*connect.Error](err); err != nil && err != io.EOF && !described { //nolint:errorlint // a wrapped EOF is an error
 		err = &connect.Error{File: r.display, Msg: "cannot decompress " + r.name + ": " + err.Error(), Hint: "copy or download the archive again", Err: err}
 	}
 	return n, err

@@ -25,16 +25,17 @@ const (
 	flagLZMAEndMarker = 1 << 1
 )
 
-// streamMethods are the methods whose data has the same format as a compressed file.
+// streamMethods are the zip methods whose data has the same format as a standalone compressed file.
 var streamMethods = map[uint16]string{12: compress.Bzip2, 93: compress.Zstd, 95: compress.Xz}
 
-// OpenFile is f.Open with more compression methods. f is an entry of z, on which OpenFile must not be
-// called concurrently. The reader verifies the size and the checksum.
+// OpenFile is like f.Open but supports more compression methods. f must be an entry of z, and
+// OpenFile must not be called concurrently for the same z. The returned reader verifies the size
+// and the checksum.
 func OpenFile(z *zip.Reader, f *zip.File) (io.ReadCloser, error) {
 	if f.Flags&flagEncrypted != 0 {
 		return nil, &connect.Error{Msg: f.Name + " is encrypted", Hint: "extract it with its password first", Err: errors.ErrUnsupported}
 	}
-	var failed error // a zip.Decompressor cannot return one
+	var failed error // a zip.Decompressor cannot return an error
 	register := func(open func(io.Reader) (io.Reader, func(), error)) {
 		z.RegisterDecompressor(f.Method, func(compressed io.Reader) io.ReadCloser {
 			d := &decompressor{}
@@ -53,7 +54,7 @@ func OpenFile(z *zip.Reader, f *zip.File) (io.ReadCloser, error) {
 	case kind != "":
 		register(func(r io.Reader) (io.Reader, func(), error) {
 			buffered := bufio.NewReader(r)
-			head, _ := buffered.Peek(compress.WindowHeadBytes) // the decompressor reports a failed read
+			head, _ := buffered.Peek(compress.WindowHeadBytes) // the decompressor reports any read error
 			if err := compress.ClaimWindow(kind, head); err != nil {
 				return nil, nil, err
 			}
@@ -78,7 +79,8 @@ func (d *decompressor) Close() error {
 	return nil
 }
 
-// newLZMAReader converts the header of section 5.8.8 of APPNOTE.TXT to that of a .lzma file.
+// newLZMAReader returns a reader for an LZMA member. It converts the header described in section
+// 5.8.8 of APPNOTE.TXT to a .lzma file header.
 func newLZMAReader(r io.Reader, f *zip.File) (io.Reader, error) {
 	var h struct {
 		Version, PropertiesSize uint16
@@ -93,7 +95,7 @@ func newLZMAReader(r io.Reader, f *zip.File) (io.Reader, error) {
 	}
 	dictionary := max(min(uint64(h.Dictionary), f.UncompressedSize64), lzma.MinDictCap)
 	if dictionary > compress.MaxWindow {
-		return nil, fmt.Errorf("its LZMA dictionary is larger than %d MB, which is the limit", compress.MaxWindow>>20)
+		return nil, fmt.Errorf("its LZMA dictionary exceeds the limit of %d MB", compress.MaxWindow>>20)
 	}
 	if err := scan.ClaimMemory("decompression window", int64(dictionary)); err != nil {
 		return nil, err

@@ -21,8 +21,8 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// sample is the content of the archives in testdata, which Python's zipfile and inflate64 wrote. It
-// repeats a block at a distance beyond Deflate's 32 KB.
+// sample returns the contents of the archives in testdata, which were written by Python's zipfile
+// and inflate64. It repeats a block at a distance beyond Deflate's 32 KB window.
 func sample() []byte {
 	var block strings.Builder
 	for i := range 1500 {
@@ -41,7 +41,7 @@ func readMember(data []byte) ([]byte, error) {
 	return io.ReadAll(io.NewSectionReader(in, 0, 1<<30))
 }
 
-// rawZip makes an archive from data that is already compressed.
+// rawZip builds an archive from data that is already compressed.
 func rawZip(t testing.TB, header zip.FileHeader, compressed, content []byte) []byte {
 	t.Helper()
 	header.Name, header.CRC32 = "t.txt", crc32.ChecksumIEEE(content)
@@ -121,7 +121,8 @@ func TestDeflate64Blocks(t *testing.T) {
 	}
 }
 
-// A fixed block with the literal a, then code 285 with 997 in its extra bits, at distance 1.
+// The input is a fixed Huffman block that contains the literal 'a', followed by length code 285
+// with 997 in its extra bits, at distance 1.
 func TestDeflate64LongMatch(t *testing.T) {
 	want := bytes.Repeat([]byte{'a'}, 1001)
 	if got, err := readMember(rawZip(t, zip.FileHeader{Method: 9}, []byte("\x4b\x1c\x2d\x1f\x00\x00"), want)); err != nil || !bytes.Equal(got, want) {

@@ -2,33 +2,33 @@ package compress
 
 import "io"
 
-// Pieces in which data is unpacked ahead of its reader, and how many.
+// The size and the number of the buffers that are decompressed ahead of the reader.
 const (
 	aheadBytes  = 256 << 10
 	aheadPieces = 3
 )
 
-// asyncReader reads in a goroutine of its own, so that unpacking and the use
-// of the data take two cores.
+// asyncReader reads ahead in a separate goroutine, so that decompression and parsing run on two
+// cores.
 type asyncReader struct {
 	full  chan piece
 	free  chan []byte
 	stop  chan struct{}
 	ended chan struct{}
 	cur   piece
-	rest  []byte // of cur
+	rest  []byte // unread part of cur
 }
 
 type piece struct {
 	buf []byte
 	n   int
-	err error // after the n bytes
+	err error // returned after the n bytes
 }
 
 func newAsyncReader(r io.Reader) *asyncReader {
 	a := &asyncReader{full: make(chan piece, aheadPieces), free: make(chan []byte, aheadPieces), stop: make(chan struct{}), ended: make(chan struct{})}
 	for range aheadPieces {
-		a.free <- nil // allocated when it is needed
+		a.free <- nil // allocated on first use
 	}
 	go a.run(r)
 	return a
@@ -79,6 +79,6 @@ func (a *asyncReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// cancel makes the goroutine end; wait returns when it has.
+// cancel signals the goroutine to exit. Call wait to block until it has exited.
 func (a *asyncReader) cancel() { close(a.stop) }
 func (a *asyncReader) wait()   { <-a.ended }

@@ -1,8 +1,7 @@
-// Package compress reads and writes files compressed as a whole, .gz (RFC
-// 1952) and .zst (RFC 8878), and reads .bz2 and .xz. The uncompressed text can only be read front to back.
+// Package compress handles whole-file compression. It reads and writes .gz (RFC 1952) and .zst (RFC
+// 8878), and reads .bz2 and .xz. Decompressed data can only be read sequentially.
 //
-// The decompressors are those of klauspost/compress: they are quicker than the
-// standard library's, which has no zstd.
+// It uses klauspost/compress, which is faster than the standard library and also supports zstd.
 package compress
 
 import (
@@ -25,21 +24,21 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// The compressions, by the ending of a file's name.
+// The compression formats, named by file extension.
 const (
 	Gzip  = "gz"
 	Zstd  = "zst"
-	Bzip2 = "bz2" // it is only read, as is the next
+	Bzip2 = "bz2" // Bzip2 and Xz are read-only
 	Xz    = "xz"
 )
 
-// MaxWindow is how far back zstd data may refer, and so about what unpacking
-// it needs in memory, whatever the file declares. `zstd --long` makes 128 MB.
+// MaxWindow is the largest accepted zstd window. It limits the memory that decompression needs,
+// regardless of what the file declares. `zstd --long` uses a 128 MB window.
 const MaxWindow = 128 << 20
 
-// Open returns what in unpacks to, as an input of unknown size. It owns in
-// unless it fails. Memory is bounded whatever the file declares, and nothing
-// is unpacked that is not asked for.
+// Open returns the decompressed contents of in as an input of unknown size, and takes ownership of
+// in on success. Memory use is bounded regardless of what the file declares, and data is
+// decompressed on demand.
 func Open(in scan.Input, kind, display string) (scan.Input, error) {
 	head := make([]byte, HeadBytes, WindowHeadBytes)
 	if n, err := in.ReadAt(head, 0); err != nil && !errors.Is(err, io.EOF) {
@@ -47,7 +46,7 @@ func Open(in scan.Input, kind, display string) (scan.Input, error) {
 	} else if n > 0 && Detect(head[:n]) != kind {
 		return nil, damageError(gzip.ErrHeader, kind, display)
 	}
-	if in.Size() >= 0 && (kind == Zstd || kind == Xz) { // on a pipe, waiting for more bytes could hold back the first rows
+	if in.Size() >= 0 && (kind == Zstd || kind == Xz) { // on a pipe, waiting for more bytes could delay the first rows
 		n, err := in.ReadAt(head[:WindowHeadBytes], 0)
 		if err != nil && !errors.Is(err, io.EOF) {
 			return nil, scan.ReadError(err, display)
@@ -63,11 +62,12 @@ func Open(in scan.Input, kind, display string) (scan.Input, error) {
 		return nil, damageError(err, kind, display)
 	}
 	a := newAsyncReader(r)
-	return &compressedInput{BufferedStream: scan.NewBufferedStream(&unpackedReader{a, kind, display}), packed: in, from: from, ahead: a, stop: stop}, nil
+	return &compressedInput{BufferedStream: scan.NewBufferedStream(&decompressingReader{a, kind, display}), compressed: in, from: from, ahead: a, stop: stop}, nil
 }
 
-// Reader returns the unpacked content of in. It uses up to so many goroutines if that helps. stop frees its resources, and leaves in alone. Memory is
-// bounded whatever the data declares.
+// Reader returns a reader that decompresses in, using at most the given number of goroutines. stop
+// releases its resources but does not close in. Memory use is bounded regardless of what the data
+// declares.
 func Reader(in io.Reader, kind string, goroutines int) (r io.Reader, stop func(), err error) {
 	switch kind {
 	case Gzip:
@@ -75,7 +75,7 @@ func Reader(in io.Reader, kind string, goroutines int) (r io.Reader, stop func()
 		if err != nil {
 			return nil, nil, err
 		}
-		return z, func() { _ = z.Close() }, nil // its error is that of the last Read, told there
+		return z, func() { _ = z.Close() }, nil // Close only repeats the error from the last Read
 	case Zstd:
 		z, err := zstd.NewReader(in, zstd.WithDecoderConcurrency(goroutines), zstd.WithDecoderMaxWindow(MaxWindow), zstd.WithDecoderLowmem(true))
 		if err != nil {
@@ -91,42 +91,42 @@ func Reader(in io.Reader, kind string, goroutines int) (r io.Reader, stop func()
 	return nil, nil, errkind.Internal.Errorf("internal: unknown compression %q", kind)
 }
 
-// compressedInput is a stream with the file under it.
+// compressedInput is a decompressed stream together with its underlying file.
 type compressedInput struct {
 	*scan.BufferedStream
-	packed scan.Input
-	from   *reader
-	ahead  *asyncReader
-	stop   func()
+	compressed scan.Input
+	from       *reader
+	ahead      *asyncReader
+	stop       func()
 }
 
-// Interrupt ends a read that waits for a pipe.
+// Interrupt unblocks a read that is waiting on a pipe.
 func (i *compressedInput) Interrupt() {
-	if f, ok := i.packed.(interface{ Interrupt() }); ok {
+	if f, ok := i.compressed.(interface{ Interrupt() }); ok {
 		f.Interrupt()
 	}
 }
 
-// Packed tells how much of the compressed file has been read and its size, 0
-// where that is not known. It may be called concurrently.
+// Packed returns the number of compressed bytes read so far and the size of the compressed file, or
+// 0 if the size is unknown. It is safe for concurrent use.
 func (i *compressedInput) Packed() (read, size int64) {
-	return i.from.off.Load(), max(i.packed.Size(), 0)
+	return i.from.off.Load(), max(i.compressed.Size(), 0)
 }
 
-// Close stops unpacking and closes the file.
+// Close stops decompression and closes the file.
 func (i *compressedInput) Close() error {
 	i.ahead.cancel()
-	err := i.packed.Close() // which ends a read that waits
+	err := i.compressed.Close() // also unblocks a pending read
 	i.ahead.wait()
 	i.stop()
-	i.stop = func() {} // drops the decoder and its window, since a plan may keep the closed input
+	i.stop = func() {} // release the decoder and its window; a plan may retain the closed input
 	return err
 }
 
-// reader reads an input front to back.
+// reader reads an input sequentially.
 type reader struct {
 	in  scan.Input
-	off atomic.Int64 // written by Read only
+	off atomic.Int64 // written only by Read
 }
 
 func (r *reader) Read(p []byte) (int, error) {
@@ -145,13 +145,13 @@ func (r *reader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// unpackedReader adds the file to errors in the packed data.
-type unpackedReader struct {
+// decompressingReader adds the file name to decompression errors.
+type decompressingReader struct {
 	r             io.Reader
 	kind, display string
 }
 
-func (u *unpackedReader) Read(p []byte) (int, error) {
+func (u *decompressingReader) Read(p []byte) (int, error) {
 	n, err := u.r.Read(p)
 	if err != nil && err != io.EOF { //nolint:errorlint // a wrapped EOF is an error
 		err = damageError(err, u.kind, u.display)
@@ -160,28 +160,28 @@ func (u *unpackedReader) Read(p []byte) (int, error) {
 }
 
 func damageError(err error, kind, display string) error {
-	if told := (*connect.Error)(nil); errors.As(err, &told) {
-		return told
+	if described := (*connect.Error)(nil); errors.As(err, &described) {
+		return described
 	}
 	name := map[string]string{Gzip: "gzip", Zstd: "zstd", Bzip2: "bzip2", Xz: "xz"}[kind]
-	e := &connect.Error{File: display, Err: err, Hint: "make it anew from its origin; what has been read of it may be wrong"}
+	e := &connect.Error{File: display, Err: err, Hint: "recreate the file from its source; the data read so far may be wrong"}
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		e.Msg = "its " + name + " data is cut short"
+		e.Msg = "the " + name + " data is truncated"
 	case errors.Is(err, gzip.ErrHeader), errors.Is(err, zstd.ErrMagicMismatch):
-		e.Msg, e.Hint = "is not "+name+" data, as its name says", "give it the name of what it holds"
+		e.Msg, e.Hint = "the file is not "+name+" data, despite its extension", "rename the file to match its contents"
 	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded), errors.As(err, new(*lzma.ErrDictSize)):
-		e.Msg, e.Hint = fmt.Sprintf("unpacking it would take more than %d MB of memory", MaxWindow>>20), "compress it without --ultra --long"
+		e.Msg, e.Hint = fmt.Sprintf("decompressing the file would need more than %d MB of memory", MaxWindow>>20), "compress it without --ultra --long"
 	default:
-		e.Msg = "its " + name + " data is damaged: " + err.Error()
+		e.Msg = "the " + name + " data is damaged: " + err.Error()
 	}
 	return e
 }
 
-// HeadBytes is how much of a file Detect needs.
+// HeadBytes is the number of leading bytes that Detect needs.
 const HeadBytes = 6
 
-// Detect returns which compression data begins like, or "".
+// Detect returns the compression format whose signature head starts with, or "" if there is none.
 func Detect(head []byte) string {
 	switch {
 	case bytes.HasPrefix(head, []byte("\x1F\x8B")):
@@ -192,47 +192,47 @@ func Detect(head []byte) string {
 		return Bzip2
 	case bytes.HasPrefix(head, []byte("\xFD7zXZ\x00")):
 		return Xz
-	case len(head) >= 4 && head[0]&0xF0 == 0x50 && string(head[1:4]) == "\x2A\x4D\x18": // a frame to be skipped, with which pzstd begins
+	case len(head) >= 4 && head[0]&0xF0 == 0x50 && string(head[1:4]) == "\x2A\x4D\x18": // a skippable frame, which pzstd writes first
 		return Zstd
 	}
 	return ""
 }
 
-// Create returns an out that compresses its input. Each commit makes output that
-// is whole on its own: two of them, one behind the other, are a valid file.
+// Create returns an output that compresses the data written to it. Each commit produces a complete
+// compressed stream, so two outputs can be concatenated into a valid file.
 func Create(out write.Output, kind string) (write.Output, error) {
 	switch kind {
 	case Gzip:
-		return &packingWriter{out, gzip.NewWriter(out)}, nil
+		return &compressingWriter{out, gzip.NewWriter(out)}, nil
 	case Zstd:
 		z, err := zstd.NewWriter(out, zstd.WithEncoderConcurrency(2), zstd.WithLowerEncoderMem(true))
 		if err != nil {
 			return nil, err
 		}
-		return &packingWriter{out, z}, nil
+		return &compressingWriter{out, z}, nil
 	}
 	return nil, errkind.Internal.Errorf("internal: unknown compression %q", kind)
 }
 
-type packingWriter struct {
+type compressingWriter struct {
 	write.Output
 	z io.WriteCloser
 }
 
 // Write compresses p.
-func (p *packingWriter) Write(b []byte) (int, error) { return p.z.Write(b) }
+func (p *compressingWriter) Write(b []byte) (int, error) { return p.z.Write(b) }
 
-// Commit ends the compressed data and commits it.
-func (p *packingWriter) Commit() error {
+// Commit finishes the compressed stream and commits the output.
+func (p *compressingWriter) Commit() error {
 	if err := p.z.Close(); err != nil {
 		return errors.Join(err, p.Output.Abort())
 	}
 	return p.Output.Commit()
 }
 
-// Abort drops the output.
-func (p *packingWriter) Abort() error {
+// Abort discards the output.
+func (p *compressingWriter) Abort() error {
 	err := p.Output.Abort()
-	_ = p.z.Close() // frees its goroutines; where it writes to is gone
+	_ = p.z.Close() // only to stop its goroutines; the output is already discarded
 	return err
 }

@@ -19,7 +19,6 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// pack compresses text.
 func pack(t testing.TB, kind string, text []byte) []byte {
 	t.Helper()
 	var b bytes.Buffer
@@ -36,7 +35,7 @@ func pack(t testing.TB, kind string, text []byte) []byte {
 	return b.Bytes()
 }
 
-// unpack reads compressed data to its end, a piece at a time.
+// unpack decompresses all of the data, reading one chunk at a time.
 func unpack(kind string, packed []byte) ([]byte, error) {
 	in, err := compress.Open(conntest.File{Data: packed}, kind, "t."+kind)
 	if err != nil {
@@ -78,7 +77,7 @@ func TestRoundTrip(t *testing.T) {
 			if err != nil || !bytes.Equal(got, want) {
 				t.Errorf("%s: %d bytes of %d, %v", kind, len(got), len(want), err)
 			}
-			// One file behind the other is a file.
+			// The concatenation of two files is a valid file.
 			got, err = unpack(kind, append(bytes.Clone(packed), packed...))
 			if err != nil || !bytes.Equal(got, append(bytes.Clone(want), want...)) {
 				t.Errorf("%s twice: %d bytes, %v", kind, len(got), err)
@@ -87,7 +86,8 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// Whatever is cut off or flipped, it is an error: both formats have checksums.
+// TestDamage checks that truncation and bit flips are always detected, because both formats have
+// checksums.
 func TestDamage(t *testing.T) {
 	want := text()
 	r := rand.New(rand.NewPCG(3, 4))
@@ -105,7 +105,7 @@ func TestDamage(t *testing.T) {
 				t.Errorf("%s with byte %d flipped: no error", kind, at)
 			}
 		}
-		if _, err := unpack(kind, nil); (err == nil) != (kind == compress.Zstd) || err != nil && !strings.Contains(err.Error(), "is cut short") { // of zstd's frames there may be none
+		if _, err := unpack(kind, nil); (err == nil) != (kind == compress.Zstd) || err != nil && !strings.Contains(err.Error(), "is cut short") { // a zstd file may have zero frames
 			t.Errorf("%s without a byte: %v", kind, err)
 		}
 		if _, err := unpack(kind, []byte("n,m\n1,2\n3,4\n")); err == nil || !strings.Contains(err.Error(), "as its name says") {
@@ -114,7 +114,8 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// A file may not declare how much memory reading it takes.
+// TestWindowIsBounded checks that a file cannot force a large allocation by declaring a large
+// window.
 func TestWindowIsBounded(t *testing.T) {
 	var b bytes.Buffer
 	z, err := zstd.NewWriter(&b, zstd.WithWindowSize(zstd.MaxWindowSize), zstd.WithSingleSegment(false))
@@ -124,7 +125,7 @@ func TestWindowIsBounded(t *testing.T) {
 	if _, err := z.Write(text()); err != nil {
 		t.Fatal(err)
 	}
-	if err := z.Flush(); err != nil { // so that its size is not known when the head is written
+	if err := z.Flush(); err != nil { // so that the header is written before the size is known
 		t.Fatal(err)
 	}
 	if err := z.Close(); err != nil {
@@ -142,7 +143,7 @@ func TestWindowIsBounded(t *testing.T) {
 	}
 }
 
-// A bomb is unpacked only as far as it is read.
+// TestBomb checks that a decompression bomb is decompressed only as far as it is read.
 func TestBomb(t *testing.T) {
 	zeros := make([]byte, 24<<20)
 	for _, kind := range []string{compress.Gzip, compress.Zstd} {
@@ -167,7 +168,8 @@ func TestBomb(t *testing.T) {
 	}
 }
 
-// Files of several members or frames are read as one, as are those that zeros pad, and those that begin with a frame to be skipped.
+// TestParts reads files that have several members or frames, zero padding, or a leading skippable
+// frame.
 func TestParts(t *testing.T) {
 	a, b := []byte("a,b\n1,2\n"), []byte("3,4\n")
 	want := string(a) + string(b)
@@ -187,7 +189,7 @@ func TestParts(t *testing.T) {
 	}
 }
 
-// TestDetect has the first bytes of packed data, and of other data that begins nearly so.
+// TestDetect checks the signatures of the compression formats and some near misses.
 func TestDetect(t *testing.T) {
 	for head, want := range map[string]string{
 		"\x1F\x8B\x08": compress.Gzip, "\x1F\x8B": compress.Gzip, "\x1F": "", "\x1F\x8C": "",

@@ -8,7 +8,8 @@ import (
 	"github.com/klauspost/compress/gzip"
 )
 
-// gzipMembers reads the members of a gzip file one behind the other. Zeros may follow the last, as tapes and some programs pad files.
+// gzipMembers reads the concatenated members of a gzip file. The last member may be followed by
+// zeros, which tape archives and some tools add as padding.
 type gzipMembers struct {
 	in *bufio.Reader
 	z  *gzip.Reader
@@ -34,12 +35,13 @@ func (m *gzipMembers) Read(p []byte) (int, error) {
 		n, err = m.z.Read(p)
 	}
 	if errors.Is(err, io.EOF) {
-		err = nil // there may be another member: the next call tells
+		err = nil // the next call checks for another member
 	}
 	return n, err
 }
 
-// next begins the next member, behind zeros; it returns io.EOF where there is none.
+// next skips zero padding and starts the next member. It returns io.EOF if there are no more
+// members.
 func (m *gzipMembers) next() error {
 	for {
 		c, err := m.in.ReadByte()
@@ -49,7 +51,7 @@ func (m *gzipMembers) next() error {
 		if c == 0 {
 			continue
 		}
-		_ = m.in.UnreadByte() // cannot fail behind ReadByte
+		_ = m.in.UnreadByte() // cannot fail after ReadByte
 		if err := m.z.Reset(m.in); err != nil {
 			if errors.Is(err, io.EOF) {
 				return io.ErrUnexpectedEOF
@@ -61,5 +63,5 @@ func (m *gzipMembers) next() error {
 	}
 }
 
-// Close frees the reader.
+// Close releases the reader's resources.
 func (m *gzipMembers) Close() error { return m.z.Close() }

@@ -9,16 +9,17 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// WindowHeadBytes is enough of a file for ClaimWindow.
+// WindowHeadBytes is the number of leading bytes that ClaimWindow needs.
 const WindowHeadBytes = 64
 
-// ClaimWindow fails if the process cannot afford to decompress data that begins with head.
+// ClaimWindow returns an error if the process does not have enough memory to decompress data that
+// starts with head.
 func ClaimWindow(kind string, head []byte) error {
 	return scan.ClaimMemory("decompression window", declaredWindow(kind, head))
 }
 
-// declaredWindow returns the memory that the first frame or block of a file needs for decompression,
-// or 0 if that is small or the header is not understood.
+// declaredWindow returns the memory needed to decompress the first frame or block of a file. It
+// returns 0 if the amount is small or the header cannot be parsed.
 func declaredWindow(kind string, head []byte) int64 {
 	switch kind {
 	case Zstd:
@@ -36,7 +37,8 @@ func declaredWindow(kind string, head []byte) int64 {
 	return 0
 }
 
-// xzDictionarySize reads the first block header (section 3.1 of the .xz format) if its first filter is LZMA2.
+// xzDictionarySize returns the dictionary size from the first block header (section 3.1 of the .xz
+// format), or 0 if the first filter is not LZMA2.
 func xzDictionarySize(head []byte) int64 {
 	const flagsOffset, hasCompressedSize, hasUncompressedSize, lzma2 = 13, 0x40, 0x80, 0x21
 	if len(head) <= flagsOffset {
@@ -51,6 +53,6 @@ func xzDictionarySize(head []byte) int64 {
 	if len(rest) < 3 || rest[0] != lzma2 {
 		return 0
 	}
-	size, _ := lzma.DecodeDictCap(rest[2]) // 0 for an invalid one, which the reader reports
+	size, _ := lzma.DecodeDictCap(rest[2]) // 0 for an invalid size, which the reader reports
 	return size
 }

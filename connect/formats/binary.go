@@ -12,16 +12,17 @@ import (
 	"github.com/rainsql/rainsql/connect/xlsx"
 )
 
-// openBinary opens a format that needs random access. A member of an archive is extracted first.
+// openBinary opens a file in a format that needs random access. An archive member is extracted
+// first.
 func openBinary(ctx context.Context, in scan.Input, k fileKind, display string, o connect.Options) (_ connect.Source, err error) {
 	if k.compression == zipped {
-		if in, err = unpack(in, k, display, o); err != nil {
+		if in, err = decompress(in, k, display, o); err != nil {
 			return nil, err
 		}
 	}
 	member, inArchive := in.(*archive.Member)
-	if inArchive && member.Notice != "" && k.format != "xlsx" { // these sources cannot report the choice
-		return nil, &connect.Error{File: display, Msg: "is an archive of several files", Hint: "select the " + k.format + " file with (member = '…')"}
+	if inArchive && member.Notice != "" && k.format != "xlsx" { // these sources cannot report which member was chosen
+		return nil, &connect.Error{File: display, Msg: "the archive contains multiple files", Hint: "select the " + k.format + " file with (member = '…')"}
 	}
 	if inArchive {
 		var discard func() error
@@ -40,7 +41,7 @@ func openBinary(ctx context.Context, in scan.Input, k fileKind, display string, 
 	case "xlsx":
 		src, err := xlsx.OpenSource(ctx, in, display, o)
 		if err != nil {
-			return nil, err // not src: a nil *Source would be a Source
+			return nil, err // avoid returning a nil *Source as a non-nil interface
 		}
 		if inArchive && member.Notice != "" {
 			src.Notices = append(src.Notices, member.Notice)

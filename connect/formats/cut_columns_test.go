@@ -17,13 +17,14 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// pipe is a file that can be read once.
+// pipe is an input that can be read only once.
 type pipe struct{ *scan.BufferedStream }
 
 func (pipe) Close() error { return nil }
 
-// TestColumnsCutAnywhere reads files of columns that end after any number of their bytes. Those with an index at their end are refused; what is read as a stream
-// gives the record batches that are whole, and an error unless it ends behind one.
+// TestColumnsCutAnywhere reads columnar files that are truncated at every possible length. Formats
+// with a footer must be rejected. A stream must return its complete record batches, followed by an
+// error unless it ends at a batch boundary.
 func TestColumnsCutAnywhere(t *testing.T) {
 	var cols []arrow.Array
 	for i, values := range []string{`[1, 2, 3, 4, 5, 6]`, `["x", null, "a text of more than twelve bytes", "", "y", "z"]`} {
@@ -41,7 +42,7 @@ func TestColumnsCutAnywhere(t *testing.T) {
 			part := []arrow.Array{array.NewSlice(cols[0], from, from+2), array.NewSlice(cols[1], from, from+2)}
 			err = s.Write(part, 2)
 			if f, ok := s.(interface{ Flush() error }); ok && err == nil {
-				err = f.Flush() // a record batch for each
+				err = f.Flush() // write each part as a separate record batch
 			}
 			release(part)
 		}
@@ -66,7 +67,7 @@ func TestColumnsCutAnywhere(t *testing.T) {
 		if err != nil || len(whole) != 6 {
 			t.Fatalf("%s: %q, %v", format, whole, err)
 		}
-		ends := 0 // without an error
+		ends := 0 // lengths that are read without an error
 		for n := range out.Len() {
 			for _, once := range []bool{false, true} {
 				got, err := read(n, once)
@@ -78,7 +79,7 @@ func TestColumnsCutAnywhere(t *testing.T) {
 				}
 			}
 		}
-		if format == "arrows" && ends > out.Len()/10 { // behind the schema and each batch, whose last bytes are padding
+		if format == "arrows" && ends > out.Len()/10 { // valid ends are in the padding after the schema and each batch
 			t.Errorf("a stream ends well at %d of %d places", ends, out.Len())
 		}
 	}

@@ -13,8 +13,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestFilesCutAnywhere reads files that end after any number of their bytes, as those of a full disk or a killed program do. The rows before the end are
-// right, and half a row of JSON is never taken for a row.
+// TestFilesCutAnywhere reads files that are truncated at every possible length, as by a full disk
+// or a killed process. The complete rows must be correct, and a partial JSON row must never be
+// returned.
 func TestFilesCutAnywhere(t *testing.T) {
 	schema := types.Schema{
 		{Name: "n", Type: types.INT}, {Name: "s", Type: types.STRING}, {Name: "l", Type: types.ListOf(types.INT)},
@@ -31,7 +32,7 @@ func TestFilesCutAnywhere(t *testing.T) {
 	for _, tt := range []struct {
 		format, text string
 		columns      types.Schema
-		half         int // rows that half a row may give
+		half         int // number of rows that a partial row may produce
 	}{
 		{"jsonl", strings.Join(objects, "\n") + "\n", schema, 0},
 		{"json", "[" + strings.Join(objects, ",\n") + "]\n", schema, 0},
@@ -45,7 +46,7 @@ func TestFilesCutAnywhere(t *testing.T) {
 				alloc := memory.NewCheckedAllocator(memory.DefaultAllocator)
 				defer alloc.AssertSize(t, 0)
 				o := connect.Options{Columns: tt.columns, OnError: onError}
-				if tt.half == 0 { // so that the file has no other columns
+				if tt.half == 0 { // so that the file has no additional columns
 					o = connect.Options{OnError: onError, PlanningNotes: connect.PlanningNotes{KnownColumns: tt.columns}}
 				}
 				src, err := formats.Open(t.Context(), conntest.File{Data: []byte(text)}, "t."+tt.format, "t."+tt.format, o)
@@ -68,7 +69,7 @@ func TestFilesCutAnywhere(t *testing.T) {
 						same++
 					}
 					if onError == "null" && len(got) > same && !slices.ContainsFunc(got[same], func(cell string) bool { return cell != conntest.Null }) {
-						same++ // a row that cannot be read, without values
+						same++ // an unreadable row becomes all NULLs
 					}
 					if half := len(got) - same; half > tt.half || half > 0 && err != nil {
 						t.Errorf("%q, on_error = %q: %q, %v", tt.text[:n], onError, got, err)

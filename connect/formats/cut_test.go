@@ -12,24 +12,25 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// TestCutRefuses: what would wait for an end that never comes is an error that says where, and so is a format without ends.
+// TestCutRefuses checks that a row that can never be completed causes an error with its location,
+// and that formats that cannot be read incrementally are rejected.
 func TestCutRefuses(t *testing.T) {
 	long := strings.Repeat("x", scan.MaxRow)
 	for _, tc := range []struct{ format, text, want string }{
 		{"csv", "a,b\n1,2\n3,5\" pipe\n4,5\n", "t:3: a quote opens within a field; double a quote inside a quoted field; quote = '' turns quoting off"},
 		{"csv", "a,b\n1,2\n\"3\n\"x\",5\n", "t:4: text follows a closing quote within a field; double a quote inside a quoted field; quote = '' turns quoting off"},
 		{"csv", "a,b\n1,2\n3,\"5\n4,5\n", ""}, // the quote may be closed later
-		{"csv", "a,b\n1,2\n3,5\"", ""},        // and this is told with the end of the line
+		{"csv", "a,b\n1,2\n3,5\"", ""},        // reported only once the line is complete
 		{"csv", "a,b\"\n1,2\n", "t:1: a quote opens within a field; double a quote inside a quoted field; quote = '' turns quoting off"},
 		{"csv", "a,b\n1,2\n\"" + long, "t:3: row is longer than 64 MB; a quote may be left open; quote = '' turns quoting off"},
 		{"csv", long, "t:1: row is longer than 64 MB; a quote may be left open; quote = '' turns quoting off"},
 		{"text", "a\n\n" + long, "t:3: row is longer than 64 MB; give its true format: (format = '…')"},
-		{"text", "\x00\x00b\n", ""}, // a log that was truncated under its writer
+		{"text", "\x00\x00b\n", ""}, // a log that was truncated while being written
 		{"parquet", "", "t: format parquet is read whole, not row by row as the file grows; a file of text can be, if it is not compressed"},
 		{"csv.gz", "", "t: format csv.gz is read whole, not row by row as the file grows; a file of text can be, if it is not compressed"},
 	} {
 		in, from, got := conntest.File{Data: []byte(tc.text)}, int64(0), ""
-		for range 2 { // first the rows before it
+		for range 2 { // the first call returns the rows before the error
 			to, err := formats.WholeRowsEnd(t.Context(), in, from, 0, "t", connect.Options{Format: tc.format})
 			if err != nil {
 				got = err.Error()
@@ -43,7 +44,7 @@ func TestCutRefuses(t *testing.T) {
 	}
 }
 
-// TestWholeOnly: a slice is refused of what can only be read from its beginning.
+// TestWholeOnly checks that slices are rejected for formats that must be read from the start.
 func TestWholeOnly(t *testing.T) {
 	for _, format := range []string{"parquet", "arrow", "arrows", "csv.gz", "jsonl.zst"} {
 		in := slice{File: conntest.File{Data: []byte("[{}]")}, from: 1}
@@ -54,7 +55,7 @@ func TestWholeOnly(t *testing.T) {
 	}
 }
 
-// BenchmarkCut finds the end of a few new rows behind many, and of many new rows.
+// BenchmarkCut finds the last row end in a large file after a few or many rows have been appended.
 func BenchmarkCut(b *testing.B) {
 	row := "12,\"a text, in quotes\",2026-01-01\n"
 	for _, format := range []string{"csv", "text"} {

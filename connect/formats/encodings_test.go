@@ -15,8 +15,9 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// TestEncodingBehindHead reads files whose first bytes are ASCII or UTF-8, and others far behind them, as planning does once a row has shown that. While a read
-// of the disk fails there is that error, or the rows are the same.
+// TestEncodingBehindHead reads files that start with ASCII or UTF-8 and switch to another encoding
+// much later, using the options that replanning sets. If a disk read fails, either that error or
+// the correct rows must be returned.
 func TestEncodingBehindHead(t *testing.T) {
 	plain := strings.Repeat("nothing but ASCII,1\n", 30_000)
 	japaneseRows, err := japanese.ShiftJIS.NewEncoder().String("処理区分,2\n山田太郎,3\n")
@@ -56,7 +57,7 @@ func TestEncodingBehindHead(t *testing.T) {
 	}
 }
 
-// TestMarkedUTF16: a mark tells the order of bytes that the option leaves open.
+// TestMarkedUTF16 checks that a byte order mark determines the byte order when the option does not.
 func TestMarkedUTF16(t *testing.T) {
 	for _, written := range []string{"utf-16le", "utf-16be"} {
 		for _, said := range []string{"", "utf-16", written} {

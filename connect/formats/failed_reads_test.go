@@ -16,7 +16,8 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// TestFailedReads has each read of small files fail, one at a time: a disk that fails once must not leave rows or columns out in silence.
+// TestFailedReads makes each read of some small files fail in turn. A transient failure must never
+// silently drop rows or columns.
 func TestFailedReads(t *testing.T) {
 	paths, err := filepath.Glob("testdata/*.txt")
 	if err != nil {
@@ -59,7 +60,7 @@ func TestFailedReads(t *testing.T) {
 					break
 				}
 				if err == nil && slices.Equal(rows, whole) {
-					continue // it read only what helps to tell of a fault
+					continue // the failed read was needed only for an error message
 				}
 				if !errors.Is(err, syscall.EIO) && (err == nil || !strings.Contains(err.Error(), syscall.EIO.Error())) {
 					t.Errorf("%s\n%sread %d of %d fails: %v", head, text, at, in.calls, err)

@@ -23,15 +23,16 @@ import (
 	"github.com/rainsql/rainsql/connect/write"
 )
 
-// memoryPlace has one file, or a folder. One of the calls to it fails. It implements formats.ParallelWritePlace.
+// memoryPlace is an in-memory formats.ParallelWritePlace that holds one file or directory. It fails
+// one chosen call.
 type memoryPlace struct {
 	old       string
 	mu        sync.Mutex
 	calls, at int
-	files     map[int64]*memoryTarget // by place in the file, or by part
+	files     map[int64]*memoryTarget // keyed by piece position or part number
 }
 
-// checkNames refuses a call that is not for the file of the test, or names it to the user by its path.
+// checkNames returns an error unless a call has the test file's path and display name.
 func checkNames(path, display string) error {
 	if path != "dir/t" || display != "shown" {
 		return fmt.Errorf("called for %s, shown as %s", path, display)
@@ -48,7 +49,7 @@ func (p *memoryPlace) call() error {
 	return nil
 }
 
-// content is what has been committed.
+// content returns the committed data.
 func (p *memoryPlace) content() (text string) {
 	for _, at := range slices.Sorted(maps.Keys(p.files)) {
 		if f := p.files[at]; f.done {
@@ -84,22 +85,21 @@ func (p *memoryPlace) Piece(path, display string, at int64) (write.Piece, error)
 	}
 	return p.begin(at)
 }
-func (p *memoryPlace) FolderFile(folder, _, display string, part int, _ connect.WriteMode) (formats.FolderFile, error) {
-	if err := errors.Join(checkNames(folder, display), p.call()); err != nil {
+func (p *memoryPlace) FolderFile(dir, _, display string, part int, _ connect.WriteMode) (formats.FolderFile, error) {
+	if err := errors.Join(checkNames(dir, display), p.call()); err != nil {
 		return nil, err
 	}
 	return p.begin(int64(part))
 }
 
-// memoryTarget is a file that is being written.
 type memoryTarget struct {
 	p             *memoryPlace
 	text          strings.Builder
 	done, aborted bool
-	spare         bool // it is wanted only if there is no other
+	spare         bool // kept only if there is no other file
 }
 
-// failingOld is the file that is extended.
+// failingOld is the existing file that is appended to.
 type failingOld struct {
 	conntest.File
 	p *memoryPlace
@@ -120,7 +120,7 @@ func (m *memoryTarget) Write(b []byte) (int, error) {
 }
 func (m *memoryTarget) Commit() error {
 	if err := m.p.call(); err != nil {
-		m.aborted = true // as an Output does
+		m.aborted = true // like a real Output
 		return err
 	}
 	m.done = true
@@ -143,7 +143,8 @@ func (m *memoryTarget) EndLine() error {
 	return m.p.call()
 }
 
-// writeAlone writes rows with one sink, and writeTogether with those of two tasks. After an error both give up the file.
+// writeAlone writes rows with one sink, and writeTogether writes them with two tasks. Both abort
+// the file after an error.
 func writeAlone(p *memoryPlace, cols []arrow.Array, format string) error {
 	s, err := formats.NewSink(p, "dir/t", "shown", smallSchema, connect.Options{Format: format, Mode: "append"})
 	if err != nil {
@@ -196,8 +197,8 @@ func smallColumns(t *testing.T) (cols []arrow.Array) {
 	return cols
 }
 
-// TestFailedTargets extends files, alone and with others, and has each call of their place fail. The error comes back, and no file is left that is neither
-// committed nor given up.
+// TestFailedTargets appends to files from one or several tasks and makes each call to the place
+// fail in turn. The error must be returned, and every file must end up committed or aborted.
 func TestFailedTargets(t *testing.T) {
 	cols := smallColumns(t)
 	defer release(cols)
@@ -217,7 +218,7 @@ func TestFailedTargets(t *testing.T) {
 		{"in order", "csv", "", "a,b\n" + rows + rows, writeTogether(connect.BySplit, 0, 1)},
 		{"the second part first", "csv", "", "a,b\n" + rows + rows, writeTogether(connect.BySplit, 1, 0)},
 		{"in any order", "jsonl", "{}", "\n" + objects + objects, writeTogether(connect.ByTask, 0, 1)},
-		{"a folder", "csv", "", "a,b\n" + rows + "a,b\n" + rows, writeTogether(connect.InFolder, 0, 1)},
+		{"a directory", "csv", "", "a,b\n" + rows + "a,b\n" + rows, writeTogether(connect.InFolder, 0, 1)},
 	} {
 		unpacked := func(p *memoryPlace) string {
 			text := p.content()
@@ -253,7 +254,8 @@ func TestFailedTargets(t *testing.T) {
 	}
 }
 
-// TestFolderWithoutRows: the first task writes a file in any case, which tells the columns, and stays if no other has rows. Other tasks write one for their rows.
+// TestFolderWithoutRows checks that the first task always writes a file with the header, which is
+// kept if no other task has rows. Other tasks write a file only if they have rows.
 func TestFolderWithoutRows(t *testing.T) {
 	cols := smallColumns(t)
 	defer release(cols)

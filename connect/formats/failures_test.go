@@ -22,12 +22,12 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// failing counts calls, and has one of them fail as a bad disk does.
+// failing counts its calls and makes one of them fail with an I/O error.
 type failing struct {
 	conntest.File
 	bytes.Buffer
 	calls, at int
-	lasting   bool // the calls behind it fail, too
+	lasting   bool // all later calls also fail
 }
 
 func (f *failing) call() error {
@@ -51,7 +51,8 @@ func (f *failing) Write(p []byte) (int, error) {
 	return f.Buffer.Write(p)
 }
 
-// linesOf reads the first column of a source without its line numbers, which would take more calls than the rows.
+// linesOf reads the first column of a source. It omits line numbers, which would need more reads
+// than the rows do.
 func linesOf(ctx context.Context, src connect.Source, alloc memory.Allocator) (lines []string, err error) {
 	splits, err := src.Splits(200_000)
 	if err != nil {
@@ -81,13 +82,13 @@ func linesOf(ctx context.Context, src connect.Source, alloc memory.Allocator) (l
 	return lines, nil
 }
 
-// TestFailedCalls makes one call of the disk fail, each in turn, or some of many. A writer must report a file that is not whole, and a reader must give
-// the error or all rows.
+// TestFailedCalls makes each disk call fail in turn, or a sample of them if there are many. A
+// writer must report an incomplete file, and a reader must return either the error or all rows.
 func TestFailedCalls(t *testing.T) {
 	const maxTried = 16
 	schema := types.Schema{{Name: "line", Type: types.STRING}}
 	b := array.NewStringBuilder(memory.DefaultAllocator)
-	for i := range 30_000 { // more than is read at once
+	for i := range 30_000 { // enough data for several reads
 		b.Append(fmt.Sprintf("%d %x", i, uint64(i)*0x9e3779b97f4a7c15))
 	}
 	col := b.NewArray()
@@ -131,7 +132,7 @@ func TestFailedCalls(t *testing.T) {
 				lines, err := linesOf(t.Context(), src, alloc)
 				return in.calls, lines, errors.Join(err, src.Close())
 			}
-			for _, o.SampleAllRows = range []bool{false, !strings.Contains(format, ".")} { // a compressed file is opened anew for that
+			for _, o.SampleAllRows = range []bool{false, !strings.Contains(format, ".")} { // a compressed file would have to be reopened for this
 				calls, want, err := read(0)
 				if err != nil || len(want) != col.Len() || !strings.HasPrefix(want[1], "1 ") {
 					t.Fatalf("%d rows, %v", len(want), err)
@@ -164,7 +165,8 @@ func TestFailedCalls(t *testing.T) {
 	}
 }
 
-// readWithFailures reads columns of a file while one read of the disk fails, each in turn, or some of many: that is an error, or all rows are there.
+// readWithFailures reads columns of a file while making each disk read fail in turn, or a sample of
+// them if there are many. Each attempt must return either an error or all rows.
 func readWithFailures(t *testing.T, path string, o connect.Options, columns []connect.Column, want [][]string, alloc memory.Allocator) {
 	t.Helper()
 	const maxTried = 8

@@ -20,7 +20,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestFIFO reads from and writes to a pipe, which has neither size nor offsets.
+// TestFIFO reads from and writes to a named pipe, which has no size and is not seekable.
 func TestFIFO(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "pipe")
 	if err := syscall.Mkfifo(path, 0o600); err != nil {
@@ -28,7 +28,7 @@ func TestFIFO(t *testing.T) {
 	}
 	schema := types.Schema{{Name: "n", Type: types.INT}, {Name: "s", Type: types.STRING}}
 	done := make(chan error)
-	const batches, perBatch = 300, 1000 // beyond what one chunk holds
+	const batches, perBatch = 300, 1000 // more than one chunk
 	go func() {
 		s, err := formats.NewSink(formats.Local{}, path, path, schema, connect.Options{Format: "csv"})
 		if err != nil {

@@ -9,11 +9,11 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// folderWriter is a folder in which each task that has rows writes a file. The first
-// one writes a file without rows if it has none, which stays if it is the only
-// one: so there is one to read, and none that does not tell the types of its
-// columns stands before others. It implements connect.JointTarget.
-type folderWriter struct {
+// dirWriter writes a directory with one file for each task that has rows. Task 0 always writes a
+// file, but if that file is empty, it is kept only when there is no other. This ensures that there
+// is always a file to read, and that an empty file, which has no type information, never precedes
+// the others. It implements connect.JointTarget.
+type dirWriter struct {
 	begin func(task int) (connect.Sink, FolderFile, error)
 
 	mu    sync.Mutex
@@ -21,19 +21,20 @@ type folderWriter struct {
 }
 
 // Task implements connect.JointTarget.
-func (f *folderWriter) Task(task int) (connect.TaskTarget, error) {
-	p := &folderFile{f: f, task: task}
+func (f *dirWriter) Task(task int) (connect.TaskTarget, error) {
+	p := &dirFile{f: f, task: task}
 	if task > 0 {
 		return p, nil
 	}
 	return p, p.open()
 }
 
-// Commit implements connect.JointTarget: the files were handed over as they ended.
-func (*folderWriter) Commit() error { return nil }
+// Commit implements connect.JointTarget. It does nothing, because each file was handed off when its
+// task ended.
+func (*dirWriter) Commit() error { return nil }
 
 // Abort implements connect.JointTarget.
-func (f *folderWriter) Abort() error {
+func (f *dirWriter) Abort() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	var errs []error
@@ -44,16 +45,16 @@ func (f *folderWriter) Abort() error {
 	return errors.Join(errs...)
 }
 
-// folderFile is the file of a task.
-type folderFile struct {
-	f    *folderWriter
+// dirFile is the file that one task writes.
+type dirFile struct {
+	f    *dirWriter
 	task int
-	sink connect.Sink // nil: not begun
+	sink connect.Sink // nil until the file is opened
 	file FolderFile
-	any  bool // it has rows
+	any  bool // the file has rows
 }
 
-func (p *folderFile) open() (err error) {
+func (p *dirFile) open() (err error) {
 	if p.sink, p.file, err = p.f.begin(p.task); err != nil {
 		return err
 	}
@@ -64,7 +65,7 @@ func (p *folderFile) open() (err error) {
 }
 
 // Write implements connect.TaskTarget.
-func (p *folderFile) Write(cols []arrow.Array, rows, _ int) error {
+func (p *dirFile) Write(cols []arrow.Array, rows, _ int) error {
 	if p.sink == nil {
 		if err := p.open(); err != nil {
 			return err
@@ -75,10 +76,11 @@ func (p *folderFile) Write(cols []arrow.Array, rows, _ int) error {
 }
 
 // EndSplit implements connect.TaskTarget.
-func (*folderFile) EndSplit(int) error { return nil }
+func (*dirFile) EndSplit(int) error { return nil }
 
-// End implements connect.TaskTarget. The file waits, whole, for all of the query.
-func (p *folderFile) End() error {
+// End implements connect.TaskTarget. The completed file is not published until the whole query
+// commits.
+func (p *dirFile) End() error {
 	if p.sink == nil {
 		return nil
 	}

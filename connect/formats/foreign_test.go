@@ -9,12 +9,13 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// Files that are not read are named for what they are, by their name or content, with the way out.
+// TestForeign checks that unreadable files are identified by their name or contents, and that the
+// error suggests a fix.
 func TestForeign(t *testing.T) {
 	for _, tc := range []struct{ name, data, what, hint string }{
 		{"a.xlsx", "PK\x03\x04", "is not an Excel workbook", "give its true format"},
 		{"a.csv", "PK\x03\x04\x14\x00[Content_Types].xml", "is an Excel workbook", "format = 'xlsx'"},
-		{"my book.xls", "", "is an Excel workbook of the old kind", "'my book.xls'"},
+		{"my book.xls", "", "is a legacy Excel workbook", "'my book.xls'"},
 		{"a.csv", "PK\x03\x04\x14\x00a.csv", "is a zip archive", "format = 'csv.zip'"},
 		{"a.csv", "\x28\xB5\x2F\xFD\x24\x04\x21", "is compressed with zstd", "format = 'csv.zst'"},
 		{"a.csv", "BZh9\x00", "is compressed with bzip2", "format = 'csv.bz2'"},
@@ -28,7 +29,7 @@ func TestForeign(t *testing.T) {
 			t.Errorf("%s %q: %v", tc.name, tc.data, err)
 		}
 	}
-	// A text may begin like such a file.
+	// A text file may happen to start with the same magic bytes.
 	if src, err := formats.Open(t.Context(), conntest.File{Data: []byte("ORC,BZh\n1,2\n")}, "a.csv", "a.csv", connect.Options{}); err != nil {
 		t.Error(err)
 	} else if err := src.Close(); err != nil {

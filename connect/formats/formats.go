@@ -1,5 +1,5 @@
-// Package formats knows all file formats by name: which one a path has, and
-// how to open and write it.
+// Package formats is the registry of file formats. It determines the format of a path, and opens
+// files for reading and writing.
 package formats
 
 import (
@@ -20,14 +20,14 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// Names lists the formats. Those of text are also read and written compressed,
-// as csv.gz or csv.zst.
+// Names returns the names of the formats. Text formats can also be read and written with
+// compression, for example as csv.gz or csv.zst.
 func Names() []string {
 	return []string{"csv", "tsv", "json", "jsonl", "parquet", "arrow", "arrows", "text", "combined", "logfmt", "syslog", "xlsx"}
 }
 
-// byExtension maps the ending of a path to its format. An Arrow stream is
-// told from a file when it is read; written, it is another format.
+// byExtension maps file extensions to formats. Arrow files and streams are distinguished
+// automatically when reading, but are separate formats when writing.
 var byExtension = map[string]string{
 	".csv": "csv", ".tsv": "tsv", ".tab": "tsv",
 	".json": "json", ".geojson": "json", ".topojson": "json", ".jsonld": "json", ".har": "json", ".ipynb": "json", ".sarif": "json",
@@ -38,7 +38,7 @@ var byExtension = map[string]string{
 	".arrow": "arrow", ".feather": "arrow", ".ipc": "arrow", ".arrows": "arrows",
 }
 
-// fileKind is the format of a file, and its compression.
+// fileKind is the format and the compression of a file.
 type fileKind struct{ format, compression string }
 
 func (k fileKind) String() string {
@@ -55,22 +55,21 @@ func (k fileKind) withArticle() string {
 	return "a " + k.format
 }
 
-// isText reports whether the format is lines of text or such, to be extended and
-// compressed.
+// isText reports whether the format is text-based and can therefore be compressed as a whole.
 func (k fileKind) isText() bool {
 	return k.format != "parquet" && k.format != "arrow" && k.format != "arrows" && k.format != "xlsx"
 }
 
-// canAppend reports whether rows can be put behind those that are there.
+// canAppend reports whether rows can be appended to an existing file.
 func (k fileKind) canAppend() bool { return k.isText() && k.format != "json" && !k.isLog() }
 
-// isLog reports a format that is read and not written.
+// isLog reports whether the format is one of the read-only log formats.
 func (k fileKind) isLog() bool { return slices.Contains(logs.Names(), k.format) }
 
-// zipped is the "compression" of a file within an archive.
+// zipped is the compression value for a file inside a zip archive.
 const zipped = "zip"
 
-// cutCompression parts an ending such as .gz from a path or format.
+// cutCompression splits a compression extension such as .gz off a path or format name.
 func cutCompression(path string) (rest, compression string) {
 	switch ext := strings.ToLower(filepath.Ext(path)); ext {
 	case ".gz", ".zst", ".bz2", ".xz", ".zip":
@@ -83,8 +82,8 @@ func cutCompression(path string) (rest, compression string) {
 	return path, ""
 }
 
-// DetectByName returns the format that the ending of a path stands for, as csv or
-// csv.gz; ok is false if the ending says nothing.
+// DetectByName returns the format that a path's extension indicates, such as csv or csv.gz. ok is
+// false if the extension is not recognized.
 func DetectByName(path string) (format string, ok bool) {
 	k, ok := detect(path)
 	return k.String(), ok
@@ -97,7 +96,8 @@ func detect(path string) (fileKind, bool) {
 	return fileKind{format, compression}, ok
 }
 
-// chooseKind returns the kind to read or write: from the options, or the path.
+// chooseKind returns the format and compression to use, taken from the options or else from the
+// path.
 func chooseKind(path, display string, o connect.Options) (fileKind, error) {
 	k, ok := detect(path)
 	if o.Format != "" {
@@ -115,19 +115,19 @@ func chooseKind(path, display string, o connect.Options) (fileKind, error) {
 		if err := scan.CheckName(path, display); err != nil {
 			return k, err
 		}
-		return k, &connect.Error{File: display, Msg: "its name does not tell its format", Hint: "say it: (format = 'csv'), or " + strings.Join(Names()[1:], ", ")}
+		return k, &connect.Error{File: display, Msg: "cannot determine the format from the file name", Hint: "specify (format = 'csv') or one of " + strings.Join(Names()[1:], ", ")}
 	}
 	if !slices.Contains(Names(), k.format) {
 		return k, &connect.Error{File: display, Msg: fmt.Sprintf("unknown format '%s'", o.Format), Hint: connect.Suggest(k.format, Names())}
 	}
 	if k.compression != "" && k.compression != zipped && !k.isText() {
-		return k, &connect.Error{File: display, Msg: k.withArticle() + " file is not compressed as a whole", Hint: "its columns are compressed inside: leave ." + k.compression + " out"}
+		return k, &connect.Error{File: display, Msg: k.withArticle() + " file cannot be compressed as a whole", Hint: "the format uses internal compression: remove ." + k.compression}
 	}
 	return k, nil
 }
 
-// OpenSource opens a file for reading; display is how messages and _file call
-// it. ctx bounds the opening only. The caller closes the source.
+// OpenSource opens a file for reading. display is the file name used in messages and in _file. ctx
+// applies only to opening. The caller must close the source.
 func OpenSource(ctx context.Context, place Place, path, display string, o connect.Options) (connect.Source, error) {
 	in, err := place.Open(path, display)
 	if err != nil {
@@ -146,9 +146,8 @@ func OpenSource(ctx context.Context, place Place, path, display string, o connec
 	return src, nil
 }
 
-// Open is OpenSource for a file that is open already; path only tells the
-// format where the options do not. The source owns the input unless there is
-// an error.
+// Open is like OpenSource for a file that is already open. path is used only to determine the
+// format if the options do not specify one. On success, the source takes ownership of in.
 func Open(ctx context.Context, in scan.Input, path, display string, o connect.Options) (connect.Source, error) {
 	o = o.Normalized()
 	k, err := chooseKind(path, display, o)
@@ -176,7 +175,7 @@ func open(ctx context.Context, in scan.Input, k fileKind, display string, o conn
 	if !k.isText() {
 		return openBinary(ctx, in, k, display, o)
 	}
-	in, err := unpack(in, k, display, o)
+	in, err := decompress(in, k, display, o)
 	if err != nil {
 		return nil, err
 	}
@@ -186,7 +185,7 @@ func open(ctx context.Context, in scan.Input, k fileKind, display string, o conn
 		src, err = json.Open(ctx, in, display, k.format, o)
 	case "text":
 		if src, err = lines.Open(ctx, in, display, o); err == nil && o.FormatFromName && !o.FixedColumns && logs.IsAccess(in, src.DataStart) {
-			src.Notices = append(src.Notices, "it looks like an access log: with (format = 'combined') behind its name its columns are ip, time, method, path, status and more")
+			src.Notices = append(src.Notices, "the file looks like an access log; add (format = 'combined') after its name to get columns such as ip, time, method, path and status")
 		}
 	case "combined", "logfmt", "syslog":
 		src, err = logs.Open(ctx, in, display, k.format, o)
@@ -194,16 +193,16 @@ func open(ctx context.Context, in scan.Input, k fileKind, display string, o conn
 		src, err = csv.Open(ctx, in, display, k.format, o)
 	}
 	if err != nil {
-		return nil, err // not src: a nil *Source would be a Source
+		return nil, err // avoid returning a nil *Source as a non-nil interface
 	}
 	if member, ok := in.(*archive.Member); ok && member.Notice != "" {
-		src.Notices = slices.Insert(src.Notices, 0, member.Notice) // of a glob, only the first is shown
+		src.Notices = slices.Insert(src.Notices, 0, member.Notice) // only the first notice is shown for a glob
 	}
 	return src, nil
 }
 
-// WithoutCompression returns a format of Detect or of resolved options without its
-// compression: csv of csv.gz.
+// WithoutCompression strips the compression from a format name, for example returning csv for
+// csv.gz.
 func WithoutCompression(format string) string {
 	base, _ := cutCompression(format)
 	return base

@@ -21,7 +21,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// table is a column of each: INT, STRING, LIST<INT>.
+// table returns an INT, a STRING and a LIST<INT> column.
 func table(t *testing.T, alloc memory.Allocator) (types.Schema, []arrow.Array) {
 	t.Helper()
 	schema := types.Schema{{Name: "n", Type: types.INT}, {Name: "a b", Type: types.STRING}, {Name: "l", Type: types.ListOf(types.INT)}}
@@ -78,7 +78,8 @@ func TestWrite(t *testing.T) {
 	}
 }
 
-// TestWriteWithoutQuotes: names and values stand as they are, and one that could not be read back is an error.
+// TestWriteWithoutQuotes checks that names and values are written verbatim, and that a value that
+// could not be read back causes an error.
 func TestWriteWithoutQuotes(t *testing.T) {
 	none, blank := "", " "
 	schema, cols := table(t, memory.DefaultAllocator)
@@ -134,7 +135,7 @@ func TestWriteRefuses(t *testing.T) {
 	}
 }
 
-// rows reads a file back as text.
+// rows reads a file and returns its values as strings.
 func rows(t *testing.T, path string, o connect.Options) [][]string {
 	t.Helper()
 	src, err := formats.OpenSource(context.Background(), formats.Local{}, path, path, o)

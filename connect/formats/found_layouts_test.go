@@ -16,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// layoutOfFile is how a csv file is written. Reading has to find it out.
+// layoutOfFile is a CSV layout that the reader must detect.
 type layoutOfFile struct {
 	delimiter, newline string
 	titles             int // lines above the table
@@ -26,7 +26,7 @@ type layoutOfFile struct {
 	encoding           string
 }
 
-// encoded returns a text in the encoding of a file.
+// encoded converts text to the given encoding.
 func encoded(text, encoding string) []byte {
 	var out []byte
 	switch encoding {
@@ -50,8 +50,8 @@ func encoded(text, encoding string) []byte {
 	return []byte(text)
 }
 
-// TestFoundLayouts writes one kind of table in all layouts that are found without options, and reads it back: also as a file that is followed, which is read by what
-// was found before.
+// TestFoundLayouts writes a table in every layout that can be detected without options and reads it
+// back. It also reads the table as a stream, which reuses the detected layout.
 func TestFoundLayouts(t *testing.T) {
 	r := rand.New(rand.NewPCG(11, 12))
 	words := []string{"Anna", "Köln", "rain", "two words", "Ulm", "été", "x", "A-7"}

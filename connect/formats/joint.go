@@ -11,22 +11,24 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// ParallelWritePlace is a Place where several may write what appears as one.
+// ParallelWritePlace is a Place in which several tasks can write a single output in parallel.
 type ParallelWritePlace interface {
 	Place
-	// Begin is Create for a file that is written in pieces, of which this is the first.
+	// Begin is like Create for a file that is written in pieces. It returns the first piece.
 	Begin(path, display string, mode connect.WriteMode) (FirstWrittenPiece, error)
-	// Piece begins a further piece, which comes behind the first and those with a lower place, from 0 on.
+	// Piece starts an additional piece. Additional pieces follow the first piece in order of place,
+	// which starts at 0.
 	Piece(path, display string, place int64) (write.Piece, error)
-	// FolderFile begins file number part of a folder; ending is the end of its name. mode applies to the files that the folder
-	// has already. File 0 refuses a folder with files in it if there must be none.
-	FolderFile(folder, ending, display string, part int, mode connect.WriteMode) (FolderFile, error)
+	// FolderFile starts file number part in a directory. ending is the extension of its name. mode
+	// applies to the files that are already in the directory. If mode requires that there be none,
+	// part 0 fails for a non-empty directory.
+	FolderFile(dir, ending, display string, part int, mode connect.WriteMode) (FolderFile, error)
 }
 
-// FolderFile is a Target that is a file of a folder.
+// FolderFile is a Target for one file in an output directory.
 type FolderFile interface {
 	Target
-	// Spare marks the file as wanted only if the folder gets no other one.
+	// Spare marks the file to be kept only if no other file is written to the directory.
 	Spare()
 }
 
@@ -36,8 +38,9 @@ type FirstWrittenPiece interface {
 	End() error
 }
 
-// NewJoint begins a target that several tasks write together, for those of this process. The
-// format has been decided. The comment of NewSink applies to all that they write.
+// NewJoint creates a target that several tasks write together. tasks lists the tasks that run in
+// this process. The format must already be resolved. The combined output behaves as described for
+// NewSink.
 func NewJoint(place ParallelWritePlace, path, display string, schema types.Schema, o connect.Options, sharing connect.Sharing, tasks []int) (connect.JointTarget, error) {
 	k, err := chooseKind(path, display, o)
 	if err != nil {
@@ -48,12 +51,12 @@ func NewJoint(place ParallelWritePlace, path, display string, schema types.Schem
 		return nil, err
 	}
 	if sharing == connect.InFolder {
-		return &folderWriter{begin: func(task int) (connect.Sink, FolderFile, error) {
-			return newFolderFile(place, path, display, schema, o, k, mode, task)
+		return &dirWriter{begin: func(task int) (connect.Sink, FolderFile, error) {
+			return newDirFile(place, path, display, schema, o, k, mode, task)
 		}}, nil
 	}
 	if !o.CanBeWrittenInPieces() || sharing != connect.BySplit && sharing != connect.ByTask {
-		return nil, errkind.Internal.Errorf("internal: a %s file written %s", k, sharing)
+		return nil, errkind.Internal.Errorf("internal: a %s file cannot be written %s", k, sharing)
 	}
 	p := write.Pieces{
 		Encoder: func() (write.Encoder, error) {
@@ -74,13 +77,14 @@ func NewJoint(place ParallelWritePlace, path, display string, schema types.Schem
 	return write.NewJoint(p, sharing, tasks), nil
 }
 
-// newFirstPiece begins a file of pieces: with its header, unless there are rows already.
+// newFirstPiece starts a file that is written in pieces. It writes the header unless the file
+// already has rows.
 func newFirstPiece(place ParallelWritePlace, path, display string, enc write.Encoder, k fileKind, mode connect.WriteMode) (write.Piece, error) {
 	out, err := place.Begin(path, display, mode)
 	if err != nil {
 		return nil, err
 	}
-	fresh, _, err := needsHeader(out, enc, k, display) // it is not compressed
+	fresh, _, err := needsHeader(out, enc, k, display) // files written in pieces are never compressed
 	if err == nil && fresh {
 		_, err = out.Write(enc.Header(nil))
 	}
@@ -90,8 +94,8 @@ func newFirstPiece(place ParallelWritePlace, path, display string, enc write.Enc
 	return out, nil
 }
 
-// newFolderFile begins a file of a folder. In a mode that extends the folder it is a new one all the same.
-func newFolderFile(place ParallelWritePlace, folder, display string, schema types.Schema, o connect.Options, k fileKind, mode connect.WriteMode, part int) (connect.Sink, FolderFile, error) {
+// newDirFile starts a file in an output directory. It creates a new file even in append mode.
+func newDirFile(place ParallelWritePlace, dir, display string, schema types.Schema, o connect.Options, k fileKind, mode connect.WriteMode, part int) (connect.Sink, FolderFile, error) {
 	var enc write.Encoder
 	var err error
 	if k.isText() {
@@ -99,7 +103,7 @@ func newFolderFile(place ParallelWritePlace, folder, display string, schema type
 			return nil, nil, connect.WithFile(err, display)
 		}
 	}
-	out, err := place.FolderFile(folder, k.fileEnding(), display, part, mode)
+	out, err := place.FolderFile(dir, k.fileEnding(), display, part, mode)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -110,7 +114,7 @@ func newFolderFile(place ParallelWritePlace, folder, display string, schema type
 	return sink, out, nil
 }
 
-// fileEnding is that of the names of such files, from which detect knows them.
+// fileEnding returns the file extension for this kind, which detect recognizes.
 func (k fileKind) fileEnding() string {
 	if k.format == "text" {
 		return strings.Replace("."+k.String(), ".text", ".txt", 1)
@@ -118,20 +122,21 @@ func (k fileKind) fileEnding() string {
 	return "." + k.String()
 }
 
-// FolderFormat completes the options for a folder of files: the format is said,
-// or told by the name, as in 'signs.csv/', or it is parquet.
-func FolderFormat(folder, display string, o connect.Options) (connect.Options, error) {
+// FolderFormat resolves the options for an output directory. The format comes from the options or
+// from the directory name, as in 'signs.csv/', and defaults to Parquet.
+func FolderFormat(dir, display string, o connect.Options) (connect.Options, error) {
 	if o.Format == "" {
-		k, ok := detect(strings.TrimSuffix(folder, "/"))
+		k, ok := detect(strings.TrimSuffix(dir, "/"))
 		if !ok {
 			k.format = "parquet"
 		}
 		o.Format = k.String()
 	}
-	return ResolveOptions(folder, display, o)
+	return ResolveOptions(dir, display, o)
 }
 
-// CheckParts is CheckSink for the files of a folder. Any format will do to add files to it.
+// CheckParts is like CheckSink for the files of a directory. Every format supports appending, which
+// adds new files.
 func CheckParts(display string, schema types.Schema, o connect.Options) error {
 	if _, err := o.WriteMode(); err != nil {
 		return &connect.Error{File: display, Msg: err.Error()}

@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// TestColumnsNotThere: a scan that asks for a column which a file has not, as the file was replaced since the query was planned, is an error.
+// TestColumnsNotThere checks that a scan fails if it requests a column that the file lacks, as
+// happens when the file is replaced after planning.
 func TestColumnsNotThere(t *testing.T) {
 	cols := smallColumns(t)
 	defer release(cols)

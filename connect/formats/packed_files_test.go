@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// servedFile is a file as a server sends it, which tells by its content how that is compressed.
+// servedFile is a file from a server, whose compression is detected from its contents.
 type servedFile struct {
 	conntest.File
 	kind string
@@ -23,7 +23,7 @@ type servedFile struct {
 
 func (f servedFile) Compression() string { return f.kind }
 
-// streamedFile comes in one piece, and can be loaded whole.
+// streamedFile is a stream that can be downloaded.
 type streamedFile struct {
 	conntest.File
 	broken error
@@ -36,7 +36,8 @@ func (f streamedFile) Download() (scan.Input, error) {
 	return conntest.File{Data: f.Data}, nil
 }
 
-// TestPackedFiles opens files whose names tell how they are compressed, or whose content tells it better.
+// TestPackedFiles opens files whose compression is determined by their name or overridden by their
+// contents.
 func TestPackedFiles(t *testing.T) {
 	gz, zst := packed(t, compress.Gzip, small), packed(t, compress.Zstd, small)
 	archive := zipOf(t, "t.csv", small)
@@ -68,7 +69,7 @@ func TestPackedFiles(t *testing.T) {
 			t.Errorf("%d, %s: %q, %s, %v, want %q", i, c.path, text, format, err, c.err)
 		}
 	}
-	// The same where the format is known.
+	// Repeat with an explicit format.
 	for i, c := range []struct {
 		in     scan.Input
 		format string
@@ -95,7 +96,8 @@ func TestPackedFiles(t *testing.T) {
 	}
 }
 
-// TestTableAmongOtherFiles: texts and packed files in an archive do not count as its table.
+// TestTableAmongOtherFiles checks that plain text and compressed members are ignored when selecting
+// the data file in an archive.
 func TestTableAmongOtherFiles(t *testing.T) {
 	for _, other := range []string{"README.txt", "old.csv.gz"} {
 		content, format, err := formats.OpenPackedFile(conntest.File{Data: []byte(zipOf(t, other, "x", "t.csv", small))}, "t.zip", "shown", connect.Options{})

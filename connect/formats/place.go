@@ -13,35 +13,35 @@ import (
 	"github.com/rainsql/rainsql/connect/write"
 )
 
-// Place is where files lie, such as this machine's disk. It is safe for
-// concurrent use. display is how messages call a file.
+// A Place is a storage location for files, such as the local disk. It is safe for concurrent use.
+// In its methods, display is the file name to use in messages.
 type Place interface {
-	// Open opens a file for reading. One that is not there satisfies
-	// errors.Is(err, fs.ErrNotExist).
+	// Open opens a file for reading. If the file does not exist, the error matches fs.ErrNotExist.
 	Open(path, display string) (scan.Input, error)
-	// Create begins to write a file, which appears at Commit as mode says.
+	// Create starts writing a file, which becomes visible at Commit. mode specifies how an existing
+	// file is handled.
 	Create(path, display string, mode connect.WriteMode) (Target, error)
 }
 
 // Target is a file that is being written.
 type Target interface {
 	write.Output
-	// Existing opens what mode append will extend; nil where there is nothing
-	// or it is empty. The caller closes it.
+	// Existing opens the file that append mode will extend. It returns nil if that file is missing
+	// or empty. The caller must close the result.
 	Existing() (scan.Input, error)
-	// RequireEmptyTarget notes that the writer relies on there being nothing to extend, which must still be so at Commit. It comes before the first Write.
+	// RequireEmptyTarget declares that the writer assumes there is no existing data to append to.
+	// This must still be true at Commit. It must be called before the first Write.
 	RequireEmptyTarget()
-	// EndLine notes that the extended file is text, whose last line is
-	// ended first if it is not. It comes before the first Write.
+	// EndLine declares that the file being appended to is text, so that a missing final newline is
+	// added first. It must be called before the first Write.
 	EndLine() error
 }
 
-// Local is this machine's disk. Pipes and devices are read and written as they
-// come.
+// Local is the Place for the local disk. Pipes and devices are read and written as streams.
 type Local struct {
-	Transaction *local.Transaction // of the query that reads and writes; nil: each file is for itself
-	Snapshot    *local.Snapshot    // has files open that are read together; nil: none
-	New         bool               // a file that is created must not be there, or the commit is refused
+	Transaction *local.Transaction // the query's transaction; if nil, each file is committed separately
+	Snapshot    *local.Snapshot    // open files that are read as a consistent set; may be nil
+	New         bool               // the commit fails if the file already exists
 }
 
 // Open implements Place.
@@ -55,7 +55,7 @@ func (l Local) Open(path, display string) (scan.Input, error) {
 	}
 	f, err := open(path, display)
 	if err != nil {
-		return nil, err // not f: a nil *File would be an Input
+		return nil, err // avoid returning a nil *File as a non-nil interface
 	}
 	return f, nil
 }
@@ -94,10 +94,11 @@ func (t target) Existing() (scan.Input, error) {
 	return f, nil
 }
 
-// streamedInput is implemented by an Input that comes in one piece, and can be had as a file all the same.
+// streamedInput is implemented by an Input that arrives as a stream but can be downloaded to a
+// file.
 type streamedInput interface{ Download() (scan.Input, error) }
 
-// openDownloaded opens a format of which any part must be there to be read.
+// openDownloaded downloads a stream and opens it, for formats that need random access.
 func openDownloaded(ctx context.Context, stream streamedInput, k fileKind, display string, o connect.Options) (connect.Source, error) {
 	in, err := stream.Download()
 	if err != nil {
@@ -110,12 +111,14 @@ func openDownloaded(ctx context.Context, stream streamedInput, k fileKind, displ
 	return src, nil
 }
 
-// packedInput is implemented by an Input that tells by its content how it is compressed, whatever its name says; "": it is not.
-type packedInput interface{ Compression() string }
+// compressionDetector is implemented by an Input that detects its compression from its contents
+// rather than its name. Compression returns "" for uncompressed data.
+type compressionDetector interface{ Compression() string }
 
-// unpackByContent returns the content of an input that tells that it is compressed. It owns in.
-func unpackByContent(in scan.Input, display string) (scan.Input, error) {
-	packed, ok := in.(packedInput)
+// decompressByContent decompresses in if it reports that it is compressed. It takes ownership of
+// in.
+func decompressByContent(in scan.Input, display string) (scan.Input, error) {
+	packed, ok := in.(compressionDetector)
 	if !ok {
 		return in, nil
 	}
@@ -130,10 +133,9 @@ func unpackByContent(in scan.Input, display string) (scan.Input, error) {
 	return unpacked, nil
 }
 
-// unpack returns the content of the file without its compression. It owns
-// in unless it fails.
-func unpack(in scan.Input, k fileKind, display string, o connect.Options) (scan.Input, error) {
-	if packed, ok := in.(packedInput); ok && k.compression != zipped { // a server may have packed it, or unpacked it
+// decompress returns the uncompressed contents of a file. It takes ownership of in on success.
+func decompress(in scan.Input, k fileKind, display string, o connect.Options) (scan.Input, error) {
+	if packed, ok := in.(compressionDetector); ok && k.compression != zipped { // a server may have compressed or decompressed the file
 		k.compression = packed.Compression()
 	}
 	switch k.compression {
@@ -146,13 +148,15 @@ func unpack(in scan.Input, k fileKind, display string, o connect.Options) (scan.
 	return compress.Open(in, k.compression, display)
 }
 
-// hasData tells whether a file in an archive is a table, by its name.
+// hasData reports whether the name of an archive member indicates a data file.
 func hasData(name string) bool {
 	k, ok := detect(name)
 	return ok && k.compression == "" && k.format != "text"
 }
 
-// OpenPackedFile opens what a file is compressed of whose name says only that, such as data.zip, and returns the format that a name within tells; "": there is none.
+// OpenPackedFile opens the contents of a compressed file whose name does not indicate the format
+// inside, such as data.zip. format is derived from the name of the archive member, and is empty if
+// it is unknown.
 func OpenPackedFile(in scan.Input, path, display string, o connect.Options) (content scan.Input, format string, err error) {
 	if _, compression := cutCompression(connect.FileName(path)); compression == zipped {
 		if stream, ok := in.(streamedInput); ok {
@@ -166,18 +170,18 @@ func OpenPackedFile(in scan.Input, path, display string, o connect.Options) (con
 		}
 		k, _ := detect(name)
 		return content, k.format, nil
-	} else if _, tells := in.(packedInput); !tells && compression != "" {
+	} else if _, detects := in.(compressionDetector); !detects && compression != "" {
 		content, err := compress.Open(in, compression, display)
 		if err != nil {
 			return nil, "", errors.Join(err, in.Close())
 		}
 		return content, "", nil
 	}
-	content, err = unpackByContent(in, display)
+	content, err = decompressByContent(in, display)
 	return content, "", err
 }
 
-// IsPacked reports whether a name says that a file is compressed.
+// IsPacked reports whether a path has the extension of a compressed file.
 func IsPacked(path string) bool {
 	_, compression := cutCompression(connect.FileName(path))
 	return compression != ""

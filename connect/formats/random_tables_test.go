@@ -19,9 +19,10 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// randomType is a type, and a function that makes its values as JSON that Arrow reads.
+// randomType returns a random type and a generator of its values in the JSON form that Arrow
+// parses.
 func randomType(r *rand.Rand, depth int) (types.Type, func() string) {
-	many := []int{1, 3, 200, 1 << 30}[r.IntN(4)] // different values
+	many := []int{1, 3, 200, 1 << 30}[r.IntN(4)] // number of distinct values
 	n := func() int { return r.IntN(many) }
 	switch kind := r.IntN(12); {
 	case kind == 0:
@@ -67,8 +68,8 @@ func orNull(r *rand.Rand, value func() string) string {
 	return value()
 }
 
-// TestRandomTables writes tables of random types, in parts of any size that begin within an Arrow array, and reads some of their columns in batches of other
-// sizes.
+// TestRandomTables writes tables of random types in randomly sized slices of Arrow arrays, and
+// reads some of the columns back with other batch sizes.
 func TestRandomTables(t *testing.T) {
 	r := rand.New(rand.NewPCG(19, 20))
 	for n := range 60 {
@@ -86,7 +87,7 @@ func TestRandomTables(t *testing.T) {
 			typ, value := randomType(r, depth)
 			values, run := make([]string, rows), 0
 			for j := range values {
-				if run--; run > 0 { // values and NULLs also come in runs
+				if run--; run > 0 { // generate runs of values and NULLs too
 					values[j] = values[j-1]
 				} else if values[j] = orNull(r, value); r.IntN(20) == 0 {
 					run = r.IntN(200)

@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestRefusedTargets begins files that cannot be written as asked. Each way of writing tells why, and leaves no file begun.
+// TestRefusedTargets tries to write files with invalid options. Every way of writing must report
+// the reason and leave no file open.
 func TestRefusedTargets(t *testing.T) {
 	twice := types.Schema{smallSchema[0], smallSchema[0]}
 	alone := func(p *memoryPlace, schema types.Schema, o connect.Options) error {
@@ -62,7 +63,8 @@ func TestRefusedTargets(t *testing.T) {
 	}
 }
 
-// TestRowEndsWithWrongOptions: the options of a growing file are checked before its rows are looked for.
+// TestRowEndsWithWrongOptions checks that the options of a growing file are validated before it is
+// searched for rows.
 func TestRowEndsWithWrongOptions(t *testing.T) {
 	long := "ab"
 	for want, o := range map[string]connect.Options{"'other'": {Format: "other"}, "delimiter = 'ab'": {Format: "csv", Delimiter: &long}} {

@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// ResolveOptions completes the options for path: the format is decided. display is how
-// errors call the path.
+// ResolveOptions validates the options for path and returns them with the format filled in. display
+// is the path to use in errors.
 func ResolveOptions(path, display string, o connect.Options) (connect.Options, error) {
 	o = o.Normalized()
 	k, err := chooseKind(path, display, o)
@@ -25,7 +25,7 @@ func ResolveOptions(path, display string, o connect.Options) (connect.Options, e
 	if k.format == "csv" || k.format == "tsv" {
 		return o, nil
 	}
-	sheet := k.format == "xlsx" // which is read as a csv whose writing is known
+	sheet := k.format == "xlsx" // a sheet is read as CSV with a known layout
 	for name, given := range map[string]bool{
 		"header": o.Header != nil && k.format != "json" && k.format != "jsonl" && !sheet, "delimiter": o.Delimiter != nil, "quote": o.Quote != nil, "null": o.Null != nil && !sheet,
 		"escape": o.Escape != nil, "comment": o.Comment != nil, "skip": o.Skip != nil && !sheet, "encoding": o.Encoding != "",
@@ -38,13 +38,13 @@ func ResolveOptions(path, display string, o connect.Options) (connect.Options, e
 	return o, nil
 }
 
-// optionFormatError is the error about an option that a format has not.
+// optionFormatError returns the error for a CSV option that is used with another format.
 func optionFormatError(option, format string) error {
-	return &connect.Error{Msg: fmt.Sprintf("option %s does not belong to format %s", option, format), Hint: "it is for csv and tsv"}
+	return &connect.Error{Msg: fmt.Sprintf("option %s does not apply to format %s", option, format), Hint: "it applies only to csv and tsv"}
 }
 
-// CheckSink reports whether rows of schema can be written with the options,
-// which Resolve has completed. Nothing is created.
+// CheckSink returns an error if rows of schema cannot be written with the options, which must come
+// from ResolveOptions. It does not create anything.
 func CheckSink(display string, schema types.Schema, o connect.Options) error {
 	k, err := chooseKind("", display, o)
 	if err != nil {
@@ -54,7 +54,7 @@ func CheckSink(display string, schema types.Schema, o connect.Options) error {
 		return connect.WithFile(err, display)
 	}
 	if o.Sheet != "" && k.format != "xlsx" {
-		return &connect.Error{File: display, Msg: "option sheet does not belong to format " + k.format, Hint: "it is for xlsx"}
+		return &connect.Error{File: display, Msg: "option sheet does not apply to format " + k.format, Hint: "it applies only to xlsx"}
 	}
 	switch k.format {
 	case "parquet":
@@ -71,20 +71,22 @@ func CheckSink(display string, schema types.Schema, o connect.Options) error {
 	return connect.WithFile(err, display)
 }
 
-// CheckWritableName rejects a file name whose format is writable, but not under that extension.
+// CheckWritableName returns an error if the format of a file can be written, but not with the
+// extension that path has.
 func CheckWritableName(path string) error {
 	if strings.HasSuffix(strings.ToLower(connect.FileName(path)), ".xlsm") {
-		return &connect.Error{File: path, Msg: "a workbook with macros cannot be written", Hint: "use the extension .xlsx"}
+		return &connect.Error{File: path, Msg: "cannot write a workbook with macros", Hint: "use the extension .xlsx"}
 	}
 	return nil
 }
 
-// HoldsOneResult reports whether a format is binary and cannot be followed by a second table.
+// HoldsOneResult reports whether a format is binary, so that a second table cannot be written after
+// the first.
 func HoldsOneResult(format string) bool {
 	return format == "parquet" || format == "arrow" || format == "xlsx"
 }
 
-// checkMode reports whether files of the kind can be written in the mode.
+// checkMode returns an error if files of this kind cannot be written in the mode that o specifies.
 func (k fileKind) checkMode(o connect.Options) error {
 	mode, err := o.WriteMode()
 	if err != nil {
@@ -94,24 +96,24 @@ func (k fileKind) checkMode(o connect.Options) error {
 		return err
 	}
 	if mode == connect.Append && !k.canAppend() {
-		return &connect.Error{Msg: "mode = 'append': " + k.withArticle() + " file cannot be extended", Hint: "write jsonl or csv, or another file and read both by a pattern"}
+		return &connect.Error{Msg: "mode = 'append': " + k.withArticle() + " file cannot be appended to", Hint: "use jsonl or csv, or write a second file and read both with a glob"}
 	}
 	return nil
 }
 
-// CanWrite reports whether a format of Names is written, too.
+// CanWrite reports whether a format from Names supports writing.
 func CanWrite(format string) bool {
 	rest, compression := cutCompression(format)
 	return fileKind{rest, compression}.checkWritable() == nil
 }
 
-// checkWritable reports whether files of the kind are written at all.
+// checkWritable returns an error if files of this kind are read-only.
 func (k fileKind) checkWritable() error {
 	switch {
 	case k.isLog():
-		return &connect.Error{Msg: "format " + k.format + " is read and not written", Hint: "write jsonl, csv or parquet"}
+		return &connect.Error{Msg: "format " + k.format + " can be read but not written", Hint: "write jsonl, csv or parquet instead"}
 	case k.compression != "" && k.compression != compress.Gzip && k.compression != compress.Zstd:
-		return &connect.Error{Msg: "." + k.compression + " is read and not written", Hint: "write .zst, which is as small, or .gz"}
+		return &connect.Error{Msg: "." + k.compression + " can be read but not written", Hint: "write .zst, which compresses equally well, or .gz instead"}
 	}
 	return nil
 }

@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestOptionsOfFormats: each format takes the options that docs/FILES.md gives it, and refuses the others by name.
+// TestOptionsOfFormats checks that each format accepts the options documented in docs/FILES.md and
+// rejects the others by name.
 func TestOptionsOfFormats(t *testing.T) {
 	yes, text, one := true, "x", 1
 	options := map[string]connect.Options{
@@ -38,7 +39,8 @@ func TestOptionsOfFormats(t *testing.T) {
 	}
 }
 
-// TestFormatsOfNames has names of files with the format that they tell, and messages for those that tell none.
+// TestFormatsOfNames checks the format that is detected from each file name, and the errors for
+// unrecognized names.
 func TestFormatsOfNames(t *testing.T) {
 	for _, c := range []struct{ path, format, want string }{
 		{"a.csv", "", "csv"}, {"a.TAB", "", "tsv"}, {"a.csv.gz", "", "csv.gz"}, {"a.csv.GZIP", "", "csv.gz"}, {"a.csv.zstd", "", "csv.zst"}, {"a.csv.bz2", "", "csv.bz2"}, {"a.jsonl.xz", "", "jsonl.xz"}, {"a.pq", "", "parquet"},
@@ -56,7 +58,8 @@ func TestFormatsOfNames(t *testing.T) {
 	}
 }
 
-// TestWritableFormats: which formats are written, in which mode, is told before a file is touched.
+// TestWritableFormats checks that unsupported formats and write modes are rejected before any file
+// is touched.
 func TestWritableFormats(t *testing.T) {
 	line := types.Schema{{Name: "line", Type: types.STRING}}
 	for format, want := range map[string]struct{ write, extend bool }{
@@ -71,18 +74,18 @@ func TestWritableFormats(t *testing.T) {
 				t.Errorf("%s in mode %q: %v", format, mode, err)
 			}
 			if err := formats.CheckParts("t", line, connect.Options{Format: format, Mode: mode}); (want.write && mode != "extend") != (err == nil) {
-				t.Errorf("a folder of %s in mode %q: %v", format, mode, err)
+				t.Errorf("a directory of %s in mode %q: %v", format, mode, err)
 			}
 		}
 	}
-	for folder, want := range map[string]string{"a.csv/": "csv", "a/": "parquet", "a.jsonl.gz/": "jsonl.gz"} {
-		if o, err := formats.FolderFormat(folder, "t", connect.Options{}); err != nil || o.Format != want {
-			t.Errorf("%s: %s, %v", folder, o.Format, err)
+	for dir, want := range map[string]string{"a.csv/": "csv", "a/": "parquet", "a.jsonl.gz/": "jsonl.gz"} {
+		if o, err := formats.FolderFormat(dir, "t", connect.Options{}); err != nil || o.Format != want {
+			t.Errorf("%s: %s, %v", dir, o.Format, err)
 		}
 	}
 }
 
-// TestShownNames: messages name a file as it is shown, not by its path.
+// TestShownNames checks that messages use a file's display name rather than its path.
 func TestShownNames(t *testing.T) {
 	semicolon := ";"
 	schema := types.Schema{{Name: "a", Type: types.INT}}
@@ -114,7 +117,8 @@ func TestShownNames(t *testing.T) {
 	}
 }
 
-// TestDetectByContent has the first lines of files without a name, and whether more lines could tell another format.
+// TestDetectByContent checks the format that is guessed from the first lines of unnamed files, and
+// whether the guess is certain.
 func TestDetectByContent(t *testing.T) {
 	for head, want := range map[string]struct {
 		format  string
@@ -135,7 +139,7 @@ func TestDetectByContent(t *testing.T) {
 	}
 }
 
-// TestGrowingFiles leaves out a last row that a program may be writing just now, whatever the layout of the file.
+// TestGrowingFiles checks that an incomplete final row is omitted in every layout.
 func TestGrowingFiles(t *testing.T) {
 	for _, c := range []struct{ format, text, want string }{
 		{"csv", "a,b\n1,x\n2,y", "1 x|"}, {"csv", "a,b\n1,x\n2,y\n", "1 x|2 y|"}, {"tsv", "a\tb\n1\tx\n2\t", "1 x|"}, {"csv", "a,b\n1,\"x\ny\"\n2,\"y\n", "1 x\ny|"}, {"csv", "a,b\r1,x\r2,y", "1 x|2 y|"},
@@ -166,7 +170,7 @@ func TestGrowingFiles(t *testing.T) {
 	}
 }
 
-// TestGrowingFormats: of some formats a file can be read row by row while it grows, and the readers of some leave out a last row that is not whole.
+// TestGrowingFormats checks CanFollow and LeavesRest for each format.
 func TestGrowingFormats(t *testing.T) {
 	for _, tc := range []struct {
 		format              string
@@ -179,7 +183,7 @@ func TestGrowingFormats(t *testing.T) {
 		if follows, leaves := formats.CanFollow("t", o), formats.LeavesRest("t", o); follows != tc.follows || leaves != tc.leavesRest {
 			t.Errorf("%s: followed %t, without a rest %t; want %t, %t", tc.format, follows, leaves, tc.follows, tc.leavesRest)
 		}
-		o.Reading = &connect.Reading{Written: &connect.TextLayout{Odd: true}} // its text is rewritten as it is read
+		o.Reading = &connect.Reading{Written: &connect.TextLayout{Odd: true}} // the text is normalized as it is read
 		if formats.LeavesRest("t", o) {
 			t.Errorf("%s of an odd layout is read without a rest", tc.format)
 		}

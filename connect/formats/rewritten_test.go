@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// TestRewrittenSlices: text that is rewritten as it is read gives the same rows and line numbers slice by slice as in one go.
+// TestRewrittenSlices checks that text that is rewritten during reading yields the same rows and
+// line numbers whether it is read in slices or in full.
 func TestRewrittenSlices(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, tc := range []struct {
@@ -48,7 +49,7 @@ func TestRewrittenSlices(t *testing.T) {
 				if err != nil {
 					t.Fatalf("%s: %v", tc.format, err)
 				}
-				defer src.Close() //nolint:errcheck // only read
+				defer src.Close() //nolint:errcheck // read-only
 				got, err := conntest.Read(src, 0, memory.DefaultAllocator, conntest.Columns(src), 0)
 				if err != nil {
 					t.Fatalf("%s %q: %v", tc.format, text, err)

@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// TestRowEndsWhileReadsFail looks for the last whole row of a file that grows while a read of the disk fails, each in turn: that is the error, or the place is
-// right.
+// TestRowEndsWhileReadsFail searches for the last complete row of a growing file while each disk
+// read fails in turn. The result must be either that error or the correct offset.
 func TestRowEndsWhileReadsFail(t *testing.T) {
 	json := fileKind{"json", connect.Options{Format: "json"}, func(r *rand.Rand) (string, []string) {
 		return `{"a": "x",` + "\n" + `"b": "]}"}` + pick(r, "\n", ""), []string{"x"}

@@ -18,9 +18,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// NewSink begins to write a file, which appears whole at Commit. Option mode
-// applies to a file that is there already; with 'append' the header
-// is written only to an empty file, and must otherwise be the one that is there.
+// NewSink starts writing a file, which appears atomically at Commit. The mode option specifies how
+// an existing file is handled. In append mode, the header is written only to an empty file, and
+// must otherwise match the existing header.
 func NewSink(place Place, path, display string, schema types.Schema, o connect.Options) (connect.Sink, error) {
 	k, err := chooseKind(path, display, o)
 	if err != nil {
@@ -60,7 +60,7 @@ func NewSink(place Place, path, display string, schema types.Schema, o connect.O
 	return sink, nil
 }
 
-// newSink puts the format and the place together.
+// newSink returns a sink that writes the format to out.
 func newSink(out write.Output, enc write.Encoder, k fileKind, display string, schema types.Schema, o connect.Options, isNewFile bool) (connect.Sink, error) {
 	switch k.format {
 	case "parquet":
@@ -80,19 +80,21 @@ func newSink(out write.Output, enc write.Encoder, k fileKind, display string, sc
 	return write.New(enc, out, isNewFile), nil
 }
 
-// lineEnder is an Encoder whose rows follow a line that has no end.
+// lineEnder is an Encoder that writes a newline in place of the header, for appending to a file
+// that lacks a final newline.
 type lineEnder struct{ write.Encoder }
 
 // Header implements write.Encoder.
 func (lineEnder) Header(dst []byte) []byte { return append(dst, '\n') }
 
-// needsHeader reports whether the rows begin the file, and checks that they
-// match the header of the one they extend. cut tells of a compressed file that its last line has no end; of others the target ends it.
+// needsHeader reports whether the new rows start the file (fresh). When appending, it checks that
+// their header matches the existing one. cut is true if a compressed file lacks a final newline.
+// For uncompressed files, the target adds the newline itself.
 func needsHeader(out Target, enc write.Encoder, k fileKind, display string) (fresh, cut bool, err error) {
 	old, err := out.Existing()
 	if old == nil || err != nil {
 		if len(enc.Header(nil)) > 0 {
-			out.RequireEmptyTarget() // or another's header would stand before this one
+			out.RequireEmptyTarget() // otherwise a concurrent writer could add a second header
 		}
 		return true, false, err
 	}
@@ -101,20 +103,20 @@ func needsHeader(out Target, enc write.Encoder, k fileKind, display string) (fre
 			return false, false, errors.Join(err, old.Close())
 		}
 	}
-	unpacked, err := unpack(old, k, display, connect.Options{})
+	unpacked, err := decompress(old, k, display, connect.Options{})
 	if err != nil {
 		return false, false, errors.Join(err, old.Close())
 	}
-	defer unpacked.Close() //nolint:errcheck // only read
+	defer unpacked.Close() //nolint:errcheck // read-only
 	want := enc.Header(nil)
-	have := make([]byte, len(want)+4) // a byte order mark and a CR more
+	have := make([]byte, len(want)+4) // space for a byte order mark and a CR
 	n, err := unpacked.ReadAt(have, 0)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return false, false, scan.ReadError(err, display)
 	}
 	line, _, _ := bytes.Cut(bytes.TrimPrefix(have[:n], []byte("\xEF\xBB\xBF")), []byte{'\n'})
 	if len(want) > 0 && !bytes.Equal(bytes.TrimSuffix(line, []byte{'\r'}), want[:len(want)-1]) {
-		return false, false, &connect.Error{File: display, Line: 1, Msg: "its header is not that of the rows to append", Hint: "match the columns " + string(line) + ", or use mode = 'replace'"}
+		return false, false, &connect.Error{File: display, Line: 1, Msg: "the header does not match the rows being appended", Hint: "write the columns " + string(line) + ", or use mode = 'replace'"}
 	}
 	if k.compression == "" {
 		return false, false, nil
@@ -123,7 +125,7 @@ func needsHeader(out Target, enc write.Encoder, k fileKind, display string) (fre
 	return false, cut, err
 }
 
-// endsWithinLine reads a text to its end.
+// endsWithinLine reads in to the end and reports whether it lacks a final newline.
 func endsWithinLine(in scan.Input, display string) (bool, error) {
 	part, last := make([]byte, 64<<10), byte('\n')
 	for at := int64(0); ; in.Forget(at) {
@@ -139,8 +141,8 @@ func endsWithinLine(in scan.Input, display string) (bool, error) {
 	}
 }
 
-// NewWriter writes rows to w in a format of Names; Commit flushes the
-// buffer, and w stays open.
+// NewWriter returns a sink that writes rows to w in a format from Names. Commit flushes the buffer
+// but does not close w.
 func NewWriter(w io.Writer, format string, schema types.Schema, o connect.Options) (connect.Sink, error) {
 	o.Format = format
 	k, err := chooseKind("", "", o)

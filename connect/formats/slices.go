@@ -11,16 +11,19 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// WholeRowsEnd finds how far a file that grows can be read: it returns the end of the last whole row that begins at from or behind it, and from itself
-// if none is whole yet. The next slice begins there. Resolve has completed the options.
-// A slice has at most maxBytes, unless one row is longer; 0 sets no bound. The last slice of a file that grows no more may end without a line end.
+// WholeRowsEnd determines how far a growing file can be read. It returns the end of the last
+// complete row that starts at or after from, or from itself if there is no such row yet. The next
+// slice starts at that offset. The options must come from ResolveOptions.
+//
+// A slice is at most maxBytes long, unless a single row is longer. If maxBytes is 0, there is no
+// limit. Once a file has stopped growing, its last slice may end without a newline.
 func WholeRowsEnd(ctx context.Context, in scan.Input, from, maxBytes int64, display string, o connect.Options) (to int64, err error) {
 	k, err := chooseKind("", display, o)
 	if err != nil {
 		return from, err
 	}
 	if !k.canReadSlices() {
-		return from, k.refuseSlice(display)
+		return from, k.sliceError(display)
 	}
 	if k.format == "json" {
 		return json.LastWholeValueEnd(ctx, in, from, maxBytes, display)
@@ -37,14 +40,15 @@ func WholeRowsEnd(ctx context.Context, in scan.Input, from, maxBytes int64, disp
 	return c.LastRowEnd(ctx, in, from, maxBytes)
 }
 
-// CanFollow reports whether a file can be read row by row while it grows. Any other
-// is read whole. Resolve has completed the options.
+// CanFollow reports whether a file can be read incrementally as it grows. Other files are read in
+// full. The options must come from ResolveOptions.
 func CanFollow(display string, o connect.Options) bool {
 	k, err := chooseKind("", display, o)
 	return err == nil && k.canReadSlices()
 }
 
-// wholeRows returns the input without a last row that has no line end, which a program may be writing just now.
+// wholeRows truncates the input before a final row that has no newline, because another process may
+// still be writing that row.
 func (k fileKind) wholeRows(ctx context.Context, in scan.Input, display string, o connect.Options) (scan.Input, error) {
 	if in.Size() < 0 || !k.canReadSlices() {
 		return in, nil
@@ -64,55 +68,58 @@ func (k fileKind) wholeEnd(ctx context.Context, in scan.Input, display string, o
 	if k.format != "csv" && k.format != "tsv" {
 		return line.LastRowEnd(ctx, in, 0, 0)
 	}
-	head, _, err := scan.ReadHead(in, 0, pieceOfHead)
+	head, _, err := scan.ReadHead(in, 0, lineEndProbeBytes)
 	if err != nil {
 		return 0, scan.ReadError(err, display)
 	}
 	if bytes.IndexByte(head, '\r') >= 0 && bytes.IndexByte(head, '\n') < 0 || bytes.IndexByte(head, 0) >= 0 {
-		return in.Size(), nil // lines that end otherwise, or UTF-16: its reader says so
+		return in.Size(), nil // CR line endings or UTF-16, which the reader handles
 	}
 	if in.Size() <= maxHeadBytes {
-		header := false // it counts as a row
+		header := false // treat the header as a row
 		o.Format, o.Header, o.Skip = k.String(), &header, nil
 		if end, err = WholeRowsEnd(ctx, in, 0, 0, display, o); err == nil {
 			_, err = WholeRowsEnd(ctx, in, end, 0, display, o)
 		}
-		told, ok := errors.AsType[*connect.Error](err)
-		if unreadable := !ok || told.Err != nil && !errors.Is(err, connect.ErrOdd); err == nil || unreadable {
+		described, ok := errors.AsType[*connect.Error](err)
+		if unreadable := !ok || described.Err != nil && !errors.Is(err, connect.ErrOdd); err == nil || unreadable {
 			return end, err
 		}
 	}
-	return line.LastRowEnd(ctx, in, 0, 0) // its quotes are not those of the usual layout
+	return line.LastRowEnd(ctx, in, 0, 0) // the quoting is nonstandard
 }
 
-// pieceOfHead is how much of a csv is looked at for its line ends.
-const pieceOfHead = 4 << 10
+// lineEndProbeBytes is the number of bytes of a CSV file that are examined to detect its line
+// endings.
+const lineEndProbeBytes = 4 << 10
 
-// maxHeadBytes is how long a csv is at most whose last rows are looked for by its quotes: the first rows of a longer one do not reach its end.
+// maxHeadBytes is the size of the largest CSV file whose quotes are scanned to find its last
+// complete row. In a larger file, the sampled rows do not reach the end.
 const maxHeadBytes = 16 << 20
 
-// LeavesRest reports whether the reader of a file leaves out a last row that is not whole, as scan.GrowingInput has it.
+// LeavesRest reports whether the reader of a file omits an incomplete final row, as described for
+// scan.GrowingInput.
 func LeavesRest(display string, o connect.Options) bool {
 	k, err := chooseKind("", display, o)
 	return err == nil && k.canReadSlices() && k.canAppend() && !isRewritten(o)
 }
 
-// isRewritten reports whether the text of a csv is rewritten as it is read.
+// isRewritten reports whether a CSV file is normalized as it is read.
 func isRewritten(o connect.Options) bool {
 	return o.Reading != nil && o.Reading.Written != nil && o.Reading.Written.Odd
 }
 
-// canReadSlices reports whether rows can be found without what is before them.
+// canReadSlices reports whether rows can be read without reading the data before them.
 func (k fileKind) canReadSlices() bool { return k.isText() && k.compression == "" }
 
-func (k fileKind) refuseSlice(display string) error {
-	return &connect.Error{File: display, Msg: "format " + k.String() + " is read whole, not row by row as the file grows", Hint: "a file of text can be, if it is not compressed"}
+func (k fileKind) sliceError(display string) error {
+	return &connect.Error{File: display, Msg: "format " + k.String() + " cannot be read incrementally as the file grows", Hint: "use an uncompressed text format"}
 }
 
-// checkSlice refuses a slice of a file that can only be read whole.
+// checkSlice rejects a slice of a file that can only be read in full.
 func (k fileKind) checkSlice(in scan.Input, display string) error {
 	if s, ok := in.(scan.Slice); ok && s.From() > 0 && !k.canReadSlices() {
-		return k.refuseSlice(display)
+		return k.sliceError(display)
 	}
 	return nil
 }

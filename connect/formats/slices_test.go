@@ -21,17 +21,17 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// grown is a file that is made row by row, so that what a reader has to find is known without reading.
+// grown is a file that is built row by row, along with the results that a reader should produce.
 type grown struct {
 	text   strings.Builder
-	rows   [][]string // with _line and _offset behind the fields
-	starts []int64    // of the rows
-	ends   []int64    // of lines that end a row or are blank: where a slice may end
-	header int64      // how long it is
+	rows   [][]string // the fields, followed by _line and _offset
+	starts []int64    // start offsets of the rows
+	ends   []int64    // valid slice boundaries: the ends of rows and blank lines
+	header int64      // length of the header
 	lines  int
 }
 
-// add puts a line behind the others; fields are nil where it is no row.
+// add appends a line. fields is nil if the line is not a row.
 func (g *grown) add(text string, fields []string) {
 	if fields != nil {
 		g.starts = append(g.starts, int64(g.text.Len()))
@@ -44,7 +44,7 @@ func (g *grown) add(text string, fields []string) {
 	}
 }
 
-// between are the rows that begin in a part of the file.
+// between returns the rows that start in [from, to).
 func (g *grown) between(from, to int64) (rows [][]string) {
 	for i, at := range g.starts {
 		if from <= at && at < to {
@@ -54,7 +54,7 @@ func (g *grown) between(from, to int64) (rows [][]string) {
 	return rows
 }
 
-// cut is what Cut has to find.
+// cut returns the expected result of WholeRowsEnd.
 func (g *grown) cut(from, most, size int64) int64 {
 	best := from
 	for _, end := range g.ends {
@@ -79,7 +79,7 @@ var pieces = []string{"a", "1", " ", "é", "x y", "long enough for several split
 
 func pick(r *rand.Rand, from ...string) string { return from[r.IntN(len(from))] }
 
-// separated makes rows of two fields.
+// separated returns a generator of delimited rows with two fields.
 func separated(sep string, quoting bool) func(*rand.Rand) (string, []string) {
 	return func(r *rand.Rand) (string, []string) {
 		if r.IntN(8) == 0 {
@@ -138,7 +138,7 @@ func kinds() []fileKind {
 	}
 }
 
-// file makes a file with so many lines.
+// file generates a file with the given number of lines.
 func (k fileKind) file(r *rand.Rand, lines int) *grown {
 	g := &grown{}
 	if r.IntN(4) == 0 {
@@ -157,7 +157,7 @@ func (k fileKind) file(r *rand.Rand, lines int) *grown {
 	}
 	for i := range lines {
 		text, fields := k.row(r)
-		for i == 0 && fields == nil { // the first tells how many columns there are
+		for i == 0 && fields == nil { // the first row determines the number of columns
 			text, fields = k.row(r)
 		}
 		if i == lines-1 && fields != nil && fields[0] != "" && r.IntN(2) == 0 {
@@ -168,7 +168,8 @@ func (k fileKind) file(r *rand.Rand, lines int) *grown {
 	return g
 }
 
-// slice is the part of a file from an offset on. It implements scan.Slice and scan.NumberedSlice.
+// slice is the part of a file that starts at an offset. It implements scan.Slice and
+// scan.NumberedSlice.
 type slice struct {
 	conntest.File
 	from, lines int64
@@ -177,7 +178,7 @@ type slice struct {
 func (s slice) From() int64        { return s.from }
 func (s slice) LinesBefore() int64 { return s.lines }
 
-// half is a slice whose last row may be half-written. It implements scan.GrowingInput.
+// half is a slice whose last row may be incomplete. It implements scan.GrowingInput.
 type half struct {
 	slice
 	mu   sync.Mutex
@@ -190,8 +191,8 @@ func (h *half) Rest(off int64) {
 	*h.rest = min(*h.rest, off)
 }
 
-// read reads a slice with several readers. With apart each of them is a process of its own, as far as the counts of splits go.
-// Where rest is not nil the last row may be half-written, and rest is set to where it begins.
+// read reads a slice with several readers, which may share split counts as if they were in separate
+// processes. If rest is not nil, the last row may be incomplete, and *rest is set to its offset.
 func (k fileKind) read(r *rand.Rand, text string, from, to int64, rest *int64) (rows [][]string, err error) {
 	in := slice{File: conntest.File{Data: []byte(text[:to])}, from: from}
 	if r.IntN(2) == 0 {
@@ -202,7 +203,7 @@ func (k fileKind) read(r *rand.Rand, text string, from, to int64, rest *int64) (
 		whole = &half{slice: in, rest: rest}
 	}
 	o := k.options
-	o.UsualLayout = true // what is followed is not guessed about
+	o.UsualLayout = true // streams do not use layout detection
 	src, err := formats.Open(context.Background(), whole, "", "t", o)
 	if err != nil {
 		return nil, err
@@ -223,7 +224,7 @@ func (k fileKind) read(r *rand.Rand, text string, from, to int64, rest *int64) (
 	}
 	how.Columns = append(how.Columns, connect.Column{Index: -1, Pseudo: connect.PseudoOffset})
 	if r.IntN(2) == 0 {
-		how.Counts = &told{tallies: map[int]connect.SplitCounts{}, forget: r.IntN(3)}
+		how.Counts = &lossyCounts{tallies: map[int]connect.SplitCounts{}, forget: r.IntN(3)}
 	}
 	parts, errs := make([][][]string, len(splits)), make([]error, len(splits))
 	var mu sync.Mutex
@@ -251,7 +252,8 @@ func (k fileKind) read(r *rand.Rand, text string, from, to int64, rest *int64) (
 	return slices.Concat(parts...), errors.Join(errs...)
 }
 
-// rowsOf reads a split. Where no lines are asked for, those that errors would name stand in their place.
+// rowsOf reads a split. If lines is false, the line numbers come from Origin.Locate instead of the
+// _line column.
 func rowsOf(src connect.Source, s connect.Split, how connect.Scan, lines bool) (rows [][]string, err error) {
 	r, err := src.Open(context.Background(), s, how)
 	if err != nil {
@@ -280,22 +282,23 @@ func rowsOf(src connect.Source, s connect.Split, how connect.Scan, lines bool) (
 	}
 }
 
-// told is what readers in several processes have told each other, some of which is lost. It implements connect.Counts.
-type told struct {
+// lossyCounts is a connect.Counts that simulates readers in several processes and loses some of the
+// published counts.
+type lossyCounts struct {
 	mu      sync.Mutex
 	tallies map[int]connect.SplitCounts
-	forget  int // the splits of which so many are one are counted by who asks; 0: none
+	forget  int // lose the counts of splits whose index is a multiple of this; 0 loses none
 }
 
-func (c *told) Counted(int) bool { return false }
-func (c *told) Withdraw(int)     {}
-func (c *told) Publish(split int, t connect.SplitCounts) {
+func (c *lossyCounts) Counted(int) bool { return false }
+func (c *lossyCounts) Withdraw(int)     {}
+func (c *lossyCounts) Publish(split int, t connect.SplitCounts) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.tallies[split] = t
 }
 
-func (c *told) Before(_ context.Context, split int) (sum connect.SplitCounts, upto int, err error) {
+func (c *lossyCounts) Before(_ context.Context, split int) (sum connect.SplitCounts, upto int, err error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for i := range split {
@@ -305,7 +308,7 @@ func (c *told) Before(_ context.Context, split int) (sum connect.SplitCounts, up
 		}
 		if c.forget > 0 && i%c.forget == 0 {
 			delete(c.tallies, i)
-			defer func() { c.forget = 0 }() // but not for ever
+			defer func() { c.forget = 0 }() // lose counts only once
 			return sum, i, nil
 		}
 		sum = sum.Add(t)
@@ -313,7 +316,8 @@ func (c *told) Before(_ context.Context, split int) (sum connect.SplitCounts, up
 	return sum, split, nil
 }
 
-// TestSlices cuts small files in every way there is: each slice has the rows that begin in it, and Cut finds where it ends, whatever part of the file is there.
+// TestSlices divides small files into slices in every possible way. Each slice must contain the
+// rows that start in it, and WholeRowsEnd must find its end for every prefix of the file.
 func TestSlices(t *testing.T) {
 	for _, k := range kinds() {
 		t.Run(k.name, func(t *testing.T) {
@@ -346,10 +350,11 @@ func TestSlices(t *testing.T) {
 	}
 }
 
-// TestHalfWritten reads small files as they grow, whatever part of a row is there: half a row waits for the next slice.
+// TestHalfWritten reads small files as they grow by arbitrary amounts. An incomplete row must be
+// deferred to the next slice.
 func TestHalfWritten(t *testing.T) {
 	for _, k := range kinds() {
-		k.options.KnownColumns = k.options.Columns // as for a source that is followed
+		k.options.KnownColumns = k.options.Columns // as for a streaming source
 		t.Run(k.name, func(t *testing.T) {
 			for seed := range uint64(300) {
 				r := rand.New(rand.NewPCG(seed, 2))
@@ -357,7 +362,7 @@ func TestHalfWritten(t *testing.T) {
 				text := g.text.String()
 				var rows [][]string
 				from, sizes := int64(0), []int64{}
-				first := int64(len(text)) // the end of the first row, which has told the columns
+				first := int64(len(text)) // end of the first row, which determines the columns
 				if i := slices.IndexFunc(g.ends, func(end int64) bool { return len(g.starts) > 0 && end > g.starts[0] }); i >= 0 {
 					first = g.ends[i]
 				}
@@ -400,7 +405,7 @@ func TestSlicesOfGrowingFile(t *testing.T) {
 					t.Fatal(err)
 				}
 				if now == len(text) {
-					to = int64(now) // the file is complete: its last row needs no newline
+					to = int64(now) // the file is complete, so its last row needs no newline
 				}
 				if to == from {
 					continue

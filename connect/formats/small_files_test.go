@@ -20,7 +20,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// zipOf makes an archive of names and their contents.
+// zipOf builds an archive from alternating file names and contents.
 func zipOf(t *testing.T, files ...string) string {
 	t.Helper()
 	var b bytes.Buffer
@@ -40,7 +40,7 @@ func zipOf(t *testing.T, files ...string) string {
 	return b.String()
 }
 
-// packed compresses each part on its own.
+// packed compresses each part separately and concatenates the results.
 func packed(t *testing.T, kind string, parts ...string) string {
 	t.Helper()
 	var b bytes.Buffer
@@ -58,16 +58,17 @@ func packed(t *testing.T, kind string, parts ...string) string {
 
 const (
 	small = "a,b\n1,x\n2,y\n"
-	// By bzip2 and xz, the first in two parts.
+	// The same table compressed by bzip2, as two streams, and by xz.
 	bzip2Table = "BZh91AY&SY\x03C:\xe0\x00\x00\x01Q\x00\x00\x10\x00\x040\x00 \x00!\x9ah3M\x17<]\xc9\x14\xe1B@\r\x0c\xeb\x80BZh91AY&SY,|:R\x00\x00\x02X\x80\x00\x10\x00\x040\x00\x00` \x00!\xa6\x99\xa0\xc0\x02\x95\x0b\x0b\xb9\"\x9c(H\x16>\x1d)\x00"
 	xzTable    = "\xfd7zXZ\x00\x00\x04\xe6\xd6\xb4F\x02\x00!\x01\x16\x00\x00\x00t/\xe5\xa3\x01\x00\x0ba,b\n1,x\n2,y\n\x00L\xe0\xb7n]\x13!s\x00\x01$\x0c\xa6\x18\xd8\xd8\x1f\xb6\xf3}\x01\x00\x00\x00\x00\x04YZ"
 	mark       = "\uFEFF"
 )
 
-// smallSchema is that of small files.
+// smallSchema is the schema of the small test files.
 var smallSchema = types.Schema{{Name: "a", Type: types.INT}, {Name: "b", Type: types.STRING}}
 
-// looks are ways to look at a file with the rows (1, x) and (2, y), each with what it finds.
+// looks lists the ways to access a file that has the rows (1, x) and (2, y), each with its expected
+// result.
 var looks = []struct {
 	name    string
 	options connect.Options
@@ -100,8 +101,9 @@ func readAll(_ context.Context, src connect.Source, alloc memory.Allocator) (any
 	return strings.Join(src.Schema().Names(), " ") + " " + fmt.Sprint(got.Rows), err
 }
 
-// TestSmallFiles reads files with all that may stand before or around their rows: once as they are, and once for each read of the disk, which fails alone or
-// with all that follow. Then there is an error, or all is found.
+// TestSmallFiles reads files that have various prefixes and wrappers around their rows. It reads
+// each file normally, and then with each disk read failing in turn, either once or permanently.
+// Every attempt must return an error or the complete result.
 func TestSmallFiles(t *testing.T) {
 	sheet := zipOf(t,
 		"xl/workbook.xml", `<workbook xmlns:r="http://schemas.openxmlformats.org/officeDocument/2006/relationships"><sheets><sheet name="One" r:id="r"/></sheets></workbook>`,

@@ -7,7 +7,7 @@ import (
 	"sync"
 )
 
-// DetectBinary returns the format of a file that begins with the mark of one that is no text; "": it does not, or not yet.
+// DetectBinary returns the binary format whose magic bytes equal head, or "" if there is none.
 func DetectBinary(head []byte) string {
 	switch {
 	case bytes.Equal(head, []byte("PAR1")):
@@ -18,8 +18,9 @@ func DetectBinary(head []byte) string {
 	return ""
 }
 
-// DetectByContent returns the format that text without a name seems to have, by its first lines: jsonl, json, csv or else text. It is not certain if another line
-// may tell more, as behind one that may be the header of a csv.
+// DetectByContent guesses the format of unnamed text from its first lines. It returns jsonl, json,
+// csv or, by default, text. certain is false if another line could change the result, for example
+// after a line that may be a CSV header.
 func DetectByContent(head []byte) (format string, certain bool) {
 	head = bytes.TrimLeft(head, " \t\r\n")
 	if bytes.HasPrefix(head, []byte("{")) {
@@ -31,7 +32,7 @@ func DetectByContent(head []byte) (format string, certain bool) {
 		}
 	}
 	lines := bytes.SplitN(bytes.TrimRight(head, "\r\n"), []byte{'\n'}, 3)
-	if bytes.HasPrefix(head, []byte("[")) && json.Valid(lines[0]) { // a log may begin with [, too
+	if bytes.HasPrefix(head, []byte("[")) && json.Valid(lines[0]) { // a log line may also start with [
 		return "jsonl", true
 	}
 	for _, delimiter := range []string{",", ";", "\t", "|"} {
@@ -51,7 +52,7 @@ func DetectByContent(head []byte) (format string, certain bool) {
 
 var columnName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^"?[\pL_][\pL\d_. -]{0,60}"?$`) })
 
-// isHeader reports whether a line seems to have the names of columns.
+// isHeader reports whether a line appears to contain column names.
 func isHeader(line []byte, delimiter string) bool {
 	seen := map[string]bool{}
 	for _, name := range bytes.Split(bytes.TrimRight(line, "\r"), []byte(delimiter)) {

@@ -21,13 +21,13 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write down what the files of testdata give now")
 
-// readingOptions are those of a query, and what planning adds after a guess that failed.
+// readingOptions holds a query's options and the settings that replanning adds after a wrong guess.
 type readingOptions struct {
 	connect.Options
 	AllRows bool `json:"all_rows"`
-	Usual   bool `json:"usual"`  // the text is written by the usual rules
-	Follow  bool `json:"follow"` // tell how the text of a csv is written, for its next rows
-	Named   bool `json:"named"`  // the format is that of the file's name
+	Usual   bool `json:"usual"`  // disable layout detection
+	Follow  bool `json:"follow"` // print the layout that would be used for appended rows
+	Named   bool `json:"named"`  // the format was inferred from the file name
 }
 
 func (o readingOptions) complete() connect.Options {
@@ -35,7 +35,8 @@ func (o readingOptions) complete() connect.Options {
 	return o.Options
 }
 
-// describeFile reads a file whole, and tells its columns, its rows with their lines, and each word to the user.
+// describeFile reads a whole file and describes its columns, its rows with their line numbers, and
+// all notices and errors.
 func describeFile(t *testing.T, name string, data []byte, o readingOptions) string {
 	t.Helper()
 	o.Options = o.complete()
@@ -74,7 +75,7 @@ func describeFile(t *testing.T, name string, data []byte, o readingOptions) stri
 		written, err := src.(interface {
 			Written() (*connect.TextLayout, error)
 		}).Written()
-		if text, _ := json.Marshal(written); err == nil { // plain data
+		if text, _ := json.Marshal(written); err == nil { // the layout is plain data
 			fmt.Fprintf(&out, "followed as %s\n", text)
 		} else {
 			fmt.Fprintf(&out, "not followed: %v\n", err)
@@ -83,7 +84,7 @@ func describeFile(t *testing.T, name string, data []byte, o readingOptions) stri
 	if err := src.Close(); err != nil {
 		fmt.Fprintf(&out, "error of closing: %v\n", err)
 	}
-	// Splits and batches of any size give the same rows.
+	// The rows must not depend on the split size or the batch size.
 	if src, err = formats.Open(t.Context(), conntest.File{Data: data}, "dir/"+name, name, o.Options); err != nil {
 		return fmt.Sprintf("error of opening again: %v\n", err)
 	}
@@ -100,13 +101,14 @@ func describeFile(t *testing.T, name string, data []byte, o readingOptions) stri
 	return out.String()
 }
 
-// special characters of the files in testdata.
+// special decodes the placeholder characters in the testdata files.
 var special = strings.NewReplacer("␍", "\r", "␉", "\t", "␀", "\x00", "␦", "\xFF", "␄\n", "")
 
 var visible = strings.NewReplacer("\r", "␍", "\t", "␉", "\x00", "␀")
 
-// TestTexts reads the small texts of testdata, and compares all that comes of each. In them ␍, ␉ and ␀ stand for the control characters, ␦ for a byte that
-// is no UTF-8, and ␄ for the end of a text without a line end.
+// TestTexts reads the small inputs in testdata and compares the results with the expected output.
+// In those files, ␍, ␉ and ␀ represent control characters, ␦ represents an invalid UTF-8 byte, and
+// ␄ marks the end of an input without a final newline.
 func TestTexts(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	if err != nil || len(files) == 0 {

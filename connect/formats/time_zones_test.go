@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestTimeZones: a time without an offset is what the clocks of the session's zone show, unless it is a DATETIME, which has no zone.
+// TestTimeZones checks that a timestamp without an offset is interpreted in the session's time
+// zone, unless it is read as DATETIME, which has no zone.
 func TestTimeZones(t *testing.T) {
 	for _, c := range []struct{ typ, value, utc, berlin string }{
 		{"", "2026-07-01 10:00:00", "2026-07-01T10:00:00Z", "2026-07-01T08:00:00Z"}, {"", "2026-01-01T10:00:00", "2026-01-01T10:00:00Z", "2026-01-01T09:00:00Z"}, {"", "2026-07-01T10:00:00Z", "2026-07-01T10:00:00Z", "2026-07-01T10:00:00Z"},
@@ -21,7 +22,7 @@ func TestTimeZones(t *testing.T) {
 	} {
 		for zone, want := range map[string]string{"": c.utc, "UTC": c.utc, "Europe/Berlin": c.berlin} {
 			for format, text := range map[string]string{"csv": "t,u\n" + c.value + ",x\n", "jsonl": `{"t": "` + c.value + `"}` + "\n"} {
-				if format == "jsonl" && c.value[2] == '.' { // text in JSON
+				if format == "jsonl" && c.value[2] == '.' { // in JSON, this value stays a string
 					continue
 				}
 				o := connect.Options{Format: format, PlanningNotes: connect.PlanningNotes{TimeZone: zone}}

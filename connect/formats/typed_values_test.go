@@ -19,7 +19,7 @@ import (
 
 const misfit = "misfit"
 
-// typedValues are texts with what they are in a column that is declared to be of a type.
+// typedValues maps each declared type to input strings and their expected values.
 var typedValues = map[string]map[string]string{
 	"BOOL":                          {"true": "true", "FALSE": "false", "": conntest.Null, "maybe": misfit, "2": misfit},
 	"INT8":                          {"127": "127", "-128": "-128", "128": misfit, "-129": misfit, "1.5": misfit, "": conntest.Null},
@@ -40,7 +40,8 @@ var typedValues = map[string]map[string]string{
 	"STRING":                        {"x": "x", "a longer text of some words": "a longer text of some words", "": conntest.Null, "7": "7"},
 }
 
-// TestTypedValues reads many values of each type, some of which do not fit it, under each treatment of these, and counts them.
+// TestTypedValues reads valid and invalid values of each type under each on_error policy and checks
+// the counts.
 func TestTypedValues(t *testing.T) {
 	for _, format := range []string{"csv", "jsonl"} {
 		t.Run(format, func(t *testing.T) { readTypedValues(t, format) })
@@ -51,7 +52,7 @@ func readTypedValues(t *testing.T, format string) {
 	r := rand.New(rand.NewPCG(41, 42))
 	for name, values := range typedValues {
 		isNested := strings.Contains(name, "<")
-		if name == "JSON" && format == "jsonl" || isNested && format == "csv" { // any value fits, or none does
+		if name == "JSON" && format == "jsonl" || isNested && format == "csv" { // either every value is valid or none is
 			continue
 		}
 		typ, err := types.Parse(name)

@@ -22,11 +22,11 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// sample is a column of each type, as JSON that Arrow reads, with its extremes.
+// sample lists a column of each type with its extreme values, in the JSON form that Arrow parses.
 var sample = []struct {
 	name   string
 	typ    types.Type
-	values []string // NULL comes besides
+	values []string // NULL is added automatically
 	nested bool
 }{
 	{"b", types.BOOL, []string{"true", "false"}, false},
@@ -47,8 +47,8 @@ var sample = []struct {
 	{"deep", types.ListOf(types.StructOf(types.Field{Name: "k", Type: types.ListOf(types.ListOf(types.STRING))})), []string{`[{"k": [["a"], [], null]}, null]`}, true},
 }
 
-// everyType is the sample as columns of as many rows, shorter ones filled with
-// NULL. Parquet has no INTERVAL below zero or below a millisecond.
+// everyType builds the sample columns, padded with NULLs to the same length. Parquet cannot store
+// negative or sub-millisecond INTERVAL values.
 func everyType(t *testing.T, alloc memory.Allocator, nested, unsigned bool) (types.Schema, []arrow.Array, int) {
 	t.Helper()
 	const rows = 7
@@ -98,7 +98,7 @@ func everyType(t *testing.T, alloc memory.Allocator, nested, unsigned bool) (typ
 	return schema, cols, rows
 }
 
-// cells is what columns hold, as text.
+// cells reads a source and returns its values as strings.
 func cells(t *testing.T, src connect.Source, alloc memory.Allocator) [][]string {
 	t.Helper()
 	r, err := conntest.Read(src, 0, alloc, conntest.Columns(src), 3)
@@ -108,7 +108,7 @@ func cells(t *testing.T, src connect.Source, alloc memory.Allocator) [][]string 
 	return r.Rows
 }
 
-// printed is what columns hold, as cells has it.
+// printed formats columns in the same way as cells.
 func printed(cols []arrow.Array, rows int) [][]string {
 	out := make([][]string, rows)
 	for i := range out {
@@ -119,7 +119,8 @@ func printed(cols []arrow.Array, rows int) [][]string {
 	return out
 }
 
-// Every type comes back from every format that has it as it went in.
+// TestEveryTypeThroughEveryFormat checks that every type survives a round trip through every format
+// that supports it.
 func TestEveryTypeThroughEveryFormat(t *testing.T) {
 	for _, f := range []string{"csv", "tsv", "csv.gz", "csv.zst", "jsonl", "jsonl.gz", "json", "json.zst", "parquet", "arrow", "arrows"} {
 		t.Run(f, func(t *testing.T) {
@@ -163,7 +164,8 @@ func TestEveryTypeThroughEveryFormat(t *testing.T) {
 	}
 }
 
-// python returns a Python that has DuckDB, which RAINSQL_TEST_PYTHON names.
+// python returns the Python interpreter named by RAINSQL_TEST_PYTHON, which must have DuckDB
+// installed.
 func python(t *testing.T) string {
 	t.Helper()
 	exe := os.Getenv("RAINSQL_TEST_PYTHON")
@@ -173,8 +175,7 @@ func python(t *testing.T) string {
 	return exe
 }
 
-// DuckDB reads what is written here, and what it writes is read here: the same
-// values either way.
+// TestWithDuckDB checks that DuckDB and rainsql read the same values from each other's files.
 func TestWithDuckDB(t *testing.T) {
 	exe := python(t)
 	dir := t.TempDir()
@@ -218,8 +219,8 @@ func TestWithDuckDB(t *testing.T) {
 	}
 }
 
-// crossRead has DuckDB read our files, check them against each other, and write
-// its own.
+// crossRead is a Python script in which DuckDB reads rainsql's files, compares them with each
+// other, and writes its own.
 const crossRead = `
 import duckdb
 con = duckdb.connect()

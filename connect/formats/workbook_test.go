@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// TestSheets: a workbook is read from its first sheet, with a notice if there are others, and from another one without.
+// TestSheets checks that the first sheet of a workbook is read by default, with a notice if there
+// are other sheets, and that selecting a sheet produces no notice.
 func TestSheets(t *testing.T) {
 	sheet := func(text string) string {
 		return `<worksheet><sheetData><row><c t="str"><v>name</v></c></row><row><c t="str"><v>` + text + `</v></c></row></sheetData></worksheet>`

@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestWrittenBytes: a sink counts all bytes of an output that is larger than its buffer.
+// TestWrittenBytes checks that a sink counts all bytes of an output that is larger than its buffer.
 func TestWrittenBytes(t *testing.T) {
 	const rows = 1000
 	col, err := vec.FromLiteral(memory.DefaultAllocator, strings.Repeat("x", 1000), types.STRING, rows)
