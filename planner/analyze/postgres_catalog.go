@@ -80,7 +80,13 @@ func (a *Analyzer) catalogColumns(n ast.Node, which string) (keys, values []stri
 
 // bindCatalogLookup binds lookup('pg_class', oid), which returns the catalog's value for an OID.
 func (b *exprBinder) bindCatalogLookup(c *ast.Call) expr.Expr {
-	return b.lookUp(c, c.Args[0].(*ast.StringLit).Value, b.bind(c.Args[1]))
+	if len(c.Args) == 2 {
+		if which, ok := c.Args[0].(*ast.StringLit); ok && catalogLookups[which.Value] != [3]string{} {
+			return b.lookUp(c, which.Value, b.bind(c.Args[1]))
+		}
+	}
+	b.a.errorf(c, "", "pg_catalog.lookup takes the name of a system catalog and an OID")
+	return nil
 }
 
 func (b *exprBinder) lookUp(n ast.Expr, which string, oid expr.Expr) expr.Expr {
@@ -163,7 +169,10 @@ func (b *exprBinder) castOID(e *ast.Cast, x expr.Expr, to types.Type) (out expr.
 		return expr.Null(to), true
 	}
 	if ok {
-		b.a.report(errkind.NotFound, e.X, "", "%s %q does not exist", map[string]string{"pg_class": "relation", "pg_type": "type"}[which], name)
+		noun := map[string]string{
+			"pg_class": "relation", "pg_type": "type", "pg_proc": "function", "pg_namespace": "schema", "pg_roles": "role",
+		}[which]
+		b.a.report(errkind.NotFound, e.X, "", "%s %q does not exist", noun, name)
 	}
 	return nil, true
 }

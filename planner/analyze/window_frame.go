@@ -1,6 +1,7 @@
 package analyze
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow-go/v18/arrow"
@@ -41,7 +42,8 @@ func (b *exprBinder) bindWindow(o *ast.Over) (*boundWindow, bool) {
 }
 
 // resolveWindow merges o with the named window from the WINDOW clause that it refers to, if any.
-func (b *exprBinder) resolveWindow(o *ast.Over) (*ast.Over, bool) {
+// resolving lists the definitions that led to o, in order to detect cycles.
+func (b *exprBinder) resolveWindow(o *ast.Over, resolving ...*ast.Over) (*ast.Over, bool) {
 	if o.Base == nil {
 		return o, true
 	}
@@ -52,11 +54,11 @@ func (b *exprBinder) resolveWindow(o *ast.Over) (*ast.Over, bool) {
 				known = append(known, w.Name.Text)
 				continue
 			}
-			if w.Over.Base != nil && strings.EqualFold(w.Over.Base.Text, o.Base.Text) {
-				b.a.errorf(w.Over.Base, "", "window %s refers to itself", o.Base.Text)
+			if slices.Contains(resolving, w.Over) {
+				b.a.errorf(o.Base, "", "window %s refers to itself", o.Base.Text)
 				return nil, false
 			}
-			out, ok := b.resolveWindow(w.Over)
+			out, ok := b.resolveWindow(w.Over, append(resolving, w.Over)...)
 			if !ok {
 				return nil, false
 			}
