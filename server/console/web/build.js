@@ -1,4 +1,4 @@
-// Builds the console into a folder, by default the one that Go embeds: node build.js [FOLDER]
+// Builds the console. Usage: node build.js [DIR]. DIR defaults to the directory that Go embeds.
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -21,7 +21,7 @@ const { metafile } = await build({
   logLevel: "warning",
   metafile: true,
 });
-// Their licences ask for their texts beside the code.
+// The licenses of the bundled packages must be distributed with the code.
 const packages = new Set(Object.keys(metafile.inputs).flatMap((path) => /^node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []));
 const licences = [...packages].sort().map((path) => `${path.replace("node_modules/", "")}\n\n${readFileSync(join(here, path, "LICENSE"), "utf8").trim()}\n`);
 writeFileSync(join(to, "licences.txt"), licences.join("\n\n"));

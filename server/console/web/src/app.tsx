@@ -13,9 +13,9 @@ import { Logs } from "./logs";
 import { useRoute } from "./route";
 import { Streams } from "./streams";
 
-// The parts of a cluster's console, and those of rainsql serve.
-const clusterParts = { ask: "Ask", streams: "Streams", cluster: "Cluster", files: "Files", logs: "Logs" };
-const localParts = { ask: "Ask", folder: "Folder", files: "Store" };
+// The tabs shown for a cluster and for rainsql serve.
+const clusterParts = { ask: "Query", streams: "Streams", cluster: "Cluster", files: "Files", logs: "Logs" };
+const localParts = { ask: "Query", folder: "Local files", files: "Store" };
 
 function Part({ name, detail, who }: { name: string; detail: string; who: Session }): JSX.Element {
   switch (name) {
@@ -65,7 +65,7 @@ function App(): JSX.Element {
     <>
       <header class="top">
         <a class="brand" href="#ask">rainsql</a>
-        <nav aria-label="Parts">
+        <nav aria-label="Main">
           {login === "" && parts.map(([name, title]) => <a key={name} href={`#${name}`} {...(name === part ? { "aria-current": "page" as const } : {})}>{title}</a>)}
         </nav>
         {who !== undefined && <span class="who" title={`version ${who.version}`}>{[who.server, who.user, who.role].filter((t) => t !== undefined).join(" · ")}</span>}
@@ -84,9 +84,9 @@ function Login({ refused, onLogin }: { refused: boolean; onLogin: () => void }):
       <form onSubmit={(e) => { e.preventDefault(); setToken(token.trim()); onLogin(); }}>
         <h1>Log in</h1>
         <label>Token<input type="password" autocomplete="off" autofocus value={token} onInput={(e) => { setTyped(e.currentTarget.value); }} /></label>
-        {refused && <p class="failed" role="alert">The server does not take this token.</p>}
+        {refused && <p class="failed" role="alert">The server rejected this token.</p>}
         <button type="submit" class="primary" disabled={token.trim() === ""}>Log in</button>
-        <p>An admin makes one with <code>rainsql token add NAME</code>. This tab keeps it until it is closed.</p>
+        <p>An admin can create one with <code>rainsql token add NAME</code>. It is kept until you close this tab.</p>
       </form>
     </main>
   );

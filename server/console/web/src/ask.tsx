@@ -13,7 +13,7 @@ import { sources, type Source } from "./sources";
 const textKey = "rainsql.text";
 const exportFormats = ["csv", "tsv", "jsonl", "json", "parquet", "arrow"];
 
-// useQuery runs one query at a time, and draws its outcome at most once a frame.
+// useQuery runs one query at a time, and rerenders at most once per animation frame.
 export function useQuery(): { outcome: Outcome | undefined; version: number; run: (text: string) => void; stop: () => void } {
   const query = useRef<RunningQuery>(undefined);
   const frame = useRef(0);
@@ -37,7 +37,7 @@ export function useQuery(): { outcome: Outcome | undefined; version: number; run
   return { outcome: query.current?.outcome, version, run, stop: () => query.current?.stop() };
 }
 
-// Ask is the editor with the result of its query.
+// Ask is the Query tab, with the editor and the result.
 export function Ask({ linked }: { linked: string }): JSX.Element {
   const box = useRef<HTMLDivElement>(null);
   const editor = useRef<Editor>(undefined);
@@ -57,10 +57,10 @@ export function Ask({ linked }: { linked: string }): JSX.Element {
   useEffect(() => {
     if (box.current === null) return undefined;
     const before = sessionStorage.getItem(textKey) ?? "";
-    if (linked !== "" && linked !== before) remember(before, Date.now()); // what a link replaces is not lost
+    if (linked !== "" && linked !== before) remember(before, Date.now()); // keep the query that the link replaces
     const made = new Editor(box.current, linked === "" ? before : linked, start, (text, isTyped) => {
       sessionStorage.setItem(textKey, text);
-      if (isTyped && location.hash !== "#ask") location.replace("#ask"); // the address has another text
+      if (isTyped && location.hash !== "#ask") location.replace("#ask"); // the URL holds a different query now
     });
     sessionStorage.setItem(textKey, made.text);
     editor.current = made;
@@ -88,20 +88,20 @@ export function Ask({ linked }: { linked: string }): JSX.Element {
     const fragment = routeTo("ask", editor.current?.text ?? "");
     window.history.replaceState(null, "", fragment);
     await navigator.clipboard.writeText(location.href);
-    return "The address is copied. It has the text of the query, and runs nothing by itself.";
+    return "Link copied. Opening it shows the query but does not run it.";
   };
   const save = async (kind: string): Promise<string> => {
-    setNote("The query runs again for the export.");
+    setNote("Running the query again to export it.");
     await download(`/query?format=${kind}`, `result.${kind === "arrow" ? "arrows" : kind}`, { method: "POST", body: outcome?.text ?? editor.current?.text ?? "" });
     return "";
   };
 
   return (
     <main class="ask">
-      <h1 class="unseen">Ask</h1>
+      <h1 class="unseen">Query</h1>
       <div class="editor" ref={box} />
       <div class="toolbar" role="toolbar" aria-label="Query">
-        {running ? <button type="button" class="primary stop" onClick={stop}>Stop</button> : <button type="button" class="primary" onClick={start} title="Ctrl+Enter; of a selection, only that">Run</button>}
+        {running ? <button type="button" class="primary stop" onClick={stop}>Stop</button> : <button type="button" class="primary" onClick={start} title="Run the query or the selection (Ctrl+Enter)">Run</button>}
         <button type="button" onClick={() => { attempt(format()); }}>Format</button>
         <button type="button" onClick={() => { attempt(link()); }}>Copy link</button>
         <button type="button" aria-expanded={history !== undefined} onClick={() => { setHistory(history === undefined ? readHistory() : undefined); }}>History</button>
@@ -123,22 +123,22 @@ export function Ask({ linked }: { linked: string }): JSX.Element {
 
 const maxStartFiles = 15;
 
-// Start offers files to begin with.
+// Start suggests files to query while there is no result yet.
 function Start({ onChoose }: { onChoose: (text: string) => void }): JSX.Element {
   const [files, setFiles] = useState<Source[]>([]);
   useEffect(() => {
     const abort = new AbortController();
     sources("", abort.signal).then((found) => {
       setFiles(found.filter((f) => !f.isFolder).slice(0, maxStartFiles));
-    }, () => undefined); // the page does without
+    }, () => undefined); // the suggestions are optional
     return () => {
       abort.abort();
     };
   }, []);
   return (
     <section class="start">
-      <p>Ctrl+Enter runs the text above, Ctrl+Space completes it.</p>
-      {files.length > 0 && <h2>Look into a file</h2>}
+      <p>Press Ctrl+Enter to run the query, or Ctrl+Space for completions.</p>
+      {files.length > 0 && <h2>Preview a file</h2>}
       <ul>
         {files.map((f) => <li key={f.path}><button type="button" onClick={() => { onChoose(fileQuery(f.path)); }}>{f.path}</button><span>{f.size}</span></li>)}
       </ul>
@@ -147,7 +147,7 @@ function Start({ onChoose }: { onChoose: (text: string) => void }): JSX.Element 
 }
 
 function History({ entries, onChoose, onForget }: { entries: Entry[]; onChoose: (text: string) => void; onForget: () => void }): JSX.Element {
-  if (entries.length === 0) return <p class="empty">No query was run in this browser yet.</p>;
+  if (entries.length === 0) return <p class="empty">You have not run any queries in this browser yet.</p>;
   return (
     <section class="history" aria-label="History">
       <ul>
@@ -160,7 +160,7 @@ function History({ entries, onChoose, onForget }: { entries: Entry[]; onChoose: 
           </li>
         ))}
       </ul>
-      <button type="button" onClick={onForget}>Forget all</button>
+      <button type="button" onClick={onForget}>Clear history</button>
     </section>
   );
 }

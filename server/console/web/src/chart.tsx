@@ -6,7 +6,7 @@ import type { Kind } from "./chart_choice";
 import type { ChartData } from "./series";
 
 const lineColours = 8;
-const smallHeight = 200; // of a chart that shows one figure over time, from 0
+const smallHeight = 200; // height of a time series chart whose axis starts at 0
 const maxDots = 60;
 
 function colour(style: CSSStyleDeclaration, n: number): string {
@@ -17,7 +17,8 @@ function shortNumber(n: number): string {
   return Intl.NumberFormat("en-US", { notation: Math.abs(n) >= 10_000 ? "compact" : "standard", maximumFractionDigits: 3 }).format(n);
 }
 
-// timeLabels writes times in UTC, as the table does. The first label, and the first of a day, has the date.
+// timeLabels formats axis labels in UTC, like the result table. The first label of each day
+// includes the date.
 export function timeLabels(seconds: readonly number[], step: number): string[] {
   let day = "";
   return seconds.map((s) => {
@@ -48,7 +49,7 @@ function plotOptions(data: ChartData, kind: Kind, isTime: boolean, width: number
   });
   const x: uPlot.Series = { label: data.x, value: (_, v: number | null) => (v === null ? "–" : isTime ? new Date(v * 1000).toISOString().slice(0, 19).replace("T", " ") : v.toLocaleString("en-US")) };
   if (labels !== undefined) x.value = (_, v: number | null) => (v === null ? "–" : (labels[v] ?? ""));
-  const xAxis: uPlot.Axis = { stroke: quiet, grid, ticks: grid, font, space: isTime ? 90 : 50 }; // so that 12:00:00.500 has room
+  const xAxis: uPlot.Axis = { stroke: quiet, grid, ticks: grid, font, space: isTime ? 90 : 50 }; // leave space for labels like 12:00:00.500
   if (labels !== undefined) {
     const room = Math.max(3, Math.floor(width / labels.length / 6.5));
     xAxis.splits = () => data.xs;

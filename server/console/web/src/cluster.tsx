@@ -39,14 +39,14 @@ function drainNode(node: Node, onChange: () => void): JSX.Element {
   const works = node.work === "yes";
   return works
     ? <Action key="drain" act={() => post("drain", node.name)} confirm={`Drain ${node.name}?`} onDone={onChange}>Drain</Action>
-    : <Action key="uncordon" act={() => post("uncordon", node.name)} onDone={onChange}>Give work</Action>;
+    : <Action key="uncordon" act={() => post("uncordon", node.name)} onDone={onChange}>Uncordon</Action>;
 }
 
-// Cluster shows the servers, and the queries that run or have run.
+// Cluster is the tab that shows the servers and the running and recent queries.
 export function Cluster({ job, who }: { job: string; who: Session }): JSX.Element {
   const status = usePolled(async (signal) => {
     const problems = await commandRows<Problem>("status", {}, { signal });
-    return { problems, well: problems.length > 0 ? "" : await command("status", {}, { signal }) }; // only the text tells of a cluster that is well
+    return { problems, well: problems.length > 0 ? "" : await command("status", {}, { signal }) }; // only the text format describes a healthy cluster
   }, 3000);
   const nodes = usePolled((signal) => commandRows<Node>("nodes", {}, { signal }), 2000);
   const figures = usePolled((signal) => queryRows<Metric>(metricsQuery, { signal }), 10_000);
@@ -61,13 +61,13 @@ export function Cluster({ job, who }: { job: string; who: Session }): JSX.Elemen
     { name: "Server", show: (n) => (n.name === who.server ? <strong>{n.name}</strong> : n.name), by: (n) => n.name },
     { name: "State", show: (n) => <StatusText status={n.alive === "yes" || n.state !== "active" ? n.state : "no answer"} />, by: (n) => n.state },
     { name: "Role", show: (n) => n.role, by: (n) => n.role, minor: true },
-    { name: "Gets work", show: (n) => n.work ?? "–", by: (n) => n.work ?? "", minor: true },
+    { name: "Receives work", show: (n) => n.work ?? "–", by: (n) => n.work ?? "", minor: true },
     { name: "Slots used", show: (n) => `${metric(n, metrics.used, countText)} of ${metric(n, metrics.slots, countText)}`, number: true, minor: true },
     { name: "Disk free", show: (n) => metric(n, metrics.free, bytesText), by: (n) => byNode.get(`${n.name} ${metrics.free}`) ?? -1, number: true },
     { name: "Blocks", show: (n) => metric(n, metrics.blocks, countText), number: true, minor: true },
-    { name: "Copies missing", show: (n) => <span class={(byNode.get(`${n.name} ${metrics.missing}`) ?? 0) > 0 ? "failed" : ""}>{metric(n, metrics.missing, countText)}</span>, number: true, minor: true },
+    { name: "Missing replicas", show: (n) => <span class={(byNode.get(`${n.name} ${metrics.missing}`) ?? 0) > 0 ? "failed" : ""}>{metric(n, metrics.missing, countText)}</span>, number: true, minor: true },
     { name: "Console", show: (n) => (n.http === null ? "–" : <a href={`${location.protocol}//${n.http}/`} rel="noreferrer">{n.http}</a>), minor: true },
-    ...(isAdmin ? [{ name: "", show: (n: Node) => (n.state !== "active" ? null : <span class="actions">{drainNode(n, nodes.again)}{n.role === "voter" && n.alive === "yes" && <Action act={() => post("lead", n.name)} onDone={nodes.again}>Lead</Action>}</span>) }] : []),
+    ...(isAdmin ? [{ name: "", show: (n: Node) => (n.state !== "active" ? null : <span class="actions">{drainNode(n, nodes.again)}{n.role === "voter" && n.alive === "yes" && <Action act={() => post("lead", n.name)} onDone={nodes.again}>Make leader</Action>}</span>) }] : []),
   ], [byNode, isAdmin, who.server]);
   const jobColumns = useMemo((): ListColumn<Job>[] => [
     { name: "Query", show: (j) => <a href={routeTo("cluster", String(j.id))} title={j.query}><code>{j.query}</code></a>, wide: true },
@@ -75,11 +75,11 @@ export function Cluster({ job, who }: { job: string; who: Session }): JSX.Elemen
     { name: "User", show: (j) => j.user, by: (j) => j.user },
     { name: "Time", show: (j) => (j.seconds === null ? "–" : durationText(j.seconds * 1000)), by: (j) => j.seconds ?? 0, number: true },
     { name: "Slots", show: (j) => String(j.slots ?? "–"), by: (j) => j.slots ?? 0, number: true, minor: true },
-    { name: "Asked", show: (j) => j.gateway ?? "–", minor: true },
+    { name: "Gateway", show: (j) => j.gateway ?? "–", minor: true },
     { name: "", show: (j) => (who.role !== "read" && (j.status === "running" || j.status === "queued") ? <Action act={() => post("job/cancel", String(j.id))} onDone={jobs.again}>Stop</Action> : null) },
   ], [who.role]);
   const queries = useMemo(() => {
-    const found = (jobs.data ?? []).filter((j) => j.name === null && !j.query.startsWith(metricsQuery.slice(0, 60))); // those of this page are left out
+    const found = (jobs.data ?? []).filter((j) => j.name === null && !j.query.startsWith(metricsQuery.slice(0, 60))); // hide the console's own queries
     const now = (j: Job): number => (j.status === "running" || j.status === "queued" ? 0 : 1);
     return found.sort((a, b) => now(a) - now(b) || b.submitted.localeCompare(a.submitted));
   }, [jobs.data]);
@@ -89,10 +89,10 @@ export function Cluster({ job, who }: { job: string; who: Session }): JSX.Elemen
       <div class="toolbar"><h1>Cluster</h1><p role="status">{status.data?.well ?? ""}</p></div>
       {status.data?.problems.map((p) => <p key={`${p.about} ${p.problem}`} class="problem" role="alert"><strong>{p.about}</strong> {p.problem}. <span class="hint">{p["what helps"]}</span></p>)}
       <Stale error={nodes.error === "" ? status.error : nodes.error} />
-      {nodes.data !== undefined && <List label="Servers" rows={nodes.data} columns={columns} id={(n) => n.id} empty="No server is known." />}
+      {nodes.data !== undefined && <List label="Servers" rows={nodes.data} columns={columns} id={(n) => n.id} empty="No servers found." />}
       <div class="toolbar"><h2>Queries</h2><span class="note">{countText(queries.filter((j) => j.status === "running").length)} running</span></div>
       <Stale error={jobs.error} />
-      {jobs.data !== undefined && <List label="Queries" rows={queries} columns={jobColumns} id={(j) => String(j.id)} empty="No query has run since the servers started." />}
+      {jobs.data !== undefined && <List label="Queries" rows={queries} columns={jobColumns} id={(j) => String(j.id)} empty="No queries have run since the servers started." />}
     </main>
   );
 }
@@ -110,7 +110,7 @@ function QueryJob({ id }: { id: string }): JSX.Element {
       {data !== undefined && (
         <>
           <pre class="message short" tabIndex={0}>{data.text}</pre>
-          <List label="Stages" rows={data.stages} columns={stageColumns} id={(s) => String(s.stage)} empty="Its server does not remember the stages." />
+          <List label="Stages" rows={data.stages} columns={stageColumns} id={(s) => String(s.stage)} empty="Stage statistics are no longer available." />
         </>
       )}
     </main>

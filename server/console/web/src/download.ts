@@ -4,7 +4,8 @@ interface SavePicker {
   showSaveFilePicker?: (options: { suggestedName: string }) => Promise<{ createWritable: () => Promise<WritableStream<Uint8Array>> }>;
 }
 
-// download saves an answer as a file. Browsers that can write it as it comes do so; the others hold it in memory first.
+// download saves a response as a file. It streams to disk if the browser supports that, and buffers
+// the response in memory otherwise.
 export async function download(path: string, name: string, init: RequestInit = {}): Promise<void> {
   const picker = (window as unknown as SavePicker).showSaveFilePicker;
   if (picker !== undefined) {
@@ -12,7 +13,7 @@ export async function download(path: string, name: string, init: RequestInit = {
     try {
       file = await picker.call(window, { suggestedName: name });
     } catch (e) {
-      if (e instanceof DOMException && e.name === "AbortError") return; // the user chose no file
+      if (e instanceof DOMException && e.name === "AbortError") return; // the user canceled the dialog
       throw e;
     }
     const response = await request(path, init);

@@ -62,11 +62,12 @@ async function complete(context: CompletionContext): Promise<CompletionResult | 
     const options = found.items.map((item): Completion => ({ label: item.text, detail: item.detail ?? "", type: types[item.kind] ?? "text" }));
     return options.length === 0 ? null : { from: placeOf(text, found.from), options, filter: false };
   } catch {
-    return null; // typing goes on without
+    return null; // completion is optional
   }
 }
 
-// problemAt marks the word at a line and column, which counts characters.
+// problemAt returns a diagnostic for the word at the given line and column. Columns count
+// characters, not UTF-16 units.
 function problemAt(doc: Text, line: number, column: number, message: string): Diagnostic {
   const whole = doc.line(Math.min(Math.max(1, line), doc.lines));
   const skipped = Array.from(whole.text).slice(0, Math.max(0, column - 1)).join("").length;
@@ -86,7 +87,7 @@ async function check(view: EditorView): Promise<Diagnostic[]> {
   return [];
 }
 
-// Editor is the text of a query with completion, and errors in place.
+// Editor is the query editor, with completion and inline errors.
 export class Editor {
   private readonly view: EditorView;
 
@@ -126,7 +127,7 @@ export class Editor {
     forceLinting(this.view);
   }
 
-  // selected is what is selected, or the whole text.
+  // selected returns the selected text, or the whole text if nothing is selected.
   get selected(): string {
     const { from, to } = this.view.state.selection.main;
     return from === to ? this.text : this.view.state.sliceDoc(from, to);

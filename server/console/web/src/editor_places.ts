@@ -1,13 +1,13 @@
-// The API counts the bytes of a text in UTF-8, the browser its characters in UTF-16.
+// The API uses UTF-8 byte offsets, whereas JavaScript strings use UTF-16 indexes.
 
 const utf8 = new TextEncoder();
 
-// byteOf is the byte of a place in a text.
+// byteOf converts a string index to a byte offset.
 export function byteOf(text: string, at: number): number {
   return utf8.encode(text.slice(0, at)).length;
 }
 
-// placeOf is the place in a text of a byte.
+// placeOf converts a byte offset to a string index.
 export function placeOf(text: string, byte: number): number {
   return new TextDecoder().decode(utf8.encode(text).subarray(0, byte)).length;
 }

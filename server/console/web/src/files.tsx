@@ -13,16 +13,16 @@ import { routeTo } from "./route";
 import { upload } from "./upload";
 import { bytesText, countText } from "./values";
 
-const nameEnd = 14; // characters of a long name that stay in view: its number and format
+const nameEnd = 14; // trailing characters of a long name that stay visible
 
 const columns: ListColumn<Item>[] = [
   { name: "Name", show: (f) => <a class="file" href={routeTo("files", f.name)} title={f.name} aria-label={f.label}><span>{f.label.slice(0, -nameEnd)}</span><span>{f.label.slice(-nameEnd)}</span></a>, by: (f) => f.label, wide: true },
   { name: "Files", show: (f) => (f.files === 0 ? "" : countText(f.files)), by: (f) => f.files, number: true, minor: true },
   { name: "Size", show: (f) => bytesText(f.bytes), by: (f) => f.bytes, number: true },
-  { name: "Changed", show: (f) => f.modified.slice(0, 19).replace("T", " "), by: (f) => f.modified, minor: true },
+  { name: "Modified", show: (f) => f.modified.slice(0, 19).replace("T", " "), by: (f) => f.modified, minor: true },
 ];
 
-// Files shows a folder of the store, or one of its files.
+// Files is the tab that shows a directory or file in the store.
 export function Files({ name, who }: { name: string; who: Session }): JSX.Element {
   const isFolder = name === "" || name.endsWith("/");
   return isFolder ? <Folder folder={name} who={who} /> : <FileView key={name} name={name} who={who} />;
@@ -42,7 +42,7 @@ function Folder({ folder, who }: { folder: string; who: Session }): JSX.Element 
         {mayWrite && <Upload folder={folder} onDone={again} />}
       </div>
       <Stale error={error} />
-      {data !== undefined && <List label="Files" rows={items} columns={columns} id={(f) => f.name} empty={words === "" ? "The store has no files here." : "No file has such a name."} />}
+      {data !== undefined && <List label="Files" rows={items} columns={columns} id={(f) => f.name} empty={words === "" ? "There are no files here." : "No files match your search."} />}
     </main>
   );
 }
@@ -61,7 +61,7 @@ function Upload({ folder, onDone }: { folder: string; onDone: () => void }): JSX
   const input = useRef<HTMLInputElement>(null);
   const abort = useRef<AbortController>(undefined);
   const [state, setState] = useState("");
-  const [taken, setTaken] = useState<File>(); // a file whose name another has
+  const [taken, setTaken] = useState<File>(); // an upload whose name already exists
   useEffect(() => () => {
     abort.current?.abort();
   }, []);
@@ -73,7 +73,7 @@ function Upload({ folder, onDone }: { folder: string; onDone: () => void }): JSX
         await upload(folder + file.name, file, replace, (sent) => { setState(`${file.name}: ${bytesText(sent)} of ${bytesText(file.size)}`); }, abort.current.signal);
       } catch (e) {
         if (e instanceof ApiError && e.status === 409) setTaken(file);
-        setState(e instanceof ApiError && e.status === 409 ? `${file.name} is there already.` : `${file.name}: ${messageOf(e)}`);
+        setState(e instanceof ApiError && e.status === 409 ? `${file.name} already exists.` : `${file.name}: ${messageOf(e)}`);
         return;
       } finally {
         onDone();
@@ -86,7 +86,7 @@ function Upload({ folder, onDone }: { folder: string; onDone: () => void }): JSX
       <input ref={input} type="file" multiple hidden aria-label="Files to upload" onChange={(e) => { void send([...(e.currentTarget.files ?? [])], false); e.currentTarget.value = ""; }} />
       <button type="button" onClick={() => input.current?.click()}>Upload</button>
       {state !== "" && <span class="note" role="status">{state}</span>}
-      {taken !== undefined && <button type="button" onClick={() => { void send([taken], true); }}>Replace it</button>}
+      {taken !== undefined && <button type="button" onClick={() => { void send([taken], true); }}>Overwrite</button>}
     </>
   );
 }
@@ -103,7 +103,7 @@ function FileView({ name, who }: { name: string; who: Session }): JSX.Element {
         <h1 class="file-name">{name.slice(parentFolder(name).length)}</h1>
         <a class="button" href={routeTo("ask", fileQuery(name))}>Query</a>
         <Action act={() => download(filePath(name), name.slice(parentFolder(name).length))}>Download</Action>
-        {who.role !== "read" && <Action act={() => request(filePath(name), { method: "DELETE" })} confirm="Delete for good?" onDone={() => { location.hash = routeTo("files", parentFolder(name)); }}>Delete</Action>}
+        {who.role !== "read" && <Action act={() => request(filePath(name), { method: "DELETE" })} confirm="Delete permanently?" onDone={() => { location.hash = routeTo("files", parentFolder(name)); }}>Delete</Action>}
       </div>
       <Result outcome={outcome} version={version} />
     </main>

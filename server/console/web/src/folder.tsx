@@ -18,7 +18,7 @@ const columns: ListColumn<Source>[] = [
   { name: "Size", show: (f) => f.size, number: true },
 ];
 
-// LocalFolder shows the files beside rainsql serve, or one of them.
+// LocalFolder shows a directory or file on the disk of rainsql serve.
 export function LocalFolder({ path }: { path: string }): JSX.Element {
   const folder = path === "" ? "./" : path;
   if (!folder.endsWith("/")) return <LocalFile key={path} path={path} />;
@@ -34,7 +34,7 @@ function LocalFiles({ folder }: { folder: string }): JSX.Element {
         <a class="button" href={routeTo("folder", folder.endsWith("./") ? `${folder === "./" ? "" : folder}../` : parentFolder(folder))}>Up</a>
       </div>
       <Stale error={error} />
-      {data !== undefined && <List label="Files" rows={data} columns={columns} id={(f) => f.path} empty="The folder has no files." />}
+      {data !== undefined && <List label="Files" rows={data} columns={columns} id={(f) => f.path} empty="This directory is empty." />}
     </main>
   );
 }

@@ -5,13 +5,15 @@ export interface FileInfo {
   modified: string;
 }
 
-// Item is a file of a folder, or a folder in it with all that lies below.
+// Item is an entry in a directory listing. For a subdirectory, it has the totals of all files below
+// it.
 export interface Item extends FileInfo {
   label: string;
-  files: number; // 0: it is a file
+  files: number; // number of files in a directory; 0 for a file
 }
 
-// folderItems returns what lies in a folder, which ends with / unless it is the root. Folders come first.
+// folderItems lists a directory, with subdirectories first. The path ends with / unless it is the
+// root.
 export function folderItems(files: readonly FileInfo[], folder: string): Item[] {
   const folders = new Map<string, Item>();
   const found: Item[] = [];
@@ -35,13 +37,13 @@ export function folderItems(files: readonly FileInfo[], folder: string): Item[] 
   return [...folders.values(), ...found];
 }
 
-// searchFiles returns the files whose names have all words.
+// searchFiles returns the files whose names contain all of the words.
 export function searchFiles(files: readonly FileInfo[], words: string): Item[] {
   const wanted = words.toLowerCase().split(/\s+/).filter((w) => w !== "");
   return files.filter((f) => wanted.every((w) => f.name.toLowerCase().includes(w))).map((f) => ({ ...f, label: f.name, files: 0 }));
 }
 
-// parentFolder is the folder in which a file or folder lies.
+// parentFolder returns the directory that contains the given file or directory.
 export function parentFolder(name: string): string {
   return name.replace(/[^/]*\/?$/, "");
 }

@@ -1,10 +1,10 @@
-// The texts that were run, newest first, in this browser.
+// The query history is kept in the browser's local storage, newest first.
 
 const key = "rainsql.history";
 const maxEntries = 200;
 const maxLength = 20_000;
 
-// Entry is a text with the time at which it was last run.
+// Entry is a query and the time when it last ran.
 export interface Entry {
   text: string;
   at: number;
@@ -20,14 +20,14 @@ export function readHistory(storage: Storage = localStorage): Entry[] {
   }
 }
 
-// remember puts a text at the beginning. It stands there once.
+// remember adds a query to the front of the history and removes any earlier copy.
 export function remember(text: string, at: number, storage: Storage = localStorage): Entry[] {
   if (text.trim() === "" || text.length > maxLength) return readHistory(storage);
   const entries = [{ text, at }, ...readHistory(storage).filter((e) => e.text !== text)].slice(0, maxEntries);
   try {
     storage.setItem(key, JSON.stringify(entries));
   } catch {
-    storage.removeItem(key); // it is full: the next text begins anew
+    storage.removeItem(key); // the storage is full, so clear the history
   }
   return entries;
 }

@@ -5,17 +5,17 @@ import { visibleRows } from "./virtual_rows";
 
 const rowHeight = 32;
 
-// ListColumn is a column of a list: what a row shows there, and by what it is sorted.
+// ListColumn defines how one column of a List is rendered and sorted.
 export interface ListColumn<T> {
   name: string;
   show: (row: T) => ComponentChildren;
   by?: (row: T) => string | number;
   number?: boolean;
-  wide?: boolean; // takes the room that is left
-  minor?: boolean; // is left out on a phone
+  wide?: boolean; // fill the remaining width
+  minor?: boolean; // hide on narrow screens
 }
 
-// sorted returns rows in an order; those that are equal stay as they were.
+// sorted returns a stably sorted copy of rows.
 export function sorted<T>(rows: readonly T[], by: (row: T) => string | number, down: boolean): T[] {
   const keyed = rows.map((row) => ({ row, key: by(row) }));
   keyed.sort((a, b) => {
@@ -25,7 +25,7 @@ export function sorted<T>(rows: readonly T[], by: (row: T) => string | number, d
   return keyed.map(({ row }) => row);
 }
 
-// List is a table of things of the server, of which only the visible rows are drawn.
+// List is a sortable table that renders only its visible rows.
 export function List<T>({ label, rows, columns, id, empty }: { label: string; rows: readonly T[]; columns: readonly ListColumn<T>[]; id: (row: T) => string; empty: string }): JSX.Element {
   const box = useRef<HTMLDivElement>(null);
   const [view, setView] = useState({ top: 0, height: 600 });

@@ -1,4 +1,4 @@
-// LogLine is a line as the command logs writes it.
+// LogLine is one line of output from the logs command.
 export interface LogLine {
   number: number;
   time: string;
@@ -9,7 +9,7 @@ export interface LogLine {
 
 const form = /^(\d{4}-\d\d-\d\dT[\d:.]+Z) (\S+) +(\S+) ([^]*)$/;
 
-// LogBuffer takes text as it comes, and keeps the last lines.
+// LogBuffer splits streamed text into lines and keeps the most recent ones.
 export class LogBuffer {
   lines: LogLine[] = [];
   count = 0;
@@ -17,7 +17,7 @@ export class LogBuffer {
 
   constructor(private readonly max: number) {}
 
-  // push takes the next piece of text.
+  // push adds the next chunk of text.
   push(text: string): void {
     const lines = (this.rest + text).split("\n");
     this.rest = lines.pop() ?? "";
@@ -25,7 +25,7 @@ export class LogBuffer {
     if (this.lines.length > this.max) this.lines = this.lines.slice(-this.max);
   }
 
-  // end takes a last line without an end.
+  // end flushes a final line that has no newline.
   end(): void {
     if (this.rest !== "") this.push("\n");
   }

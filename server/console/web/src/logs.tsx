@@ -28,7 +28,7 @@ function address({ pattern, level, since, files, follow }: Search): string {
   return `/cluster/logs?${params.toString()}`;
 }
 
-// Logs searches the logs of all servers, and shows new lines as they come.
+// Logs is the tab that searches and follows the logs of all servers.
 export function Logs({ pattern }: { pattern: string }): JSX.Element {
   const [search, setSearch] = useState<Search>({ pattern, level: "", since: "1h", files: "", follow: false });
   const [typed, setTyped] = useState(pattern);
@@ -52,7 +52,7 @@ export function Logs({ pattern }: { pattern: string }): JSX.Element {
         lines.push(decoder.decode(part.value, { stream: true }));
       }
     };
-    read().then(() => "", (e: unknown) => (lines.count > 0 ? "Lines are missing: a server did not answer, or the search ended early." : messageOf(e))).then((error) => {
+    read().then(() => "", (e: unknown) => (lines.count > 0 ? "Some lines are missing because a server did not respond or the search ended early." : messageOf(e))).then((error) => {
       window.clearInterval(timer);
       lines.end();
       if (!abort.signal.aborted) setState({ runs: false, error });
@@ -72,7 +72,7 @@ export function Logs({ pattern }: { pattern: string }): JSX.Element {
       <form class="toolbar" role="search" onSubmit={(e) => { e.preventDefault(); submit({}); }}>
         <input type="search" class="pattern" aria-label="Regular expression" placeholder="Regular expression" value={typed} onInput={(e) => { setTyped(e.currentTarget.value); }} />
         <input type="search" aria-label="Files" placeholder="Files, such as nginx*" value={files} onInput={(e) => { setFiles(e.currentTarget.value); }} />
-        <select aria-label="Lowest level" value={search.level} onChange={(e) => { submit({ level: e.currentTarget.value }); }}>
+        <select aria-label="Minimum level" value={search.level} onChange={(e) => { submit({ level: e.currentTarget.value }); }}>
           <option value="">all levels</option>
           {levels.map((l) => <option key={l} value={l}>{l}{l === "error" ? "" : " and above"}</option>)}
         </select>
@@ -99,7 +99,7 @@ function Lines({ buffer, count, runs }: { buffer: LogBuffer; count: number; runs
   const { from, to } = useMemo(() => visibleRows(top, height, rowHeight, lines.length), [top, height, count, lines.length]);
   useEffect(() => {
     const element = box.current;
-    if (element !== null && atEnd.current) element.scrollTop = element.scrollHeight; // the newest lines stay in view
+    if (element !== null && atEnd.current) element.scrollTop = element.scrollHeight; // keep the newest lines in view
   }, [count]);
   useEffect(() => {
     atEnd.current = true;
@@ -110,7 +110,7 @@ function Lines({ buffer, count, runs }: { buffer: LogBuffer; count: number; runs
     setTop(element.scrollTop);
   };
   const whole = lines.find((l) => l.number === opened);
-  if (lines.length === 0) return <p class="empty">{runs ? "Searching the logs of all servers…" : "No line fits."}</p>;
+  if (lines.length === 0) return <p class="empty">{runs ? "Searching the logs of all servers…" : "No matching lines."}</p>;
   return (
     <>
       <div ref={box} class="log" role="log" aria-live="off" aria-label="Lines" tabIndex={0} onScroll={look}>

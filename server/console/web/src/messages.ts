@@ -1,23 +1,24 @@
-// Arrow's stream format comes in pieces of any size. Splitter cuts it into whole messages, so that rows are shown as they come.
+// An Arrow IPC stream arrives in chunks of any size. Splitter reassembles the messages, so that
+// rows can be shown as they arrive.
 
 const continuation = 0xffffffff;
 
-// Kind has the types of messages, as in Arrow's Message.fbs.
+// Kind lists the message types from Arrow's Message.fbs.
 export const Kind = { End: 0, Schema: 1, DictionaryBatch: 2, RecordBatch: 3 };
 
-// Message is a whole message with its prefix.
+// Message is a complete IPC message, including its length prefix.
 export interface Message {
   kind: number;
   bytes: Uint8Array;
 }
 
-// Splitter keeps the beginning of a message until its rest has come.
+// Splitter buffers a partial message until the rest arrives.
 export class Splitter {
   private parts: Uint8Array[] = [];
   private size = 0;
-  private wanted = 8; // bytes until the next step
+  private wanted = 8; // bytes needed before parsing can continue
 
-  // push takes the next piece and returns the messages that are whole now.
+  // push adds the next chunk and returns any messages that are now complete.
   push(piece: Uint8Array): Message[] {
     this.parts.push(piece);
     this.size += piece.length;
@@ -25,10 +26,10 @@ export class Splitter {
     while (this.size >= this.wanted) {
       const all = this.join();
       const view = new DataView(all.buffer, all.byteOffset, all.length);
-      if (view.getUint32(0, true) !== continuation) throw new Error("the answer is not Arrow's stream format");
+      if (view.getUint32(0, true) !== continuation) throw new Error("the response is not an Arrow IPC stream");
       const metadata = view.getInt32(4, true);
       if (metadata === 0) {
-        found.push({ kind: Kind.End, bytes: all.slice(0, 8) }); // of a table; another may follow
+        found.push({ kind: Kind.End, bytes: all.slice(0, 8) }); // another stream may follow
         this.keep(all, 8);
         continue;
       }
@@ -42,7 +43,7 @@ export class Splitter {
         this.wanted = whole;
         continue;
       }
-      found.push({ kind, bytes: all.slice(0, whole) }); // a copy: the rest of the piece is not kept with it
+      found.push({ kind, bytes: all.slice(0, whole) }); // copy, so that the chunk can be freed
       this.keep(all, whole);
     }
     return found;
@@ -69,7 +70,7 @@ export class Splitter {
   }
 }
 
-// readHeader reads the type and the length of the body from a message's flatbuffer.
+// readHeader reads the message type and body length from a message's flatbuffer.
 function readHeader(view: DataView, start: number): { kind: number; body: number } {
   const table = start + view.getInt32(start, true);
   const fields = table - view.getInt32(table, true);

@@ -3,12 +3,12 @@ import { useEffect, useRef, useState } from "preact/hooks";
 
 import { messageOf } from "./api";
 
-// Stale says that what is shown is not the newest.
+// Stale shows a warning when refreshing the data has failed.
 export function Stale({ error }: { error: string }): JSX.Element | null {
   return error === "" ? null : <p class="problem" role="alert">Not up to date: {error}</p>;
 }
 
-// Figure is a number with its name.
+// Figure shows one labeled statistic.
 export function Figure({ name, value, bad }: { name: string; value: string; bad?: boolean }): JSX.Element {
   return (
     <div class={bad === true ? "figure bad" : "figure"}>
@@ -20,7 +20,8 @@ export function Figure({ name, value, bad }: { name: string; value: string; bad?
 
 const confirmTime = 5000;
 
-// Action is a button that does something on the server. One that cannot be undone asks first, by its second text.
+// Action is a button that sends a request to the server. If confirm is set, the first click shows
+// that text and a second click is required.
 export function Action({ act, confirm, onDone, disabled, children }: { act: () => Promise<unknown>; confirm?: string; onDone?: () => void; disabled?: boolean; children: ComponentChildren }): JSX.Element {
   const [state, setState] = useState<"ready" | "asks" | "works">("ready");
   const [error, setError] = useState("");

@@ -2,14 +2,15 @@ import { useEffect, useRef, useState } from "preact/hooks";
 
 import { messageOf } from "./api";
 
-// Polled is the last answer to a question that is asked again and again.
+// Polled is the latest result of a periodic request.
 export interface Polled<T> {
   data?: T;
-  error: string; // of the last try; data is then of an earlier one
+  error: string; // error from the last attempt; data is then stale
   again: () => void;
 }
 
-// usePolled asks at once, and again some time after each answer. A page in the background does not ask.
+// usePolled sends a request immediately, and repeats it a fixed time after each response. Polling
+// stops while the page is in the background.
 export function usePolled<T>(ask: (signal: AbortSignal) => Promise<T>, pause: number, inputs: readonly unknown[] = []): Polled<T> {
   const [data, setData] = useState<T>();
   const [error, setError] = useState("");

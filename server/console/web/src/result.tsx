@@ -11,7 +11,7 @@ import { bytesText, countText, durationText, isTime, valueText } from "./values"
 
 const chartNames: Record<Kind, string> = { line: "Line", bars: "Bars", scatter: "Points" };
 
-// Result shows how a query goes on, and its rows as a table or chart.
+// Result shows a query's progress, and its rows as a table or chart.
 export function Result({ outcome, version, onShowError }: { outcome: Outcome | undefined; version: number; onShowError?: (line: number, column: number) => void }): JSX.Element | null {
   const [shown, setShown] = useState<"table" | Kind>("table");
   const [opened, setOpened] = useState<number>();
@@ -21,7 +21,7 @@ export function Result({ outcome, version, onShowError }: { outcome: Outcome | u
   useEffect(() => {
     setOpened(undefined);
   }, [outcome?.id]);
-  // A live chart is drawn anew with the time, not with each row.
+  // Throttle the redrawing of a live chart instead of redrawing it for every update.
   const drawn = outcome?.elapsed === undefined ? Math.floor(version / 10) : version;
   const data = useMemo(() => (rows === undefined || choice === undefined ? undefined : chartData(rows, choice)), [rows, choice?.kind, choice?.x, drawn]);
   if (outcome === undefined) return null;
@@ -69,7 +69,7 @@ function Status({ outcome }: { outcome: Outcome }): JSX.Element {
   const parts = [count, durationText(elapsed)];
   if (rows !== undefined && rows.forgotten > 0) parts.push(`the last ${countText(rows.length)} are kept`);
   if (stopped === "by you") parts.push("stopped");
-  if (stopped === "full") parts.push("cut: the page holds no more; an export has all");
+  if (stopped === "full") parts.push("truncated; export the result to get all rows");
   return <p class="status" role="status">{error !== undefined && rows === undefined ? "failed" : parts.filter((p) => p !== "").join(" · ")}</p>;
 }
 

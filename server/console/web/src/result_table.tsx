@@ -24,7 +24,8 @@ interface Cell {
   column: number;
 }
 
-// ResultTable draws the visible part of a result. Arrow keys move from cell to cell, Enter shows a row whole.
+// ResultTable renders the visible part of a result. The arrow keys move between cells, and Enter
+// shows the full row.
 export function ResultTable({ rows, live, version, onOpen }: { rows: Rows; live: boolean; version: number; onOpen: (row: number) => void }): JSX.Element {
   const box = useRef<HTMLDivElement>(null);
   const scroll = useMemo(() => new VirtualScroll(), []);
@@ -138,7 +139,7 @@ export function ResultTable({ rows, live, version, onOpen }: { rows: Rows; live:
     );
   };
 
-  // One listener serves all cells, and elements are used again for other rows: so a frame costs little.
+  // All cells share one listener and row elements are reused, which keeps scrolling fast.
   const cellAt = (e: MouseEvent): Cell | undefined => {
     const element = e.target instanceof Element ? e.target.closest("[role=gridcell]") : null;
     const row = Number(element?.parentElement?.getAttribute("aria-rowindex"));

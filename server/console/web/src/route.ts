@@ -1,29 +1,30 @@
 import { useEffect, useState } from "preact/hooks";
 
-// Route is a part of the page and what it shows. It stands behind the # of the address, which browsers do not send.
+// Route identifies a tab and its contents. It is stored in the URL fragment, which browsers do not
+// send to the server.
 export interface Route {
   part: string;
   detail: string;
 }
 
-// parseRoute reads the fragment of an address.
+// parseRoute parses a URL fragment.
 export function parseRoute(fragment: string): Route {
   const [part = "", ...rest] = fragment.replace(/^#/, "").split("/");
   let detail = rest.join("/");
   try {
     detail = decodeURIComponent(detail);
   } catch {
-    // It was written by hand, with a % that begins nothing.
+    // The fragment was typed by hand and has an invalid % escape, so use it as it is.
   }
   return { part: part === "" ? "ask" : part, detail };
 }
 
-// routeTo is the fragment of a route.
+// routeTo returns the URL fragment for a route.
 export function routeTo(part: string, detail = ""): string {
   return detail === "" ? `#${part}` : `#${part}/${encodeURIComponent(detail)}`;
 }
 
-// useRoute follows the address.
+// useRoute returns the current route and rerenders when it changes.
 export function useRoute(): Route {
   const [route, setRoute] = useState(() => parseRoute(location.hash));
   useEffect(() => {

@@ -11,13 +11,14 @@ export interface Field {
 interface Chunk {
   table: Table;
   columns: (Column<unknown> | undefined)[];
-  start: number; // its first row, counted from the beginning of the result
+  start: number; // index of the chunk's first row in the whole result
   bytes: number;
 }
 
 const options = { useBigInt: true, useDecimalInt: true, useBigIntTimestamp: true };
 
-// Rows holds the rows of a result in Arrow's columns. Beyond its limits it forgets the oldest if the result is live, and is full otherwise.
+// Rows holds a result as Arrow batches. When it reaches its limits, a live result discards its
+// oldest rows, and any other result stops accepting rows.
 export class Rows {
   fields: Field[] = [];
   private schema: Message | undefined;
@@ -32,7 +33,7 @@ export class Rows {
     private readonly maxBytes: number,
   ) {}
 
-  // forgotten is how many rows of a live result are not kept any more.
+  // forgotten is the number of rows that a live result has discarded.
   get forgotten(): number {
     return this.chunks[0]?.start ?? this.end;
   }
@@ -45,7 +46,7 @@ export class Rows {
     return !this.live && (this.length >= this.maxRows || this.bytes >= this.maxBytes);
   }
 
-  // add takes the next message of the stream.
+  // add processes the next message of the IPC stream.
   add(message: Message): void {
     switch (message.kind) {
       case Kind.Schema:
@@ -61,7 +62,7 @@ export class Rows {
   }
 
   private addBatch(message: Message): void {
-    if (this.schema === undefined) throw new Error("rows came before their columns");
+    if (this.schema === undefined) throw new Error("received rows before the schema");
     const table = tableFromIPC([this.schema, ...this.dictionaries, message].map((m) => m.bytes), options);
     if (table.numRows === 0) return;
     const columns = this.fields.map((_, i) => table.getChildAt(i));
@@ -73,14 +74,14 @@ export class Rows {
     }
   }
 
-  // isKey tells whether a column has few values that come again and again, judged by the first rows.
+  // isKey reports whether a column has only a few distinct, repeated values in its first rows.
   isKey(column: number): boolean {
     const count = Math.min(this.length, 1000);
     const values = new Set(Array.from({ length: count }, (_, row) => this.value(row, column)));
     return values.size <= 20 && values.size * 2 <= count;
   }
 
-  // value returns a value by its row among those kept.
+  // value returns one cell. row is an index into the retained rows.
   value(row: number, column: number): unknown {
     const at = row + this.forgotten;
     let low = 0;

@@ -2,13 +2,13 @@ import { ApiError, request } from "./api";
 import { Kind, Splitter, type Message } from "./messages";
 import { Rows } from "./rows";
 
-// What a page keeps of a result: beyond it, an export has the rest.
+// Limits on the part of a result that is kept in the page. Exports are not limited.
 const maxRows = 5_000_000;
 const maxBytes = 512 << 20;
 const maxLiveRows = 100_000;
 const maxLiveBytes = 64 << 20;
 
-// Progress is what GET /query/ID answers.
+// Progress is the response to GET /query/ID.
 export interface Progress {
   ms: number;
   waiting: boolean;
@@ -17,22 +17,22 @@ export interface Progress {
   total: number;
 }
 
-// Outcome is what is known of a query that runs or has run.
+// Outcome is the state of a running or finished query.
 export interface Outcome {
   id: string;
   text: string;
   rows?: Rows;
-  live: boolean; // it follows its sources
-  message?: string; // the answer of a statement without rows
+  live: boolean; // true for a continuous query
+  message?: string; // the response to a statement that returns no rows
   notices: string[];
   started: number;
-  elapsed?: number; // set at its end
+  elapsed?: number; // set when the query ends
   progress?: Progress;
   error?: { message: string; hint: string; line: number; column: number };
   stopped?: "by you" | "full";
 }
 
-// RunningQuery sends a text, and reports its outcome as that grows.
+// RunningQuery sends a query and reports each change to its outcome.
 export class RunningQuery {
   readonly outcome: Outcome;
   private readonly abort = new AbortController();
@@ -46,11 +46,11 @@ export class RunningQuery {
     void this.run();
   }
 
-  // stop ends the query; its rows so far stay.
+  // stop cancels the query and keeps the rows received so far.
   stop(): void {
     if (this.outcome.elapsed !== undefined) return;
     this.outcome.stopped ??= "by you";
-    this.abort.abort(); // the end of a request ends its query
+    this.abort.abort(); // the server cancels the query on disconnect
   }
 
   private async run(): Promise<void> {
@@ -90,7 +90,8 @@ export class RunningQuery {
     });
   }
 
-  // readTables reads a table that is kept up to date: whole ones, each of which takes the place of the one before.
+  // readTables reads an updating result, which arrives as a series of complete tables that each
+  // replace the previous one.
   private async readTables(response: Response): Promise<void> {
     let next = new Rows(false, maxRows, maxBytes);
     await readMessages(response, (message) => {
@@ -108,14 +109,14 @@ export class RunningQuery {
     else this.outcome.message = text;
   }
 
-  // askReason returns the error of a query whose answer broke off.
+  // askReason fetches the error of a query whose response was cut off.
   private async askReason(): Promise<unknown> {
     try {
       await request(`/query/${this.outcome.id}`);
     } catch (e) {
       if (!(e instanceof ApiError) || e.status !== 404) return e;
     }
-    return new ApiError(0, "the answer broke off", "the server or the connection ended");
+    return new ApiError(0, "the response was cut off", "the server stopped or the connection was lost");
   }
 
   private async askProgress(): Promise<void> {
@@ -123,7 +124,7 @@ export class RunningQuery {
       this.outcome.progress = (await (await request(`/query/${this.outcome.id}`)).json()) as Progress;
       this.report();
     } catch {
-      // It has just ended, or has not begun.
+      // The query has just ended or has not started yet.
     }
   }
 }

@@ -4,25 +4,26 @@ import type { Choice } from "./chart_choice";
 import type { Rows } from "./rows";
 import { isNumber, numberOf, valueText } from "./values";
 
-// Series is a line, or the bars of one colour: a value for each x.
+// Series is one line or one set of bars, with a value for each x.
 export interface Series {
   name: string;
   values: (number | null)[];
 }
 
-// ChartData is what a chart draws.
+// ChartData is the input of a Chart.
 export interface ChartData {
-  x: string; // its name
+  x: string; // name of the x axis
   xs: number[];
-  labels?: string[]; // of bars, whose xs count from 0
+  labels?: string[]; // bar labels; xs then holds indexes starting at 0
   series: Series[];
-  cut: boolean; // there are more points or lines than are drawn
+  cut: boolean; // true if some points or lines are not drawn
 }
 
 const maxPoints = 200_000;
 const maxLines = 12;
 
-// chartData collects the points of a chart. Of more than are drawn it takes them evenly.
+// chartData extracts the points of a chart from a result. If there are too many, it samples them
+// evenly.
 export function chartData(rows: Rows, choice: Choice): ChartData {
   const step = Math.max(1, Math.ceil(rows.length / maxPoints));
   const picked = Array.from({ length: Math.ceil(rows.length / step) }, (_, i) => i * step);

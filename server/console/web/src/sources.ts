@@ -1,14 +1,14 @@
 import { request } from "./api";
 import { byteOf } from "./editor_places";
 
-// Source is a file or folder that a query can begin with, as the editor completes it.
+// Source is a file or directory that the editor suggests after FROM.
 export interface Source {
   path: string;
   isFolder: boolean;
   size: string;
 }
 
-// sources returns what lies in a folder, whose path ends with /. That of the store has the path "".
+// sources lists a directory, whose path must end with /. The root of the store has the path "".
 export async function sources(folder: string, signal?: AbortSignal): Promise<Source[]> {
   const text = `FROM '${folder.replaceAll("'", "''")}`;
   const answer = await request(`/complete?cursor=${String(byteOf(text, text.length))}`, { method: "POST", body: text, ...(signal === undefined ? {} : { signal }) });

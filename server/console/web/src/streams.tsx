@@ -10,7 +10,7 @@ import { routeTo } from "./route";
 import { addSample, rates, type Sample } from "./samples";
 import { bytesText, countText, durationText } from "./values";
 
-// Job is a row of the command jobs.
+// Job is one row of output from the jobs command.
 export interface Job {
   id: number;
   name: string | null;
@@ -46,14 +46,14 @@ interface JobState {
 
 const template = "CREATE JOB name AS\nFROM 'logs/*.jsonl' FOLLOW\nFILTER level = 'error'\nINTO 'errors.jsonl'";
 
-// post sends a command that changes something.
+// post runs a cluster command that makes a change.
 export async function post(name: string, argument: string): Promise<void> {
   await command(name, { arg: argument }, { method: "POST" });
 }
 
 const orDash = (n: number | null | undefined, text: (n: number) => string): string => (n === null || n === undefined ? "–" : text(n));
 
-// StatusText is a status with the colour of its meaning.
+// StatusText shows a color-coded status.
 export function StatusText({ status }: { status: string }): JSX.Element {
   return <span class={`state ${/^\w+(?: answer)?/.exec(status)?.[0].replace(" ", "-") ?? ""}`}>{status}</span>;
 }
@@ -68,7 +68,7 @@ const columns: ListColumn<Job>[] = [
   { name: "Query", show: (j) => <code title={j.query}>{j.reason ?? j.query}</code>, wide: true, minor: true },
 ];
 
-// Streams lists the continuous jobs, or shows one.
+// Streams is the tab that lists the continuous jobs or shows one of them.
 export function Streams({ name, who }: { name: string; who: Session }): JSX.Element {
   const { data, error, again } = usePolled((signal) => commandRows<Job>("jobs", {}, { signal }), 2000);
   const [filter, setFilter] = useState("");
@@ -84,12 +84,12 @@ export function Streams({ name, who }: { name: string; who: Session }): JSX.Elem
         <a class="button" href={routeTo("ask", template)}>New job</a>
       </div>
       <Stale error={error} />
-      {data !== undefined && <List label="Continuous jobs" rows={shown} columns={columns} id={(j) => String(j.id)} empty={jobs.length === 0 ? "No continuous job runs. CREATE JOB name AS … makes one." : "No job fits the filter."} />}
+      {data !== undefined && <List label="Continuous jobs" rows={shown} columns={columns} id={(j) => String(j.id)} empty={jobs.length === 0 ? "There are no continuous jobs. Start one with CREATE JOB name AS …." : "No jobs match the filter."} />}
     </main>
   );
 }
 
-// Stage is a part of a plan, and what its tasks did.
+// Stage holds the statistics of one stage of a plan.
 export interface Stage {
   stage: number;
   tasks: number;
@@ -104,17 +104,17 @@ export interface Stage {
   operators: string;
 }
 
-// stageColumns are the columns of a list of stages.
+// stageColumns defines the table of stages, which jobs and queries share.
 export const stageColumns: ListColumn<Stage>[] = [
   { name: "Stage", show: (s) => String(s.stage), number: true },
-  { name: "Does", show: (s) => <span title={s.operators}>{s.operators}</span>, wide: true },
+  { name: "Operators", show: (s) => <span title={s.operators}>{s.operators}</span>, wide: true },
   { name: "Rows in", show: (s) => countText(s.rows_in), by: (s) => s.rows_in, number: true },
   { name: "Rows out", show: (s) => countText(s.rows_out), by: (s) => s.rows_out, number: true },
   { name: "Read", show: (s) => bytesText(s.bytes), by: (s) => s.bytes, number: true, minor: true },
   { name: "Time", show: (s) => durationText(s.seconds * 1000), by: (s) => s.seconds, number: true },
   { name: "Waiting", show: (s) => (s.waiting === null ? "–" : `${String(Math.round(s.waiting * 100))} %`), by: (s) => s.waiting ?? 0, number: true, minor: true },
   { name: "Skew", show: (s) => String(s.skew ?? "–"), by: (s) => s.skew ?? 0, number: true, minor: true },
-  { name: "Tasks ended", show: (s) => `${String(s.ended)} of ${String(s.tasks)}`, number: true, minor: true },
+  { name: "Tasks finished", show: (s) => `${String(s.ended)} of ${String(s.tasks)}`, number: true, minor: true },
 ];
 
 async function jobPlan(query: string): Promise<string> {
@@ -140,9 +140,9 @@ function Stream({ name, job, who, onChange }: { name: string; job: Job | undefin
     const all = samples.current;
     const xs = all.map((s) => s.at);
     return [
-      { title: "Rows a second", data: { x: "time", xs, series: [{ name: "read", values: rates(all, (s) => s.read) }], cut: false } },
+      { title: "Rows per second", data: { x: "time", xs, series: [{ name: "read", values: rates(all, (s) => s.read) }], cut: false } },
       { title: "Lag in seconds", data: { x: "time", xs, series: [{ name: "lag", values: all.map((s) => s.lag) }], cut: false } },
-      { title: "Rows not used", data: { x: "time", xs, series: [{ name: "late", values: all.map((s) => s.late) }, { name: "skipped", values: all.map((s) => s.skipped) }], cut: false } },
+      { title: "Late and skipped rows", data: { x: "time", xs, series: [{ name: "late", values: all.map((s) => s.late) }, { name: "skipped", values: all.map((s) => s.skipped) }], cut: false } },
     ];
   }, [state]);
   const changed = (): void => {
@@ -197,7 +197,7 @@ function Stream({ name, job, who, onChange }: { name: string; job: Job | undefin
       {stages.data !== undefined && stages.data.length > 0 && (
         <section class="steps"><h2>Stages in the last epoch</h2><List label="Stages" rows={stages.data} columns={stageColumns} id={(s) => String(s.stage)} empty="" /></section>
       )}
-      {job !== undefined && <p class="text"><a href={routeTo("logs", name)}>Its lines in the logs</a></p>}
+      {job !== undefined && <p class="text"><a href={routeTo("logs", name)}>Search the logs for this job</a></p>}
     </main>
   );
 }

@@ -1,9 +1,9 @@
 import { ApiError, filePath, tokenHeader } from "./api";
 
-// upload writes a file into the store and reports how many of its bytes have gone.
+// upload writes a file to the store, and calls report with the number of bytes sent so far.
 export function upload(name: string, file: Blob, replace: boolean, report: (sent: number) => void, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
-    const r = new XMLHttpRequest(); // fetch does not tell how far an upload is
+    const r = new XMLHttpRequest(); // fetch does not report upload progress
     r.open("PUT", filePath(name) + (replace ? "?mode=replace" : ""));
     for (const [header, value] of Object.entries(tokenHeader())) r.setRequestHeader(header, value);
     r.upload.onprogress = (e) => {
@@ -14,7 +14,7 @@ export function upload(name: string, file: Blob, replace: boolean, report: (sent
       else reject(new ApiError(r.status, errorText(r.responseText)));
     };
     r.onerror = () => {
-      reject(new ApiError(0, "the server does not answer"));
+      reject(new ApiError(0, "the server is not responding"));
     };
     r.onabort = () => {
       reject(new ApiError(0, "stopped"));

@@ -1,18 +1,18 @@
 import { IntervalUnit, TimeUnit, Type, type DataType } from "@uwdata/flechette";
 
-// Texts of values, as the prompt shows them.
+// These functions format values in the same way as the prompt.
 
-// isNumber tells whether a column is drawn to the right and can be a measure of a chart.
+// isNumber reports whether a type is numeric. Numeric columns are right-aligned and can be charted.
 export function isNumber(type: DataType): boolean {
   return type.typeId === Type.Int || type.typeId === Type.Float || type.typeId === Type.Decimal;
 }
 
-// isTime tells whether a column can be the time axis of a chart.
+// isTime reports whether a type can be used for a chart's time axis.
 export function isTime(type: DataType): boolean {
   return type.typeId === Type.Timestamp || type.typeId === Type.Date;
 }
 
-// typeName is the name of a type in the query language.
+// typeName returns the RQL name of a type.
 export function typeName(type: DataType): string {
   switch (type.typeId) {
     case Type.Int:
@@ -48,7 +48,7 @@ export function typeName(type: DataType): string {
 
 const perSecond = { [TimeUnit.SECOND]: 1n, [TimeUnit.MILLISECOND]: 1_000n, [TimeUnit.MICROSECOND]: 1_000_000n, [TimeUnit.NANOSECOND]: 1_000_000_000n };
 
-// valueText is a value as text; null is for the caller to mark.
+// valueText formats a value. The caller is responsible for styling NULL differently.
 export function valueText(value: unknown, type: DataType): string {
   if (value === null || value === undefined) return "NULL";
   switch (type.typeId) {
@@ -127,7 +127,7 @@ function clockText(nanoseconds: number): string {
   return `${nanoseconds < 0 ? "-" : ""}${two(all / 3600)}:${two((all / 60) % 60)}:${two(all % 60)}${fraction}`;
 }
 
-// durationText is a duration in its largest fitting unit.
+// durationText formats a duration in the largest suitable unit.
 export function durationText(ms: number): string {
   if (ms < 0) return `-${durationText(-ms)}`;
   if (ms < 1000) return `${String(Number(ms.toPrecision(3)))} ms`;
@@ -138,7 +138,7 @@ export function durationText(ms: number): string {
   return `${String(Math.floor(minutes / 1440))} days`;
 }
 
-// bytesText is a size as the commands write it.
+// bytesText formats a size in the same way as the command line.
 export function bytesText(bytes: number): string {
   const units = ["B", "KB", "MB", "GB", "TB", "PB"];
   let n = bytes;
@@ -147,12 +147,12 @@ export function bytesText(bytes: number): string {
   return `${unit === 0 || n >= 100 ? String(Math.round(n)) : n.toFixed(1)} ${units[unit] ?? ""}`;
 }
 
-// countText is a number with its thousands apart.
+// countText formats a number with thousands separators.
 export function countText(n: number): string {
   return n.toLocaleString("en-US");
 }
 
-// numberOf is a value as a number for charts; NaN where there is none.
+// numberOf converts a value to a number for charting, or returns NaN if that is not possible.
 export function numberOf(value: unknown, type: DataType): number {
   if (value === null || value === undefined) return NaN;
   if (type.typeId === Type.Decimal) return Number(value) / 10 ** type.scale;

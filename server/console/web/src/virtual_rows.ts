@@ -1,18 +1,21 @@
-// Browsers bound the height of an element: Firefox to 17.9 million pixels, of which a sticky part of it stays in sight for half. A longer table has a scroll
-// bar of this height, whose steps are translated.
+// Browsers limit the height of an element. In Firefox the limit is 17.9 million pixels, and sticky
+// positioning works for only half of that. A taller table is given this scroll height, and its
+// scroll positions are scaled.
 export const maxScrollHeight = 8_000_000;
 
-// VirtualScroll translates positions of a scroll bar into those of a table that may be taller.
+// VirtualScroll maps scroll bar positions to offsets in a table that may be taller than the scroll
+// area.
 export class VirtualScroll {
-  offset = 0; // the table's first visible pixel
+  offset = 0; // the first visible pixel row of the table
   private top = 0;
 
-  // scrollHeight is the height of what is scrolled for a table of this height.
+  // scrollHeight returns the height of the scroll area for a table of the given height.
   static scrollHeight(height: number): number {
     return Math.min(height, maxScrollHeight);
   }
 
-  // scrolled takes the new position of the scroll bar. A short way moves the table by as many pixels, a long one goes to that share of it.
+  // scrolled handles a new scroll bar position. A small movement scrolls the table by the same
+  // number of pixels, and a large one jumps to the proportional position.
   scrolled(top: number, height: number, view: number): void {
     const end = Math.max(0, height - view);
     const barEnd = Math.max(0, VirtualScroll.scrollHeight(height) - view);
@@ -26,7 +29,8 @@ export class VirtualScroll {
     this.offset = Math.min(Math.max(0, this.offset), end);
   }
 
-  // settle returns where the scroll bar belongs once it rests, as short ways let the two drift apart.
+  // settle returns the scroll bar position that matches the table's offset. Call it when scrolling
+  // stops, because small movements make the two drift apart.
   settle(height: number, view: number): number {
     if (height <= maxScrollHeight) return this.top;
     const end = height - view;
@@ -44,13 +48,14 @@ export interface Range {
   to: number;
 }
 
-// visibleRows returns the rows that a view shows, and some beside it.
+// visibleRows returns the rows in the viewport, plus a few on either side.
 export function visibleRows(offset: number, view: number, rowHeight: number, count: number): Range {
   const from = Math.max(0, Math.floor(offset / rowHeight) - 2);
   return { from: Math.min(from, count), to: Math.min(count, Math.ceil((offset + view) / rowHeight) + 2) };
 }
 
-// visibleColumns returns the columns that a view shows. starts has the left end of each, and the right end of the last.
+// visibleColumns returns the columns in the viewport. starts holds the left edge of each column,
+// followed by the right edge of the last one.
 export function visibleColumns(starts: readonly number[], left: number, view: number): Range {
   const count = starts.length - 1;
   let from = 0;

@@ -24,7 +24,7 @@ describe.skipIf(chromium === undefined)("the console", { timeout: 60_000 }, () =
     folder.remove();
   });
 
-  test("of one machine shows the files beside it", async () => {
+  test("shows the local files of rainsql serve", async () => {
     writeFileSync(join(folder.path, "visits.csv"), "page,ms\n/home,120\n");
     const server = new Server(`${loopbackBlock()}.1:7480`, (address) => ["serve", "--listen", address], folder.path);
     servers.push(server);
@@ -32,14 +32,14 @@ describe.skipIf(chromium === undefined)("the console", { timeout: 60_000 }, () =
     const { page, faults } = await openPage(browser, server);
     await page.getByRole("button", { name: "visits.csv" }).click();
     await page.getByRole("gridcell", { name: "/home" }).waitFor();
-    await page.getByRole("link", { name: "Folder" }).click();
+    await page.getByRole("link", { name: "Local files" }).click();
     await page.getByRole("link", { name: "visits.csv" }).click();
     await page.getByRole("gridcell", { name: "/home" }).waitFor();
     expect(faults).toEqual([]);
     await page.close();
   });
 
-  test("of a cluster with certificates asks for a token, and offers what its role may do", async () => {
+  test("requires a token on a cluster with certificates, and hides actions that the role lacks", async () => {
     const run = (...args: string[]): string => execFileSync(program, args, { cwd: folder.path, encoding: "utf8", stdio: ["ignore", "pipe", "pipe"] });
     run("cert", "ca", "--dir", "certs");
     run("cert", "node", "n1", "--dir", "certs");
@@ -54,11 +54,11 @@ describe.skipIf(chromium === undefined)("the console", { timeout: 60_000 }, () =
     page.on("request", (r) => addresses.push(r.url()));
     await page.getByLabel("Token").fill("guessed");
     await page.keyboard.press("Enter");
-    await page.getByText("does not take this token").waitFor();
+    await page.getByText("rejected this token").waitFor();
     await page.getByLabel("Token").fill(token);
     await page.keyboard.press("Enter");
     await page.getByText("n1 · reports · read").waitFor();
-    await page.getByText("The store has no files here.").waitFor();
+    await page.getByText("There are no files here.").waitFor();
     expect(await page.getByRole("button", { name: "Upload" }).count()).toBe(0);
     expect(addresses.filter((a) => a.includes(token))).toEqual([]);
     await page.getByRole("button", { name: "Log out" }).click();

@@ -81,14 +81,14 @@ describe.skipIf(chromium === undefined)("the console of a cluster", { timeout: 9
     expect(await page.title()).toBe('{"n":4}');
   });
 
-  test("a mistake is marked in the text, and its error stays text", async () => {
+  test("an error is marked in the editor and shown as plain text", async () => {
     await open("");
     await run(`FROM 'visits.csv' FILTER "${evil.replaceAll('"', "")}" = 1`);
     await page.locator(".cm-lintRange-error").waitFor();
     expect(await page.locator(".problem").textContent()).toContain("<img src=x onerror=");
   });
 
-  test("an error behind the first rows is told", async () => {
+  test("an error after the first rows is reported", async () => {
     await open("");
     await run("FROM range(3000000) TRANSFORM CAST(CASE WHEN value = 2900000 THEN 'no' ELSE '1' END AS INT) AS x");
     await page.getByText("cannot read 'no' as INT").waitFor();
@@ -107,7 +107,7 @@ describe.skipIf(chromium === undefined)("the console of a cluster", { timeout: 9
     expect(await page.locator(".status").count()).toBe(0);
     await page.locator(".cm-content").click();
     await page.keyboard.type("x");
-    await page.waitForURL(/#ask$/); // a copied address has what is seen, or nothing
+    await page.waitForURL(/#ask$/); // the URL must not keep a stale query
   });
 
   test("a query that follows a file shows its new rows until it is stopped", async () => {
@@ -123,7 +123,7 @@ describe.skipIf(chromium === undefined)("the console of a cluster", { timeout: 9
     await page.getByText("stopped").waitFor();
   });
 
-  test("a table that is kept up to date changes in its place", async () => {
+  test("an updating result is replaced in place", async () => {
     const [first] = servers;
     if (first === undefined) return;
     await put(first, "votes.csv", "name\nann\nann\nbob\n");
@@ -164,7 +164,7 @@ describe.skipIf(chromium === undefined)("the console of a cluster", { timeout: 9
     await page.getByRole("link", { name: "a b.csv" }).click();
     await page.getByRole("gridcell", { name: "7" }).waitFor();
     await page.getByRole("button", { name: "Delete" }).click();
-    await page.getByRole("button", { name: "Delete for good?" }).click();
+    await page.getByRole("button", { name: "Delete permanently?" }).click();
     await page.getByRole("link", { name: "visits.csv" }).waitFor();
     expect(await page.getByRole("link", { name: "a b.csv" }).count()).toBe(0);
   });
@@ -183,7 +183,7 @@ describe.skipIf(chromium === undefined)("the console of a cluster", { timeout: 9
     for (const node of ["n1", "n2", "n3"]) await page.locator(".line .node").getByText(node).first().waitFor();
   });
 
-  test.each(["ask", "streams/slow", "cluster", "files", "files/visits.csv", "logs"])("%s has no barrier for readers of a screen", async (part) => {
+  test.each(["ask", "streams/slow", "cluster", "files", "files/visits.csv", "logs"])("%s passes the accessibility checks", async (part) => {
     await open(`#${part}`);
     await page.getByText(/Ctrl\+Enter|Stages in|3 nodes|visits\.csv|\d rows|started/).first().waitFor();
     await page.evaluate(readFileSync(fileURLToPath(import.meta.resolve("axe-core/axe.min.js")), "utf8"));
@@ -197,7 +197,7 @@ describe.skipIf(chromium === undefined)("the console of a cluster", { timeout: 9
     await servers[2]?.end("SIGKILL");
     await page.getByRole("row", { name: "n3" }).getByText(/down|no answer/).waitFor();
     await page.getByRole("alert").filter({ hasText: "is down since" }).waitFor();
-    await page.getByRole("link", { name: "Ask" }).click();
+    await page.getByRole("link", { name: "Query", exact: true }).click();
     await run("FROM 'visits.csv' AGGREGATE count(*) AS n");
     await page.getByRole("gridcell", { name: "4" }).waitFor();
   });

@@ -10,7 +10,7 @@ else if (chromium === undefined) console.warn("skipped: there is no chromium on 
 
 const rowsPerSecond = 5000;
 
-// Use is what a page holds after its garbage was collected.
+// Use is the memory that a page retains after garbage collection.
 interface Use {
   megabytes: number;
   nodes: number;

@@ -5,9 +5,9 @@ import { expect, test } from "vitest";
 import { ask, findChromium, Folder, openBrowser, openPage, startCluster } from "./servers";
 
 const chromium = findChromium();
-const pictures = process.env.PICTURES; // the folder into which make console-pictures draws those of the manual
+const pictures = process.env.PICTURES; // output directory, set by make console-pictures
 
-// Requests of a shop: more at noon, and slower ones then.
+// Sample web shop requests, which are more frequent and slower around noon.
 const requests = `FROM range(40000)
 TRANSFORM TIMESTAMP '2026-12-21 00:00:00' + to_seconds(value * 2) AS at, CASE value % 3 WHEN 0 THEN '/home' WHEN 1 THEN '/shop' ELSE '/cart' END AS page,
   round(20 + value % 3 * 15 + 40 * (1 - cos(value / 6400.0)) + value * 7919 % 30, 1) AS ms

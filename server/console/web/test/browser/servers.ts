@@ -5,18 +5,19 @@ import { delimiter, join, resolve } from "node:path";
 
 import { chromium, type Browser, type Page } from "playwright-core";
 
-// The program to test, and the browser: that of CHROMIUM, or the first on PATH.
+// The rainsql binary under test.
 export const program = resolve(process.env.RAINSQL_PROGRAM ?? "../../../bin/rainsql");
 const browserNames = ["chromium", "chromium-browser", "google-chrome"];
 
-// findChromium returns the browser's path, or nothing where there is none.
+// findChromium returns the browser named by CHROMIUM or found in PATH, or undefined if there is
+// none.
 export function findChromium(): string | undefined {
   const named = process.env.CHROMIUM;
   const paths = (process.env.PATH ?? "").split(delimiter).flatMap((folder) => browserNames.map((name) => join(folder, name)));
   return named !== undefined && named !== "" ? named : paths.find(existsSync);
 }
 
-// openBrowser starts Chromium without the requests that it sends by itself.
+// openBrowser starts Chromium with its background networking disabled.
 export function openBrowser(path: string): Promise<Browser> {
   return chromium.launch({
     executablePath: path,
@@ -24,7 +25,7 @@ export function openBrowser(path: string): Promise<Browser> {
   });
 }
 
-// Server is a process of the program.
+// Server is a running rainsql process.
 export class Server {
   private readonly process: ChildProcess;
   private errors = "";
@@ -41,7 +42,7 @@ export class Server {
     });
   }
 
-  // ready waits until the server takes queries.
+  // ready waits until the server accepts queries.
   async ready(): Promise<void> {
     for (;;) {
       if (this.process.exitCode !== null) throw new Error(`the server has ended: ${this.errors}`);
@@ -49,13 +50,13 @@ export class Server {
         const answer = await fetch(`http://${this.address}/query`, { method: "POST", body: "FROM range(1)", signal: AbortSignal.timeout(5000) });
         if (answer.ok || answer.status === 401) return;
       } catch {
-        // It does not listen yet.
+        // The server is not listening yet.
       }
       await new Promise((done) => setTimeout(done, 100));
     }
   }
 
-  // end stops the process, or kills it, and waits for its end.
+  // end sends a signal to the process and waits for it to exit.
   async end(signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
     if (this.process.exitCode !== null || this.process.signalCode !== null) return;
     const ended = new Promise((done) => this.process.once("exit", done));
@@ -64,7 +65,7 @@ export class Server {
   }
 }
 
-// Folder is a folder for a test, which removes it.
+// Folder is a temporary directory, which the test must remove.
 export class Folder {
   readonly path = mkdtempSync(join(tmpdir(), "rainsql-console-"));
 
@@ -73,7 +74,7 @@ export class Folder {
   }
 }
 
-// loopbackBlock returns the beginning of addresses of loopback that no other test has, most likely.
+// loopbackBlock returns a random loopback address prefix, to avoid conflicts with other tests.
 export function loopbackBlock(): string {
   const random = (): number => 1 + Math.floor(Math.random() * 253);
   return `127.${String(random())}.${String(random())}`;
@@ -94,7 +95,7 @@ export async function startCluster(folder: string): Promise<Server[]> {
   return servers;
 }
 
-// ask sends a query to a server, as a program does.
+// ask runs a query through the HTTP API.
 export async function ask(server: Server, text: string): Promise<string> {
   const answer = await fetch(`http://${server.address}/query`, { method: "POST", body: text });
   const body = await answer.text();
@@ -102,13 +103,13 @@ export async function ask(server: Server, text: string): Promise<string> {
   return body;
 }
 
-// put writes a file into the store.
+// put writes a file to the store.
 export async function put(server: Server, name: string, content: string): Promise<void> {
   const answer = await fetch(`http://${server.address}/files/${encodeURIComponent(name)}?mode=replace`, { method: "PUT", body: content });
   if (!answer.ok) throw new Error(await answer.text());
 }
 
-// openPage opens a part of the console. Errors of its script, and what its policy refuses, are collected.
+// openPage opens a console tab. It collects script errors and content security policy violations.
 export async function openPage(browser: Browser, server: Server, part = "", options: Parameters<Browser["newPage"]>[0] = {}): Promise<{ page: Page; faults: string[] }> {
   const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, acceptDownloads: true, ...options });
   page.setDefaultTimeout(20_000);
@@ -119,7 +120,7 @@ export async function openPage(browser: Browser, server: Server, part = "", opti
     void d.dismiss();
   });
   await page.addInitScript(() => {
-    Reflect.deleteProperty(window, "showSaveFilePicker"); // it would wait for a user: without it the browser downloads
+    Reflect.deleteProperty(window, "showSaveFilePicker"); // the dialog would block, so force a plain download
     document.addEventListener("securitypolicyviolation", (e) => {
       console.error(`refused by the policy: ${e.violatedDirective} ${e.blockedURI}`);
     });

@@ -31,7 +31,7 @@ test("numbers that name things make a line each", () => {
   expect(possibleCharts(fields(timestamp(), int64(), float64()), 1000, (column) => column === 1)[0]).toEqual({ kind: "line", x: 0, ys: [2], by: 1 });
 });
 
-test("a time behind the numbers is no name of bars", () => {
+test("a timestamp after the numbers is not used for bar labels", () => {
   const bars = possibleCharts(fields(int64(), int64(), timestamp()), 7).find((c) => c.kind === "bars");
   expect(bars).toEqual({ kind: "bars", x: 0, ys: [1] });
 });

@@ -19,7 +19,7 @@ function storage(limit = Infinity): Storage {
   };
 }
 
-test("a text stands once in the history, where it was run last", () => {
+test("a repeated query moves to the front of the history", () => {
   const s = storage();
   for (const [i, text] of ["a", "b", "a", " "].entries()) remember(text, i, s);
   expect(readHistory(s)).toEqual([{ text: "a", at: 2 }, { text: "b", at: 1 }]);

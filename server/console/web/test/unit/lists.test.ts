@@ -8,7 +8,7 @@ import { addSample, rates } from "../../src/samples";
 
 const files = ["a.csv", "logs/n1/x.log", "logs/n1/y.log", "logs/z.log"].map((name, i) => ({ name, bytes: 10, modified: `2026-01-0${String(i + 1)}` }));
 
-test("a folder has its files, and folders with what lies below", () => {
+test("a directory lists its files and the totals of its subdirectories", () => {
   expect(folderItems(files, "").map((f) => [f.label, f.files, f.bytes, f.modified])).toEqual([["logs/", 3, 30, "2026-01-04"], ["a.csv", 0, 10, "2026-01-01"]]);
   expect(folderItems(files, "logs/").map((f) => f.name)).toEqual(["logs/n1/", "logs/z.log"]);
   expect(searchFiles(files, "LOG n1").map((f) => f.label)).toEqual(["logs/n1/x.log", "logs/n1/y.log"]);
@@ -20,7 +20,7 @@ test("names with numbers are in the order of the numbers", () => {
   expect(sorted([1, 10, 2], (n) => n, true)).toEqual([10, 2, 1]);
 });
 
-test("any text comes back from an address", () => {
+test("any text survives a round trip through the URL", () => {
   const text = "FROM './a b/ü#?.csv'\nFILTER x % 2 = 0 -- 100 %";
   expect(parseRoute(routeTo("ask", text))).toEqual({ part: "ask", detail: text });
   expect(parseRoute("")).toEqual({ part: "ask", detail: "" });
@@ -36,7 +36,7 @@ test("lines of logs come in pieces, and the last ones stay", () => {
   expect(buffer.lines.map((l) => l.number)).toEqual([2, 3]);
 });
 
-test("rates are of the rows between two samples, and begin anew with the job", () => {
+test("rates are computed between samples and reset when the job restarts", () => {
   const sample = (at: number, read: number) => ({ at, read, lag: 0, late: 0, skipped: 0 });
   const all = [sample(1, 0), sample(2, 100), sample(4, 100), sample(5, 150)].reduce(addSample, []);
   expect(rates(all, (s) => s.read)).toEqual([null, 100, 0, 50]);

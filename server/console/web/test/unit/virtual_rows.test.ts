@@ -24,7 +24,7 @@ test("a table that is taller than a browser allows shows its last row, and each 
   const view = 600;
   const scroll = new VirtualScroll();
   scroll.scrolled(90, height, view);
-  expect(scroll.offset).toBe(90); // a turn of the wheel does not jump over rows
+  expect(scroll.offset).toBe(90); // one wheel step must not skip rows
   scroll.scrolled(maxScrollHeight - view, height, view);
   expect(scroll.offset).toBe(height - view);
   scroll.scrolled(maxScrollHeight / 2, height, view);
@@ -32,7 +32,7 @@ test("a table that is taller than a browser allows shows its last row, and each 
   const rests = scroll.settle(height, view);
   const before = scroll.offset;
   scroll.scrolled(rests, height, view);
-  expect(scroll.offset).toBe(before); // to settle does not move the rows
+  expect(scroll.offset).toBe(before); // settling must not move the rows
   scroll.scrolled(0, height, view);
   expect(scroll.offset).toBe(0);
 });
