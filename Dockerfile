@@ -3,9 +3,8 @@
 #   docker build -t rainsql --build-arg VERSION=v1.2.3 .
 #   docker run --rm -v "$PWD:/work" rainsql -c "FROM './visits.csv' LIMIT 5"
 #   docker run --rm -it -v "$PWD:/work" -v rainsql:/data rainsql
-#
-# Local paths begin in /work, the file store lies in the volume /data, and /tmp
-# is where sorts and joins put what does not fit into memory.
+# Local paths are relative to /work, the file store is in the volume /data, and queries spill to
+# /tmp.
 FROM --platform=$BUILDPLATFORM golang:1.26 AS build
 WORKDIR /src
 ENV GOTOOLCHAIN=auto

@@ -1,4 +1,4 @@
-# `make` or `make help` says what there is.
+# Run `make` or `make help` to list the targets.
 GO      ?= go
 BIN     := bin
 OUT     := out
@@ -8,13 +8,15 @@ QUERIES ?= 100000
 FUZZTIME ?= 30s
 CHAOS   ?= 5m
 export CGO_ENABLED := 0
-# grpc's pages of traces, which nothing here serves, bring html/template, with which the linker keeps every method of
-# every type: 5 MB. Arrow's second JSON package takes longer to compile than the rest of Arrow here.
+# gRPC's trace pages, which rainsql does not serve, import html/template. That makes the linker keep
+# every method of every type and adds 5 MB. Arrow's alternative JSON package takes longer to compile
+# than the rest of Arrow.
 TAGS    := grpcnotrace,arrow_json_stdlib
-# For tests, too: packages are then compiled once for them and the program, and once for all checkouts. What debuggers read is left out of the program
-# in any case, and takes a tenth of the compiler's time.
+# Tests use the same flags as the binary, so each package is compiled only once, even across
+# checkouts. Debug information is stripped from the binary anyway, and generating it takes a tenth
+# of the compile time.
 export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath -tags=$(TAGS) -gcflags=all=-dwarf=false
-# Without a tag the Go command knows a version from the commit.
+# Without a tag, the Go command derives the version from the commit.
 VERSION ?= $(shell git describe --tags --dirty 2>/dev/null)
 LDFLAGS := -s -w $(if $(VERSION),-X main.version=$(VERSION))
 BUILD   := $(GO) build -buildvcs=auto -ldflags '$(LDFLAGS)'
@@ -24,7 +26,7 @@ DESTDIR ?=
 .DEFAULT_GOAL := help
 
 .PHONY: help
-help: ## Show this
+help: ## List the targets
 	@awk 'BEGIN {FS = ":.*## "} /^[a-z0-9-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 .PHONY: build
@@ -33,11 +35,11 @@ build: ## Build the static binary bin/rainsql
 	$(BUILD) -o $(BIN)/rainsql ./cmd/rainsql
 
 .PHONY: run
-run: build ## Make a file of traffic signs, count them by category, and follow one that grows
+run: build ## Build, then run a batch query and a streaming query on sample data
 	@mkdir -p $(OUT)
-	@echo "Making $(OUT)/signs.csv: $(ROWS) traffic signs, the same on every machine"
+	@echo "Generating $(OUT)/signs.csv with $(ROWS) rows of sample data"
 	@$(BIN)/rainsql gen signs --rows $(ROWS) -o $(OUT)/signs.csv
-	@echo "Running queries/signs/category_counts.rql over it:"
+	@echo "Running queries/signs/category_counts.rql on it:"
 	@sed 's/^/    /' queries/signs/category_counts.rql
 	@cd $(OUT) && ../$(BIN)/rainsql --timer --format table --param 'post=Punched Telespar' -f ../queries/signs/category_counts.rql
 	@sh internal/tools/stream.sh "$$PWD/$(BIN)/rainsql" $(OUT)
@@ -46,10 +48,10 @@ $(BIN)/rainsql:
 	@$(MAKE) build
 
 .PHONY: cluster
-cluster: build ## Start three servers on this machine with a sample loaded, and tell what to try; Ctrl-C stops them
+cluster: build ## Start three local servers with sample data; Ctrl-C stops them
 	@sh internal/tools/cluster.sh $(BIN)/rainsql $(OUT)/cluster
 
-# Where things lie below PREFIX.
+# Installation paths.
 PROGRAM := $(DESTDIR)$(PREFIX)/bin/rainsql
 MANUAL  := $(DESTDIR)$(PREFIX)/share/man/man1/rainsql.1
 BASH    := $(DESTDIR)$(PREFIX)/share/bash-completion/completions/rainsql
@@ -57,7 +59,7 @@ ZSH     := $(DESTDIR)$(PREFIX)/share/zsh/site-functions/_rainsql
 FISH    := $(DESTDIR)$(PREFIX)/share/fish/vendor_completions.d/rainsql.fish
 
 .PHONY: install
-install: | $(BIN)/rainsql ## Install bin/rainsql, its manual page and completions below PREFIX (default /usr/local)
+install: | $(BIN)/rainsql ## Install the binary, man page and completions under PREFIX (default /usr/local)
 	mkdir -p $(dir $(PROGRAM) $(MANUAL) $(BASH) $(ZSH) $(FISH))
 	install -m 755 $(BIN)/rainsql $(PROGRAM)
 	install -m 644 docs/man/rainsql.1 $(MANUAL)
@@ -66,27 +68,27 @@ install: | $(BIN)/rainsql ## Install bin/rainsql, its manual page and completion
 	$(BIN)/rainsql completion fish > $(FISH)
 
 .PHONY: uninstall
-uninstall: ## Remove what install put below PREFIX
+uninstall: ## Remove the installed files from PREFIX
 	rm -f $(PROGRAM) $(MANUAL) $(BASH) $(ZSH) $(FISH)
 
 .PHONY: packages
 ARCH ?= $(shell $(GO) env GOHOSTARCH)
 PACKAGE_VERSION ?= $(if $(VERSION),$(shell echo '$(VERSION)' | sed 's/^v//; s/-/+/; s/-/./g'),$(shell git log -1 --format=0.0.0~git%cd.%h --date=format:%Y%m%d 2>/dev/null || echo 0.0.0))
-packages: build $(BIN)/nfpm ## Build dist/*.deb and *.rpm for ARCH (default this machine's)
+packages: build $(BIN)/nfpm ## Build dist/*.deb and *.rpm for ARCH (default: this machine's)
 	@mkdir -p $(OUT)/package dist
 	GOOS=linux GOARCH=$(ARCH) $(BUILD) -o $(OUT)/package/rainsql ./cmd/rainsql
 	@for shell in bash zsh fish; do $(BIN)/rainsql completion $$shell > $(OUT)/package/rainsql.$$shell || exit 1; done
 	@gzip -9n < docs/man/rainsql.1 > $(OUT)/package/rainsql.1.gz
-	@sed 's|/usr/local/bin|/usr/bin|; /^# The packages put it/d' deploy/rainsql.service > $(OUT)/package/rainsql.service
+	@sed 's|/usr/local/bin|/usr/bin|; /^# The packages install it/d' deploy/rainsql.service > $(OUT)/package/rainsql.service
 	@for kind in deb rpm; do \
 		PACKAGE_VERSION='$(PACKAGE_VERSION)' PACKAGE_ARCH=$(ARCH) SOURCE_DATE_EPOCH=$$(git log -1 --format=%ct 2>/dev/null || echo 0) \
 		$(BIN)/nfpm package --config deploy/packaging/nfpm.yaml --packager $$kind --target dist/ || exit 1; done
 
 .PHONY: release
-# What make release builds, and where it lies until it is packed.
+# The platforms that make release builds for, and the staging directory for the archives.
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
 RELEASED  := $(OUT)/release/rainsql-$(PACKAGE_VERSION)
-release: build ## Build dist/*.tar.gz for Linux and macOS, a .zip for Windows, and their SHA256SUMS; the same bytes each time
+release: build ## Build reproducible archives for Linux, macOS and Windows in dist, with SHA256SUMS
 	@rm -rf $(OUT)/release && mkdir -p dist
 	@set -e; for platform in $(PLATFORMS); do \
 		os=$${platform%/*} arch=$${platform#*/}; to=$(RELEASED)-$$os-$$arch; \
@@ -103,61 +105,61 @@ $(BIN)/nfpm: internal/tools/nfpm/go.mod
 	@mkdir -p $(BIN)
 	cd internal/tools/nfpm && $(GO) build -o ../../../$(BIN)/nfpm github.com/goreleaser/nfpm/v2/cmd/nfpm
 
-# Packages whose goroutines meet, and tests elsewhere in which they do.
+# The concurrent packages, and the concurrent tests in other packages.
 RACED  ?= $(shell $(GO) list ./cluster/... | grep -v /state$$) ./connect/follow ./connect/multi ./exec/exchange ./exec/task/...
 SCENES ?= ^Test(AppendedTogether|WrittenTogether|BegunAtOnce|SharedSinks|SlicesOnCluster|Remote|Job(Loses|Cancelled|Shown|Panics|AskedAgain)|Sinks$$|SlowReader|ManyWriters|ConcurrentAppends|SmallDisk|TwoWriters|EverythingAtOnce|RoundTrip$$|PiecesInOrder|PiecesWithoutOrder)
-# What `make test` tests. The gate leaves out the packages that `make race` tests.
-# The first takes longest and mostly has one core: it begins early, and the others have the rest.
+# The packages that `make test` runs; CI omits those that `make race` covers. test/clusters is
+# listed first because it is the slowest and mostly uses one core.
 TESTED ?= ./test/clusters ./...
 
-# Tests and the compiler spend a quarter of their time less where garbage is collected less often.
+# Less frequent garbage collection makes tests and compilation about 25% faster.
 build generate test test-all race race-all: export GOGC ?= 300
 
-# Many tests wait for servers or clocks: more run at once than there are cores.
+# Many tests wait for servers or timers, so run more of them than there are cores.
 AT_ONCE = -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -parallel 4
 
 .PHONY: test
-test: ## Run the tests (make lint vets)
+test: ## Run the tests
 	$(GO) test -vet=off -short $(AT_ONCE) $(TESTED)
 
 .PHONY: test-all
-test-all: ## Run those that take long, too
+test-all: ## Run the tests, including the slow ones
 	$(GO) test -vet=off $(TESTED)
 
 .PHONY: race
-race: ## Run those in which goroutines meet under the race detector (needs a C compiler)
+race: ## Run the concurrent tests with the race detector (needs a C compiler)
 	CGO_ENABLED=1 $(GO) test -race -vet=off -short $(AT_ONCE) $(RACED)
 	CGO_ENABLED=1 $(GO) test -race -vet=off -short $(AT_ONCE) -run '$(SCENES)' ./test/clusters ./engine ./sdfs ./sdfs/block ./connect/compress ./connect/write
 
 .PHONY: race-all
-race-all: ## Run all tests under it; twenty minutes and more
+race-all: ## Run all tests with the race detector (20 minutes or more)
 	CGO_ENABLED=1 $(GO) test -race -timeout 60m ./...
 
 .PHONY: test-arm64
 QEMU ?= $(firstword $(shell command -v qemu-aarch64 qemu-aarch64-static 2>/dev/null))
-test-arm64: ## Run the tests of whole queries as a program for arm64, by qemu-user (its package in Debian)
+test-arm64: ## Run the query tests for arm64 under qemu-user
 	@mkdir -p $(OUT)
 	GOARCH=arm64 $(GO) test -vet=off -c -o $(OUT)/logictest.arm64 ./test/logictest
 	@sh internal/tools/fused.sh $(OUT)/logictest.arm64
 	@if [ -n '$(QEMU)' ]; then cd test/logictest && $(QEMU) ../../$(OUT)/logictest.arm64 -test.short -test.timeout 60m -test.run 'Files|Conformance$$'; \
-	else echo 'skipped: there is no qemu-aarch64'; fi
+	else echo 'skipped: qemu-aarch64 is not installed'; fi
 
 .PHONY: other-systems
-other-systems: ## Compile all for Windows and macOS, tests too; minutes
+other-systems: ## Compile the code and tests for Windows and macOS (a few minutes)
 	GOOS=windows $(GO) vet ./...
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./...
 
 .PHONY: exchange
-exchange: $(BIN)/lint ## Exchange random tables with Arrow's implementation of Parquet, which takes a minute to compile
+exchange: $(BIN)/lint ## Test Parquet interoperability with Arrow's implementation, using random tables
 	$(GO) vet -tags $(TAGS),foreign -vettool=$(BIN)/lint ./connect/parquet
 	$(GO) test -vet=off -tags $(TAGS),foreign -run Foreign ./connect/parquet
 
 .PHONY: goflags
-goflags: # tells with which flags all is compiled
+goflags: # prints the compiler flags
 	@echo '$(GOFLAGS)'
 
 .PHONY: unraced
-unraced: # lists the packages that make race leaves out
+unraced: # lists the packages that make race does not cover
 	@echo ./test/clusters; $(GO) list ./... | grep -vxF "$$($(GO) list $(RACED))"
 
 .PHONY: differential
@@ -165,22 +167,23 @@ differential: ## Compare QUERIES (default 100000) random queries with DuckDB (ne
 	cd test/difftest && CGO_ENABLED=1 $(GO) run . -n $(QUERIES)
 
 .PHONY: differential-cluster
-differential-cluster: ## Compare 5000 of them on a cluster of three, too; ten minutes
+differential-cluster: ## Compare 5000 random queries on a three-server cluster (10 minutes)
 	cd test/difftest && CGO_ENABLED=1 $(GO) run . -cluster 3 -n 5000
 
 .PHONY: differential-short
-differential-short: ## Compare 700 of them under the race detector, for which make race has compiled all
+differential-short: ## Compare 700 random queries with the race detector on
 	cd test/difftest && CGO_ENABLED=1 $(GO) test -race -short -vet=off ./...
 
 .PHONY: lint
-lint: $(BIN)/lint ## Check style, mistakes and the layering of packages
+lint: $(BIN)/lint ## Run the linters, and check package layering and wording
+	@$(GO) run ./internal/tools/wording $$(git ls-files '*.go' '*.md' '*.ts' '*.tsx' '*.proto' '*.rql' '*.sh' Makefile)
 	$(GO) vet -vettool=$(BIN)/lint ./...
 	cd internal/tools/lint && $(GO) vet -vettool=../../../$(BIN)/lint ./...
 	cd internal/tools/protogen && $(GO) vet -vettool=../../../$(BIN)/lint ./...
 	cd internal/tools/apidiff && $(GO) vet -vettool=../../../$(BIN)/lint ./...
 	cd internal/tools/mutants && $(GO) vet -vettool=../../../$(BIN)/lint ./...
 	@if command -v cc >/dev/null; then cd test/difftest && CGO_ENABLED=1 $(GO) vet -race -vettool=../../$(BIN)/lint ./...; \
-	else echo 'difftest is left out: it needs a C compiler'; fi
+	else echo 'skipping difftest, which needs a C compiler'; fi
 
 $(BIN)/lint: $(wildcard internal/tools/lint/*)
 	@mkdir -p $(BIN)
@@ -200,7 +203,7 @@ fmt: build ## Format the Go code and the queries
 	$(BIN)/rainsql fmt -w $$(git ls-files 'queries/*.rql')
 
 .PHONY: generate
-generate: $(BIN)/protogen ## Write the function reference, the manual page and the code of cluster/api again
+generate: $(BIN)/protogen ## Regenerate the function reference, the man page and cluster/api
 	$(BIN)/protogen cluster/api $(BIN)/protoc-gen-go $(BIN)/protoc-gen-go-grpc
 	$(GO) run ./internal/tools/docgen > docs/FUNCTIONS.md
 	$(GO) test ./cmd/rainsql -run TestManPage -rewrite >/dev/null
@@ -213,42 +216,43 @@ $(CONSOLE)/node_modules/.package-lock.json: $(CONSOLE)/package-lock.json
 	cd $(CONSOLE) && npm ci --silent
 
 .PHONY: console
-console: $(CONSOLE)/node_modules/.package-lock.json ## Build the page for browsers, which the program embeds, from its sources in server/console/web (needs Node.js 20)
+console: $(CONSOLE)/node_modules/.package-lock.json ## Build the embedded web console from server/console/web (needs Node.js 20)
 	node $(CONSOLE)/build.js
 
 .PHONY: console-check
-console-check: build $(CONSOLE)/node_modules/.package-lock.json ## Check and test the console, in Chromium too, and compare what is checked in with a new build
+console-check: build $(CONSOLE)/node_modules/.package-lock.json ## Lint and test the console, and check that its committed build is current
 	cd $(CONSOLE) && npm run --silent check
 	@rm -rf $(OUT)/console
 	node $(CONSOLE)/build.js $(OUT)/console
-	diff -r $(OUT)/console server/console/assets || { echo 'server/console/assets is old: run make console'; exit 1; }
+	diff -r $(OUT)/console server/console/assets || { echo 'server/console/assets is out of date: run make console'; exit 1; }
 	cd $(CONSOLE) && RAINSQL_PROGRAM=$(abspath $(BIN))/rainsql npm run --silent test:browser
 
 .PHONY: console-live
-console-live: build $(CONSOLE)/node_modules/.package-lock.json ## Watch live pages of the console for MINUTES (default 60): they may not grow (needs Chromium)
+console-live: build $(CONSOLE)/node_modules/.package-lock.json ## Check that live console pages do not leak memory over MINUTES (default 60; needs Chromium)
 	cd $(CONSOLE) && LIVE_MINUTES=$(or $(MINUTES),60) RAINSQL_PROGRAM=$(abspath $(BIN))/rainsql npx vitest run --disable-console-intercept test/browser/live_pages.test.ts
 
 .PHONY: console-pictures
-console-pictures: build $(CONSOLE)/node_modules/.package-lock.json ## Draw the pictures of the console anew (needs Chromium)
+console-pictures: build $(CONSOLE)/node_modules/.package-lock.json ## Regenerate the console screenshots (needs Chromium)
 	cd $(CONSOLE) && PICTURES=$(abspath docs/pictures) RAINSQL_PROGRAM=$(abspath $(BIN))/rainsql npx vitest run test/browser/pictures.test.ts
 
 .PHONY: pictures
-pictures: build ## Draw the pictures of the README anew: what is on the screen of a terminal
+pictures: build ## Regenerate the terminal screenshots
 	$(GO) run ./internal/tools/pictures $(BIN)/rainsql docs/pictures
 
 .PHONY: golden
-golden: ## Write down what the golden tests give now; read the difference
+golden: ## Regenerate the expected output of the golden tests; review the diff
 	$(GO) test ./test/logictest ./parser ./parser/format ./planner/analyze ./planner/dag ./planner/optimize ./connect/formats ./connect/arrowipc ./connect/parquet ./queries ./docs ./sdfs ./sdfs/block ./sdfs/wal -rewrite
 
 .PHONY: fuzz
 fuzz: ## Fuzz each target for FUZZTIME (default 30s)
 	@GO="$(GO)" FUZZTIME="$(FUZZTIME)" sh internal/tools/fuzz.sh
 
-# The packages in which make mutants plants faults, as far as the program has them, and those whose tests run.
+# The packages that make mutants mutates, if they are part of the binary, and the tests that it
+# runs.
 MUTATED ?= ./exec/... ./planner/... ./expr/... ./connect/... ./engine/... ./cluster/queryjobs/... ./sdfs/...
 TESTS   ?= ./...
 .PHONY: mutants
-mutants: $(BIN)/mutants ## Plant COUNT (default 300) small faults, one at a time, and list those that no test finds; a quarter of an hour
+mutants: $(BIN)/mutants ## Plant COUNT (default 300) small bugs and list those that no test finds (15 minutes)
 	$(BIN)/mutants -n $(or $(COUNT),300) -seed $(or $(SEED),1) -tags $(TAGS) -tests '$(TESTS)' \
 		$$($(GO) list $(MUTATED) | grep -xF "$$($(GO) list -deps ./cmd/rainsql)")
 
@@ -257,31 +261,31 @@ $(BIN)/mutants: $(wildcard internal/tools/mutants/*)
 	cd internal/tools/mutants && $(GO) build -o ../../../$(BIN)/mutants .
 
 .PHONY: bench
-bench: build ## Compare with DuckDB and Polars, and write bench/engines/RESULTS.md; QUICK=1 for a look (needs Python 3)
+bench: build ## Compare with DuckDB and Polars, and write bench/engines/RESULTS.md; QUICK=1 is faster (needs Python 3)
 	sh bench/engines/install.sh
 	bench/engines/work/venv/bin/python bench/engines/run.py $(BIN)/rainsql $(if $(QUICK),--quick)
 
 .PHONY: bench-parts
-bench-parts: ## Run the benchmarks of packages
+bench-parts: ## Run the Go microbenchmarks
 	$(GO) test -run '^$$' -bench . -benchmem ./bench ./connect/... ./expr/... ./parser/... ./sdfs/...
 
 .PHONY: chaos
-chaos: ## Hurt real servers in each way for CHAOS (default 5m), and check 200 histories (100 each of names and of contents); 90 minutes (needs root)
+chaos: ## Inject each kind of fault into real servers for CHAOS (default 5m), and check 200 histories for linearizability (90 minutes; needs root)
 	$(GO) test -count=1 -v -timeout 24h ./test/clusters/process -chaos $(CHAOS)
 	$(GO) test -count=1 -timeout 1h ./test/clusters -run 'Linearizable|Epochs$$' -histories 100
 
 .PHONY: scale
-scale: ## Measure SERVERS (default 1000) simulated servers and a namespace of FILES (default 10 million); half an hour, 24 GB
+scale: ## Measure SERVERS (default 1000) simulated servers and FILES (default 10 million) files (30 minutes, 24 GB)
 	GOGC=40 GOMEMLIMIT=18GiB $(GO) test -count=1 -v -timeout 24h ./test/clusters -run 'Scale$$' -scale $(or $(SERVERS),1000)
 	$(GO) test -count=1 -v -timeout 24h ./sdfs/namespace -run 'Scale$$' -scale-files $(or $(FILES),10000000)
 
 .PHONY: damage
-damage: ## Change a byte in any file of a server's folder, CHANGES times (default 500), and check that no file is lost; an hour
+damage: ## Corrupt a byte in a server's data directory CHANGES times (default 500), and check that no file is lost (1 hour)
 	$(GO) test -count=1 -v -timeout 24h ./test/clusters/process -run ChangedBytes -changes $(or $(CHANGES),500) -change-seed $(or $(SEED),1)
 
 PYTHON_ENV = $(abspath $(BIN))/python
 .PHONY: python
-python: build ## Build the wheel for Python into dist, check its sources, and test it (needs Python 3.10)
+python: build ## Build the Python wheel into dist, then lint and test it (needs Python 3.10)
 	@test -x $(PYTHON_ENV)/bin/pip || python3 -m venv $(PYTHON_ENV)
 	rm -f dist/rainsql-*.whl
 	RAINSQL_PROGRAM=$(abspath $(BIN))/rainsql $(PYTHON_ENV)/bin/pip wheel --quiet --disable-pip-version-check --no-deps --wheel-dir dist ./python
@@ -291,7 +295,7 @@ python: build ## Build the wheel for Python into dist, check its sources, and te
 
 .PHONY: clients
 CLIENTS = $(abspath $(BIN))/clients
-clients: build ## Have clients of PostgreSQL read from rainsql: psql, Python's, and with npm and Maven node's and JDBC
+clients: build ## Test PostgreSQL clients: psql and Python drivers, plus Node.js and JDBC if npm and Maven are installed
 	@test -x $(CLIENTS)/bin/pip || python3 -m venv $(CLIENTS)
 	$(CLIENTS)/bin/pip install --quiet --disable-pip-version-check -r test/pgclients/requirements.txt
 	@if command -v npm >/dev/null && ! test -d $(CLIENTS)/node_modules; then cd $(CLIENTS) && npm install --silent pg pg-cursor; fi
@@ -312,12 +316,12 @@ $(FLIGHT_JDBC): $(FLIGHT_ENV)/ready
 	@touch $@
 
 .PHONY: flight-clients
-flight-clients: build $(FLIGHT_JDBC) ## Test Flight SQL with the clients ADBC, polars, pandas and JDBC (needs Python 3.10, Java 17 and Maven)
+flight-clients: build $(FLIGHT_JDBC) ## Test Flight SQL with ADBC, Polars, pandas and JDBC (needs Python 3.10, Java 17 and Maven)
 	cd test/flightclients && $(FLIGHT_ENV)/bin/ruff check . && $(FLIGHT_ENV)/bin/ruff format --check . && $(FLIGHT_ENV)/bin/mypy
 	cd test/flightclients && RAINSQL=$(abspath $(BIN))/rainsql FLIGHT_JDBC_DRIVER=$(FLIGHT_JDBC) $(FLIGHT_ENV)/bin/pytest -q
 
 .PHONY: bench-flight
-bench-flight: build $(FLIGHT_ENV)/ready ## Compare a million rows through Flight SQL with reading their file (needs Python 3.10)
+bench-flight: build $(FLIGHT_ENV)/ready ## Compare reading a million rows over Flight SQL with reading the file (needs Python 3.10)
 	RAINSQL=$(abspath $(BIN))/rainsql $(FLIGHT_ENV)/bin/python test/flightclients/speed.py
 
 $(BIN)/versitygw:
@@ -330,51 +334,51 @@ s3: $(filter $(BIN)/versitygw,$(S3_SERVERS)) ## Run the S3 tests against versity
 	RAINSQL_TEST_S3=$$(echo $(abspath $(S3_SERVERS)) | tr ' ' :) $(GO) test -vet=off -count=1 -v -timeout 1h -run '^TestS3' ./engine
 
 .PHONY: objects
-objects: $(BIN)/versitygw ## Kill clients, servers and a real S3 server while they write objects, KILLS times each (default 100); twenty minutes
+objects: $(BIN)/versitygw ## Kill clients, servers and an S3 server during writes, KILLS times each (default 100; 20 minutes)
 	RAINSQL_TEST_S3=$(abspath $(BIN))/versitygw RAINSQL_TEST_KILLS=$(or $(KILLS),100) $(GO) test -count=1 -v -timeout 2h -run 'Objects' ./test/clusters/process
 
 .PHONY: upgrade
 FROM ?= f7d52f5
-upgrade: ## Replace the servers of commit FROM (default the first release) by these, one by one, under load; minutes
+upgrade: ## Test a rolling upgrade under load from commit FROM (default: the first release)
 	RAINSQL_TEST_UPGRADE_FROM=$(FROM) $(GO) test -count=1 -v -run 'Upgrade$$' ./test/clusters/process
 
 .PHONY: detection
-detection: ## Measure how soon dead servers are noticed, and how many living ones are; twenty minutes
+detection: ## Measure failure detection time and false positives (20 minutes)
 	$(GO) test -run '^$$' -bench Detection -benchtime 5x -timeout 3h ./test/clusters/process
 
 .PHONY: bench-files
-bench-files: ## Measure the file store of three servers on this machine: put, get, appends
+bench-files: ## Measure put, get and append on three local servers
 	$(GO) test -run '^$$' -bench 'Files/(disk|put|get)|Refill' -benchtime 5x -timeout 1h ./test/clusters/process
 	$(GO) test -run '^$$' -bench 'Files/append' -benchtime 5000x -timeout 1h ./test/clusters/process
 
 .PHONY: bench-jobs
-bench-jobs: ## Measure queries over a gigabyte on three servers of this machine against the program alone, and links between processes
+bench-jobs: ## Compare queries over 1 GB on three local servers and in one process, and measure links
 	$(GO) test -run '^$$' -bench Jobs -benchtime 7x -timeout 1h ./test/clusters/process
 	$(GO) test -run '^$$' -bench Carry ./cluster/link
 
 .PHONY: bench-clients
-bench-clients: build ## Measure 50 users who ask three servers small queries at the same time, also beside long ones; the machine must be idle
+bench-clients: build ## Measure query latency for 50 concurrent users on three servers (needs an idle machine)
 	$(GO) run ./bench/clients -bin $(BIN)/rainsql
 
 .PHONY: bench-follow
-bench-follow: ## Measure how soon a row that was appended is in the file of a continuous query, embedded and on three servers; the machine must be idle
+bench-follow: ## Measure the latency of continuous queries, in one process and on three servers (needs an idle machine)
 	$(GO) test -run '^$$' -bench Follow -benchtime 400x ./bench ./test/clusters/process
 
 .PHONY: bench-logs
-bench-logs: ## Compare searches of a gigabyte of logs, on each of three servers and shipped, with grep and ripgrep
+bench-logs: ## Compare log search over 1 GB with grep and ripgrep
 	$(GO) test -run '^$$' -bench 'Grep|SystemLogs' -benchtime 5x -timeout 2h ./test/clusters/process
 
 .PHONY: bench-spark
-bench-spark: build ## Compare with Spark Streaming, and write bench/RESULTS.md; 45 minutes, QUICK=1 five minutes (needs Python 3 and Java 17)
+bench-spark: build ## Compare with Spark and write bench/RESULTS.md (45 minutes, or 5 with QUICK=1; needs Python 3 and Java 17)
 	sh bench/spark/install.sh
 	bench/spark/.venv/bin/python bench/spark/run.py $(BIN)/rainsql $(if $(QUICK),--quick)
 
 .PHONY: tpch
 SF ?= 1
-tpch: build ## Run the 22 queries of TPC-H at scale factor SF (default 1) here and in DuckDB, and compare answers and times (needs Python 3)
+tpch: build ## Compare TPC-H results and times with DuckDB at scale factor SF (default 1; needs Python 3)
 	sh bench/tpch/install.sh $(SF)
 	bench/tpch/work/venv/bin/python bench/tpch/run.py $(BIN)/rainsql --scale $(SF)
 
 .PHONY: clean
-clean: ## Remove what the other targets made
+clean: ## Remove build output
 	rm -rf $(BIN) $(OUT) dist

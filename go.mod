@@ -3,12 +3,12 @@ module github.com/rainsql/rainsql
 go 1.26.8
 
 require (
-	charm.land/bubbletea/v2 v2.1.1 // the prompt's terminal: sends only the cells that changed, and lets go of the terminal while a statement runs
-	github.com/alecthomas/participle/v2 v2.1.4 // statements and verbs: the grammar stands beside the ast it fills
+	charm.land/bubbletea/v2 v2.1.1 // the prompt's terminal: redraws only changed cells, and releases the terminal while a statement runs
+	github.com/alecthomas/participle/v2 v2.1.4 // parses statements and verbs, with the grammar in the tags of the AST types
 	github.com/andybalholm/brotli v1.2.3 // pure Go, bounded in memory
-	github.com/anishathalye/porcupine v1.3.1 // tests: whether a history is linearizable
-	github.com/apache/arrow-go/v18 v18.8.0 // columns in memory. v17 panicked on damaged files
-	github.com/aws/aws-sdk-go-v2 v1.51.1 // signs requests to object stores; clients for all of S3 would cost every query 0.7 ms at its start
+	github.com/anishathalye/porcupine v1.3.1 // tests: checks linearizability
+	github.com/apache/arrow-go/v18 v18.8.0 // columnar memory format; v17 panicked on damaged files
+	github.com/aws/aws-sdk-go-v2 v1.51.1 // signs requests to object stores; the full S3 client would add 0.7 ms to startup
 	github.com/aws/aws-sdk-go-v2/config v1.34.2 // parses the profiles in ~/.aws
 	github.com/aws/aws-sdk-go-v2/credentials v1.22.2 // roles, SSO, web identity and containers; the modules below are its clients
 	github.com/aws/aws-sdk-go-v2/feature/ec2/imds v1.20.16
@@ -17,7 +17,7 @@ require (
 	github.com/aws/aws-sdk-go-v2/service/ssooidc v1.46.2
 	github.com/aws/aws-sdk-go-v2/service/sts v1.57.2
 	github.com/aws/smithy-go v1.31.2
-	github.com/bmatcuk/doublestar/v4 v4.10.4 // patterns of files: ** and braces, over any tree of names
+	github.com/bmatcuk/doublestar/v4 v4.10.4 // globs with ** and braces, over any file system
 	github.com/clipperhouse/displaywidth v0.11.0
 	github.com/clipperhouse/uax29/v2 v2.7.0
 	github.com/creack/pty v1.1.24
@@ -25,31 +25,31 @@ require (
 	github.com/google/nftables v0.3.0
 	github.com/hanwen/go-fuse/v2 v2.12.1
 	github.com/hashicorp/go-hclog v1.6.3
-	github.com/hashicorp/go-immutable-radix/v2 v2.1.0 // behind internal/persistent: a sorted tree of which a snapshot is a pointer
+	github.com/hashicorp/go-immutable-radix/v2 v2.1.0 // backs internal/persistent: an immutable sorted tree with free snapshots
 	github.com/hashicorp/go-sockaddr v1.0.7
 	github.com/hashicorp/golang-lru/v2 v2.0.7 // its simplelru, which internal/lru bounds by cost
 	github.com/hashicorp/memberlist v0.7.0
-	github.com/hashicorp/raft v1.8.0 // the cluster's log: pre-vote, and years in Consul and Nomad; a log of our own would be one more thing to trust
+	github.com/hashicorp/raft v1.8.0 // Raft, with pre-vote; proven in Consul and Nomad
 	github.com/hashicorp/raft-boltdb/v2 v2.3.0 // 2.3.1 imports go-metrics/compat, which go-metrics 0.7.0 no longer has: take the release after it. A replace would break go install
 	github.com/hashicorp/serf v0.11.0 // membership: heals after long partitions, where bare memberlist stayed split
-	github.com/hinshun/vt10x v0.0.0-20220301184237-5011da428d02 // tests: the screen. Unchanged since 2022, but complete enough
-	github.com/jackc/pgx/v5 v5.13.0 // messages of PostgreSQL's protocol: its pgproto3 alone, which does nothing at the start; tests ask with its client
+	github.com/hinshun/vt10x v0.0.0-20220301184237-5011da428d02 // tests: terminal emulator. Unchanged since 2022, but complete enough
+	github.com/jackc/pgx/v5 v5.13.0 // pgproto3 encodes PostgreSQL messages and has no startup cost; tests use the client
 	github.com/klauspost/compress v1.20.3 // gzip, zstd, snappy: pure Go, bounded in memory, the fastest
-	github.com/pelletier/go-toml/v2 v2.4.3 // the server's file: strict, without dependencies
+	github.com/pelletier/go-toml/v2 v2.4.3 // the server's configuration file: strict, without dependencies
 	github.com/pierrec/lz4/v4 v4.1.29 // pure Go, bounded in memory
 	github.com/prometheus/client_model v0.6.3
-	github.com/prometheus/common v0.72.0 // tests read /metrics with it; client_golang would cost every query 0.8 ms at its start
-	github.com/spf13/cobra v1.10.2 // commands, flags and completion, as known from kubectl and consul
+	github.com/prometheus/common v0.72.0 // tests read /metrics with it; client_golang would add 0.8 ms to startup
+	github.com/spf13/cobra v1.10.2 // commands, flags and completion, as in kubectl
 	github.com/spf13/pflag v1.0.9
 	github.com/ulikunitz/xz v0.5.18 // pure Go, bounded in memory
 	github.com/vishvananda/netlink v1.3.1
 	github.com/vishvananda/netns v0.0.5
-	github.com/yuin/goldmark v1.8.7 // tests hold terminal/manual to it; loading it would cost every query 1.4 ms
-	github.com/zeebo/xxh3 v1.1.0 // the fixed hash of text: fast, stable, and among Arrow's dependencies
+	github.com/yuin/goldmark v1.8.7 // tests compare terminal/manual with it; linking it would add 1.4 ms to startup
+	github.com/zeebo/xxh3 v1.1.0 // stable, fast string hash; already a dependency of Arrow
 	go.etcd.io/bbolt v1.4.3
 	go.uber.org/goleak v1.3.0 // tests: a goroutine left behind fails them
 	go.uber.org/zap v1.28.0 // logs: structured, silent by default
-	go.yaml.in/yaml/v3 v3.0.5 // tests: the files of deploy
+	go.yaml.in/yaml/v3 v3.0.5 // tests: parses the files in deploy
 	golang.org/x/sync v0.23.0
 	golang.org/x/sys v0.48.0
 	golang.org/x/term v0.46.0
@@ -111,5 +111,5 @@ require (
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260817212433-ac3dfec99bb1 // indirect
 )
 
-// Packages of npm may have Go files.
+// npm packages may contain Go files.
 ignore node_modules

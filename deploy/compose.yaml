@@ -1,6 +1,7 @@
-# Three nodes on one machine, to look at: docker compose -f deploy/compose.yaml up
-# The network is the three's own, so they do without certificates. n1 begins the cluster: give it --join n2:7400,n3:7400, too, before
-# you trust it with anything, or it begins another one should its volume be lost.
+# A demo cluster of three servers on one machine: docker compose -f deploy/compose.yaml up
+# The servers have a private network, so they run without certificates. n1 creates the cluster.
+# Before storing anything important, give it --join n2:7400,n3:7400, or it will create a second
+# cluster if it loses its volume.
 x-node: &node
   build: ..
   restart: on-failure

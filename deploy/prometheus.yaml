@@ -1,9 +1,9 @@
-# What Prometheus needs to know about the nodes of a cluster. Merge it into your configuration, or try it:
-# prometheus --config.file deploy/prometheus.yaml
+# Prometheus scrape configuration for a cluster. Merge it into your own, or try it with:
+#   prometheus --config.file deploy/prometheus.yaml
 rule_files: [alerts.yaml]
 scrape_configs:
   - job_name: rainsql
-    # Metrics of continuous jobs have a label "job" of their own, which Prometheus would rename otherwise.
+    # Keep the "job" label of continuous job metrics, which Prometheus would otherwise rename.
     honor_labels: true
     static_configs:
       - targets: ["127.0.0.1:7402"] # each node's --http-listen

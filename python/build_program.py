@@ -1,4 +1,4 @@
-"""Puts the program into the wheel: that which RAINSQL_PROGRAM names, or one that is compiled from this clone."""
+"""Add the binary to the wheel. It is taken from RAINSQL_PROGRAM, or else compiled from this clone."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ MACHINES = {"x86_64": "x86_64", "amd64": "x86_64", "aarch64": "aarch64", "arm64"
 
 
 def wheel_platform() -> str:
-    """Return the tag of the systems that the program runs on. On Linux it is static, so it needs no certain libc."""
+    """Return the wheel's platform tag. The Linux binary is static, so it works with any libc."""
     machine = MACHINES[platform.machine().lower()]
     if sys.platform == "linux":
         return f"manylinux2014_{machine}.musllinux_1_1_{machine}"
@@ -25,10 +25,10 @@ def wheel_platform() -> str:
 
 
 class ProgramHook(BuildHookInterface[Any]):
-    """Compiles the program before the wheel is packed."""
+    """Compiles the binary before the wheel is built."""
 
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
-        """Compile, and tell hatchling of the file."""
+        """Compile the binary and register it with hatchling."""
         name = "rainsql.exe" if sys.platform == "win32" else "rainsql"
         program = os.environ.get("RAINSQL_PROGRAM") or self.compile(name)
         build_data["force_include"][program] = f"rainsql/bin/{name}"
@@ -36,10 +36,10 @@ class ProgramHook(BuildHookInterface[Any]):
         build_data["tag"] = f"py3-none-{wheel_platform()}"
 
     def compile(self, name: str) -> str:
-        """Compile the program from the clone around this folder."""
+        """Compile the binary from the enclosing clone."""
         clone, program = Path(self.root).parent, Path(self.root) / "build" / name
         if not (clone / "go.mod").exists():
-            raise RuntimeError("the program is compiled from a clone: pip install 'git+URL#subdirectory=python'")
+            raise RuntimeError("rainsql must be built from a clone of its repository: pip install ./python")
         flags = ["-trimpath", "-ldflags", "-s -w", "-tags", "grpcnotrace"]
         command = ["go", "build", *flags, "-o", str(program), "./cmd/rainsql"]
         subprocess.run(command, cwd=clone, env=os.environ | {"CGO_ENABLED": "0"}, check=True)

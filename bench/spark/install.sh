@@ -1,4 +1,4 @@
-# Installs pyspark, and DuckDB as the judge of both answers, into .venv beside this file.
+# Installs pyspark into .venv in this directory, along with DuckDB, which checks both results.
 set -eu
 cd "$(dirname "$0")"
 

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs DuckDB and a generator of TPC-H's tables below bench/tpch/work, and makes the tables of a scale factor there.
+# Installs DuckDB and a TPC-H data generator under bench/tpch/work, and generates the tables there.
 set -eu
 cd "$(dirname "$0")"
 scale=$1

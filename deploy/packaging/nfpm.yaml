@@ -1,5 +1,5 @@
-# What `make packages` puts into the .deb and the .rpm. The Makefile makes the
-# files below out/package and sets the variables.
+# The contents of the .deb and .rpm packages. `make packages` creates the files under out/package
+# and sets the variables.
 name: rainsql
 arch: ${PACKAGE_ARCH}
 platform: linux
@@ -10,11 +10,11 @@ section: database
 priority: optional
 maintainer: The rainsql authors <rainsql@users.noreply.github.com>
 description: |
-  Answers questions about files with RQL, a small language of pipelines
-  rainsql reads csv, JSON, Parquet, Arrow and plain text, compressed or not,
+  SQL over files, logs and live streams, from a laptop to a cluster
+  rainsql reads CSV, JSON, Parquet, Arrow and plain text, compressed or not,
   on all cores, and keeps files in a store that survives crashes. It is one
-  static binary and needs no server. To run it as one of a cluster there is a
-  systemd unit, which the installation does not start.
+  static binary and needs no server. The package includes a systemd unit for
+  running a cluster node, but does not start it.
 homepage: https://github.com/rainsql/rainsql
 license: Apache-2.0
 scripts:

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Leaves /var/lib/rainsql and the user that owns it, also when the package is
-# purged: it may be the only copy of the data.
+# Keeps /var/lib/rainsql and its owner even when the package is purged, because it may hold the only
+# copy of the data.
 set -e
 settings="$DPKG_ROOT/etc/rainsql/server.toml"
 if [ "${1#abort-}" != "$1" ] && [ -f "$settings.before-package" ]; then

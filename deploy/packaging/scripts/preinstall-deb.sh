@@ -1,7 +1,7 @@
 #!/bin/sh
-# Settings that were there before a package had some are the user's. dpkg would
-# ask which ones to keep, and fail where nobody answers. So they are put aside
-# until dpkg has put its own there: see postinstall.sh.
+# A configuration file that predates the packaged one belongs to the user. dpkg would ask which
+# version to keep, and fail if it is not interactive. So move the file aside; postinstall.sh
+# restores it.
 set -e
 settings="$DPKG_ROOT/etc/rainsql/server.toml"
 case "$1" in

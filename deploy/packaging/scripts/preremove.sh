@@ -1,6 +1,6 @@
 #!/bin/sh
-# Stops the packaged server before its program goes. dpkg says "remove", rpm 0;
-# an upgrade stops nothing. A unit of the user's own is left alone.
+# Stops the packaged service before its binary is removed. On removal, dpkg passes "remove" and rpm
+# passes 0. Upgrades and custom units are not affected.
 set -e
 case "$1" in
 remove | 0) ;;

@@ -1,9 +1,9 @@
-"""Query files with RQL and SQL, here or on a cluster.
+"""Query files with RQL and SQL, locally or on a cluster.
 
 >>> import rainsql
 >>> rainsql.sql("FROM './visits.csv' AGGREGATE count(*) AS n BY page").df()
 
-Data frames and Arrow tables are tables by the names of their variables. `connect` leads to a cluster.
+A query can refer to a DataFrame or Arrow table by its variable name. Use `connect` to query a cluster.
 """
 
 from rainsql._connection import Connection, Error, Result, connect, sql

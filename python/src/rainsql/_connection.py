@@ -28,14 +28,14 @@ NAME = re.compile(r"[^\W\d]\w*")
 
 
 class Error(Exception):
-    """A query that was refused or failed. The text is what the program says, with line and column."""
+    """A query failed. The message is rainsql's error, including the line and column."""
 
 
 class Result:
     """The rows of a query.
 
-    The query runs while its rows are read. Of one that is larger than memory, or never ends, iterate over the batches,
-    and close it or leave the with statement to end it early. The other methods read all rows, once.
+    The query runs as its rows are read. If the result is a stream or is larger than memory, iterate over its batches.
+    To cancel the query, call `close` or leave the with statement. The other methods read all rows and cache them.
     """
 
     def __init__(self, process: subprocess.Popen[bytes], folder: tempfile.TemporaryDirectory[str]) -> None:
@@ -64,7 +64,7 @@ class Result:
         said = self._said.decode(errors="replace").replace(self._folder.name + os.sep, "").strip()
         self._end()
         if code != 0:
-            raise Error(said or f"the query ended with status {code}")
+            raise Error(said or f"rainsql exited with status {code}")
         if said:
             print(said, file=sys.stderr)
 
@@ -76,7 +76,7 @@ class Result:
         return self._reader.schema if self._reader is not None else pa.schema([])
 
     def __iter__(self) -> Iterator[pa.RecordBatch]:
-        """Yield the rows as they come, in batches."""
+        """Yield batches of rows as they arrive."""
         if self._table is not None:
             yield from self._table.to_batches()
             return
@@ -85,7 +85,7 @@ class Result:
         reader, self._reader = self._reader, None
         try:
             yield from reader
-        except (pa.ArrowInvalid, OSError):  # it breaks off where the query fails
+        except (pa.ArrowInvalid, OSError):  # the stream is cut off if the query fails
             self._finish()
             raise
         self._finish()
@@ -98,11 +98,11 @@ class Result:
         return self._table
 
     def df(self) -> pandas.DataFrame:
-        """Return all rows as a data frame of pandas."""
+        """Return all rows as a pandas DataFrame."""
         return self.arrow().to_pandas()
 
     def pl(self) -> polars.DataFrame:
-        """Return all rows as a data frame of polars."""
+        """Return all rows as a Polars DataFrame."""
         import polars
 
         frame = polars.from_arrow(self.arrow())
@@ -115,12 +115,12 @@ class Result:
         return list(zip(*columns, strict=True))
 
     def close(self) -> None:
-        """End the query, if it still runs."""
+        """Cancel the query if it is still running."""
         self._reader = None
         self._end()
 
     def __enter__(self) -> Result:
-        """Return the result; the end of the with statement closes it."""
+        """Return the result, which is closed when the with statement ends."""
         return self
 
     def __exit__(
@@ -145,7 +145,7 @@ def _end(process: subprocess.Popen[bytes], folder: tempfile.TemporaryDirectory[s
 
 
 class Connection:
-    """Where queries run: on this machine, over its files, or on a cluster."""
+    """A connection that runs queries either locally or on a cluster."""
 
     def __init__(
         self,
@@ -169,7 +169,7 @@ class Connection:
     def sql(self, query: str, params: Mapping[str, object] | None = None, **tables: object) -> Result:
         """Run a query in RQL or SQL.
 
-        `params` are the values of $name. Data frames and Arrow tables have the names of `tables`, or of variables.
+        `params` sets the $name parameters. Pass DataFrames and Arrow tables as keywords, or use their variable names.
         """
         return self._run(query, params or {}, tables, _variables(1))
 
@@ -179,7 +179,7 @@ class Connection:
         found = dict(tables)
         if self._cluster and found:
             raise Error(
-                f"{', '.join(found)}: tables of this process cannot be read on a cluster: put them there as files first"
+                f"{', '.join(found)}: a cluster cannot read in-memory tables; upload them as files first"
             )
         if not self._cluster:
             for name in set(NAME.findall(query)) - set(found):
@@ -198,7 +198,7 @@ class Connection:
         flags = [f"--param={name}={value}" for name, value in params.items()]
         command = [program(), *self._flags, *flags, "--format", "arrow", *scripts, "-f", str(script)]
         env = dict(os.environ)
-        if self._token is not None:  # others see the arguments
+        if self._token is not None:  # arguments are visible to other users
             env["RAINSQL_TOKEN"] = self._token
         process = subprocess.Popen(
             command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=env
@@ -207,7 +207,7 @@ class Connection:
 
 
 def _variables(depth: int) -> dict[str, object]:
-    """Return the variables of a caller of the function that asks."""
+    """Return the variables of the frame that is `depth` levels above the caller."""
     frame = sys._getframe(depth + 1)
     return {**frame.f_globals, **frame.f_locals}
 
@@ -215,11 +215,11 @@ def _variables(depth: int) -> dict[str, object]:
 def _is_table(value: object) -> bool:
     if isinstance(value, pa.Table | pa.RecordBatch):
         return True
-    kind = type(value)  # neither package is loaded for this
+    kind = type(value)  # check the name to avoid importing either package
     return kind.__name__ == "DataFrame" and kind.__module__.split(".")[0] in ("pandas", "polars")
 
 
-def _write(value: Any, path: Path) -> None:  # noqa: ANN401 - a table of any of three packages
+def _write(value: Any, path: Path) -> None:  # noqa: ANN401 - a pyarrow, pandas or Polars table
     """Write a table as an Arrow file."""
     if isinstance(value, pa.RecordBatch):
         value = pa.Table.from_batches([value])
@@ -239,12 +239,12 @@ def connect(
 ) -> Connection:
     """Return a connection.
 
-    `address` is the HOST:PORT of a server of a cluster; without one, queries run here. `certs` and `token` are what the
-    cluster knows you by, `data` is the folder of the file store on this machine, and `settings` are those of SET.
+    `address` is the HOST:PORT of a server; without it, queries run locally. `certs` and `token` authenticate you to the
+    cluster, `data` is the directory of the local file store, and `settings` takes the same settings as SET.
     """
     return Connection(address, certs=certs, token=token, data=data, settings=settings)
 
 
 def sql(query: str, params: Mapping[str, object] | None = None, **tables: object) -> Result:
-    """Run a query over the files of this machine. See `Connection.sql`."""
+    """Run a query on local files. See `Connection.sql`."""
     return Connection()._run(query, params or {}, tables, _variables(1))

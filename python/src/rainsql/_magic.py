@@ -8,7 +8,7 @@ from rainsql._connection import Connection, Result
 
 
 def load_ipython_extension(shell: Any) -> None:  # noqa: ANN401 - IPython has no types here
-    """Add %rainsql and %%rainsql, after %load_ext rainsql. A name behind %%rainsql keeps the result."""
+    """Register the %rainsql and %%rainsql magics. `%%rainsql name` saves the result in a variable."""
 
     def run(line: str, cell: str | None = None) -> Result | None:
         query, name = (line, "") if cell is None else (cell, line.strip())

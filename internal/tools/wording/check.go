@@ -1,0 +1,97 @@
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"go/scanner"
+	"go/token"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"unicode/utf8"
+)
+
+// Line length limits for Go, in columns. A tab counts as tabWidth columns.
+const (
+	maxComment = 100
+	maxCode    = 120
+	tabWidth   = 4
+
+	// maxBesideString is how much other code may share an overlong line with a string that should
+	// not be split.
+	maxBesideString = 60
+)
+
+type finding struct {
+	line    int
+	message string
+}
+
+// frozen matches files whose words must not change: test data, texts that releases depend on, and
+// this tool's own word list.
+var frozen = regexp.MustCompile(`(^|/)testdata/|released_messages\.go$|former_names\.go$|^internal/tools/wording/`)
+
+// lineComment matches a comment in the languages other than Go.
+var lineComment = regexp.MustCompile(`(?m)(^|\s)(//|#|--|/?\*+) .*$`)
+
+// check returns the findings for one file. Markdown is checked completely, Go in its comments and
+// messages, and other files in their comments.
+func check(path string, src []byte) []finding {
+	switch {
+	case frozen.MatchString(filepath.ToSlash(path)), bytes.Contains(src, []byte("// Code generated ")):
+		return nil
+	case strings.HasSuffix(path, ".md"):
+		return checkWords(1, string(src))
+	case strings.HasSuffix(path, ".go"):
+		return checkGo(src, strings.HasSuffix(path, "_test.go"))
+	}
+	var found []finding
+	for _, m := range lineComment.FindAllIndex(src, -1) {
+		found = append(found, checkWords(1+countLines(string(src[:m[0]])), string(src[m[0]:m[1]]))...)
+	}
+	return found
+}
+
+func checkGo(src []byte, isTest bool) []finding {
+	var found []finding
+	file := token.NewFileSet().AddFile("", -1, len(src))
+	var s scanner.Scanner
+	s.Init(file, src, nil, scanner.ScanComments)
+	lines := strings.Split(string(src), "\n")
+	exempt := map[int]bool{}
+	for pos, tok, text := s.Scan(); tok != token.EOF; pos, tok, text = s.Scan() {
+		if tok != token.COMMENT && tok != token.STRING {
+			continue
+		}
+		line := file.PositionFor(pos, false).Line
+		if tok == token.COMMENT {
+			found = append(found, checkWords(line, text)...)
+			// Directives, preformatted blocks and URLs cannot be wrapped.
+			exempt[line] = exempt[line] || !strings.HasPrefix(text, "// ") || strings.Contains(text, "://")
+			continue
+		}
+		if !isTest && strings.Contains(text, " ") && !strings.Contains(lines[line-1], "//nolint:wording") {
+			found = append(found, checkWords(line, text[1:len(text)-1])...)
+		}
+		n := countLines(text)
+		if n > 0 || (isTest || text[0] == '`') && width(lines[line-1])-width(text) <= maxBesideString {
+			for i := range n + 1 {
+				exempt[line+i] = true
+			}
+		}
+	}
+	for i, line := range lines {
+		limit := maxCode
+		if strings.HasPrefix(strings.TrimSpace(line), "//") {
+			limit = maxComment
+		}
+		if w := width(line); w > limit && !exempt[i+1] {
+			found = append(found, finding{i + 1, fmt.Sprintf("line is %d columns wide; wrap it at %d", w, limit)})
+		}
+	}
+	return found
+}
+
+func width(s string) int { return utf8.RuneCountInString(s) + (tabWidth-1)*strings.Count(s, "\t") }
+
+func countLines(s string) int { return strings.Count(s, "\n") }
