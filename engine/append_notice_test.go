@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestStreamTellsOfAppending: a query that begins anew and appends to a file with rows says so, once.
+// A query that starts from scratch and appends to a non-empty file emits exactly one notice.
 func TestStreamTellsOfAppending(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("HOME", t.TempDir())
@@ -32,10 +32,10 @@ func TestStreamTellsOfAppending(t *testing.T) {
 		{"FILTER n > 5 INTO './none.tsv'", ""},
 		{"FILTER n > 5 INTO './none.tsv'", ""},
 		{"TEE INTO 'tee.csv' INTO 'out.csv'", ""},
-		{"TEE INTO 'tee.csv' INTO 'out.csv'", ""}, // it goes on
+		{"TEE INTO 'tee.csv' INTO 'out.csv'", ""}, // resumes from the checkpoint
 		{"FILTER n > 1 TEE INTO 'tee.csv' INTO 'out.csv'", "begins anew and appends to tee.csv, which has 6B, and to out.csv, which has 6B; (mode = 'replace') behind the name replaces what is there"},
 	} {
-		h := &told{}
+		h := &recorder{}
 		e := engine.New(engine.WithCuts(engine.Config{Store: sdfs.Config{Dir: "store"}}, func(string) []int64 { return []int64{6} }))
 		if err := e.NewSession(nil).Run(t.Context(), "test", "FROM './n.csv' FOLLOW "+step.text, h); err != nil {
 			t.Fatal(err)
@@ -50,7 +50,7 @@ func TestStreamTellsOfAppending(t *testing.T) {
 	}
 }
 
-// newJobs are the jobs of a cluster that has none yet. It refuses to create one with err.
+// newJobs is an empty set of cluster jobs whose Create method returns err.
 type newJobs struct {
 	engine.Jobs
 	err error
@@ -60,15 +60,15 @@ func (j newJobs) Create(context.Context, string, string, map[string]string, map[
 	return j.err
 }
 
-// TestRefusedJobTellsNothing: only a job that is created appends to a file.
+// The append notice is emitted only if the job is actually created.
 func TestRefusedJobTellsNothing(t *testing.T) {
 	refused := errors.New("another job writes out.csv")
 	for _, err := range []error{nil, refused} {
-		h := &told{}
+		h := &recorder{}
 		e := engine.New(engine.Config{Store: sdfs.Config{Dir: t.TempDir()}, Jobs: newJobs{err: err}})
 		s := e.NewSession(nil)
 		for _, text := range []string{"FROM range(3) INTO 'in.csv'", "FROM range(3) INTO 'out.csv'"} {
-			if err := s.Run(t.Context(), "test", text, &told{}); err != nil {
+			if err := s.Run(t.Context(), "test", text, &recorder{}); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -6,16 +6,19 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// allowCachedFiles lets planning take the files of a cluster as they were a short while ago, which saves asking for each. The cluster validates them before the
-// query runs, and a query whose files have changed is planned again. So this is for a single query whose rows come to the caller: nothing else is validated.
+// allowCachedFiles lets the planner use cached metadata for cluster files, which saves one request
+// per file. The cluster validates the metadata before the query runs, and the query is replanned if
+// a file has changed. Only a single query that returns rows to the caller is validated, so other
+// scripts cannot use the cache.
 func (cat *catalog) allowCachedFiles(script *ast.Script, h Handler) {
 	if cat.opener.Seen != nil && cat.session.job == nil && script != nil && len(script.Statements) == 1 && !isExplaining(h) {
 		cat.opener.Seen = places.NewCachedVersions()
 	}
 }
 
-// needsCurrentFiles reports whether planning has to begin anew with files as they are now: it has used cached ones, and its result would not be validated. err
-// is the error of planning, which may come from an old version, as a notice may.
+// needsCurrentFiles reports whether planning must be repeated with current file metadata, because
+// it used cached metadata and the result would not be validated. err is the planning error. Both an
+// error and a notice may be caused by stale metadata.
 func (cat *catalog) needsCurrentFiles(ready []analyze.Statement, err error) bool {
 	if len(cat.opener.Seen.Unvalidated()) == 0 {
 		return false

@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// cachingBackend claims to have each file in its cache.
+// cachingBackend reports every file as cached.
 type cachingBackend struct{ sdfs.Backend }
 
 func (b cachingBackend) OpenCached(name string) (sdfs.Content, bool) {
@@ -21,7 +21,8 @@ func (b cachingBackend) OpenCached(name string) (sdfs.Content, bool) {
 
 func (cachingBackend) Close() error { return nil }
 
-// TestPlansFromCachedFiles: only a query that does nothing but return rows is planned with cached files, which the cluster then has to validate.
+// Only queries that just return rows are planned from cached metadata, which the cluster must then
+// validate.
 func TestPlansFromCachedFiles(t *testing.T) {
 	cfg := Store(prepareDisk(t, "FROM range(3) INTO 'a.csv'")).Store
 	own, err := sdfs.Open(t.Context(), cfg)

@@ -13,8 +13,8 @@ import (
 	"github.com/rainsql/rainsql/engine"
 )
 
-// askedContext is cancelled as it is asked for the n-th time whether it is.
-type askedContext struct {
+// countingContext cancels itself on the nth call to Err.
+type countingContext struct {
 	context.Context
 	asked  atomic.Int64
 	n      int64
@@ -23,20 +23,21 @@ type askedContext struct {
 
 var errCancelled = errors.New("the caller has enough")
 
-func newAskedContext(t *testing.T, n int64) *askedContext {
+func newCountingContext(t *testing.T, n int64) *countingContext {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	t.Cleanup(func() { cancel(nil) })
-	return &askedContext{Context: ctx, n: n, cancel: cancel}
+	return &countingContext{Context: ctx, n: n, cancel: cancel}
 }
 
-func (c *askedContext) Err() error {
+func (c *countingContext) Err() error {
 	if c.asked.Add(1) == c.n {
 		c.cancel(errCancelled)
 	}
 	return c.Context.Err()
 }
 
-// TestCancelledAnywhere cancels what a session does at each place that asks for it. It ends with the cause, or had done all of its work.
+// TestCancelledAnywhere cancels each session operation at every cancellation check. The operation
+// must either return the cause or complete all of its work.
 func TestCancelledAnywhere(t *testing.T) {
 	t.Chdir(t.TempDir())
 	check(t, os.WriteFile("n.csv", []byte("k,n\na,1\nb,2\na,3\n"), 0o600))
@@ -46,13 +47,13 @@ func TestCancelledAnywhere(t *testing.T) {
 	for _, text := range []string{
 		"EXPLAIN FROM 'in.csv'", "EXPLAIN ANALYZE FROM 'in.csv'", "FROM './n.csv' FOLLOW AGGREGATE count(*) AS c BY k SORT k", "FROM './n.csv' FOLLOW FILTER n < 3 INTO 'out/' (format = 'csv', roll = '1MB')",
 	} {
-		uses = append(uses, storeUse{text, "", func(ctx context.Context, s *engine.Session, h *told) error {
+		uses = append(uses, storeUse{text, "", func(ctx context.Context, s *engine.Session, h *recorder) error {
 			return s.Run(ctx, "test", "SET checkpoint_interval = 0s; "+text, h)
 		}})
 	}
 	for _, use := range uses {
 		run := func(n int64) (asked int64, out string, err error) {
-			ctx, h, disk := newAskedContext(t, n), &told{}, disk.Restart(true, 0)
+			ctx, h, disk := newCountingContext(t, n), &recorder{}, disk.Restart(true, 0)
 			mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 			defer mem.AssertSize(t, 0)
 			cfg := engine.WithCuts(Store(disk), func(string) []int64 { return []int64{8, 12, 16} })
@@ -71,24 +72,25 @@ func TestCancelledAnywhere(t *testing.T) {
 	}
 }
 
-// TestNoStore: where the folder of the file store is not known, statements that need the store say how to name it, and searches for files find none.
+// Without a store directory, statements that need the store explain how to configure it, and file
+// searches return nothing.
 func TestNoStore(t *testing.T) {
 	t.Chdir(t.TempDir())
 	check(t, os.WriteFile("n.csv", []byte("n\n1\n2\n"), 0o600))
-	uses := []storeUse{{"a file", "", func(ctx context.Context, s *engine.Session, _ *told) error {
+	uses := []storeUse{{"a file", "", func(ctx context.Context, s *engine.Session, _ *recorder) error {
 		_, err := s.StoreFile(ctx, "x")
 		return err
-	}}, {"no file any more", "", func(ctx context.Context, s *engine.Session, _ *told) error { return s.RemoveStored(ctx, "x") }}}
+	}}, {"no file any more", "", func(ctx context.Context, s *engine.Session, _ *recorder) error { return s.RemoveStored(ctx, "x") }}}
 	for _, text := range []string{
 		"FROM './n.csv' INTO 'x.csv'", "FROM './n.csv' INTO 'x/' (format = 'csv')", "FROM './n.csv' INTO 'x/{n}.csv'", "CREATE VIEW v AS SELECT 1 AS one", "CREATE TABLE t AS SELECT 1 AS one",
 		"FROM './n.csv' FOLLOW INTO 'x.csv'", "FROM './n.csv' FOLLOW INTO 'x/' (format = 'csv', roll = '1m')",
 	} {
-		uses = append(uses, storeUse{text, "", func(ctx context.Context, s *engine.Session, h *told) error { return s.Run(ctx, "test", text, h) }})
+		uses = append(uses, storeUse{text, "", func(ctx context.Context, s *engine.Session, h *recorder) error { return s.Run(ctx, "test", text, h) }})
 	}
 	for _, tasks := range []int{1, 3} {
 		e := engine.New(engine.WithCuts(engine.Config{Parallelism: tasks, SplitBytes: 2}, func(string) []int64 { return []int64{6} }))
 		for _, use := range uses {
-			h := &told{}
+			h := &recorder{}
 			if err := use.do(t.Context(), e.NewSession(nil), h); err == nil || !strings.Contains(err.Error(), "there is no file store: its folder is not known; name one with --data DIR; a local file is written './name'") || h.String() != "" {
 				t.Errorf("%s: %v, %q", use.name, err, h)
 			}

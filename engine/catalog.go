@@ -15,41 +15,42 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// catalog answers planning about the sources and targets of a script, and gathers what the user should know of them. What it opens it leaves to
-// here, for the run that follows. It implements analyze.Catalog.
+// A catalog implements analyze.Catalog. It describes a script's sources and targets to the planner
+// and collects notices about them. The files that it opens stay open in opener for the run that
+// follows.
 type catalog struct {
 	opener      *places.SessionOpener
-	tables      map[string]*analyze.Table      // what planning has looked at, so that it looks once
-	storedNames map[string][]string            // the results of listings for table names, by glob
-	userTables  map[bool][]pgcatalog.UserTable // the tables that pg_catalog lists, without and with columns
-	streams     map[string]*plannedPipe        // by path: sources that can be read only once
-	sources     *stream.Sources                // those that are followed
-	faults      []error                        // of the store, that planning has met
+	tables      map[string]*analyze.Table      // cache of sources that were already described
+	storedNames map[string][]string            // cached store listings for table names, by glob
+	userTables  map[bool][]pgcatalog.UserTable // tables in pg_catalog, keyed by whether columns are included
+	streams     map[string]*plannedPipe        // sources that can be read only once, by path
+	sources     *stream.Sources                // streaming (FOLLOW) sources
+	faults      []error                        // store errors encountered during planning
 
-	session           *Session // whose settings and cluster tables of the system list
+	session           *Session // provides the settings and cluster for system tables
 	budget            *planningBudget
-	jobs              Jobs            // nil: there is no cluster
-	shipped           []sdfs.FileInfo // the files of system.logs, when the statement at hand was planned
-	notices           []string        // notices to the user about the files that planning has looked at
-	reportedNotices   []string        // those that the user knows
-	planned           []plannedFile   // by earlier statements of a script that is explained and not run
+	jobs              Jobs            // nil without a cluster
+	shipped           []sdfs.FileInfo // files of system.logs when the current statement was planned
+	notices           []string        // pending notices about the files seen during planning
+	reportedNotices   []string        // notices already shown to the user
+	planned           []plannedFile   // files that earlier explained statements would have written
 	wrongGuesses      wrongGuesses
-	forEarlierServers bool // some servers are of an earlier version, which does not know all that plans can have
+	forEarlierServers bool // some servers are too old to support all plan features
 }
 
 var _ analyze.Catalog = (*catalog)(nil)
 
-// plannedPipe is a pipe or terminal that planning has read from.
+// A plannedPipe is a pipe or terminal that was sampled during planning.
 type plannedPipe struct {
 	table *analyze.Table
 	key   string
 }
 
-// newCatalog returns the catalog for a script of a session.
+// newCatalog returns a catalog for one script run by s.
 func newCatalog(s *Session) *catalog {
 	e := s.engine
 	opener := places.NewSessionOpener(e.store, !e.cfg.NoPrograms)
-	opener.NoLocalFiles = s.job != nil && e.cfg.Remote // the disk is that of a server
+	opener.NoLocalFiles = s.job != nil && e.cfg.Remote // jobs must not access the server's disk
 	cat := &catalog{
 		opener: opener, sources: stream.NewSources(opener), session: s, budget: newPlanningBudget(s), jobs: e.cfg.Jobs,
 		tables: map[string]*analyze.Table{}, userTables: map[bool][]pgcatalog.UserTable{},
@@ -64,10 +65,10 @@ func newCatalog(s *Session) *catalog {
 	return cat
 }
 
-// close frees what planning has opened and no statement has taken over.
+// close releases everything that planning opened and no statement took ownership of.
 func (cat *catalog) close() {
 	cat.sources.Files.Close()
-	_ = cat.opener.Close() // its files were only read
+	_ = cat.opener.Close() // the files were only read
 	cat.budget.close()
 }
 
@@ -115,10 +116,10 @@ func (cat *catalog) Table(ctx context.Context, path string, o connect.Options) (
 	return found, nil
 }
 
-// checkStdin refuses standard input as a source where it has the script.
+// checkStdin rejects standard input as a source if the script itself is read from it.
 func (cat *catalog) checkStdin(path string) error {
 	if path == "/dev/stdin" && cat.session.stdinTaken {
-		return &connect.Error{Msg: "standard input has this script, and so no rows", Hint: "give the script by -c or -f"}
+		return &connect.Error{Msg: "cannot read rows from standard input because the script is read from it", Hint: "pass the script with -c or -f"}
 	}
 	return nil
 }
@@ -129,7 +130,7 @@ func (cat *catalog) CheckTarget(path string, o connect.Options, columns types.Sc
 		return o, err
 	}
 	o.TimeZone = cat.session.timeZone()
-	w, err := cat.opener.Target(context.Background(), path) // nothing is opened
+	w, err := cat.opener.Target(context.Background(), path) // does not open the target
 	if err != nil {
 		return o, err
 	}
@@ -138,13 +139,13 @@ func (cat *catalog) CheckTarget(path string, o connect.Options, columns types.Sc
 	}
 	if mode, _ := o.WriteMode(); mode == connect.Append && cat.opener.Store.HidesLocalFile(context.Background(), path) {
 		cat.notices = append(cat.notices, fmt.Sprintf( // INSERT emits the same text, so the two are deduplicated
-			"'%s' is created in the file store and will hide the local file; to change that one, write './%[1]s'", path))
+			"'%s' will be created in the file store and will shadow the local file; to modify the local file, write './%[1]s'", path))
 	}
 	return w.CheckTarget(path, o, columns)
 }
 
-// CheckProgram implements analyze.Catalog. If a query runs on a cluster, only its
-// servers know their programs.
+// CheckProgram implements analyze.Catalog. It does not look up the program for a cluster query,
+// because only the servers know which programs they have.
 func (cat *catalog) CheckProgram(path string) error {
 	if err := cat.checkMayRunPrograms(); err != nil || cat.opener.Store.Remote {
 		return err
@@ -152,14 +153,15 @@ func (cat *catalog) CheckProgram(path string) error {
 	return cat.opener.CheckProgram(path)
 }
 
-// forgetFiles drops what was learned of files, as the statements that have run since may have written them.
+// forgetFiles drops cached file information, because statements that ran in the meantime may have
+// modified the files.
 func (cat *catalog) forgetFiles() error {
 	cat.tables, cat.userTables = map[string]*analyze.Table{}, map[bool][]pgcatalog.UserTable{}
 	clear(cat.storedNames)
 	return cat.opener.CloseKeptSources()
 }
 
-// reportNotices hands over the new notices, each once.
+// reportNotices sends the pending notices to h, skipping duplicates.
 func (cat *catalog) reportNotices(h Handler) {
 	for _, n := range cat.notices {
 		if !slices.Contains(cat.reportedNotices, n) {

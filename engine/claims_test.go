@@ -15,10 +15,10 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// manyRows is a Parquet file of one row group, which has 2^62 rows and no column.
+// manyRows is a Parquet file with one row group that has 2^62 rows and no columns.
 const manyRows = "504152311504191c4806736368656d611500001680808080808080808001191c190c160016808080808080808080013600140000280474657374190c003900000050415231"
 
-// TestCountOfManyRows: rows that a file only claims to have are counted at once, and cost no memory.
+// Rows that exist only in a file's metadata are counted immediately, without allocating memory.
 func TestCountOfManyRows(t *testing.T) {
 	t.Chdir(t.TempDir())
 	data, err := hex.DecodeString(manyRows)
@@ -46,7 +46,8 @@ func TestCountOfManyRows(t *testing.T) {
 	}
 }
 
-// writeManyRows writes an Arrow file of one record batch, which has as many rows as one may, and no column.
+// writeManyRows writes an Arrow file with one record batch that has the maximum number of rows and
+// no columns.
 func writeManyRows(t *testing.T, name string) {
 	t.Helper()
 	f, err := os.Create(name)

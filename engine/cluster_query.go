@@ -21,7 +21,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// localTarget is the one file of this machine that a query writes whose graph runs on a cluster: the rows come to this process, which writes them.
+// A localTarget is the single local file written by a query that runs on a cluster. The cluster
+// returns the rows to this process, which writes the file.
 type localTarget struct {
 	path string
 	sink connect.Sink
@@ -29,9 +30,9 @@ type localTarget struct {
 	show func() error // makes the file visible once the sink has committed
 }
 
-// prepareForCluster prepares a graph for a cluster: it adds the files to read, and
-// has the rows for a file of this machine come to the caller. It opens that file; nil
-// if there is none.
+// prepareForCluster adds the list of input files to a graph and redirects any local sink so that
+// its rows are returned to the caller. It opens and returns the local target, or nil if the graph
+// has none.
 func (cat *catalog) prepareForCluster(ctx context.Context, g *dag.Graph) (*dag.Graph, *localTarget, error) {
 	inputs, err := cat.opener.Seen.Inputs(g.Scans())
 	if err != nil {
@@ -40,7 +41,7 @@ func (cat *catalog) prepareForCluster(ctx context.Context, g *dag.Graph) (*dag.G
 	g, sink := withRowsToCaller(g)
 	g.Inputs = inputs
 	if err := g.Check(); err != nil {
-		return nil, nil, errkind.Internal.Errorf("internal: the plan for the cluster: %w", err)
+		return nil, nil, errkind.Internal.Errorf("internal: invalid cluster plan: %w", err)
 	}
 	if sink == nil {
 		return g, nil, nil
@@ -52,8 +53,9 @@ func (cat *catalog) prepareForCluster(ctx context.Context, g *dag.Graph) (*dag.G
 	return g, &localTarget{path: sink.Path, sink: out, show: func() error { return cat.opener.Commit(ctx) }}, nil
 }
 
-// withRowsToCaller is a copy of a graph that hands the rows of its local sink to the
-// caller, and that sink. Check has seen to it that there is no other result.
+// withRowsToCaller returns a copy of g that sends the rows of its local sink to the caller, along
+// with the replaced sink. checkSingleResult has already verified that the query has no other
+// result.
 func withRowsToCaller(g *dag.Graph) (*dag.Graph, *dag.Sink) {
 	c := *g
 	for i, st := range g.Stages {
@@ -72,21 +74,21 @@ func withRowsToCaller(g *dag.Graph) (*dag.Graph, *dag.Sink) {
 	return &c, nil
 }
 
-// write takes rows of the graph.
 func (l *localTarget) write(cols []arrow.Array, rows int) error {
 	l.rows += int64(rows)
 	return l.sink.Write(cols, rows)
 }
 
-// commitOrAbort makes the file visible if the query has succeeded, and undoes it otherwise. The query's other files are there by then: there is no one step
-// for both, and theirs is the one that is likelier to be refused.
+// commitOrAbort commits the file if the query succeeded and aborts it otherwise. The query's other
+// files are already committed at this point. The two commits cannot be atomic, so the cluster's
+// commit, which is more likely to fail, goes first.
 func (l *localTarget) commitOrAbort(err error, others []string) error {
 	if err == nil {
 		if err = l.sink.Commit(); err == nil {
 			err = l.show()
 		}
 		if err != nil && len(others) > 0 {
-			err = fmt.Errorf("%s was written, this was not: %s", strings.Join(others, ", "), err) // not %w: the query must not be run again
+			err = fmt.Errorf("%s was written, but the local file was not: %s", strings.Join(others, ", "), err) // not %w, so that the query is not retried
 		}
 	}
 	if err != nil {
@@ -95,8 +97,8 @@ func (l *localTarget) commitOrAbort(err error, others []string) error {
 	return err
 }
 
-// checkSingleResult refuses a query that has more to give to this machine than the rows
-// of one result, which is all that comes back from a cluster. It returns nil where nothing is wrong.
+// checkSingleResult rejects a query that would return more than one result to this machine, because
+// a cluster sends back only one stream of rows. It returns nil if the query is valid.
 func checkSingleResult(st *ast.Statement, meaning analyze.Statement) *parser.Diagnostic {
 	var plan *logical.Sink
 	switch m := meaning.(type) {
@@ -111,7 +113,7 @@ func checkSingleResult(st *ast.Statement, meaning analyze.Statement) *parser.Dia
 	if plan.Target == nil {
 		results++
 	}
-	local := "" // the last of them
+	local := "" // path of the last local target
 	for _, t := range analyze.Targets(plan) {
 		if !registry.Lookup(t.Path).WorkersWrite {
 			results++
@@ -129,10 +131,10 @@ func checkSingleResult(st *ast.Statement, meaning analyze.Statement) *parser.Dia
 			}
 		}
 	}
-	where := "is on its disk"
+	where := "is a local file"
 	if registry.Lookup(local).Shared {
-		where = "is written by it"
+		where = "is written from this machine"
 	}
-	return parser.At(at, "TEE INTO a file of SDFS instead, and fetch it afterwards: rainsql fs get NAME "+places.ShellWord(path.Base(local)),
-		"a query on a cluster gives this machine one result, and this one has %d: '%s' %s", results, secrets.Mask(local), where)
+	return parser.At(at, "TEE INTO a file in the file store instead, then download it: rainsql fs get NAME "+places.ShellWord(path.Base(local)),
+		"a query on a cluster can return only one result to this machine, but this query has %d: '%s' %s", results, secrets.Mask(local), where)
 }

@@ -29,18 +29,18 @@ import (
 	"github.com/rainsql/rainsql/terminal/render"
 )
 
-// elsewhere stands in for a cluster: it runs graphs that have been through
-// their wire form over a store, with nothing of the client but its store's files.
-type elsewhere struct {
+// fakeCluster simulates a cluster. It encodes and decodes each graph and runs it with access only
+// to the file store.
+type fakeCluster struct {
 	files    *sdfs.Store
 	programs bool
-	before   func(g *dag.Graph) error // a graph has arrived
-	after    func() error             // it has run
+	before   func(g *dag.Graph) error // called when a graph arrives
+	after    func() error             // called after the graph has run
 	mu       sync.Mutex
 	graphs   []*dag.Graph
 }
 
-func (e *elsewhere) run(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
+func (e *fakeCluster) run(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
 	wire, err := dag.Encode(g)
 	if err != nil {
 		return nil, err
@@ -75,21 +75,21 @@ func (e *elsewhere) run(ctx context.Context, g *dag.Graph, rt *task.Runtime, sta
 	return nil, nil
 }
 
-// told keeps all that a session tells.
-type told struct {
+// recorder is a Handler that records all output of a session.
+type recorder struct {
 	out     bytes.Buffer
 	notices []string
 	sums    []engine.Summary
 }
 
-func (h *told) Rows(s types.Schema) (connect.Sink, error) {
+func (h *recorder) Rows(s types.Schema) (connect.Sink, error) {
 	return render.New(&h.out, "csv", s, render.Options{})
 }
-func (h *told) Text(text string) error  { h.out.WriteString(text); return nil }
-func (h *told) Notice(text string)      { h.notices = append(h.notices, text) }
-func (h *told) Done(sum engine.Summary) { h.sums = append(h.sums, sum) }
-func (h *told) String() string          { return h.out.String() }
-func (h *told) rows() (list []int64) {
+func (h *recorder) Text(text string) error  { h.out.WriteString(text); return nil }
+func (h *recorder) Notice(text string)      { h.notices = append(h.notices, text) }
+func (h *recorder) Done(sum engine.Summary) { h.sums = append(h.sums, sum) }
+func (h *recorder) String() string          { return h.out.String() }
+func (h *recorder) rows() (list []int64) {
 	return each(h.sums, func(s engine.Summary) int64 { return s.RowsOut })
 }
 func each[A, B any](list []A, f func(A) B) (out []B) {
@@ -99,7 +99,6 @@ func each[A, B any](list []A, f func(A) B) (out []B) {
 	return out
 }
 
-// put writes a file of a store.
 func put(t *testing.T, s *sdfs.Store, name, text string, mode sdfs.Mode) {
 	t.Helper()
 	w, err := s.Create(t.Context(), name, mode)
@@ -114,7 +113,7 @@ func put(t *testing.T, s *sdfs.Store, name, text string, mode sdfs.Mode) {
 	}
 }
 
-// content is a file of a store, "" if there is none.
+// content returns the contents of a stored file, or "" if it does not exist.
 func content(t *testing.T, s *sdfs.Store, name string) string {
 	t.Helper()
 	f, err := s.OpenFile(t.Context(), name)
@@ -132,8 +131,9 @@ func content(t *testing.T, s *sdfs.Store, name string) string {
 	return string(b)
 }
 
-// client is an engine whose graphs run elsewhere, over a store with some files, and an empty folder of its own to be in.
-func client(t *testing.T) (*engine.Engine, *elsewhere) {
+// client returns an engine that runs its graphs on a fakeCluster whose store contains a few files.
+// It also changes to an empty temporary directory.
+func client(t *testing.T) (*engine.Engine, *fakeCluster) {
 	t.Helper()
 	t.Chdir(t.TempDir())
 	s, err := sdfs.Open(t.Context(), sdfs.Config{Dir: t.TempDir()})
@@ -148,7 +148,7 @@ func client(t *testing.T) (*engine.Engine, *elsewhere) {
 	put(t, s.Store, "a.csv", "n,s\n1,x\n2,y\n3,z\n", sdfs.Replace)
 	put(t, s.Store, "l/1.csv", "n\n10\n", sdfs.Replace)
 	put(t, s.Store, "l/2.csv", "n\n20\n21\n", sdfs.Replace)
-	far := &elsewhere{files: s.Store}
+	far := &fakeCluster{files: s.Store}
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	t.Cleanup(func() { mem.AssertSize(t, 0) })
 	e := engine.New(engine.Config{Files: s.Store, Remote: true, Run: far.run, Alloc: mem, Parallelism: 3})
@@ -165,7 +165,7 @@ func client(t *testing.T) (*engine.Engine, *elsewhere) {
 
 func TestRemoteRows(t *testing.T) {
 	e, far := client(t)
-	h := &told{}
+	h := &recorder{}
 	script := `FROM 'a.csv' FILTER n > 1 SORT n DESC; FROM 'l/*.csv' AGGREGATE sum(n) AS s, count(*) AS c; DESCRIBE 'a.csv'; SHOW FILES; FROM range(2)`
 	if err := e.NewSession(nil).Run(t.Context(), "test", script, h); err != nil {
 		t.Fatal(err)
@@ -198,7 +198,7 @@ func TestRemoteRows(t *testing.T) {
 	}
 }
 
-// What is appended after planning is not read, however often a file is named; new files of a pattern neither.
+// A query does not read data appended after planning, or new files that match its glob.
 func TestRemoteReadsWhatWasPlanned(t *testing.T) {
 	e, far := client(t)
 	far.before = func(*dag.Graph) error {
@@ -209,16 +209,16 @@ func TestRemoteReadsWhatWasPlanned(t *testing.T) {
 	}
 	for _, tc := range []struct{ query, want string }{
 		{"FROM 'a.csv' AGGREGATE sum(n) AS s, count(*) AS c", "s,c\n6,3\n"},
-		{"FROM 'l/*.csv' AGGREGATE sum(n) AS s, count(*) AS c", "s,c\n103,5\n"}, // with what the first query added
+		{"FROM 'l/*.csv' AGGREGATE sum(n) AS s, count(*) AS c", "s,c\n103,5\n"}, // includes the rows added during the first query
 	} {
-		h := &told{}
+		h := &recorder{}
 		if err := e.NewSession(nil).Run(t.Context(), "test", tc.query, h); err != nil || h.String() != tc.want {
 			t.Errorf("%s: %q, %v", tc.query, h, err)
 		}
 	}
 	far.before = nil
-	// One that is named twice, with other options, is one input.
-	twice := &told{}
+	// A file referenced twice with different options is a single input.
+	twice := &recorder{}
 	if err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'l/1.csv' UNION ALL (FROM 'l/1.csv' (header = true))", twice); err != nil || twice.String() != "n\n10\n10\n" {
 		t.Errorf("%q, %v", twice, err)
 	}
@@ -227,12 +227,13 @@ func TestRemoteReadsWhatWasPlanned(t *testing.T) {
 	}
 }
 
-// Files that are replaced after a query was planned have it planned again, unless they are too often, or rows of it are out.
+// Replacing a file after planning causes a replan, unless it happens too often or rows were already
+// returned.
 func TestRemoteChanged(t *testing.T) {
 	replaced := "l/1.csv: was replaced while the query began; run it again"
 	for name, tc := range map[string]struct {
 		query  string
-		times  int // of change
+		times  int // number of times to call change
 		change func(t *testing.T, s *sdfs.Store)
 		want   string
 		wrong  string
@@ -269,7 +270,7 @@ func TestRemoteChanged(t *testing.T) {
 				}
 				return nil
 			}
-			h := &told{}
+			h := &recorder{}
 			err := e.NewSession(nil).Run(t.Context(), "test", tc.query, h)
 			if (err != nil) != (tc.wrong != "") || err != nil && !strings.Contains(err.Error(), tc.wrong) || tc.wrong == replaced && !errors.Is(err, dag.ErrChanged) {
 				t.Errorf("got %v, want %q", err, tc.wrong)
@@ -284,12 +285,12 @@ func TestRemoteChanged(t *testing.T) {
 	}
 }
 
-// A query whose rows are out is not run again, whatever becomes of its files.
+// A query that has already returned rows is never retried.
 func TestRemoteChangedTooLate(t *testing.T) {
 	e, far := client(t)
 	far.after = func() error { return fmt.Errorf("late: %w", dag.ErrChanged) }
-	h := &told{}
-	err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'a.csv' (format = 'text')", h) // of which nothing is guessed, so no row waits
+	h := &recorder{}
+	err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'a.csv' (format = 'text')", h) // no type inference, so no rows are held back
 	if !errors.Is(err, dag.ErrChanged) || len(far.graphs) != 1 {
 		t.Errorf("%d plans: %v", len(far.graphs), err)
 	}
@@ -302,10 +303,11 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// A script reads what its own statements have written, and is planned for what was there before where it has not.
+// A script reads the files written by its earlier statements, and the original versions of all
+// other files.
 func TestRemoteScript(t *testing.T) {
 	e, far := client(t)
-	h := &told{}
+	h := &recorder{}
 	script := `FROM 'a.csv' TRANSFORM n INTO 'b.csv'; FROM 'a.csv' AGGREGATE max(n) AS m INTO 'a.csv';
 		FROM 'b.csv' AGGREGATE count(*) AS c; FROM 'l/1.csv'; FROM 'a.csv';`
 	if err := e.NewSession(nil).Run(t.Context(), "test", script, h); err != nil {
@@ -332,7 +334,7 @@ func TestRemoteRefusesThisMachine(t *testing.T) {
 		"SUMMARIZE '~/x.csv'":              `"~/x.csv" is on this machine's disk, and the query runs on a cluster|put it there first: rainsql fs put ~/x.csv x.csv`,
 		"EXPLAIN FROM 'file:///tmp/x.csv'": `"file:///tmp/x.csv" is on this machine's disk, and the query runs on a cluster|put it there first: rainsql fs put /tmp/x.csv x.csv`,
 		"FROM './it''s one.csv'":           `put it there first: rainsql fs put './it'\''s one.csv' 'it'\''s one.csv'`,
-		"FROM './*.csv'":                   `put the files there first, one by one: rainsql fs put FILE NAME`,
+		"FROM './*.csv'":                   `upload each file first: rainsql fs put FILE NAME`,
 		"FROM '/dev/stdin' (format='csv')": `rainsql fs put /dev/stdin stdin`,
 		"FROM 'x.csv'":                     `no file "x.csv" in SDFS|there is one on this machine's disk; put it into SDFS first: rainsql fs put ./x.csv x.csv`,
 		"FROM 'b.csv'":                     `no file "b.csv" in SDFS|did you mean 'a.csv'?`,
@@ -342,7 +344,7 @@ func TestRemoteRefusesThisMachine(t *testing.T) {
 			`|TEE INTO a file of SDFS instead, and fetch it afterwards: rainsql fs get NAME y.csv`,
 		"FROM 'a.csv' TEE INTO './y.csv' INTO './z.csv'": `this one has 2`,
 	} {
-		h := &told{}
+		h := &recorder{}
 		err := e.NewSession(nil).Run(t.Context(), "test", script+"; FROM 'a.csv' INTO 'never.csv'", h)
 		if err == nil {
 			t.Errorf("%s: no error", script)
@@ -359,15 +361,15 @@ func TestRemoteRefusesThisMachine(t *testing.T) {
 	}
 }
 
-// INTO './x' is the client's disk, and all else the store's.
+// INTO './x' writes to the client's disk. Other paths are in the store.
 func TestRemoteIntoThisMachine(t *testing.T) {
 	e, far := client(t)
 	check(t, os.WriteFile("old.csv", []byte("n\n0\n"), 0o600))
-	h := &told{}
+	h := &recorder{}
 	script := `FROM 'a.csv' SORT n DESC TRANSFORM n INTO './x.csv'; FROM 'a.csv' FILTER n = 3 TRANSFORM n INTO './old.csv' (mode = 'append');
 		FROM 'a.csv' TEE INTO './t.jsonl' FILTER n < 3 INTO 'b.csv'; EXPLAIN ANALYZE FROM 'a.csv' INTO './e.csv'`
 	s := e.NewSession(nil)
-	check(t, s.Set("row_limit", "1")) // of rows that the caller gets, not of files
+	check(t, s.Set("row_limit", "1")) // does not apply to files
 	if err := s.Run(t.Context(), "test", script, h); err != nil {
 		t.Fatal(err)
 	}
@@ -396,17 +398,17 @@ func TestRemoteIntoThisMachine(t *testing.T) {
 	}
 }
 
-// Of a query that fails nothing is left, here or there.
+// A failed query leaves no files behind, either locally or in the store.
 func TestRemoteIntoFails(t *testing.T) {
 	e, far := client(t)
 	put(t, far.files, "bad.csv", "n\n"+strings.Repeat("1\n", 100_000)+"x\n", sdfs.Replace)
 	for _, tc := range []struct{ query, want string }{
 		{"FROM 'bad.csv' TEE INTO 'there.csv' TRANSFORM n + 1 AS m INTO './x.csv'", "bad.csv:100002: column \"n\": value 'x' is not INT"},
-		{"FROM 'a.csv' TRANSFORM n INTO './none/x.csv'", "its folder does not exist"},
+		{"FROM 'a.csv' TRANSFORM n INTO './none/x.csv'", "parent directory does not exist"},
 		{"FROM 'a.csv' TRANSFORM n INTO './old.csv' (mode = 'error')", "exists already"},
 	} {
 		check(t, os.WriteFile("old.csv", []byte("n\n0\n"), 0o600))
-		h := &told{}
+		h := &recorder{}
 		err := e.NewSession(nil).Run(t.Context(), "test", tc.query, h)
 		if err == nil || !strings.Contains(err.Error(), tc.want) {
 			t.Errorf("%s: %v, want %s", tc.query, err, tc.want)
@@ -417,13 +419,13 @@ func TestRemoteIntoFails(t *testing.T) {
 		}
 	}
 	far.before = func(*dag.Graph) error { return errors.New("the cluster is out of order") }
-	if err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'a.csv' INTO './old.csv'", &told{}); err == nil || err.Error() != "the cluster is out of order" {
+	if err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'a.csv' INTO './old.csv'", &recorder{}); err == nil || err.Error() != "the cluster is out of order" {
 		t.Error(err)
 	}
 	if b, _ := os.ReadFile("old.csv"); string(b) != "n\n0\n" {
 		t.Errorf("old.csv: %q", b)
 	}
-	h := &told{}
+	h := &recorder{}
 	s := e.NewSession(nil)
 	check(t, s.Set("row_limit", "2"))
 	far.before = nil
@@ -432,11 +434,11 @@ func TestRemoteIntoFails(t *testing.T) {
 	}
 }
 
-// Whether programs may run is for those to say who run them.
+// The servers, not the client, decide whether programs may run.
 func TestRemotePrograms(t *testing.T) {
 	e, far := client(t)
 	const query = "FROM 'a.csv' TRANSFORM n TRANSFORM USING EXEC '/bin/cat' SORT n"
-	h := &told{}
+	h := &recorder{}
 	if err := e.NewSession(nil).Run(t.Context(), "test", query, h); err == nil || !strings.Contains(err.Error(), "switched off here") {
 		t.Error(err)
 	}
@@ -449,7 +451,7 @@ func TestRemotePrograms(t *testing.T) {
 	}
 }
 
-// A worker touches what the graph says, and nothing else.
+// A worker can access only the files listed in the graph.
 func TestOpenerRefuses(t *testing.T) {
 	_, far := client(t)
 	check(t, os.WriteFile("x.csv", []byte("n\n1\n"), 0o600))
@@ -460,7 +462,7 @@ func TestOpenerRefuses(t *testing.T) {
 	for path, want := range map[string]string{
 		"./x.csv": "is on the disk of a machine", "/etc/passwd": "is on the disk of a machine", "file:///etc/passwd": "is on the disk of a machine",
 		"~/x": "is on the disk of a machine", "l/1.csv": "does not say which files that is", "l/*.csv": "does not say which files that is",
-		"s3://b/x": "is outside of the cluster, and its servers read nothing there",
+		"s3://b/x": "these servers cannot read from outside the cluster",
 	} {
 		if src, err := o.OpenSource(t.Context(), path, connect.Options{Format: "csv"}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, %v", path, src, err)
@@ -481,7 +483,8 @@ func TestOpenerRefuses(t *testing.T) {
 	check(t, src.Close())
 }
 
-// What sinks have committed waits for Writers, and is gone after Abort. An append to a file that is no input is one all the same.
+// Files committed by sinks stay pending until TakeWriters, and Abort discards them. Appending works
+// even if the file is not an input.
 func TestOpenerWriters(t *testing.T) {
 	_, far := client(t)
 	schema := types.Schema{{Name: "n", Type: types.INT}}
@@ -514,7 +517,7 @@ func TestOpenerWriters(t *testing.T) {
 	}
 }
 
-// hanging is a store of which nothing can be read: it answers when it is let go of.
+// hanging is a store backend whose calls block until they are canceled.
 type hanging struct {
 	sdfs.Backend
 	asked chan struct{}
@@ -540,7 +543,7 @@ func (b hanging) wait(ctx context.Context) error {
 	return fmt.Errorf("the cluster does not answer: %w", ctx.Err())
 }
 
-// unreadable has files whose bytes do not come.
+// unreadable is a backend whose reads block.
 type unreadable struct{ hanging }
 
 func (unreadable) Open(context.Context, string) (sdfs.Content, error) {
@@ -552,7 +555,7 @@ func (b unreadable) Read(ctx context.Context, _ namespace.Block, _ int64, _ []by
 	return b.wait(ctx)
 }
 
-// halfReadable has files of ones whose first megabyte alone can be read.
+// halfReadable is a backend whose files consist of ones. Reads beyond the first megabyte block.
 type halfReadable struct{ hanging }
 
 func (halfReadable) Open(context.Context, string) (sdfs.Content, error) {
@@ -570,7 +573,7 @@ func (b halfReadable) Read(ctx context.Context, _ namespace.Block, off int64, p 
 	return nil
 }
 
-// A worker that waits for bytes stops doing so when its part of the query ends.
+// A worker that is blocked on a read stops when its part of the query ends.
 func TestOpenerIsCancelled(t *testing.T) {
 	b := hanging{asked: make(chan struct{}, 1)}
 	s := sdfs.NewStore(halfReadable{b}, sdfs.BlockSizes{Block: 1 << 20, Small: 1 << 10})
@@ -598,7 +601,7 @@ func TestOpenerIsCancelled(t *testing.T) {
 	check(t, errors.Join(r.Close(), late.Close(), src.Close()))
 }
 
-// Neither a query nor completion waits for a store longer than its caller does.
+// Neither a query nor completion keeps waiting for the store after its context is canceled.
 func TestRemoteIsCancelled(t *testing.T) {
 	b := hanging{asked: make(chan struct{}, 1)}
 	s := sdfs.NewStore(b, sdfs.BlockSizes{Block: 1 << 20, Small: 1 << 10})
@@ -612,7 +615,7 @@ func TestRemoteIsCancelled(t *testing.T) {
 			<-b.asked
 			cancel(stop)
 		}()
-		if err := e.NewSession(nil).Run(ctx, "test", query, &told{}); !errors.Is(err, stop) {
+		if err := e.NewSession(nil).Run(ctx, "test", query, &recorder{}); !errors.Is(err, stop) {
 			t.Errorf("%s: %v", query, err)
 		}
 		cancel(nil)
@@ -625,7 +628,7 @@ func TestRemoteIsCancelled(t *testing.T) {
 	half.NewSession(nil).Complete(t.Context(), "FROM 'a.csv' FILTER ", 20)
 	ctx, cancel := context.WithTimeoutCause(t.Context(), 50*time.Millisecond, stop)
 	defer cancel()
-	if err := half.NewSession(nil).Run(ctx, "test", "FROM 'a.csv'", &told{}); !errors.Is(err, stop) {
+	if err := half.NewSession(nil).Run(ctx, "test", "FROM 'a.csv'", &recorder{}); !errors.Is(err, stop) {
 		t.Errorf("of what is there, but cannot be read: %v", err)
 	}
 	e.NewSession(nil).Complete(t.Context(), "FROM 'a", 7)
@@ -635,7 +638,7 @@ func TestRemoteIsCancelled(t *testing.T) {
 	}
 }
 
-// An error of the store can be told from one of the query.
+// Store errors can be distinguished from query errors.
 func TestRemoteFaults(t *testing.T) {
 	b := hanging{asked: make(chan struct{}, 1)}
 	s := sdfs.NewStore(broken{b}, sdfs.BlockSizes{Block: 1 << 20, Small: 1 << 10})
@@ -643,7 +646,7 @@ func TestRemoteFaults(t *testing.T) {
 	e := engine.New(engine.Config{Files: s, Remote: true})
 	defer e.Close()
 	for _, query := range []string{"FROM 'a.csv'", "FROM 'l/*.csv'", "SHOW FILES", "DESCRIBE 'a.csv'"} {
-		if err := e.NewSession(nil).Run(t.Context(), "test", query, &told{}); !errors.Is(err, errBroken) {
+		if err := e.NewSession(nil).Run(t.Context(), "test", query, &recorder{}); !errors.Is(err, errBroken) {
 			t.Errorf("%s: %v", query, err)
 		}
 	}
@@ -657,11 +660,11 @@ func (broken) List(context.Context, string, string) ([]sdfs.FileInfo, error) { r
 func (broken) Stat(context.Context, string) (sdfs.FileInfo, error)           { return sdfs.FileInfo{}, errBroken }
 func (broken) Open(context.Context, string) (sdfs.Content, error)            { return sdfs.Content{}, errBroken }
 
-// TestOnlyTheLocalFileFails: that a file of this machine cannot be written in the end does not hide that the others are there.
+// If committing the local file fails, the error still says that the other files were written.
 func TestOnlyTheLocalFileFails(t *testing.T) {
 	e, far := client(t)
 	far.before = func(*dag.Graph) error { return os.WriteFile("x.csv", []byte("mine"), 0o600) }
-	h := &told{}
+	h := &recorder{}
 	err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'a.csv' TEE INTO './x.csv' (mode = 'error') FILTER n > 1 INTO 'b.csv'", h)
 	if err == nil || err.Error() != "b.csv was written, this was not: ./x.csv: was written by another process meanwhile; run the query again" {
 		t.Error(err)
@@ -677,24 +680,24 @@ func TestOnlyTheLocalFileFails(t *testing.T) {
 	}
 }
 
-// appendingHandler adds the first rows once it is told that the query waits for them.
+// appendingHandler adds the first rows when it receives the notice that the query is waiting for
+// them.
 type appendingHandler struct {
-	*told
+	*recorder
 	add func()
 }
 
 func (h appendingHandler) Notice(text string) {
-	if strings.Contains(text, "has no rows yet") {
+	if strings.Contains(text, "no rows yet") {
 		h.add()
 	}
-	h.told.Notice(text)
+	h.recorder.Notice(text)
 }
 
-// TestRemoteFollowsEmptyFile: rows that come into a stored file without any reach a query that waits for them.
 func TestRemoteFollowsEmptyFile(t *testing.T) {
 	e, far := client(t)
 	put(t, far.files, "e.jsonl", "", sdfs.Replace)
-	h := appendingHandler{&told{}, func() { put(t, far.files, "e.jsonl", "{\"a\": 7}\n", sdfs.Append) }}
+	h := appendingHandler{&recorder{}, func() { put(t, far.files, "e.jsonl", "{\"a\": 7}\n", sdfs.Append) }}
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
 	if err := e.NewSession(nil).Run(ctx, "test", "FROM 'e.jsonl' FOLLOW LIMIT 1", h); err != nil {
@@ -705,7 +708,7 @@ func TestRemoteFollowsEmptyFile(t *testing.T) {
 	}
 }
 
-// TestLocalFileFailsAlone: where a query writes nothing but a local file, the error of that file is the whole message.
+// If a query writes only a local file, the error does not mention other files.
 func TestLocalFileFailsAlone(t *testing.T) {
 	e, far := client(t)
 	far.after = func() error { return os.WriteFile("out.csv", nil, 0o600) }

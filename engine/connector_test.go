@@ -19,7 +19,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// newCounter creates a counter that has ended, so that streams over it end too.
+// newCounter creates a counter that has already ended, so that streams over it terminate.
 func newCounter(t *testing.T, url string, size int64) *counter {
 	c := &counter{delivered: map[string]int64{}}
 	c.size.Store(size)
@@ -29,7 +29,7 @@ func newCounter(t *testing.T, url string, size int64) *counter {
 	return c
 }
 
-// hereAndOnCluster runs a test with an embedded engine, and with a client of three servers.
+// hereAndOnCluster runs a test against an embedded engine and against a three-server cluster.
 func hereAndOnCluster(t *testing.T, test func(t *testing.T, e *engine.Engine, store *sdfs.Store)) {
 	run := func(t *testing.T, store *sdfs.Store, cfg engine.Config) {
 		mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
@@ -50,7 +50,7 @@ func hereAndOnCluster(t *testing.T, test func(t *testing.T, e *engine.Engine, st
 
 func wantRows(t *testing.T, e *engine.Engine, query, want string) {
 	t.Helper()
-	h := &told{}
+	h := &recorder{}
 	if err := e.NewSession(nil).Run(t.Context(), "test", query, h); err != nil || h.String() != want {
 		t.Errorf("%s: %q, %v; want %q", query, h, err, want)
 	}
@@ -75,7 +75,7 @@ func TestConnectorBoundedQueries(t *testing.T) {
 			"FROM 'counter://x' (header = TRUE)": `unknown option "header"`,
 			"FROM 'countre://x'":                 `did you mean "counter"?`,
 		} {
-			if err := e.NewSession(nil).Run(t.Context(), "test", query, &told{}); !isError(err, want) {
+			if err := e.NewSession(nil).Run(t.Context(), "test", query, &recorder{}); !isError(err, want) {
 				t.Errorf("%s: %v, want %q", query, err, want)
 			}
 		}
@@ -123,13 +123,13 @@ func TestConnectorSinkIsExactlyOnce(t *testing.T) {
 		in, out := newCounter(t, "counter://in", 3), newCounter(t, "counter://out", 0)
 		const stream = "FROM 'counter://in' FOLLOW TRANSFORM n INTO 'counter://out'"
 		out.loseReply = true
-		if err := e.NewSession(nil).Run(t.Context(), "test", stream, &told{}); !errors.Is(err, errLostReply) {
+		if err := e.NewSession(nil).Run(t.Context(), "test", stream, &recorder{}); !errors.Is(err, errLostReply) {
 			t.Errorf("a lost reply: %v", err)
 		}
 		in.size.Store(5)
 		wantRows(t, e, stream, "")
 		wantRows(t, e, "FROM range(5, 7) INTO 'counter://out'", "")
-		if err := e.NewSession(nil).Run(t.Context(), "test", "FROM range(9) ASSERT value < 8 INTO 'counter://out'", &told{}); err == nil {
+		if err := e.NewSession(nil).Run(t.Context(), "test", "FROM range(9) ASSERT value < 8 INTO 'counter://out'", &recorder{}); err == nil {
 			t.Error("the assertion holds")
 		}
 		if slices.Sort(out.written); !slices.Equal(out.written, []int64{0, 1, 2, 3, 4, 5, 6}) {
@@ -138,7 +138,8 @@ func TestConnectorSinkIsExactlyOnce(t *testing.T) {
 	})
 }
 
-// TestConnectorSinkCommitsLast has a query conflict in the store, so that it runs twice.
+// TestConnectorSinkCommitsLast provokes a write conflict in the store, so that the query runs
+// twice.
 func TestConnectorSinkCommitsLast(t *testing.T) {
 	out := newCounter(t, "counter://out", 0)
 	cfg, runs := Store(prepareDisk(t, "FROM range(3) INTO 't.csv'")), 0
@@ -164,14 +165,14 @@ func TestConnectorObeysAccessRules(t *testing.T) {
 		"--allow-places":           {External: places.NewExternalClients(external.Access{CheckAddress: allowed})},
 		"this query may not write": {StoreOnly: true},
 	} {
-		err := engine.New(cfg).NewSession(nil).Run(t.Context(), "test", "FROM 'counter://x' INTO 'counter://x'", &told{})
+		err := engine.New(cfg).NewSession(nil).Run(t.Context(), "test", "FROM 'counter://x' INTO 'counter://x'", &recorder{})
 		if !isError(err, want) {
 			t.Errorf("%v, want %q", err, want)
 		}
 	}
 }
 
-// TestSupersededStream has another session replace the checkpoint during each epoch.
+// TestSupersededStream uses a second session to replace the checkpoint during each epoch.
 func TestSupersededStream(t *testing.T) {
 	c := newCounter(t, "counter://x", 1)
 	const query = "FROM 'counter://x' FOLLOW TRANSFORM n INTO 'out.csv'"
@@ -183,7 +184,7 @@ func TestSupersededStream(t *testing.T) {
 		c.size.Add(1)
 		return task.RunGraph(ctx, g, rt, stats)
 	}})
-	if err := e.NewSession(nil).Run(t.Context(), "test", query, &told{}); !isError(err, "another session runs the same query") {
+	if err := e.NewSession(nil).Run(t.Context(), "test", query, &recorder{}); !isError(err, "another session runs the same query") {
 		t.Error(err)
 	}
 	wantRows(t, other, "FROM 'out.csv'", "n\n0\n1\n2\n3\n4\n")

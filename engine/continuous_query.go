@@ -21,24 +21,25 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// StreamHandler is a Handler that shows what continuous queries give.
+// A StreamHandler is a Handler that can display the results of continuous queries.
 type StreamHandler interface {
 	Handler
-	// Stream is Rows for an unbounded result. If the sink has a method Flush() error, it is called when
-	// the rows so far should become visible.
+	// Stream is like Rows, but for an unbounded result. If the sink has a Flush() error method,
+	// that method is called when the rows written so far should become visible.
 	Stream(schema types.Schema) (connect.Sink, error)
-	// Table begins a table that takes the place of the one before at Commit. It gives nil where tables cannot be shown so: the rows that
-	// have changed then go to a Stream.
+	// Table starts a result that replaces the previous one on Commit. It returns nil if the handler
+	// cannot display updating results, in which case the changed rows are sent to a Stream.
 	Table(schema types.Schema) (connect.Sink, error)
 }
 
-// StreamCounts has the counts of a continuous query so far.
+// StreamCounts holds the cumulative counters of a continuous query.
 type StreamCounts stream.Counts
 
-// Stopped is the end of a continuous query from outside, such as Ctrl-C. Its result is whole as far as it had come.
+// Stopped is the error returned when a continuous query is stopped externally, for example by
+// Ctrl-C. The result is complete up to that point.
 type Stopped struct{ error }
 
-// Unwrap gives the cause.
+// Unwrap returns the cause.
 func (s *Stopped) Unwrap() error { return s.error }
 
 // Follow implements analyze.Catalog.
@@ -66,7 +67,7 @@ func (s *Session) epochInterval() time.Duration {
 	return 20 * time.Millisecond
 }
 
-// runContinuousQuery runs a statement that follows its sources.
+// runContinuousQuery runs a statement that has FOLLOW sources.
 func (s *Session) runContinuousQuery(ctx context.Context, q *analyze.Query, host streamHost) error {
 	ctx, _, cancel := s.withTimeLimit(ctx)
 	defer cancel()
@@ -83,7 +84,7 @@ func (s *Session) runContinuousQuery(ctx context.Context, q *analyze.Query, host
 	}
 	r, err := stream.Run(ctx, q, host.cat.sources, env, host, host)
 	switch {
-	case r.Interrupted == nil || errors.As(r.Interrupted, new(*timeLimitError)): // it was to run for that time
+	case r.Interrupted == nil || errors.As(r.Interrupted, new(*timeLimitError)): // reaching time_limit is a normal end for a stream
 	case err == nil:
 		return &Stopped{r.Interrupted}
 	default:
@@ -95,7 +96,8 @@ func (s *Session) runContinuousQuery(ctx context.Context, q *analyze.Query, host
 	return err
 }
 
-// streamHost implements stream.Host and stream.Output. As a Handler it shows no progress.
+// streamHost implements stream.Host and stream.Output. It does not report progress when used as a
+// Handler.
 type streamHost struct {
 	Handler
 	cat      *catalog
@@ -118,7 +120,7 @@ func (h streamHost) Run(ctx context.Context, g *dag.Graph, out connect.Sink) (st
 	return stream.Outcome{RowsRead: o.RowsRead, RowsOut: o.RowsOut, Skipped: o.skipped, Nulled: o.nulled, Written: o.written}, err
 }
 
-// Copy runs in a session of its own, because the statement's catalog belongs to the epochs.
+// Copy runs in a separate session, because the statement's catalog is in use by the epochs.
 func (h streamHost) Copy(ctx context.Context, glob string, target logical.Target) error {
 	s := h.cat.session.engine.NewSession(nil)
 	s.settings = maps.Clone(h.cat.session.settings)
@@ -158,7 +160,8 @@ func (h streamHost) Table(schema types.Schema) (sink connect.Sink, err error) {
 	return withTimeZone(sink, schema, h.cat.session.timeZone()), err
 }
 
-// canWaitForSources reports whether a script may wait for the sources that it follows, before anything has run: if it is one query, beside names and settings.
+// canWaitForSources reports whether a script may wait for its FOLLOW sources before anything has
+// run. The script must consist of one query and, optionally, definitions and settings.
 func (s *Session) canWaitForSources(script *ast.Script, h Handler) bool {
 	queries := 0
 	for _, st := range script.Statements {
@@ -173,10 +176,10 @@ func (s *Session) canWaitForSources(script *ast.Script, h Handler) bool {
 	return queries == 1 && s.job == nil && !isExplaining(h)
 }
 
-// errNoRowsInTime ends a stream that was to run for time_limit and has spent it waiting for rows.
+// errNoRowsInTime ends a stream that spent its entire time_limit waiting for rows.
 var errNoRowsInTime = errors.New("the stream had no rows within the time limit")
 
-// waitForFirstRows calls wait outside the planning phase, under a time limit of its own.
+// waitForFirstRows calls wait outside the planning phase, under a separate time limit.
 func (s *Session) waitForFirstRows(ctx context.Context, cat *catalog, wait func(context.Context, func(string)) error, h Handler) error {
 	defer cat.budget.suspend()()
 	ctx, _, cancel := s.withTimeLimit(ctx)
@@ -188,8 +191,8 @@ func (s *Session) waitForFirstRows(ctx context.Context, cat *catalog, wait func(
 	return err
 }
 
-// hasStoppedQuery reports whether the last statement of a script continues from a checkpoint that
-// binding has not seen yet.
+// hasStoppedQuery reports whether the last statement of a script resumes from a checkpoint that the
+// binder has not seen yet.
 func (s *Session) hasStoppedQuery(ctx context.Context, cat *catalog, script *ast.Script, src string) (bool, error) {
 	if s.job != nil || len(script.Statements) == 0 {
 		return false, nil

@@ -20,7 +20,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// events writes rows whose times are out of order by less than five seconds.
+// events writes rows whose timestamps are out of order by less than five seconds.
 func events(t *testing.T, rnd *rand.Rand, rows int) (size int64) {
 	t.Helper()
 	var b strings.Builder
@@ -40,14 +40,14 @@ func events(t *testing.T, rnd *rand.Rand, rows int) (size int64) {
 	return int64(b.Len())
 }
 
-// sorted is a result with its rows in a fixed order.
+// sorted sorts the rows of a CSV result, keeping the header first.
 func sorted(csv string) string {
 	lines := strings.SplitAfter(csv, "\n")
 	slices.Sort(lines[1:])
 	return strings.Join(lines, "")
 }
 
-// appended are queries of which a stream gives each row once.
+// appended lists append-only queries, for which a stream emits each row once.
 var appended = []string{
 	"FILTER n > 3 TRANSFORM ts, k, text, _line, _offset",
 	"LEFT JOIN './t.csv' AS t USING (k) TRANSFORM k, n, name",
@@ -72,7 +72,8 @@ var appended = []string{
 	"FILTER k <> 'b' AGGREGATE count(*) AS c BY tumble(ts, 10s), k JOIN './t.csv' AS t USING (k) TRANSFORM window_start, name, c SORT window_start, c, name",
 }
 
-// TestStreamIsBounded: once its input has ended a stream has given what the same pipeline gives over the whole of it, however the input was cut.
+// Once its input has ended, a stream has produced the same rows as the bounded query, regardless of
+// epoch boundaries.
 func TestStreamIsBounded(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("t.csv", []byte("k,name\na,Anna\nb,Bert\nc,Carl\n"), 0o600); err != nil {
@@ -97,7 +98,7 @@ func TestStreamIsBounded(t *testing.T) {
 			for i, cfg := range []engine.Config{{Parallelism: 1}, {Parallelism: 3, SplitBytes: 300}, {Parallelism: 2}}[:2+round%2] {
 				run := func(follow string) string {
 					src := "SET checkpoint_interval = 0s; FROM './ev.csv' " + follow + " " + strings.ReplaceAll(q, "%s", follow)
-					if i == 2 { // what is kept between epochs is in the store then, too
+					if i == 2 { // also exercise keeping the state in the store
 						cfg.Store = sdfs.Config{Dir: t.TempDir()}
 						src += " INTO 'out.csv'; FROM 'out.csv' (format = 'text')"
 					}
@@ -115,7 +116,7 @@ func TestStreamIsBounded(t *testing.T) {
 	}
 }
 
-// keptTables are queries of which a stream keeps the whole answer up to date.
+// keptTables lists queries for which a stream maintains an updating result.
 var keptTables = []string{
 	"AGGREGATE count(*) AS c, sum(n) AS s BY k SORT c DESC, k LIMIT 3",
 	"AGGREGATE count(*) AS c, count(DISTINCT text) AS d, median(n) AS m, list(n) AS l",
@@ -127,7 +128,7 @@ var keptTables = []string{
 	"AGGREGATE count(*) AS c BY tumble(ts, 10s), k AGGREGATE sum(c) AS c, max(c) AS most BY k SORT k",
 }
 
-// TestStreamIsKept: a table that is kept up to date is in the end what the whole input gives.
+// The final version of an updating result equals the result of the bounded query.
 func TestStreamIsKept(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("t.csv", []byte("k,name\na,Anna\nb,Bert\nc,Carl\n"), 0o600); err != nil {
@@ -156,7 +157,7 @@ func TestStreamIsKept(t *testing.T) {
 	}
 }
 
-// TestStreamLimit: LIMIT counts the rows of the query, and not those that TEE has written beside them.
+// LIMIT counts the query's output rows, not the rows written by TEE.
 func TestStreamLimit(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("n.csv", []byte("n\n1\n2\n3\n4\n5\n6\n"), 0o600); err != nil {
@@ -169,7 +170,7 @@ func TestStreamLimit(t *testing.T) {
 	}
 }
 
-// TestStreamKeepsTypes: a query that goes on has the columns with which it began, whatever has come since.
+// A resumed query keeps its original schema, regardless of the data that arrived later.
 func TestStreamKeepsTypes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	follow := func(text string) error {
@@ -197,11 +198,12 @@ func TestStreamKeepsTypes(t *testing.T) {
 	}
 }
 
-// TestStreamCounts: a query that goes on tells what it has read since, and a job what became of all rows since it was created.
+// A resumed query reports counts since it resumed, whereas a job reports counts since it was
+// created.
 func TestStreamCounts(t *testing.T) {
 	t.Chdir(t.TempDir())
 	text := "n\n1\n2\n"
-	var h *told
+	var h *recorder
 	var last engine.JobStatus
 	for _, more := range []string{"3\nbad\n", "4\n", "worse\n5\n"} {
 		text += more
@@ -210,7 +212,7 @@ func TestStreamCounts(t *testing.T) {
 		}
 		cfg := engine.WithCuts(engine.Config{Store: sdfs.Config{Dir: "store"}}, func(string) []int64 { return []int64{int64(len(text))} })
 		e := engine.New(cfg)
-		h = &told{}
+		h = &recorder{}
 		const query = "FROM './n.csv' (columns = (n INT), on_error = 'skip') FOLLOW FILTER n > 1 INTO "
 		err := e.NewSession(nil).Run(t.Context(), "test", query+"'out.csv'", h)
 		job := engine.Job{Text: query + "'job.csv'", Folder: "system/jobs/1/", Report: func(s engine.JobStatus) { last = s }}
@@ -226,13 +228,13 @@ func TestStreamCounts(t *testing.T) {
 	}
 }
 
-// TestNulledCounts: the last notice of a stream has all counts.
+// The final notice of a stream includes all counters.
 func TestNulledCounts(t *testing.T) {
 	t.Chdir(t.TempDir())
 	text := "n,m\n1,1\n2,x\ny,z\n3,3\n"
 	check(t, os.WriteFile("n.csv", []byte(text), 0o600))
 	for mode, want := range map[string]string{"null": "read 4 rows, 2 with values replaced by NULL (on_error = 'null')", "skip": "read 4 rows, 2 skipped (on_error = 'skip')"} {
-		h := &told{}
+		h := &recorder{}
 		e := engine.New(engine.WithCuts(engine.Config{}, func(string) []int64 { return []int64{8, int64(len(text))} }))
 		check(t, e.NewSession(nil).Run(t.Context(), "test", "FROM './n.csv' (columns = (n INT, m INT), on_error = '"+mode+"') FOLLOW AGGREGATE count(*) AS c, sum(n + m) AS s", h))
 		check(t, e.Close())
@@ -242,14 +244,14 @@ func TestNulledCounts(t *testing.T) {
 	}
 }
 
-// absentTable is a handler that has a table go away for a moment once it has got the first rows.
+// absentTable is a handler that briefly removes a table after it receives the first rows.
 type absentTable struct {
-	*told
+	*recorder
 	once sync.Once
 }
 
 func (h *absentTable) Rows(s types.Schema) (connect.Sink, error) {
-	sink, err := h.told.Rows(s)
+	sink, err := h.recorder.Rows(s)
 	return &absentTableSink{sink, h}, err
 }
 
@@ -267,11 +269,12 @@ func (s *absentTableSink) Write(cols []arrow.Array, rows int) error {
 	return errors.Join(err, s.Sink.Write(cols, rows))
 }
 
-// TestAbsentTable: a stream goes on if a table that it joins is away for a moment, as while a program writes it anew.
+// A stream keeps running if a joined table disappears briefly, for example while it is being
+// rewritten.
 func TestAbsentTable(t *testing.T) {
 	t.Chdir(t.TempDir())
 	check(t, errors.Join(os.WriteFile("n.csv", []byte("k,n\na,1\nb,2\na,3\n"), 0o600), os.WriteFile("t.csv", []byte("k,name\na,Anna\nb,Bert\n"), 0o600)))
-	h := &absentTable{told: &told{}}
+	h := &absentTable{recorder: &recorder{}}
 	e := engine.New(engine.WithCuts(engine.Config{Parallelism: 1}, func(string) []int64 { return append([]int64{8}, slices.Repeat([]int64{16}, 100)...) }))
 	check(t, e.NewSession(nil).Run(t.Context(), "test", "SET checkpoint_interval = 0s; FROM './n.csv' FOLLOW JOIN './t.csv' AS t USING (k) TRANSFORM n, name", h))
 	check(t, e.Close())
@@ -283,11 +286,10 @@ func TestAbsentTable(t *testing.T) {
 	}
 }
 
-// TestNulledCountsOfEpochs: the rows with replaced values of all epochs add up.
 func TestNulledCountsOfEpochs(t *testing.T) {
 	t.Chdir(t.TempDir())
 	check(t, os.WriteFile("n.csv", []byte("n\nx\ny\nz\n"), 0o600))
-	h := &told{}
+	h := &recorder{}
 	e := engine.New(engine.WithCuts(engine.Config{}, func(string) []int64 { return []int64{6, 8} }))
 	check(t, e.NewSession(nil).Run(t.Context(), "test", "FROM './n.csv' (columns = (n INT), on_error = 'null') FOLLOW", h))
 	if want := "read 3 rows, 3 with values replaced by NULL (on_error = 'null')"; !slices.Contains(h.notices, want) {

@@ -23,9 +23,10 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// This file is a complete connector without files. It uses only what a package of its own could.
-// counter://NAME has the numbers 0, 1, 2, … in two partitions, even and odd, and grows when a test
-// says so. Number n has the event time n seconds. It also collects the numbers that are written to it.
+// This file implements a complete connector that is not file-based, using only exported APIs.
+// counter://NAME contains the numbers 0, 1, 2, … in two partitions, even and odd, and grows under
+// the test's control. Number n has an event time of n seconds. The connector also records the
+// numbers written to it.
 
 func init() {
 	registry.Register(&connector.Driver{
@@ -36,7 +37,7 @@ func init() {
 	})
 }
 
-// counters stands in for the remote system: a *counter for each URL.
+// counters simulates the remote system. It maps each URL to a *counter.
 var counters sync.Map
 
 type counter struct {
@@ -46,7 +47,7 @@ type counter struct {
 	mu        sync.Mutex
 	written   []int64
 	delivered map[string]int64 // the last sequence number of each stream
-	loseReply bool             // the next commit succeeds and reports an error
+	loseReply bool             // makes the next commit succeed but return an error
 }
 
 func findCounter(url string) (*counter, error) {
@@ -61,7 +62,7 @@ var counterSchema = types.Schema{{Name: "n", Type: types.INT}, {Name: "at", Type
 
 type counterConnector struct{}
 
-// counterSplit has every other number from From up to To.
+// A counterSplit contains every second number in [From, To).
 type counterSplit struct{ From, To int64 }
 
 func counterSplits(from, to int64) (list []connect.TableSplit) {
@@ -132,7 +133,7 @@ type counterFollower struct {
 }
 
 func (f *counterFollower) Next(context.Context) ([]connect.TableSplit, error) {
-	ended := f.polled && f.ended.Load() // not at once, so that FROM END gets its checkpoint
+	ended := f.polled && f.ended.Load() // never end on the first poll, so FROM END gets a checkpoint
 	f.polled = true
 	if f.next = f.size.Load(); f.next == f.at && ended {
 		return nil, io.EOF

@@ -23,7 +23,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// query reads one file of the store and writes three, in one step.
+// query reads one stored file and writes three others atomically.
 const query = `
 FROM 'in.csv'
 TEE INTO 'all.jsonl'
@@ -37,7 +37,7 @@ FROM range(1000) TRANSFORM value AS n, 'row ' || value AS s INTO 'in.csv';
 FROM range(3) TRANSFORM value AS n, 'old' AS s INTO 'log.csv';
 TRANSFORM 'old' AS even INTO 'out.csv';`
 
-// noProgressHandler is a handler that drops everything.
+// noProgressHandler is a handler that discards all output.
 type noProgressHandler struct{}
 
 func (noProgressHandler) Rows(types.Schema) (connect.Sink, error) {
@@ -59,7 +59,6 @@ func run(cfg engine.Config, text string) error {
 	return errors.Join(err, e.Close())
 }
 
-// contents reads all files of a store.
 func contents(t *testing.T, disk *disks.Disk) map[string]string {
 	t.Helper()
 	s, err := sdfs.Open(context.Background(), Store(disk).Store)
@@ -97,7 +96,7 @@ func contents(t *testing.T, disk *disks.Disk) map[string]string {
 	return all
 }
 
-// prepared is a disk with the files that the query reads and replaces.
+// prepared returns a disk that contains the files that query reads and replaces.
 func prepared(t *testing.T) *disks.Disk {
 	t.Helper()
 	disk := disks.New()
@@ -107,13 +106,14 @@ func prepared(t *testing.T) *disks.Disk {
 	return disk.Restart(true, 0)
 }
 
-// A query INTO the store is killed, or the power goes, at every change that it
-// makes to the disk: then all of its files are there, or none.
+// TestQueryIntoSurvivesCrashes simulates a kill or power loss at every disk write of a query.
+// Afterward either all of the query's files exist or none do.
 func TestQueryIntoSurvivesCrashes(t *testing.T) {
 	surviveCrashes(t, func(disk *disks.Disk) error { return script(disk, query) })
 }
 
-// So it is where two tasks write each file, and the parts of a folder.
+// TestSharedSinksSurviveCrashes checks crash atomicity when two tasks write each file and when the
+// target is a directory.
 func TestSharedSinksSurviveCrashes(t *testing.T) {
 	surviveCrashes(t, func(disk *disks.Disk) error {
 		cfg := Store(disk)
@@ -122,16 +122,16 @@ func TestSharedSinksSurviveCrashes(t *testing.T) {
 	})
 }
 
-// surviveCrashes stops a query at every change of the disk.
+// surviveCrashes crashes a query at every disk mutation in turn.
 func surviveCrashes(t *testing.T, query func(*disks.Disk) error) {
 	disk := prepared(t)
-	before := joinErrors(contents(t, prepared(t)))
+	before := mergePartFiles(contents(t, prepared(t)))
 	from := disk.Ops()
 	if err := query(disk); err != nil {
 		t.Fatal(err)
 	}
 	last := disk.Ops()
-	after := joinErrors(contents(t, disk.Restart(false, 0))) // what was acknowledged is durable
+	after := mergePartFiles(contents(t, disk.Restart(false, 0))) // acknowledged writes must be durable
 	if maps.Equal(before, after) || !strings.HasPrefix(after["log.csv"], before["log.csv"]) || len(after) < len(before)+1 {
 		t.Fatalf("the query did not write what it should: %d files", len(after))
 	}
@@ -149,9 +149,9 @@ func surviveCrashes(t *testing.T, query func(*disks.Disk) error) {
 			})
 			err := query(disk)
 			if !mutates {
-				break // a process that dies while it reads leaves what one leaves that dies a moment later
+				break // crashing on a read is equivalent to crashing at the next write
 			}
-			got := joinErrors(contents(t, disk.Restart(variant == 0, uint64(variant-1)*uint64(at))))
+			got := mergePartFiles(contents(t, disk.Restart(variant == 0, uint64(variant-1)*uint64(at))))
 			switch {
 			case maps.Equal(got, after):
 				seen["after"]++
@@ -169,8 +169,9 @@ func surviveCrashes(t *testing.T, query func(*disks.Disk) error) {
 	}
 }
 
-// joinErrors makes one file of the parts of a folder, whose rows are shared out by chance.
-func joinErrors(files map[string]string) map[string]string {
+// mergePartFiles merges the part files of a directory, because rows are distributed among them
+// nondeterministically.
+func mergePartFiles(files map[string]string) map[string]string {
 	var lines []string
 	for name, text := range files {
 		if strings.HasPrefix(name, "parts/") {
@@ -192,8 +193,8 @@ func sizes(files map[string]string) (list []string) {
 	return list
 }
 
-// On a full disk a query fails with a message that says so, nothing half-done
-// is there, and reading goes on.
+// On a full disk, a query fails with a clear message and leaves no partial files, and reads still
+// work.
 func TestQueryIntoFullDisk(t *testing.T) {
 	disk := prepared(t)
 	before := contents(t, prepared(t))

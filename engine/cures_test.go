@@ -16,7 +16,8 @@ var (
 	option = regexp.MustCompile(`; (\(.*\)) reads`)
 )
 
-// TestCuresRead types what notices advise about columns of text that hold numbers or dates: an expression, or an option behind the file's name.
+// TestCuresRead applies the fixes that notices suggest for string columns containing numbers or
+// dates. A fix is either an expression or a file option.
 func TestCuresRead(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, tc := range []struct{ values, want string }{

@@ -18,8 +18,8 @@ type (
 	oldEmbedded = sdfs.Embedded //nolint:staticcheck // deprecated on purpose
 )
 
-// The signatures of earlier releases that apidiff cannot check, because it does not follow aliases
-// across packages.
+// These are signatures from earlier releases that apidiff cannot check, because it does not follow
+// aliases across packages.
 var (
 	_ func(*engine.Engine, context.Context, string) ([]oldInfo, error)      = (*engine.Engine).Files
 	_ func(*engine.Engine, context.Context) (*oldEmbedded, error)           = (*engine.Engine).Store

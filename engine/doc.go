@@ -1,7 +1,6 @@
-// Package engine puts the parts together: it takes text, plans it, runs it and
-// hands rows to its caller. Embedded, everything happens in this process; a
-// cluster runs the same plans.
+// Package engine parses, plans and runs queries and returns their rows to the caller. In embedded
+// mode everything runs in this process; a cluster runs the same plans.
 //
-// Package engine/stream runs the statements that have FOLLOW, and connect/connector is the interface
-// to the systems that hold rows.
+// Package engine/stream runs statements that use FOLLOW. Package connect/connector defines the
+// interface to the systems that store the data.
 package engine

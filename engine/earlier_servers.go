@@ -4,8 +4,9 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// planForEarlierServers has plans made as the version before knows them if err says that a server could not read one: while the servers of a cluster
-// are replaced, what ran before still runs. It returns false if the plans are such already.
+// planForEarlierServers switches to plans that the previous release can decode if err indicates
+// that a server could not decode a plan. This keeps existing queries working during a rolling
+// upgrade. It reports whether it made the switch.
 func (cat *catalog) planForEarlierServers(err error) bool {
 	if cat.forEarlierServers || !isUnknownPlan(err) {
 		return false
@@ -14,7 +15,8 @@ func (cat *catalog) planForEarlierServers(err error) bool {
 	return true
 }
 
-// withTypesAllServersKnow replaces the types of columns that servers of the version before lack: JSON becomes text.
+// withTypesAllServersKnow replaces column types that the previous release does not support: JSON
+// becomes STRING.
 func (cat *catalog) withTypesAllServersKnow(t *analyze.Table) *analyze.Table {
 	if !cat.forEarlierServers || t.HasNoRows {
 		return t
@@ -29,7 +31,7 @@ func (cat *catalog) withTypesAllServersKnow(t *analyze.Table) *analyze.Table {
 	return t
 }
 
-// disabledRules names the rules of the optimiser that are left out.
+// disabledRules returns the names of the optimizer rules to skip.
 func (s *Session) disabledRules(cat *catalog) map[string]bool {
 	if !cat.forEarlierServers {
 		return s.engine.cfg.DisableRules

@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestEarlierServers: where a server of an earlier version refuses a plan, queries over JSON run by plans that it knows.
+// If an older server rejects a plan, queries over JSON fall back to plans that it can decode.
 func TestEarlierServers(t *testing.T) {
 	e, far := client(t)
 	far.before = func(g *dag.Graph) error {
@@ -39,20 +39,20 @@ func TestEarlierServers(t *testing.T) {
 		"FROM 'e.jsonl' TRANSFORM v SORT v":                                               "v\n5\nx\n",
 		"FROM 'e.jsonl' FILTER v = 'x' INTO 'f.jsonl'; FROM 'f.jsonl' TRANSFORM a.c AS c": "c\n3\n",
 	} {
-		h := &told{}
+		h := &recorder{}
 		if err := e.NewSession(nil).Run(t.Context(), "test", query, h); err != nil || h.String() != want {
 			t.Errorf("%s: %q, %v; want %q", query, h, err, want)
 		}
 	}
 }
 
-// TestOtherRefusalIsFinal: a query that the cluster refuses for another reason is not sent again, and ends with that reason.
+// A query that the cluster rejects for any other reason is not retried.
 func TestOtherRefusalIsFinal(t *testing.T) {
 	refused := errors.New("ann may not ask")
 	for _, query := range []string{"FROM 'a.csv' AGGREGATE sum(n)", "FROM 'a.csv' FOLLOW INTO 'out.csv'"} {
 		e, far := client(t)
 		far.before = func(*dag.Graph) error { return refused }
-		err := e.NewSession(nil).Run(t.Context(), "test", query, &told{})
+		err := e.NewSession(nil).Run(t.Context(), "test", query, &recorder{})
 		if !errors.Is(err, refused) || strings.Contains(err.Error(), "another session") || len(far.graphs) != 1 {
 			t.Errorf("%s: %v after %d graphs", query, err, len(far.graphs))
 		}

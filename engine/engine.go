@@ -29,69 +29,73 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// remoteTaskValues is how many values of a table with known rows one task reads on a cluster, in some 50 ms. To share less among servers costs about as much as
-// it saves, and takes slots from others.
+// remoteTaskValues is the number of values that one cluster task reads from a table with a known
+// row count, about 50 ms of work. Distributing smaller amounts costs about as much as it saves and
+// takes slots from other queries.
 const remoteTaskValues = 16 << 20
 
-// Config is the configuration of an engine. The zero value of every field is its default.
+// Config configures an Engine. The zero value of each field selects its default.
 type Config struct {
-	Log          *zap.Logger      // default: no log
-	Alloc        memory.Allocator // default: Go's heap
+	Log          *zap.Logger      // default: no logging
+	Alloc        memory.Allocator // default: the Go heap
 	Now          func() time.Time // default: time.Now
-	Parallelism  int              // tasks of a stage; default: the number of cores
-	MaxTasks     int              // of a stage, whatever a session sets; 0: no bound
-	MemoryLimit  int64            // bytes a query may hold; default: 80% of the machine's, and none if Remote
-	SplitBytes   int64            // size of a scan's splits; default: DefaultSplitBytes
-	DisableRules map[string]bool  // optimiser rules to leave out, for tests
-	NoPrograms   bool             // refuse TRANSFORM USING EXEC, as a server does unless told otherwise
-	Run          GraphRunner      // how graphs are run; default: task.RunGraph, in this process
-	Store        sdfs.Config      // the file store behind bare names, opened when one is used; without Dir there is none
-	Files        *sdfs.Store      // the file store behind bare names in place of that one, such as a cluster's; the caller closes it
-	Remote       bool             // Run runs graphs on other machines: they read what Files has, and nothing of this machine
-	Listings     ClusterListing   // what SHOW lists of a cluster; nil: there is none
-	Jobs         Jobs             // its continuous jobs; nil: there is none
+	Parallelism  int              // tasks per stage; default: the number of cores
+	MaxTasks     int              // cap on tasks per stage, overriding sessions; 0 means no cap
+	MemoryLimit  int64            // bytes per query; default: 80% of RAM, or unlimited if Remote
+	SplitBytes   int64            // scan split size; default: DefaultSplitBytes
+	DisableRules map[string]bool  // optimizer rules to skip, for tests
+	NoPrograms   bool             // reject TRANSFORM USING EXEC, as servers do by default
+	Run          GraphRunner      // runs graphs; default: task.RunGraph, in this process
+	Store        sdfs.Config      // embedded file store, opened on first use; disabled if Dir is empty
+	Files        *sdfs.Store      // file store to use instead of Store; the caller closes it
+	Remote       bool             // Run executes on other machines, which cannot read local files
+	Listings     ClusterListing   // cluster listings for SHOW; nil without a cluster
+	Jobs         Jobs             // the cluster's continuous jobs; nil without a cluster
 
-	StoreOnly bool // queries write into Files and nowhere else: who sends them is not who runs this process
+	StoreOnly bool // queries come from other users and may write only to Files
 
-	External *places.ExternalClients // what reaches systems outside; default: all, with the secrets of the environment
+	External *places.ExternalClients // remote storage clients; default: all, with secrets from the environment
 
 	// SharedMemory is a budget for the whole process. Parsing and planning count against it, and so does
 	// execution unless the engine is Remote. nil means none.
 	SharedMemory *op.Memory
 
-	// OnPlanning is called at the start of each phase that parses, binds or optimizes a script. text is
-	// the start of the script, with secrets masked. The phase stops with context.Cause when the returned
-	// context ends (its values are not used), and calls the returned function when it is over.
-	// nil means no hook.
+	// OnPlanning is called at the start of each phase that parses, binds or optimizes a script.
+	// text is the start of the script, with secrets masked. The phase stops with context.Cause when
+	// the returned context is canceled (its values are not used), and calls the returned function
+	// when it finishes. nil means no hook.
 	OnPlanning func(ctx context.Context, text string) (context.Context, func())
 
-	tails func(path string, o connect.Options, from tails.Positions) tails.Tail // in tests: replaces the code that follows sources
+	tails func(path string, o connect.Options, from tails.Positions) tails.Tail // overrides how sources are followed, for tests
 }
 
-// ClusterListing lists NODES, JOBS or TASKS of a cluster. A listing beside an error is shown all the same: the error names the missing part.
+// A ClusterListing lists the NODES, JOBS or TASKS of a cluster. If it returns both a listing and an
+// error, the listing is still shown and the error describes what is missing.
 type ClusterListing func(ctx context.Context, what string) (listing.Table, error)
 
-// GraphRunner runs a graph to its end, as task.RunGraph does. If the engine is Remote
-// the graph says in Inputs what to read, and the runtime in Validate what must be
-// current before; it writes files of the store alone, which are visible once the
-// runner has returned without an error, and the runtime's Opener is of no use. Stats
-// and memory are told by Stats.Set and Memory.Report.
+// A GraphRunner runs a graph to completion, like task.RunGraph.
+//
+// If the engine is Remote, the graph's Inputs field lists the files to read, and the runtime's
+// Validate field lists the files that must be verified as current first. The runner then writes
+// only to the file store and does not use the runtime's Opener. The files are visible once it
+// returns without an error. It reports statistics and memory usage through Stats.Set and
+// Memory.Report.
 type GraphRunner func(context.Context, *dag.Graph, *task.Runtime, *task.Stats) (*task.Report, error)
 
-// DefaultSplitBytes is the size of the pieces in which tasks read a file: large
-// enough that a piece costs little beside its bytes, small enough for a core's cache.
+// DefaultSplitBytes is the default size of the splits in which tasks read a file. It is large
+// enough to amortize the per-split overhead and small enough to fit in a core's cache.
 const DefaultSplitBytes = 512 << 10
 
-// Engine runs queries in this process. It is safe for concurrent use; each
-// caller has a Session of its own.
+// An Engine runs queries in this process. It is safe for concurrent use, but each caller needs its
+// own Session.
 type Engine struct {
 	cfg     Config
 	store   *places.Store
-	samples *connect.SampleCache // of the text that its queries have read
+	samples *connect.SampleCache // samples of the text files that queries have read
 }
 
-// New returns an engine. It opens nothing and starts nothing; Close closes
-// what its sessions needed.
+// New returns an engine. It does not open files or start goroutines. Close releases the resources
+// that its sessions open later.
 func New(cfg Config) *Engine {
 	if cfg.Log == nil {
 		cfg.Log = zap.NewNop()
@@ -114,64 +118,63 @@ func New(cfg Config) *Engine {
 	return &Engine{cfg: cfg, store: places.NewStore(cfg.Store, cfg.Files, cfg.Remote).Reach(cfg.External).Confine(cfg.StoreOnly), samples: connect.NewSampleCache()}
 }
 
-// Store returns the embedded file store, which is opened, and made if need be,
-// at the first call. The engine closes it.
+// Store returns the embedded file store. The first call opens the store, creating it if necessary.
+// The engine closes it.
 func (e *Engine) Store(ctx context.Context) (*sdfs.EmbeddedStore, error) {
 	return e.store.Embedded(ctx)
 }
 
-// Files lists the files of the store whose names match a pattern (* ? [a-z]
-// {a,b}, ** across slashes), all for "", in name order. It makes no store.
+// Files returns the files in the store that match a glob, sorted by name. The glob supports *, ?,
+// [a-z], {a,b} and **, which matches across slashes. An empty glob matches all files. Files does
+// not create the store.
 func (e *Engine) Files(ctx context.Context, pattern string) ([]sdfs.FileInfo, error) {
 	return e.store.List(ctx, pattern)
 }
 
-// Close ends the engine, after its sessions.
+// Close shuts down the engine. All sessions must have finished.
 func (e *Engine) Close() error { return e.store.Close() }
 
-// Handler is the caller's side of a session: where rows and messages go. Its
-// methods are called one at a time.
+// A Handler receives the rows and messages of a session. Its methods are never called concurrently.
 type Handler interface {
-	// Rows begins a result. The sink receives its rows while the query runs;
-	// Commit ends it, Abort means that the query failed.
+	// Rows starts a result. The sink receives the rows while the query runs. Commit ends the
+	// result, and Abort indicates that the query failed.
 	Rows(schema types.Schema) (connect.Sink, error)
-	// Text is a result that is text, such as a plan.
+	// Text receives a plain-text result, such as a plan.
 	Text(text string) error
-	// Notice is a message to the user beside the result: files written, rows skipped.
+	// Notice receives an informational message, for example about files written or rows skipped.
 	Notice(text string)
-	// Done follows each statement that ran.
+	// Done is called after each statement that ran.
 	Done(stats Summary)
 }
 
-// Summary has the figures of a statement.
+// Summary holds the statistics of a statement.
 type Summary struct {
 	Elapsed             time.Duration
 	BytesRead, RowsRead int64
 	RowsOut             int64
-	PeakMemory          int64 // bytes that its operators held
+	PeakMemory          int64 // peak bytes held by operators
 	Spilled             int64 // bytes written to temporary files
-	GroupsPruned        int64 // row groups of Parquet that their statistics excluded
+	GroupsPruned        int64 // Parquet row groups skipped based on their statistics
 }
 
-// Session is one caller's conversation: its settings, and the names LET gave.
-// It is used by one goroutine at a time.
+// A Session holds one caller's settings and LET definitions. It is not safe for concurrent use.
 type Session struct {
 	engine      *Engine
 	params      map[string]string
-	typed       *analyze.TypedParameters // nil: there is none
+	typed       *analyze.TypedParameters // nil if there are no typed parameters
 	settings    map[string]string
-	checkedZone string // as a SET of the script that is being checked has it; "": the setting
+	checkedZone string // time zone from a SET in the script being checked, if any
 	env         analyze.Env
-	seen        completion.FileCache // what completion has looked at
-	text        string               // of the statement that runs
-	job         *Job                 // that the session runs; nil: none
-	out         statementResult      // of the same
+	seen        completion.FileCache // files inspected for completion
+	text        string               // text of the running statement
+	job         *Job                 // the job that this session runs, or nil
+	out         statementResult      // result of the running statement
 	forbidden   restrictions
-	stdinTaken  bool              // standard input has the script
-	postgres    *pgcatalog.Client // the client that speaks the protocol of PostgreSQL; nil: it is another
+	stdinTaken  bool              // the script is read from standard input
+	postgres    *pgcatalog.Client // nil unless the client uses the PostgreSQL protocol
 }
 
-// NewSession begins a session. params are the values of $name.
+// NewSession starts a session. params holds the values of $name parameters.
 func (e *Engine) NewSession(params map[string]string) *Session {
 	return &Session{engine: e, params: params, settings: map[string]string{}}
 }
@@ -185,7 +188,7 @@ func (s *Session) Set(name, value string) error {
 	return nil
 }
 
-// SetParam gives $name a value, for later statements.
+// SetParam sets the value of $name for later statements.
 func (s *Session) SetParam(name, value string) {
 	if s.params == nil {
 		s.params = map[string]string{}
@@ -193,27 +196,30 @@ func (s *Session) SetParam(name, value string) {
 	s.params[name] = value
 }
 
-// ReserveStdin notes that standard input has the script: FROM stdin would take statements for data.
+// ReserveStdin records that the script is read from standard input. FROM stdin is then rejected,
+// because it would consume statements as data.
 func (s *Session) ReserveStdin() { s.stdinTaken = true }
 
-// SetPostgresClient tells who asks by the protocol of PostgreSQL. Names of types and a few functions then mean what they do there: int8 has 64 bits.
+// SetPostgresClient identifies the session's client as using the PostgreSQL protocol. Type names
+// and a few functions then have their PostgreSQL meaning; for example, int8 has 64 bits.
 func (s *Session) SetPostgresClient(c *pgcatalog.Client) { s.postgres = c }
 
-// Params are the values of $name. The caller does not change them.
+// Params returns the values of $name parameters. The caller must not modify the map.
 func (s *Session) Params() map[string]string { return s.params }
 
-// Files lists the files of the store, as Engine.Files does.
+// Files lists the files in the store. See [Engine.Files].
 func (s *Session) Files(ctx context.Context, pattern string) ([]sdfs.FileInfo, error) {
 	return s.engine.Files(ctx, pattern)
 }
 
-// OpenStore returns the file store, made if it does not exist yet. The engine closes it.
+// OpenStore returns the file store, creating it if necessary. The engine closes it.
 func (s *Session) OpenStore(ctx context.Context) (*sdfs.Store, error) {
 	return s.engine.store.Open(ctx)
 }
 
-// Complete returns what fits at a byte offset of a text, which may hold several statements, unfinished or wrong in any way. It leaves the session as it is.
-// It offers nothing for a text that is too large for the memory limits.
+// Complete returns the completions at a byte offset in text, which may contain several statements
+// and may be incomplete or invalid. It does not modify the session. It returns no completions if
+// text is too large for the memory limits.
 func (s *Session) Complete(ctx context.Context, text string, cursor int) completion.Completion {
 	cfg := s.engine.cfg
 	budget := newPlanningBudget(s)
@@ -232,10 +238,11 @@ func (s *Session) Complete(ctx context.Context, text string, cursor int) complet
 	}, text, cursor)
 }
 
-// Lets lists the names that LET has defined, in order.
+// Lets returns the names defined by LET, in order.
 func (s *Session) Lets() []string { return s.env.Lets() }
 
-// timeZone is the one of the session, or "" for UTC. While a script is checked it is the one that the statement at hand will find.
+// timeZone returns the session's time zone, or "" for UTC. While a script is being checked, it
+// returns the time zone that will be in effect for the current statement.
 func (s *Session) timeZone() string {
 	name, err := expr.ZoneName(cmp.Or(s.checkedZone, s.settings["timezone"], "UTC"))
 	if err != nil || name == "UTC" {
@@ -258,13 +265,13 @@ func (s *Session) memoryLimit() int64 {
 			return n
 		}
 	}
-	if s.engine.cfg.MemoryLimit != 0 || s.engine.cfg.Remote { // each node knows its own memory
+	if s.engine.cfg.MemoryLimit != 0 || s.engine.cfg.Remote { // each node determines its own default
 		return s.engine.cfg.MemoryLimit
 	}
 	return defaultMemoryLimit()
 }
 
-// rowLimit is the most rows a query may hand out; 0 is without limit.
+// rowLimit returns the maximum number of rows that a query may return, or 0 for no limit.
 func (s *Session) rowLimit() int64 {
 	n, err := strconv.ParseInt(s.settings["row_limit"], 10, 64)
 	if err != nil {

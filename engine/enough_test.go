@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// TestEnough: once all rows that are wanted are there a query ends, though others of its tasks would read on for years, and drop all they read.
+// A query ends as soon as its LIMIT is satisfied, even if other tasks could keep scanning and
+// filtering indefinitely.
 func TestEnough(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for src, want := range map[string]string{
@@ -46,7 +47,8 @@ func TestEnough(t *testing.T) {
 	}
 }
 
-// TestEnoughBeforeFault: a bad row is no error of who has enough of the rows before it, however far others of its tasks have read.
+// A bad row is not an error if the LIMIT is satisfied by earlier rows, no matter how far other
+// tasks have read ahead.
 func TestEnoughBeforeFault(t *testing.T) {
 	t.Chdir(t.TempDir())
 	var text strings.Builder

@@ -10,9 +10,9 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// explain shows a query at each hop: as bound, as optimised, as stages. With
-// ANALYZE it runs the query, writing nothing but what INTO and TEE write, and
-// shows what each operator of the stages did.
+// explain shows a query's bound plan, optimized plan and stages. With ANALYZE it also runs the
+// query and shows per-operator statistics. Result rows are discarded, but INTO and TEE still write
+// their files.
 func (s *Session) explain(ctx context.Context, cat *catalog, m *analyze.Explain, h Handler) error {
 	bound := logical.String(m.Plan)
 	var rules []string
@@ -60,8 +60,8 @@ func (s *Session) explain(ctx context.Context, cat *catalog, m *analyze.Explain,
 	return nil
 }
 
-// PlanHandler is a Handler that shows plans for people in another way than text
-// for programs: plan by plan, whose lines are long and may be cut.
+// A PlanHandler is a Handler that displays plans differently from other text. Plan is called once
+// for each plan and may truncate long lines.
 type PlanHandler interface {
 	Handler
 	Plan(text string) error
@@ -74,22 +74,22 @@ func showPlan(h Handler, text string) error {
 	return h.Text(text)
 }
 
-// ExplainScript explains every query of a script; its other statements run.
+// ExplainScript explains every query in a script and runs the other statements.
 func (s *Session) ExplainScript(ctx context.Context, file, src string, analyze bool, format string, h Handler) error {
 	return s.Run(ctx, file, src, &explainingHandler{Handler: h, analyze: analyze, format: format})
 }
 
-// explainingHandler is a handler whose session explains queries instead of running them.
+// An explainingHandler makes its session explain queries instead of running them.
 type explainingHandler struct {
 	Handler
 	analyze bool
 	format  string
 }
 
-// isExplaining tells whether queries are explained to a handler, not run for it.
+// isExplaining reports whether queries are explained rather than run for h.
 func isExplaining(h Handler) bool { _, ok := h.(*explainingHandler); return ok }
 
-// Watch implements Watcher.
+// Watch implements ProgressWatcher.
 func (x *explainingHandler) Watch(p *Progress) (done func()) { return startProgress(x.Handler, p) }
 
 // Plan implements PlanHandler.

@@ -12,14 +12,15 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// plannedFile is a file that a statement would write if it ran and were not explained: the statements behind it may read it.
+// A plannedFile is a file that an explained statement would write if it ran. Later statements may
+// read the file.
 type plannedFile struct {
 	path  string
 	table *analyze.Table
 }
 
-// notePlannedFiles notes the files that an explained statement would write.
-func (cat *catalog) notePlannedFiles(meaning analyze.Statement) {
+// recordPlannedFiles records the files that an explained statement would write.
+func (cat *catalog) recordPlannedFiles(meaning analyze.Statement) {
 	q, ok := meaning.(*analyze.Query)
 	if !ok {
 		return
@@ -30,7 +31,8 @@ func (cat *catalog) notePlannedFiles(meaning analyze.Statement) {
 	}
 }
 
-// plannedTable returns the table that earlier statements would have written under a path or a pattern; nil: none would.
+// plannedTable returns the table that earlier statements would have written to a path or glob, or
+// nil if there is no such table.
 func (cat *catalog) plannedTable(path string) *analyze.Table {
 	path = canonicalPath(path)
 	var found *analyze.Table
@@ -46,7 +48,7 @@ func (cat *catalog) plannedTable(path string) *analyze.Table {
 	return found
 }
 
-// withColumnsOfBoth is a table with the columns of both.
+// withColumnsOfBoth returns a table with the union of the columns of a and b.
 func withColumnsOfBoth(a, b *analyze.Table) *analyze.Table {
 	if a == nil {
 		return b
@@ -61,7 +63,7 @@ func withColumnsOfBoth(a, b *analyze.Table) *analyze.Table {
 	return &both
 }
 
-// canonicalPath makes the spellings of a path comparable. A directory keeps its trailing slash.
+// canonicalPath normalizes a path for comparison. A directory keeps its trailing slash.
 func canonicalPath(path string) string {
 	full, changed := registry.Absolute(path)
 	if changed && strings.HasSuffix(path, "/") {

@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/engine"
 )
 
-// TestExplainScript: a statement may read the files that earlier statements would write, by any name, and no others. No file is written.
+// An explained statement can read exactly the files that earlier statements would write, however
+// the path is spelled. No file is written.
 func TestExplainScript(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const write = "FROM range(3) TRANSFORM value AS n, value % 2 AS k INTO "
@@ -48,7 +49,7 @@ func TestExplainScript(t *testing.T) {
 	}
 }
 
-// TestExplainedStream: a query that follows its source can be explained, and not be measured: it has no end.
+// A streaming query can be explained, but not analyzed.
 func TestExplainedStream(t *testing.T) {
 	t.Chdir(t.TempDir())
 	check(t, os.WriteFile("n.csv", []byte("n\n1\n"), 0o600))
@@ -63,7 +64,8 @@ func TestExplainedStream(t *testing.T) {
 	check(t, e.Close())
 }
 
-// TestDotHasEdges: a drawn plan joins the last operator of each stage with the one that receives its rows, as the plan for programs tells.
+// The DOT output connects the last operator of each stage to its receiver, consistent with the JSON
+// plan.
 func TestDotHasEdges(t *testing.T) {
 	const query = "FROM range(9) AS a JOIN range(5) AS b USING (value) UNION ALL (FROM range(4)) AGGREGATE count(*) AS n BY value SORT n"
 	var plan struct {

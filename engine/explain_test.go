@@ -23,8 +23,8 @@ func explained(t *testing.T, query string) string {
 
 const explainInput = "n,s\n1,aa\n2,bbb\n3,c\n"
 
-// What is read and what passes, worked by hand: a number is 8 bytes, a text its
-// length. The scan gives two rows of three, so two thirds of 3·8 + 6 bytes.
+// The expected sizes are derived as follows: a number is 8 bytes and a string is its length. The
+// scan returns two of three rows, so its size is two thirds of 3·8 + 6 bytes.
 func TestExplainAnalyze(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("a.csv", []byte(explainInput), 0o644); err != nil {
@@ -55,8 +55,7 @@ stage 0: 1 task
 	}
 }
 
-// Operators name the columns that they work by, whatever lies between them and
-// where a column comes from.
+// Operators show column names, regardless of intervening operators or where a column comes from.
 func TestExplainAnalyzeNamesColumns(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("a.csv", []byte(explainInput), 0o644); err != nil {

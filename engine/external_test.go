@@ -26,13 +26,14 @@ import (
 	"github.com/rainsql/rainsql/test/objectstore"
 )
 
-// outside starts a web server over the working folder and an object store, and an engine that reaches both.
+// outside starts an HTTP server for the working directory, an object store, and an engine that can
+// reach both.
 func outside(t *testing.T) (web string, objects *objectstore.Server, e *engine.Engine, log *bytes.Buffer) {
 	t.Helper()
 	t.Chdir(t.TempDir())
 	files := http.FileServer(http.Dir("."))
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Query().Has("whole") { // as servers do that know no ranges
+		if r.URL.Query().Has("whole") { // simulate a server without range support
 			r.Header.Del("Range")
 		}
 		files.ServeHTTP(w, r)
@@ -53,7 +54,7 @@ func outside(t *testing.T) (web string, objects *objectstore.Server, e *engine.E
 
 func ask(t *testing.T, e *engine.Engine, query string) (string, error) {
 	t.Helper()
-	h := &told{}
+	h := &recorder{}
 	err := e.NewSession(nil).Run(t.Context(), "test", query, h)
 	return h.String(), err
 }
@@ -78,7 +79,7 @@ func TestExternalSources(t *testing.T) {
 	_, err = member.Write([]byte(text))
 	check(t, errors.Join(err, a.Close()))
 	check(t, os.WriteFile("a.zip", archive.Bytes(), 0o600))
-	check(t, os.WriteFile("packed.csv", packed.Bytes(), 0o600)) // as servers may have it
+	check(t, os.WriteFile("packed.csv", packed.Bytes(), 0o600)) // compressed despite its extension
 	check(t, os.WriteFile("nameless", []byte(text), 0o600))
 	parquet, err := os.ReadFile("a.parquet")
 	check(t, err)
@@ -112,14 +113,14 @@ func TestExternalTargets(t *testing.T) {
 		"FROM './a.csv' TEE INTO 's3://b/never.csv' ASSERT n < 2 INTO 's3://b/all.csv'": "ASSERT",
 		"FROM './a.csv' INTO 's3://b/all.csv' (mode = 'error')":                         "exists already",
 		"FROM './a.csv' INTO 's3://b/all.csv' (mode = 'append')":                        "cannot be extended",
-		"FROM './a.csv' INTO 's3://b/folder/'":                                          "name a file in it",
+		"FROM './a.csv' INTO 's3://b/folder/'":                                          "specify a file in the directory",
 		"FROM './a.csv' INTO 'https://example.org/a.csv'":                               "no files can be written",
 		"FROM './a.csv' INTO 's3://b/x.csv' (roll = '1m')":                              "roll is for queries that FOLLOW",
 		"FROM './a.csv' FOLLOW INTO 's3://b/x.csv'":                                     "a file after the other",
 		"FROM 's3://b/*.csv' FOLLOW INTO 's3://b/' (format = 'csv')":                    "follow what it writes itself",
 		"FROM './a.csv' FOLLOW TEE INTO 's3://b/x/' INTO 'x.csv'":                       "only INTO writes to other systems",
 		"FROM 's3://b/nothing.csv'":                                                     "no file",
-		"FROM '" + web + "/a.csv' FOLLOW":                                               "cannot be followed: its server does not list its files",
+		"FROM '" + web + "/a.csv' FOLLOW":                                               "FOLLOW is not supported because the server cannot list files",
 		"FROM './a.csv' FOLLOW INTO '" + web + "/x/' (roll = '1m', format = 'csv')":     "no files can be written to http",
 		"FROM 'kafka://b/t'":                                                            "not a kind of address",
 	} {
@@ -144,7 +145,7 @@ func TestExternalTargets(t *testing.T) {
 	}
 }
 
-// Passwords, tokens and signatures of addresses are in no output, message, log or state.
+// Passwords, tokens and signatures in URLs never appear in output, messages, logs or state.
 func TestSecretsStaySecret(t *testing.T) {
 	web, objects, e, log := outside(t)
 	check(t, os.WriteFile("a.csv", []byte("n\n1\n2\n"), 0o600))
@@ -159,7 +160,7 @@ func TestSecretsStaySecret(t *testing.T) {
 		"FROM '%s FROM", "LET a = (FROM '%s'); FROM a, a",
 	} {
 		for _, file := range []string{"/a.csv", "/broken.csv", "/none.csv", "/"} {
-			h := &told{}
+			h := &recorder{}
 			err := e.NewSession(nil).Run(t.Context(), "test", strings.ReplaceAll(strings.ReplaceAll(query, "%[1]s", address(file)), "%s", address(file)), h)
 			seen.WriteString(h.String() + strings.Join(h.notices, "\n"))
 			if err != nil {
@@ -188,7 +189,7 @@ func TestSecretsStaySecret(t *testing.T) {
 	}
 }
 
-// A file that changes while it is read is an error, or is read as it was.
+// If a file changes during a read, the query either fails or sees the original contents.
 func TestExternalFileChanges(t *testing.T) {
 	_, objects, e, _ := outside(t)
 	rows := strings.Repeat("1\n", 3<<20)
@@ -230,7 +231,8 @@ func TestExternalNamesAreCompleted(t *testing.T) {
 	}
 }
 
-// A query that follows a bucket reads each new object once, also those that come while it does not run. One with another content is a new one.
+// A query that follows a bucket reads each new object once, including objects added while it was
+// stopped. An object whose contents changed counts as new.
 func TestFollowedObjects(t *testing.T) {
 	_, objects, e, _ := outside(t)
 	want := 0
@@ -243,11 +245,11 @@ func TestFollowedObjects(t *testing.T) {
 			}
 		}
 		var got string
-		for range 100 { // each run ends by its time limit, wherever it has come to
+		for range 100 { // each run ends at its time limit, possibly before it is done
 			if _, err := ask(t, e, "SET time_limit = '100ms'; FROM 's3://b/*.csv' FOLLOW INTO 'all.csv'"); err != nil {
 				t.Fatal(err)
 			}
-			got, _ = ask(t, e, "FROM 'all.csv' AGGREGATE sum(n) AS n") // there may be none yet
+			got, _ = ask(t, e, "FROM 'all.csv' AGGREGATE sum(n) AS n") // the file may not exist yet
 			if got == fmt.Sprintf("n\n%d\n", want) {
 				break
 			}

@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// failedDiskSetup makes the files that the scripts of TestFailedCallsOfDisk read and replace.
+// failedDiskSetup creates the files that the scripts in TestFailedCallsOfDisk read and replace.
 const failedDiskSetup = `
 FROM range(40) TRANSFORM value AS n, value % 3 AS k, 'row ' || value AS s INTO 'in.csv';
 FROM 'in.csv' INTO 'in.parquet'; FROM 'in.csv' INTO 'in.arrow'; FROM 'in.csv' INTO 'in.jsonl.gz';
@@ -23,11 +23,11 @@ FROM 'in.csv' FILTER n < 4 INTO 'out.csv'; FROM 'out.csv' INTO 'out.parquet';
 FROM 'out.csv' INTO 'old/{k}.jsonl';
 CREATE TABLE tab AS SELECT 1 AS n, 'one' AS s; CREATE VIEW few AS SELECT n, s FROM 'in.csv' WHERE n < 5;`
 
-// TestFailedCallsOfDisk has each call of the store's disk fail, in turn, while a script runs. The script fails with that error and leaves the files as they
-// were, or it does all of its work.
+// TestFailedCallsOfDisk fails each disk operation of a script in turn. The script must either
+// return that error and leave the files unchanged, or complete all of its work.
 func TestFailedCallsOfDisk(t *testing.T) {
 	prepared := prepareDisk(t, failedDiskSetup)
-	before := joinErrors(contents(t, prepared.Restart(true, 0)))
+	before := mergePartFiles(contents(t, prepared.Restart(true, 0)))
 	for _, text := range []string{
 		"FROM 'in.csv' AGGREGATE count(*) AS n, sum(n) AS sum BY k SORT k",
 		"FROM 'in.parquet' FILTER n > 3 TRANSFORM s SORT s; FROM 'in.arrow' AGGREGATE max(s) AS s",
@@ -42,10 +42,11 @@ func TestFailedCallsOfDisk(t *testing.T) {
 	} {
 		t.Run(text, func(t *testing.T) {
 			tasks := 2
-			if strings.Contains(text, "INSERT") || strings.Contains(text, "key") || strings.Contains(text, "SUMMARIZE") { // whose rows come in any order, or whose sums differ by it
+			if strings.Contains(text, "INSERT") || strings.Contains(text, "key") || strings.Contains(text, "SUMMARIZE") { // row order or sums would vary with parallelism
 				tasks = 1
 			}
-			// outcome runs the script while one call fails, and returns what it gives and leaves.
+			// outcome runs the script with one failing operation and returns its output and the
+			// resulting files.
 			outcome := func(at int) (calls int, out string, files map[string]string, err error) {
 				disk := prepared.Restart(true, 0)
 				cfg := Store(disk).Store
@@ -63,12 +64,12 @@ func TestFailedCallsOfDisk(t *testing.T) {
 				})
 				mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 				defer mem.AssertSize(t, 0)
-				e, h := engine.New(engine.Config{Files: store.Store, Alloc: mem, Parallelism: tasks, SplitBytes: 100}), &told{}
+				e, h := engine.New(engine.Config{Files: store.Store, Alloc: mem, Parallelism: tasks, SplitBytes: 100}), &recorder{}
 				err = errors.Join(e.NewSession(nil).Run(t.Context(), "test.rql", text, h), e.Close())
 				calls = disk.Ops() - from
 				disk.SetHook(nil)
-				_ = store.Close() // after a failed write it may not be able to: the next process recovers
-				return calls, h.String(), joinErrors(contents(t, disk.Restart(true, 0))), err
+				_ = store.Close() // may fail after a failed write; the next process recovers
+				return calls, h.String(), mergePartFiles(contents(t, disk.Restart(true, 0))), err
 			}
 			calls, wantOut, after, err := outcome(0)
 			if err != nil {
@@ -96,7 +97,7 @@ func TestFailedCallsOfDisk(t *testing.T) {
 	}
 }
 
-// prepareDisk returns a disk on which a script has made files.
+// prepareDisk returns a disk on which the setup script has run.
 func prepareDisk(t *testing.T, setup string) *disks.Disk {
 	t.Helper()
 	disk := disks.New()

@@ -15,11 +15,11 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// failingHandler notes the calls of a session, and refuses one of them.
+// failingHandler records the calls of a session and fails one of them.
 type failingHandler struct {
-	told
+	recorder
 	calls  []string
-	at     int // the number of the call that fails, from 1; 0: none does
+	at     int // 1-based index of the failing call, or 0
 	tables bool
 }
 
@@ -55,7 +55,6 @@ func (h *failingHandler) Text(text string) error {
 
 func (h *failingHandler) Done(engine.Summary) { h.calls = append(h.calls, "done") }
 
-// failingSink belongs to a failingHandler.
 type failingSink struct{ h *failingHandler }
 
 func (s *failingSink) Write(cols []arrow.Array, rows int) error {
@@ -72,7 +71,8 @@ func (s *failingSink) Commit() error { return s.h.note("commit") }
 func (s *failingSink) Abort() error  { s.h.calls = append(s.h.calls, "abort"); return nil }
 func (*failingSink) Bytes() int64    { return 0 }
 
-// TestFailedCallsOfHandler has each call of a session to its caller fail, in turn. The statement ends with that error, and tells the caller no more than that a result that has begun is void.
+// TestFailedCallsOfHandler fails each Handler call in turn. The statement must return that error
+// and make no further calls, except to abort a started result.
 func TestFailedCallsOfHandler(t *testing.T) {
 	t.Chdir(t.TempDir())
 	text := "k,n\na,1\nb,2\na,3\nb,x\n"

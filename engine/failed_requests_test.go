@@ -18,16 +18,17 @@ import (
 	"github.com/rainsql/rainsql/test/objectstore"
 )
 
-// TestRefusedRequests has an object store refuse each request, in turn, while a query reads its objects, follows them or writes some. The query ends with that error. Another system than the
-// object store has not changed then, and no upload is left.
+// TestRefusedRequests makes an object store reject each request in turn while a query reads,
+// follows or writes objects. The query must return that error, change no other storage, and leave
+// no incomplete upload.
 func TestRefusedRequests(t *testing.T) {
 	drain := make(chan struct{})
 	close(drain)
 	for _, tc := range []struct {
 		text string
 		job  bool
-		out  string            // rows
-		new  map[string]string // objects and stored files
+		out  string            // expected rows
+		new  map[string]string // expected new objects and stored files
 	}{
 		{text: "FROM 's3://b/in/*.csv' SORT n", out: "n,s\n1,x\n2,y\n3,z\n"},
 		{text: "FROM 's3://b/nameless' SORT line DESC", out: "line\nn\n8\n7\n"},
@@ -49,7 +50,7 @@ func TestRefusedRequests(t *testing.T) {
 				}
 				return false, false
 			}
-			cfg, h := Store(disk), &told{}
+			cfg, h := Store(disk), &recorder{}
 			cfg.Parallelism, cfg.External = 1, places.NewExternalClients(external.Access{Getenv: objects.Getenv})
 			e := engine.New(cfg)
 			if tc.job {

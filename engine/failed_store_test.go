@@ -20,7 +20,7 @@ import (
 	"github.com/rainsql/rainsql/test/stores"
 )
 
-// storeCalls are the calls of a store, in order, with the code that made each.
+// storeCalls records the calls to a store, in order, with their call sites.
 type storeCalls []struct{ call, from string }
 
 func (c *storeCalls) add(call string) {
@@ -28,7 +28,8 @@ func (c *storeCalls) add(call string) {
 	*c = append(*c, struct{ call, from string }{call, fmt.Sprint(call, stack[:runtime.Callers(1, stack[:])])})
 }
 
-// worthFailing yields the numbers of those calls, from 1, that are the first or the last of a piece of code: those between fail as these do.
+// worthFailing yields the 1-based indexes of the first and last call from each call site. The calls
+// in between would fail in the same way.
 func (c storeCalls) worthFailing(yield func(int, string) bool) {
 	first, last := map[string]int{}, map[string]int{}
 	for i, call := range c {
@@ -43,14 +44,14 @@ func (c storeCalls) worthFailing(yield func(int, string) bool) {
 	}
 }
 
-// storeUse is something that a session does with the file store.
+// A storeUse is a session operation that uses the file store.
 type storeUse struct {
 	name   string
-	spared string // calls that may fail unnoticed
-	do     func(ctx context.Context, s *engine.Session, h *told) error
+	spared string // calls whose failure may be ignored
+	do     func(ctx context.Context, s *engine.Session, h *recorder) error
 }
 
-// storeUses are scripts, and what other packages ask of a session.
+// storeUses returns scripts and the Session methods that other packages call.
 func storeUses() (list []storeUse) {
 	for _, text := range []string{
 		"FROM 'in.csv' AGGREGATE count(*) AS n, sum(n) AS sum BY k SORT k", "FROM 'more/*.csv' SORT n; FROM 'in.parquet' FILTER n > 37 TRANSFORM s SORT s",
@@ -63,27 +64,27 @@ func storeUses() (list []storeUse) {
 		spared := ""
 		switch {
 		case strings.Contains(text, "key ="):
-			spared = "Open" // it plans again if it has not found the file that is there
+			spared = "Open" // an upsert replans if it missed an existing file
 		case strings.Contains(text, "JOB"):
-			spared = "Read" // whoever runs the job reports it
+			spared = "Read" // the error is reported when the job runs
 		}
-		list = append(list, storeUse{text, spared, func(ctx context.Context, s *engine.Session, h *told) error { return s.Run(ctx, "test", text, h) }})
+		list = append(list, storeUse{text, spared, func(ctx context.Context, s *engine.Session, h *recorder) error { return s.Run(ctx, "test", text, h) }})
 	}
 	return append(list,
-		storeUse{"the columns of a script", "", func(ctx context.Context, s *engine.Session, h *told) error {
+		storeUse{"the columns of a script", "", func(ctx context.Context, s *engine.Session, h *recorder) error {
 			columns, err := s.Schema(ctx, "FROM 'in.csv' INTO 'new.csv'; FROM 'new.csv' JOIN few USING (n) TRANSFORM n, k")
 			fmt.Fprint(&h.out, columns)
 			return err
 		}},
-		storeUse{"explained statements", "", func(ctx context.Context, s *engine.Session, h *told) error {
+		storeUse{"explained statements", "", func(ctx context.Context, s *engine.Session, h *recorder) error {
 			return s.ExplainScript(ctx, "test", "FROM 'in.csv' INTO 'new.csv'; FROM 'new.csv' FILTER n > 3", false, "", h)
 		}},
-		storeUse{"tables and views", "", func(ctx context.Context, s *engine.Session, h *told) error {
+		storeUse{"tables and views", "", func(ctx context.Context, s *engine.Session, h *recorder) error {
 			tables, err := s.UserTables(ctx, false)
 			fmt.Fprint(&h.out, tables)
 			return err
 		}},
-		storeUse{"rows of a client", "", func(ctx context.Context, s *engine.Session, _ *told) error {
+		storeUse{"rows of a client", "", func(ctx context.Context, s *engine.Session, _ *recorder) error {
 			sink, err := s.StoreRows(ctx, "sent.parquet", types.Schema{{Name: "n", Type: types.INT}})
 			if err != nil {
 				return err
@@ -95,16 +96,16 @@ func storeUses() (list []storeUse) {
 			}
 			return sink.Commit()
 		}},
-		storeUse{"a file of a client that goes", "", func(ctx context.Context, s *engine.Session, _ *told) error { return s.RemoveStored(ctx, "out.csv") }},
+		storeUse{"a file of a client that goes", "", func(ctx context.Context, s *engine.Session, _ *recorder) error { return s.RemoveStored(ctx, "out.csv") }},
 	)
 }
 
-// TestFailedCallsOfStore has each call of the file store fail, in turn, or end the context of its caller, while a session uses it. The session returns that
-// error and leaves the files as they were, or it does all of its work.
+// TestFailedCallsOfStore fails or cancels each file store call in turn. The session must either
+// return that error and leave the files unchanged, or complete all of its work.
 func TestFailedCallsOfStore(t *testing.T) {
 	disk := prepareDisk(t, failedDiskSetup)
 	check(t, runCounts(Store(disk), nil, nil))
-	before := joinErrors(contents(t, disk.Restart(true, 0)))
+	before := mergePartFiles(contents(t, disk.Restart(true, 0)))
 	broken, stopped := errors.New("the store is broken"), errors.New("the caller has gone")
 	for _, remote := range []bool{false, true} {
 		for _, use := range storeUses() {
@@ -132,13 +133,13 @@ func TestFailedCallsOfStore(t *testing.T) {
 					defer mem.AssertSize(t, 0)
 					ecfg := engine.Config{Files: store, Alloc: mem, Parallelism: 1, Remote: remote, Jobs: &notedJobs{}}
 					if remote {
-						ecfg.Run = (&elsewhere{files: store}).run
+						ecfg.Run = (&fakeCluster{files: store}).run
 					}
-					e, h := engine.New(ecfg), &told{}
+					e, h := engine.New(ecfg), &recorder{}
 					err = use.do(ctx, e.NewSession(nil), h)
 					gate.SetGate(nil)
 					check(t, errors.Join(e.Close(), store.Close(), own.Close()))
-					return calls, h.String(), joinErrors(contents(t, disk.Restart(true, 0))), err
+					return calls, h.String(), mergePartFiles(contents(t, disk.Restart(true, 0))), err
 				}
 				calls, wantOut, after, err := outcome(0, false)
 				if err != nil || len(calls) == 0 {

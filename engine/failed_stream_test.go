@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/test/stores"
 )
 
-// joinedRows joins the files of each folder, whose names and rows depend on chance. The state of streams is left out.
+// joinedRows merges the files of each directory, because their names and contents are
+// nondeterministic. It omits stream state.
 func joinedRows(files map[string]string) map[string]string {
 	all := map[string]string{}
 	for name, text := range files {
@@ -36,8 +37,8 @@ func joinedRows(files map[string]string) map[string]string {
 	return all
 }
 
-// TestStreamSurvivesFailedStore has each call of the file store fail, in turn, while a stream or a job goes on that has run before. That ends it with the error, and it is started again.
-// In the end the store has each row once.
+// TestStreamSurvivesFailedStore fails each file store call in turn while a stream or job resumes.
+// After the failure and a restart, the store must contain each row exactly once.
 func TestStreamSurvivesFailedStore(t *testing.T) {
 	t.Chdir(t.TempDir())
 	size := events(t, rand.New(rand.NewPCG(19, 20)), 12)
@@ -50,7 +51,7 @@ func TestStreamSurvivesFailedStore(t *testing.T) {
 	for _, tc := range []struct {
 		text  string
 		job   bool
-		other string // another stream that has run before, in place of this one
+		other string // a different stream to run first, instead of this one
 	}{
 		{text: "FROM './ev.csv' FOLLOW TEE INTO 'tee.csv' FILTER n > 3 INTO 'out.csv'"},
 		{text: "FROM './ev.csv' " + windows + "INTO 'out/' (format = 'csv', roll = '200B')"},
@@ -60,7 +61,7 @@ func TestStreamSurvivesFailedStore(t *testing.T) {
 		{text: "FROM 'ev.csv' (on_error = 'skip') FOLLOW AGGREGATE count(*) AS c BY k INTO 'out.csv'", job: true},
 	} {
 		t.Run(tc.text, func(t *testing.T) {
-			// follow runs the stream over a part of the rows while a call of the store fails.
+			// follow runs the stream over part of the input with one failing store call.
 			follow := func(text string, disk *disks.Disk, cuts []int64, at int) (calls storeCalls, err error) {
 				cfg := Store(disk)
 				own, err := sdfs.Open(t.Context(), cfg.Store)
@@ -108,7 +109,7 @@ func TestStreamSurvivesFailedStore(t *testing.T) {
 			for at, what := range calls.worthFailing {
 				disk := begun.Restart(true, 0)
 				_, err := follow(tc.text, disk, []int64{2 * size / 3, size}, at)
-				if err == nil && !strings.HasPrefix(what, "Read") { // one file is opened, and some rows are read, only to tell the user of new columns
+				if err == nil && !strings.HasPrefix(what, "Read") { // errors are ignored while checking a file for new columns
 					if sparedFiles++; tc.other == "" || !strings.HasPrefix(what, "Open") || sparedFiles > 1 {
 						t.Errorf("%s: there is no error", what)
 					}

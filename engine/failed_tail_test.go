@@ -17,10 +17,10 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// failingTail finds nothing, and has errors.
+// failingTail is a Tail that finds no data and returns the configured errors.
 type failingTail struct {
 	find, skip, wait, close error
-	waits                   int // that end without an error before
+	waits                   int // number of waits that succeed first
 }
 
 func (t *failingTail) FindNewRanges(context.Context) ([]tails.FileRange, error) { return nil, t.find }
@@ -31,12 +31,13 @@ func (t *failingTail) Lag() (int64, int)                                        
 func (t *failingTail) Close() error                                             { return t.close }
 func (t *failingTail) WaitForChange(context.Context) error {
 	if t.waits--; t.waits >= 0 {
-		return context.Canceled // as where another source has news
+		return context.Canceled // as if another source had new data
 	}
 	return t.wait
 }
 
-// TestFailedTail: a query ends with the error of a source that it follows, whichever call returns it. If its file has changed, a query that keeps its progress goes on, but not for ever.
+// A query fails with any error returned by a followed source. If the file has changed, a
+// checkpointed query restarts, but only a limited number of times.
 func TestFailedTail(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("n.csv", []byte("n\n1\n"), 0o600); err != nil {
@@ -47,7 +48,7 @@ func TestFailedTail(t *testing.T) {
 		text  string
 		tail  failingTail
 		want  error
-		begun int // times
+		begun int // expected number of starts
 	}{
 		"no error":                           {"FOLLOW", failingTail{find: io.EOF}, nil, 1},
 		"it cannot be read":                  {"FOLLOW", failingTail{find: broken}, broken, 1},
@@ -75,7 +76,6 @@ func TestFailedTail(t *testing.T) {
 	}
 }
 
-// droppingHandler drops what it is told.
 type droppingHandler struct{}
 
 func (droppingHandler) Rows(types.Schema) (connect.Sink, error) { return &droppedRows{}, nil }

@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// in runs a script whose % is dir, on two cores, and returns the rows without the header.
+// in runs a script on two cores, with % replaced by dir, and returns the rows without the header.
 func in(t *testing.T, dir, text string) string {
 	t.Helper()
 	out, err := enginetest.Run(t, engine.Config{Parallelism: 2}, nil, "test.rql", strings.ReplaceAll(text, "%", filepath.ToSlash(dir)))
@@ -28,10 +28,10 @@ func in(t *testing.T, dir, text string) string {
 
 // row is a row of the table that sample writes.
 type row struct {
-	n, v int64  // v is shuffled, and has each value several times
-	null bool   // v and what is made of it are NULL
+	n, v int64  // v is shuffled and has duplicates
+	null bool   // v and the columns derived from it are NULL
 	nan  bool   // f is NaN
-	text string // v in digits, which s ends with
+	text string // v in decimal; the suffix of s
 }
 
 func (r row) f() float64 {
@@ -45,7 +45,8 @@ func (r row) group() int64 { return r.n * 31 % 1009 }
 
 const sampled = 300_000
 
-// sample writes n, v, f, s (a text of v), g, the text t of n and the DECIMAL d to %/t.parquet, and returns the same rows.
+// sample writes a test table to %/t.parquet and returns its rows. The columns are n, v, f, s (a
+// string derived from v), g, t (a string derived from n) and the DECIMAL d.
 func sample(t *testing.T, dir string) []row {
 	t.Helper()
 	in(t, dir, fmt.Sprintf(`FROM range(%d) TRANSFORM value AS n, value * 7919 - value * 7919 // 50021 * 50021 AS v
@@ -61,19 +62,19 @@ func sample(t *testing.T, dir string) []row {
 	return rows
 }
 
-// keys compare rows by a column.
+// keys maps column names to comparison functions.
 var keys = map[string]func(a, b row) int{
 	"v": func(a, b row) int { return cmp.Compare(a.v, b.v) },
 	"s": func(a, b row) int { return cmp.Compare(a.text, b.text) },
 	"f": func(a, b row) int {
-		if a.nan || b.nan { // greater than all numbers
+		if a.nan || b.nan { // NaN is greater than all numbers
 			return cmp.Compare(strconv.FormatBool(a.nan), strconv.FormatBool(b.nan))
 		}
 		return cmp.Compare(a.f(), b.f())
 	},
 }
 
-// inOrder returns the rows in order of a column, with NULLs last, and equal ones as they were.
+// inOrder returns the rows stably sorted by a column, with NULLs last.
 func inOrder(rows []row, key string, desc bool) []row {
 	out, compare := slices.Clone(rows), keys[key]
 	slices.SortFunc(out, func(a, b row) int {
@@ -94,7 +95,7 @@ func inOrder(rows []row, key string, desc bool) []row {
 	return out
 }
 
-// A DECIMAL column is compared with constants that have fewer digits after the point, and more.
+// A DECIMAL column can be compared with constants of a smaller or larger scale.
 func TestDecimalFilters(t *testing.T) {
 	dir := t.TempDir()
 	rows := sample(t, dir)
@@ -118,8 +119,8 @@ func TestDecimalFilters(t *testing.T) {
 	}
 }
 
-// The first rows are those of a whole sort, though the scan passes over rows that cannot be among them: with NULL and NaN, ties, an offset, and a
-// filter or an expression between the scan and the top-k.
+// Top-k matches a full sort even though the scan skips rows. The cases cover NULL, NaN, ties, an
+// offset, and a filter or expression between the scan and the top-k.
 func TestFirstRows(t *testing.T) {
 	dir := t.TempDir()
 	rows := sample(t, dir)
@@ -164,13 +165,14 @@ func TestFirstRows(t *testing.T) {
 	}
 }
 
-// The first rows of each group are those of a sort by group: of equal ones the first in the file, or with rank all of them.
+// Per-group top-k matches a sort by group. Ties keep the first row in the file, or all tied rows
+// for rank.
 func TestFirstRowsOfGroups(t *testing.T) {
 	dir := t.TempDir()
 	rows := sample(t, dir)
 	groups := map[int64][]row{}
 	for _, r := range rows {
-		r.v %= 7 // many are equal
+		r.v %= 7 // create many ties
 		groups[r.group()] = append(groups[r.group()], r)
 	}
 	var byPlace, byRank []string
@@ -207,7 +209,7 @@ func TestFirstRowsOfGroups(t *testing.T) {
 	}
 }
 
-// Medians and quantiles are those of sorted values: NaN is the greatest, NULL none.
+// Medians and quantiles treat NaN as the greatest value and ignore NULL.
 func TestQuantilesOfGroups(t *testing.T) {
 	dir := t.TempDir()
 	groups := map[int64][]float64{}
@@ -235,7 +237,7 @@ func TestQuantilesOfGroups(t *testing.T) {
 	}
 }
 
-// Integer keys are found by an array, a bitmap or a hash table, as their values lie: close together, a little apart, or far.
+// Integer keys use an array, a bitmap or a hash table, depending on how dense the values are.
 func TestIntegerKeys(t *testing.T) {
 	const n, far = 100_000, 1 << 40
 	for _, step := range []int64{1, 50, far} {
@@ -266,7 +268,8 @@ func TestIntegerKeys(t *testing.T) {
 	}
 }
 
-// A scan passes over rows whose key is beyond those of the build side, if the join does not keep them.
+// A scan skips rows whose key is outside the build side's range, unless the join keeps unmatched
+// rows.
 func TestKeysBeyondTheBuildSide(t *testing.T) {
 	dir := t.TempDir()
 	sample(t, dir)
@@ -279,7 +282,7 @@ func TestKeysBeyondTheBuildSide(t *testing.T) {
 		}
 		plan := in(t, dir, "EXPLAIN ANALYZE "+query+"AGGREGATE count(*), sum(a.n), count(t)")
 		all := regexp.MustCompile(` 300,000 +[\d.]+[KM]?B .*scan '[^']*/t.parquet'`).MatchString(plan)
-		if all != (kind != "") { // for RIGHT and FULL the rows are divided by their keys, behind the scan
+		if all != (kind != "") { // RIGHT and FULL joins repartition the rows after the scan
 			t.Errorf("%s JOIN: the scan gave out all rows: %v\n%s", kind, all, plan)
 		}
 	}
@@ -289,7 +292,7 @@ func TestKeysBeyondTheBuildSide(t *testing.T) {
 	}
 }
 
-// apart counts the keys of the last query of TestIntegerKeys.
+// apart counts the distinct keys in the last query of TestIntegerKeys.
 func apart(n int, step int64, ends bool) int {
 	keys := map[string]bool{}
 	for i := range n {
@@ -311,7 +314,7 @@ func apart(n int, step int64, ends bool) int {
 	return len(keys)
 }
 
-// Sums may leave 64 bits on the way, in one group or in many.
+// Intermediate sums may exceed 64 bits, with or without grouping.
 func TestLargeSums(t *testing.T) {
 	const from = "FROM range(1000) EXTEND (9223372036854775807 - value)::DECIMAL(38,0) AS d "
 	for query, want := range map[string]string{ // 1000 · (2⁶³ - 1) - 499,500

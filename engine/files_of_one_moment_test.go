@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/test/stores"
 )
 
-// replaceBoth replaces a.csv and b.csv in one step, by files whose only value is n.
+// replaceBoth atomically replaces a.csv and b.csv with files whose only value is n.
 func replaceBoth(t *testing.T, s *sdfs.Store, n int) {
 	t.Helper()
 	var writers []*sdfs.Writer
@@ -29,8 +29,8 @@ func replaceBoth(t *testing.T, s *sdfs.Store, n int) {
 	check(t, s.Commit(t.Context(), writers...))
 }
 
-// TestFilesOfOneMoment replaces two files together at each call of the store, in turn, while a query reads both: all its rows are from before that, or all are
-// from after it.
+// TestFilesOfOneMoment atomically replaces two files at each store call in turn while a query reads
+// both. The query must see either both old versions or both new ones.
 func TestFilesOfOneMoment(t *testing.T) {
 	for _, query := range []string{
 		"FROM 'a.csv' UNION ALL (FROM 'b.csv')",
@@ -53,7 +53,7 @@ func TestFilesOfOneMoment(t *testing.T) {
 				}
 				return nil
 			})
-			out, err := enginetest.Run(t, engine.Config{Files: store, Parallelism: 1, Remote: true, Run: (&elsewhere{files: store}).run}, nil, "test", query)
+			out, err := enginetest.Run(t, engine.Config{Files: store, Parallelism: 1, Remote: true, Run: (&fakeCluster{files: store}).run}, nil, "test", query)
 			calls = max(calls, gate.Calls())
 			if got := strings.Fields(out); err != nil || !isOfOneMoment(got) {
 				t.Errorf("%s, replaced at call %d, %s: %q, %v", query, at, called, got, err)
@@ -63,7 +63,8 @@ func TestFilesOfOneMoment(t *testing.T) {
 	}
 }
 
-// isOfOneMoment reports whether the words of a result are the header, and the values of both files from before or from after they were replaced.
+// isOfOneMoment reports whether a result consists of the header and either both old values or both
+// new values.
 func isOfOneMoment(words []string) bool {
 	return slices.Equal(words, []string{"n", "1", "1"}) || slices.Equal(words, []string{"n", "2", "2"})
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestMovedFolder: a query goes on with its files when their folder is renamed or lies on another disk, and begins anew with a copy of them.
+// A query resumes if the directory of its files is renamed or moved to another disk, but restarts
+// from scratch on a copy of the files.
 func TestMovedFolder(t *testing.T) {
 	base := t.TempDir()
 	t.Chdir(base)
@@ -37,7 +38,7 @@ func TestMovedFolder(t *testing.T) {
 		e := engine.New(engine.Config{Store: sdfs.Config{Dir: base + "/store"}})
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 		done := make(chan error)
-		go func() { done <- e.NewSession(params).Run(ctx, "test", text, &told{}) }()
+		go func() { done <- e.NewSession(params).Run(ctx, "test", text, &recorder{}) }()
 		store, err := e.Store(t.Context())
 		check(err)
 		for size := int64(0); size < int64(len(want)) && ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
@@ -45,7 +46,7 @@ func TestMovedFolder(t *testing.T) {
 				size = info.Size
 			}
 		}
-		time.Sleep(50 * time.Millisecond) // nothing more comes
+		time.Sleep(50 * time.Millisecond) // verify that no more rows arrive
 		cancel()
 		<-done
 		f, err := store.OpenFile(t.Context(), out)
@@ -65,7 +66,7 @@ func TestMovedFolder(t *testing.T) {
 	add("b/x.csv", "3\n")
 	run("b", "3\n")
 	check(os.CopyFS("c", os.DirFS("b")))
-	run("c", "1\n2\n3\n") // the first files are there: these are others
+	run("c", "1\n2\n3\n") // the originals still exist, so these are different files
 	check(os.RemoveAll("c"))
 	check(os.CopyFS("d", os.DirFS("b")))
 	check(os.RemoveAll("b"))
@@ -75,6 +76,6 @@ func TestMovedFolder(t *testing.T) {
 	want = ""
 	run("d", "id\n2\n3\n4\n")
 	check(os.Rename("d", "e"))
-	params["least"] = "3" // another query
+	params["least"] = "3" // a different query
 	run("e", "3\n4\n")
 }

@@ -7,14 +7,14 @@ import (
 	"github.com/rainsql/rainsql/engine"
 )
 
-// afterFirstStatement is a handler that runs a function between two statements of a script.
+// afterFirstStatement is a handler that calls a function between two statements of a script.
 type afterFirstStatement struct {
-	told
+	recorder
 	run func()
 }
 
 func (h *afterFirstStatement) Done(sum engine.Summary) {
-	if h.told.Done(sum); len(h.sums) == 1 {
+	if h.recorder.Done(sum); len(h.sums) == 1 {
 		h.run()
 	}
 }

@@ -16,7 +16,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// TestAwaitedSources: a query waits until the first rows tell the columns of its source, unless something else is wrong with it.
+// A query waits for the first rows to infer the schema of its source, unless it has some other
+// error.
 func TestAwaitedSources(t *testing.T) {
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)
@@ -42,7 +43,7 @@ func TestAwaitedSources(t *testing.T) {
 			if tc.first != "" {
 				put(t, store.Store, tc.name, tc.first, sdfs.Replace)
 			}
-			h, ended := &told{}, make(chan error, 1)
+			h, ended := &recorder{}, make(chan error, 1)
 			go func() {
 				text := "FROM '" + tc.name + "' " + tc.options + " FOLLOW " + tc.verbs + " TRANSFORM n, typeof(n) AS t LIMIT 1"
 				ended <- e.NewSession(nil).Run(t.Context(), "test", text, h)
@@ -64,26 +65,26 @@ func TestAwaitedSources(t *testing.T) {
 	}
 }
 
-// TestWaitEndsByTimeLimit: a file that never comes is waited for as long as time_limit says. That is no error.
+// A query waits for a missing file until time_limit and then ends without an error.
 func TestWaitEndsByTimeLimit(t *testing.T) {
 	t.Chdir(t.TempDir())
 	synctest.Test(t, func(t *testing.T) {
 		begin := time.Now()
 		s := engine.New(engine.Config{}).NewSession(nil)
 		check(t, s.Set("time_limit", "3s"))
-		if err := s.Run(t.Context(), "test", "FROM './none.csv' FOLLOW", &told{}); err != nil || time.Since(begin) != 3*time.Second {
+		if err := s.Run(t.Context(), "test", "FROM './none.csv' FOLLOW", &recorder{}); err != nil || time.Since(begin) != 3*time.Second {
 			t.Errorf("%v after %v", err, time.Since(begin))
 		}
 		check(t, s.Set("time_limit", "0s"))
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if err := s.Run(ctx, "test", "FROM './none.csv' FOLLOW", &told{}); !errors.Is(err, context.DeadlineExceeded) {
+		if err := s.Run(ctx, "test", "FROM './none.csv' FOLLOW", &recorder{}); !errors.Is(err, context.DeadlineExceeded) {
 			t.Errorf("0s is no limit: %v", err)
 		}
 	})
 }
 
-// TestDeclaredTypesNeedNoRows: a query does not wait for the first row of a csv if the options have the type of each column.
+// A query does not wait for the first CSV row if the options declare every column type.
 func TestDeclaredTypesNeedNoRows(t *testing.T) {
 	for columns, want := range map[string]bool{"n INT": true, "n INT, s STRING": false} {
 		synctest.Test(t, func(t *testing.T) {
@@ -91,7 +92,7 @@ func TestDeclaredTypesNeedNoRows(t *testing.T) {
 			store, err := e.Store(t.Context())
 			check(t, err)
 			put(t, store.Store, "a.csv", "n,s\n", sdfs.Replace)
-			h := &told{}
+			h := &recorder{}
 			s := e.NewSession(nil)
 			check(t, s.Set("time_limit", "1s"))
 			check(t, s.Run(t.Context(), "test", "FROM 'a.csv' (columns = ("+columns+")) FOLLOW", h))

@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// TestFollowsAsWritten: a csv that is followed gives the rows that it has without FOLLOW, wherever it ended when an epoch read it.
+// Following a CSV file yields the same rows as reading it without FOLLOW, regardless of epoch
+// boundaries.
 func TestFollowsAsWritten(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{
@@ -40,19 +41,19 @@ func TestFollowsAsWritten(t *testing.T) {
 	}
 }
 
-// TestWhatFollowCannotRead: text in which rows cannot be told from the middle on is refused, with the reason.
+// FOLLOW rejects files whose rows cannot be parsed incrementally, and explains why.
 func TestWhatFollowCannotRead(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for text, why := range map[string]string{
-		"\xFF\xFEa\x00,\x00b\x00\n\x00": "is not written in UTF-8",
-		"a,b\n1,x,10\n2,y,20\n":         "has a header with one name fewer than its rows have fields",
-		"a,b\r1,2\r":                    "has lines that end in CR alone",
+		"\xFF\xFEa\x00,\x00b\x00\n\x00": "the file uses an encoding other than UTF-8",
+		"a,b\n1,x,10\n2,y,20\n":         "the header has one field fewer than the rows",
+		"a,b\r1,2\r":                    "the file has lines that end in CR without LF",
 	} {
 		if err := os.WriteFile("f.csv", []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		_, err := enginetest.Run(t, engine.Config{}, nil, "test", "FROM './f.csv' FOLLOW")
-		if err == nil || !strings.Contains(err.Error(), why+", which FOLLOW cannot read") {
+		if err == nil || !strings.Contains(err.Error(), why+", which FOLLOW does not support") {
 			t.Errorf("%q: %v, not %q", text, err, why)
 		}
 		if strings.Contains(why, "one name fewer") && !strings.Contains(err.Error(), "header = false, skip = 1 and") {
@@ -61,7 +62,8 @@ func TestWhatFollowCannotRead(t *testing.T) {
 	}
 }
 
-// TestFollowsOddText: blanks around fields, comments, and quotes behind a backslash or within fields are read in later rows as in the first ones.
+// Whitespace around fields, comments, escaped quotes and embedded quotes are handled the same way
+// in later rows as in the first rows.
 func TestFollowsOddText(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, tc := range []struct{ text, more, want string }{
@@ -80,7 +82,7 @@ func TestFollowsOddText(t *testing.T) {
 	}
 }
 
-// TestFollowsOtherBytes: columns of UTF-8 are followed beside others.
+// UTF-8 columns can be followed even if other columns use a different encoding.
 func TestFollowsOtherBytes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const text = "a;b\n1;K\xF6ln\n2;Ulm\n"
@@ -96,7 +98,7 @@ func TestFollowsOtherBytes(t *testing.T) {
 	}
 }
 
-// TestPatternsWrittenOtherwise: files that are followed together are read in one way, so they have to be written in one, or the query says it.
+// Files that are followed together must share one CSV dialect, unless the query specifies it.
 func TestPatternsWrittenOtherwise(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{"a.csv": "who;n\nAnn;1\n", "b.csv": "who,n\nBob,2\n"} {
@@ -110,7 +112,8 @@ func TestPatternsWrittenOtherwise(t *testing.T) {
 	}
 }
 
-// TestGoesOnAsWritten: a query that was stopped reads on as it did, though by now the file looks otherwise.
+// A resumed query keeps its original CSV dialect, even if detection would now give a different
+// result.
 func TestGoesOnAsWritten(t *testing.T) {
 	t.Chdir(t.TempDir())
 	g := &growing{t: t}
@@ -129,12 +132,12 @@ func TestGoesOnAsWritten(t *testing.T) {
 	}
 }
 
-// TestNoticeOfOtherBytes: FOLLOW says that it reads only columns of UTF-8 if a file has others, and only then.
+// FOLLOW warns that it reads only UTF-8 columns if and only if the file has other columns.
 func TestNoticeOfOtherBytes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for text, want := range map[string]bool{"a;b\n1;K\xF6ln\n": true, "a;b\n1;Köln\n": false} {
 		check(t, os.WriteFile("f.csv", []byte(text), 0o600))
-		h := &told{}
+		h := &recorder{}
 		e := engine.New(engine.WithCuts(engine.Config{}, func(string) []int64 { return []int64{int64(len(text))} }))
 		check(t, e.NewSession(nil).Run(t.Context(), "test", "FROM './f.csv' FOLLOW TRANSFORM a", h))
 		check(t, e.Close())

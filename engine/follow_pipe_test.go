@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// TestPipeBeginsAndEnds: the rows of a pipe come though they never pause, or end without a line end, and the first line may come alone.
+// Rows from a pipe are delivered even if the input never pauses, lacks a final newline, or starts
+// with a lone first line.
 func TestPipeBeginsAndEnds(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, tc := range []struct{ text, query, want string }{
@@ -51,7 +52,7 @@ func TestPipeBeginsAndEnds(t *testing.T) {
 	}
 }
 
-// TestQueryEndsBeforePipe: a query that has all its rows does not wait for the end of its pipe.
+// A query that has reached its LIMIT does not wait for its pipe to close.
 func TestQueryEndsBeforePipe(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := syscall.Mkfifo("p", 0o600); err != nil {

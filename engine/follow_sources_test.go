@@ -16,10 +16,11 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// TestFollowedFormats: while a query runs, its file gets each further text. A LIMIT ends the query with the last row, so a row that comes twice shows.
+// TestFollowedFormats appends to a file in parts, separated by ~, while a query follows it. A LIMIT
+// ends the query at the last row, which exposes duplicates.
 func TestFollowedFormats(t *testing.T) {
 	folder := t.TempDir()
-	var all sync.WaitGroup // most of the time passes between the parts of a file
+	var all sync.WaitGroup // run cases concurrently, because they mostly sleep
 	defer all.Wait()
 	access := func(path string) string {
 		return `10.0.0.2 - - [10/Mar/2026:13:55:37 +0000] "GET ` + path + ` HTTP/1.1" 200 10 "-" "curl/8"` + "\n"
@@ -29,7 +30,7 @@ func TestFollowedFormats(t *testing.T) {
 		{"level=info n=1\n~level=warn n=2\nlev~el=warn n=3\n", "(format = 'logfmt') FOLLOW LIMIT 3", "level,n\ninfo,1\nwarn,2\nwarn,3\n"},
 		{"Mar  1 10:00:00 h app[1]: one\n~Mar  1 10:00:01 h app[1]: two\n", "(format = 'syslog') FOLLOW TRANSFORM message, _line AS l LIMIT 2", "message,l\none,1\ntwo,2\n"},
 		{`{"a":1}{"a":2} ~{"a":3}{"a"~:4}`, "(format = 'json') FOLLOW LIMIT 4", "a\n1\n2\n3\n4\n"},
-		// Text that is not whole yet neither stops the query nor tells types and names.
+		// An incomplete row neither stops the query nor affects the inferred names and types.
 		{"{\"id\":1,\"v\":1}\n{\"id\":2,\"v~\":2}\n", "(format = 'jsonl') FOLLOW LIMIT 2", "id,v\n1,1\n2,2\n"},
 		{"id,v\n1,1\n2~,2\n", "(format = 'csv') FOLLOW LIMIT 2", "id,v\n1,1\n2,2\n"},
 		{"id,v\n1,10\n2,-~5\n", "(format = 'csv') FOLLOW EXTEND typeof(v) AS t LIMIT 2", "id,v,t\n1,10,INT\n2,-5,INT\n"},
@@ -55,7 +56,7 @@ func TestFollowedFormats(t *testing.T) {
 				go func() {
 					f, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
 					for _, part := range parts {
-						time.Sleep(150 * time.Millisecond) // the query has read what was there
+						time.Sleep(150 * time.Millisecond) // let the query read the previous part
 						if err == nil {
 							_, err = f.WriteString(part)
 						}
@@ -76,7 +77,7 @@ func TestFollowedFormats(t *testing.T) {
 	}
 }
 
-// TestRewrittenArray: of a JSON array that is written anew with more elements, the new ones come.
+// If a JSON array is rewritten with more elements, only the new elements are emitted.
 func TestRewrittenArray(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write := func(text string) {
@@ -98,7 +99,8 @@ func TestRewrittenArray(t *testing.T) {
 	}
 }
 
-// TestLaterFiles: a csv that appears while the query runs is held to what the first ones were.
+// A CSV file that appears while the query runs must match the dialect and columns of the earlier
+// files.
 func TestLaterFiles(t *testing.T) {
 	for _, tc := range []struct{ later, why string }{
 		{"id;v\n7;70\n", `has the delimiter ";", and the files before have ","`},
@@ -122,7 +124,8 @@ func TestLaterFiles(t *testing.T) {
 	}
 }
 
-// TestFromEnd: FOLLOW FROM END leaves out the rows that are there, but for one that is half-written, and files that come later are read from their beginning.
+// FOLLOW FROM END skips existing rows, except for a partially written one. Files that appear later
+// are read from the start.
 func TestFromEnd(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("a.csv", []byte("id\n1\n2\n3"), 0o600); err != nil {
@@ -144,7 +147,7 @@ func TestFromEnd(t *testing.T) {
 	}
 }
 
-// TestFollowedTwice: each statement of a script follows a file from its beginning.
+// Each statement of a script follows a file from the start.
 func TestFollowedTwice(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("a.csv", []byte("id\n1\n2\n"), 0o600); err != nil {
@@ -156,7 +159,7 @@ func TestFollowedTwice(t *testing.T) {
 	}
 }
 
-// TestFromEndOfFuture: of a file that was waited for, all rows are new.
+// FROM END reads all rows of a file that did not exist when the query started.
 func TestFromEndOfFuture(t *testing.T) {
 	t.Chdir(t.TempDir())
 	time.AfterFunc(200*time.Millisecond, func() { _ = os.WriteFile("a.csv", []byte("id\n1\n2\n"), 0o600) })

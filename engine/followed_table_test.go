@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// writtenTables are the jobs of a cluster that write some files anew in each epoch.
+// writtenTables simulates cluster jobs that rewrite some files in every epoch.
 type writtenTables struct {
 	engine.Jobs
 	tables map[string]string
@@ -19,14 +19,14 @@ type writtenTables struct {
 
 func (j writtenTables) Tables(context.Context) (map[string]string, error) { return j.tables, j.err }
 
-// TestFollowedTable: no query follows a file that a job writes anew, nor one of which the cluster cannot tell.
+// FOLLOW is rejected for a file that a job rewrites, and when the cluster cannot list such files.
 func TestFollowedTable(t *testing.T) {
 	t.Chdir(t.TempDir())
 	sums := map[string]string{"sums.csv": "totals"}
 	for _, tt := range []struct {
 		jobs writtenTables
 		path string
-		want string // "": the query runs
+		want string // expected error, or "" for success
 	}{
 		{writtenTables{tables: sums}, "sums.csv", "sums.csv: job totals writes 'sums.csv' anew for each change"},
 		{writtenTables{tables: sums}, "s*.csv", "s*.csv: job totals writes 'sums.csv' anew for each change"},
@@ -37,10 +37,10 @@ func TestFollowedTable(t *testing.T) {
 	} {
 		e := engine.New(engine.Config{Store: sdfs.Config{Dir: t.TempDir()}, Jobs: tt.jobs})
 		s := e.NewSession(nil)
-		if err := s.Run(t.Context(), "test", "FROM range(3) TEE INTO 'sums.csv' TEE INTO 's1.csv' TEE INTO './rows.csv' INTO 'rows.csv'", &told{}); err != nil {
+		if err := s.Run(t.Context(), "test", "FROM range(3) TEE INTO 'sums.csv' TEE INTO 's1.csv' TEE INTO './rows.csv' INTO 'rows.csv'", &recorder{}); err != nil {
 			t.Fatal(err)
 		}
-		err := s.Run(t.Context(), "test", "FROM '"+tt.path+"' FOLLOW LIMIT 3", &told{})
+		err := s.Run(t.Context(), "test", "FROM '"+tt.path+"' FOLLOW LIMIT 3", &recorder{})
 		if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
 			t.Errorf("%s: %v, not %q", tt.path, err, tt.want)
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/parser"
 )
 
-// TestHintsRun types in what the message about a verb of other languages advises.
+// TestHintsRun runs the queries suggested by the hints for syntax borrowed from other languages.
 func TestHintsRun(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{"a.csv": "k,v\nx,1\nx,2\ny,3\n", "b.csv": "k,w\nx,5\n"} {
@@ -20,7 +20,7 @@ func TestHintsRun(t *testing.T) {
 		}
 	}
 	e := engine.New(engine.Config{})
-	defer e.Close() //nolint:errcheck // it has read only
+	defer e.Close() //nolint:errcheck // read-only
 	for _, query := range []string{
 		"FROM './a.csv' DISTINCT k",
 		"FROM './a.csv' DISTINCT k, v SORT k",
@@ -40,7 +40,7 @@ func TestHintsRun(t *testing.T) {
 			t.Errorf("%s: the hint is %q", query, found.List[0].Hint)
 			continue
 		}
-		if !strings.HasPrefix(advice, "FROM ") { // it is for the words at fault
+		if !strings.HasPrefix(advice, "FROM ") { // the hint replaces only the offending text
 			d := found.List[0]
 			advice = query[:d.Start.Offset] + advice + query[d.End.Offset:]
 		}
@@ -50,7 +50,8 @@ func TestHintsRun(t *testing.T) {
 	}
 }
 
-// TestFollowIntoBraces: columns in the name of a file ask for partition_by, which is for bounded queries and files that roll. Other names in braces are part of the file's.
+// Column names in braces in a target path imply partition_by, which requires a bounded query or
+// rolling files. Other text in braces is part of the file name.
 func TestFollowIntoBraces(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("a.csv", []byte("k,v\nx,1\n"), 0o600); err != nil {
@@ -59,7 +60,7 @@ func TestFollowIntoBraces(t *testing.T) {
 	once := engine.WithCuts(engine.Config{}, func(string) []int64 { return []int64{8} })
 	for _, verbs := range []string{"INTO './{k}.csv'", "INTO './{k}/{v}.csv' (mode = 'replace')", "TEE INTO './{K}.csv' FILTER v > 1", "AGGREGATE count(*) AS n BY k INTO './{k}.csv'"} {
 		_, err := enginetest.Run(t, once, nil, "test", "FROM './a.csv' FOLLOW "+verbs)
-		if err == nil || !strings.Contains(err.Error(), "a file for each value of a column cannot be extended") {
+		if err == nil || !strings.Contains(err.Error(), "a continuous query cannot append to partitioned files") {
 			t.Errorf("%s: %v", verbs, err)
 		}
 	}

@@ -13,7 +13,8 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// TestPathsFromHome: files below ~ are found in the home folder. Rows and messages name them as the query does.
+// Paths that start with ~ resolve to the home directory. Rows and messages show them as written in
+// the query.
 func TestPathsFromHome(t *testing.T) {
 	home := t.TempDir()
 	t.Setenv("HOME", home)

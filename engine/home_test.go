@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// TestUnknownHome: a path in the home directory is an error where that is not known, and no file of the root.
+// If the home directory is unknown, a ~ path is an error and does not resolve to the root
+// directory.
 func TestUnknownHome(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("HOME", "")

@@ -22,7 +22,7 @@ import (
 	"github.com/rainsql/rainsql/engine"
 )
 
-// serveBoth returns an engine that reaches a handler both at the returned URL and at s3://b.
+// serveBoth returns an engine that can reach h both at the returned URL and at s3://b.
 func serveBoth(t *testing.T, h http.HandlerFunc) (e *engine.Engine, url string) {
 	s := httptest.NewServer(h)
 	t.Cleanup(s.Close)
@@ -38,14 +38,14 @@ func numberedRows(rows, v int) string {
 	return b.String()
 }
 
-// rangeStyle is the way in which a server answers range requests.
+// rangeStyle describes how a server responds to range requests.
 type rangeStyle struct {
 	status     int
-	limit      int  // on the length of a range
+	limit      int  // maximum length of a range
 	noSize     bool // Content-Range ends in /*
-	unlabelled bool // there is no Content-Range
-	firstOnly  bool // later ranges get the whole file
-	exactEnd   bool // a range that ends after the file gets status 416
+	unlabelled bool // omit Content-Range
+	firstOnly  bool // later range requests get the whole file
+	exactEnd   bool // a range past the end of the file gets status 416
 }
 
 func (s rangeStyle) serve(w http.ResponseWriter, r *http.Request, body string) {
@@ -96,7 +96,7 @@ func TestRangeStyles(t *testing.T) {
 	}
 }
 
-// The file changes after the first request, and the headers give little or no sign of it.
+// The file changes after the first request, and the headers show little or no sign of the change.
 func TestVersionsAreNotMixed(t *testing.T) {
 	const date = "Mon, 02 Jan 2006 15:04:05 GMT"
 	for name, c := range map[string]struct {
@@ -165,7 +165,8 @@ func TestContentEncodings(t *testing.T) {
 }
 
 func TestZstdContentEncodingWithHugeWindow(t *testing.T) {
-	// A frame with one raw block. The upper five bits of the sixth byte give the window: 2^(10+n) bytes.
+	// A frame with one raw block. The upper five bits of the sixth byte encode the window size,
+	// 2^(10+n) bytes.
 	frame := func(windowLog byte) string {
 		return "\x28\xb5\x2f\xfd\x00" + string([]byte{(windowLog - 10) << 3}) + "\x21\x00\x00n\n1\n"
 	}

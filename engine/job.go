@@ -22,24 +22,25 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// Jobs makes and controls the continuous jobs of a cluster.
+// Jobs creates and controls the continuous jobs of a cluster.
 type Jobs interface {
 	Create(ctx context.Context, name, text string, params, settings map[string]string) error
-	// Replace has a job go on with another text; if there is none of the name, it is created.
+	// Replace changes the query text of a job. It creates the job if it does not exist.
 	Replace(ctx context.Context, name, text string, params, settings map[string]string) error
-	// Folder is where a job keeps its files in the store; "": there is none.
+	// Folder returns the job's directory in the store, or "" if the job does not exist.
 	Folder(ctx context.Context, name string) (string, error)
-	// Control does something with a job: PAUSE, RESUME, DROP or DRAIN.
+	// Control applies an action to a job: PAUSE, RESUME, DROP or DRAIN.
 	Control(ctx context.Context, action, name string) error
 }
 
-// tableJobs are Jobs that know which files jobs write anew in each epoch.
+// tableJobs is implemented by Jobs that know which files are rewritten in every epoch.
 type tableJobs interface {
-	// Tables returns the name of the job by the path of the file.
+	// Tables maps the path of each such file to the name of the job that writes it.
 	Tables(ctx context.Context) (map[string]string, error)
 }
 
-// checkNoTableFollowed refuses to follow a table that a job keeps up to date: each version of it would count as new rows.
+// checkNoTableFollowed rejects FOLLOW on a job's updating result, because every version of the file
+// would be read as new rows.
 func (cat *catalog) checkNoTableFollowed(ctx context.Context, paths []string) error {
 	jobs, ok := cat.jobs.(tableJobs)
 	paths = slices.DeleteFunc(slices.Clone(paths), func(path string) bool { return !registry.Lookup(path).Checkpointed })
@@ -54,8 +55,8 @@ func (cat *catalog) checkNoTableFollowed(ctx context.Context, paths []string) er
 		for _, table := range slices.Sorted(maps.Keys(tables)) {
 			if found, err := doublestar.Match(path, table); found && err == nil || path == table {
 				return &connect.Error{
-					File: path, Msg: fmt.Sprintf("job %s writes '%s' anew for each change, and FOLLOW would count all its rows each time", tables[table], table),
-					Hint: "read it without FOLLOW, or JOIN it, which reads it as it is",
+					File: path, Msg: fmt.Sprintf("job %s rewrites '%s' on every change, so FOLLOW would read all of its rows each time", tables[table], table),
+					Hint: "read it without FOLLOW, or JOIN it to use its current contents",
 				}
 			}
 		}
@@ -63,31 +64,33 @@ func (cat *catalog) checkNoTableFollowed(ctx context.Context, paths []string) er
 	return nil
 }
 
-// Job is a continuous query that a server of a cluster drives.
+// A Job is a continuous query that is run by a cluster server.
 type Job struct {
-	Text             string // a script whose last statement follows its sources
+	Text             string // a script whose last statement uses FOLLOW
 	Params, Settings map[string]string
-	Folder           string          // of the store, where it keeps its frontier and state
-	Drain            <-chan struct{} // closed: it is to write its open windows, and end
-	Report           func(JobStatus) // comes after each epoch
-	// Watch gives a function that returns once the names of the store may have changed since it was called last; nil: nothing tells.
+	Folder           string          // store directory for the job's frontier and state
+	Drain            <-chan struct{} // closed to make the job emit its open windows and stop
+	Report           func(JobStatus) // called after each epoch
+	// Watch returns a function that blocks until the store's namespace may have changed since the
+	// previous call. It is nil if change notifications are not available.
 	Watch func() func(ctx context.Context) error
 
 	// Deprecated: Use Report. Tell is only called if Report is nil.
 	Tell func(JobStatus)
 }
 
-// JobStatus is the progress of a job. Counts are of its whole life: Read is the sum of the rows that were used, filtered out, late, without a time and skipped.
+// JobStatus describes the progress of a job. The counters cover the job's entire lifetime. Read
+// includes rows that were used, filtered out, late, missing an event time, or skipped.
 type JobStatus struct {
 	StreamCounts
 	Filtered  int64
 	Recent    recentRows
-	Lag       int64         // bytes that are not read yet
-	LagTime   time.Duration // for how long there have been any
+	Lag       int64         // unread bytes
+	LagTime   time.Duration // how long there have been unread bytes
 	Files     int
-	State     int64         // bytes
-	Took      time.Duration // by the last epoch
-	Watermark time.Time     // zero: there is none
+	State     int64         // state size in bytes
+	Took      time.Duration // duration of the last epoch
+	Watermark time.Time     // zero if there is no watermark
 
 	// Deprecated: Use StreamCounts, which has the same value.
 	Streamed StreamCounts
@@ -103,16 +106,18 @@ func (j *Job) report(s stream.Status) {
 	})
 }
 
-// ProgressFile is the file in a job's directory that has its checkpoint. The others have its state.
+// ProgressFile is the name of the checkpoint file in a job's directory. The other files there hold
+// the job's state.
 const ProgressFile = stream.CheckpointFile
 
-// MoveJobProgress translates a job's checkpoint for another store, to which its files were copied.
-// before and now are the files of the two stores by name.
+// MoveJobProgress rewrites a job's checkpoint after its files were copied to another store. before
+// and now map names to files in the old and the new store.
 func MoveJobProgress(text []byte, before, now map[string]sdfs.FileInfo) ([]byte, error) {
 	return stream.MoveCheckpoint(text, before, now)
 }
 
-// RunJob drives a job until ctx ends or it is drained, or until it fails. It goes on from the frontier in its folder.
+// RunJob runs a job until ctx is canceled or the job is drained or fails. It resumes from the
+// frontier in the job's directory.
 func (e *Engine) RunJob(ctx context.Context, job Job) error {
 	if job.Report == nil {
 		job.Report = job.Tell
@@ -127,15 +132,15 @@ func (e *Engine) RunJob(ctx context.Context, job Job) error {
 	return s.Run(ctx, "job", job.Text, &jobHandler{log: e.cfg.Log})
 }
 
-// jobHandler is the other end of a job's session: the log.
+// jobHandler is the Handler of a job's session. It writes notices to the log.
 type jobHandler struct{ log *zap.Logger }
 
 func (h *jobHandler) Rows(types.Schema) (connect.Sink, error) {
-	return nil, errkind.Internal.New("internal: a job has a result that it writes nowhere")
+	return nil, errkind.Internal.New("internal: job result has no target")
 }
 func (h *jobHandler) Text(string) error { return nil }
 func (h *jobHandler) Notice(text string) {
-	h.log.Info("a continuous job", zap.String("notice", strings.TrimSpace(text)))
+	h.log.Info("continuous job notice", zap.String("notice", strings.TrimSpace(text)))
 }
 func (h *jobHandler) Done(summary Summary) {}
 
@@ -154,10 +159,10 @@ func (cat *catalog) BeginJobReplacement(ctx context.Context, job string) (done f
 	return done, nil
 }
 
-// done has the message for the new state of a job.
-var done = map[string]string{"PAUSE": "is paused; RESUME JOB has it go on", "RESUME": "goes on", "DROP": "is dropped", "DRAIN": "writes what is open, and is dropped then"}
+// jobActionNotices maps each job action to the notice that confirms it.
+var jobActionNotices = map[string]string{"PAUSE": "is paused; use RESUME JOB to continue", "RESUME": "is resumed", "DROP": "is dropped", "DRAIN": "is draining; it will write its pending results and then be dropped"}
 
-// controlJob does something with a continuous job.
+// controlJob pauses, resumes, drops or drains a continuous job.
 func (s *Session) controlJob(ctx context.Context, cat *catalog, m *analyze.ControlJob, h Handler) error {
 	if err := cat.checkMayAdminister(); err != nil {
 		return err
@@ -165,16 +170,16 @@ func (s *Session) controlJob(ctx context.Context, cat *catalog, m *analyze.Contr
 	if err := cat.jobs.Control(ctx, m.Action, m.Name); err != nil {
 		return err
 	}
-	h.Notice("job " + m.Name + " " + done[m.Action])
+	h.Notice("job " + m.Name + " " + jobActionNotices[m.Action])
 	return nil
 }
 
-// createJob makes a continuous job, or has the one of that name go on with another text.
+// createJob creates a continuous job or replaces the query of an existing job.
 func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.CreateJob, h Handler) error {
 	if err := cat.checkMayAdminister(); err != nil {
 		return err
 	}
-	does, create, begins := "runs", cat.jobs.Create, true
+	does, create, begins := "is running", cat.jobs.Create, true
 	if m.Replace {
 		folder, err := cat.jobs.Folder(ctx, m.Name)
 		if err != nil {
@@ -183,12 +188,12 @@ func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.Create
 		if resumes, err := cat.sources.CheckReplacement(ctx, folder, m); err != nil {
 			return err
 		} else if resumes {
-			does, begins = "has the new text", false
+			does, begins = "is updated", false
 		}
 		create = cat.jobs.Replace
 	}
 	appends := ""
-	if begins { // before the job adds rows
+	if begins { // check before the job appends any rows
 		appends = stream.AppendsNotice(ctx, cat.opener.Store, "job "+m.Name+" ", m.Appends)
 	}
 	params, err := paramsToStore(m.Text, s.params)
@@ -204,19 +209,20 @@ func (s *Session) createJob(ctx context.Context, cat *catalog, m *analyze.Create
 	for _, n := range m.Notices {
 		h.Notice(n)
 	}
-	h.Notice(fmt.Sprintf("job %s %s; rainsql job show %[1]s tells how far it is", m.Name, does))
+	h.Notice(fmt.Sprintf("job %s %s; 'rainsql job show %[1]s' shows its progress", m.Name, does))
 	return nil
 }
 
-// paramsToStore returns the parameters to store with a job, where every reader can see them. One with
-// a secret in a URL is an error if the job uses it, and is omitted otherwise.
+// paramsToStore returns the parameters to store with a job, where any reader can see them. A
+// parameter that contains a URL with a secret is an error if the job uses it and is omitted
+// otherwise.
 func paramsToStore(text string, params map[string]string) (map[string]string, error) {
 	stored := maps.Clone(params)
 	maps.DeleteFunc(stored, func(_, value string) bool { return secrets.Mask(value) != value })
 	tokens, _ := lex.Tokens("job", text)
 	for _, t := range tokens {
 		if name := strings.TrimPrefix(t.Value, "$"); t.Type == lex.Param && stored[name] != params[name] {
-			return nil, fmt.Errorf("the cluster stores a job's parameters, and $%s has a secret in a URL: put the secret into the servers' --secrets file", name)
+			return nil, fmt.Errorf("job parameters are stored in the cluster, but $%s contains a URL with a secret: move the secret to the servers' --secrets file", name)
 		}
 	}
 	return stored, nil

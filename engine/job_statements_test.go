@@ -12,10 +12,10 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// notedJobs are the jobs of a cluster that has one, whose calls are noted. One of them may fail.
+// notedJobs simulates a cluster with one job. It records calls and can fail one of them.
 type notedJobs struct {
 	calls []string
-	fails int // its number, from 1; 0: none
+	fails int // 1-based index of the failing call, or 0
 }
 
 var errNoVoters = errors.New("no server answers")
@@ -49,7 +49,7 @@ const (
 	countsText   = "FROM 'in.csv' FOLLOW AGGREGATE count(*) AS c BY k INTO 'counts.csv'"
 )
 
-// runCounts runs the job that notedJobs has over the present rows of in.csv.
+// runCounts runs the job of notedJobs over the current rows of in.csv.
 func runCounts(cfg engine.Config, params, settings map[string]string) error {
 	drain := make(chan struct{})
 	close(drain)
@@ -57,7 +57,8 @@ func runCounts(cfg engine.Config, params, settings map[string]string) error {
 	return errors.Join(e.RunJob(context.Background(), engine.Job{Text: countsText, Folder: countsFolder, Params: params, Settings: settings, Drain: drain, Report: func(engine.JobStatus) {}}), e.Close())
 }
 
-// TestJobStatements: each statement about jobs asks the cluster for what it says, and tells what has become of it. If a call fails, it ends with that error and says nothing.
+// Each job statement makes the corresponding cluster call and reports the outcome. If a call fails,
+// the statement returns that error and emits no notice.
 func TestJobStatements(t *testing.T) {
 	disk := disks.New()
 	check(t, script(disk, "FROM range(6) TRANSFORM value AS n, value % 2 AS k INTO 'in.csv'"))
@@ -88,8 +89,8 @@ func TestJobStatements(t *testing.T) {
 		{text: "DROP JOB counts", calls: "DROP counts", told: "job counts is dropped"},
 		{text: "DROP JOB counts DRAIN", calls: "DRAIN counts", told: "job counts writes what is open, and is dropped then"},
 	} {
-		run := func(fails int) (*notedJobs, *told, error) {
-			cfg, h := Store(disk.Restart(true, 0)), &told{}
+		run := func(fails int) (*notedJobs, *recorder, error) {
+			cfg, h := Store(disk.Restart(true, 0)), &recorder{}
 			jobs := &notedJobs{fails: fails}
 			cfg.Jobs = jobs
 			e := engine.New(cfg)

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// TestJSONCopy: a copy of JSON has equal values, as Go's package reads them: with each key, null where it was, and all digits.
+// Copying JSON preserves every key, null and digit, as decoded by encoding/json.
 func TestJSONCopy(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for seed := range uint64(60) {
@@ -46,7 +46,7 @@ func TestJSONCopy(t *testing.T) {
 	}
 }
 
-// decoded reads JSON, with numbers as they are written.
+// decoded parses JSON, preserving the text of numbers.
 func decoded(t *testing.T, text []byte) (v any) {
 	t.Helper()
 	d := json.NewDecoder(bytes.NewReader(text))
@@ -57,7 +57,8 @@ func decoded(t *testing.T, text []byte) (v any) {
 	return v
 }
 
-// jsonDocuments makes random rows: half of the files have the same keys in each row, with values of one kind.
+// jsonDocuments generates random rows. In half of the files, all rows have the same keys and value
+// types.
 type jsonDocuments struct{ *rand.Rand }
 
 func (r *jsonDocuments) rows() []map[string]any {
@@ -120,7 +121,7 @@ func (r *jsonDocuments) text(v any) []byte {
 	return text
 }
 
-// file writes the rows as lines, or as an indented array.
+// file encodes the rows as JSON Lines or as an indented array.
 func (r *jsonDocuments) file(rows []map[string]any, document bool) (text []byte) {
 	if document {
 		text, _ = json.MarshalIndent(rows, "", "  ")

@@ -11,8 +11,11 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestLastRows: the last rows of files in the order of time are found from their ends, with equals in the order of the file, and rows that are out of order
-// are not missed. t is value // 3 for the rows 0 to 199,999; row 500 has 66,666 as the last two, and row 777 none.
+// The latest rows of a time-ordered file are found by reading from its end. Ties keep file order,
+// and out-of-order rows are not missed.
+//
+// t is value // 3 for rows 0 to 199,999, except that row 500 has 66,666, like the last two rows,
+// and row 777 has NULL.
 func TestLastRows(t *testing.T) {
 	t.Chdir(t.TempDir())
 	rows := int64(0)
@@ -33,7 +36,7 @@ func TestLastRows(t *testing.T) {
 		run(1, "FROM range(200000) TRANSFORM value AS n, CASE value WHEN 500 THEN 66666 WHEN 777 THEN NULL ELSE value // 3 END AS t, 'line ' || value AS text INTO '"+file+"'")
 		for _, c := range []struct {
 			query, want string
-			most        int64 // rows that are read of a text; 0: all
+			most        int64 // maximum rows read from a text file; 0 means no limit
 		}{
 			{"SORT t DESC LIMIT 4", "n\n500\n199998\n199999\n199995\n", 0},
 			{"FILTER n <> 500 SORT t DESC LIMIT 3 OFFSET 1", "n\n199999\n199995\n199996\n", 0},
@@ -55,7 +58,7 @@ func TestLastRows(t *testing.T) {
 			}
 		}
 	}
-	// Of stored text it is remembered where its splits lie.
+	// The value ranges of splits are cached for text files in the store.
 	e := engine.New(engine.Config{Parallelism: 2, SplitBytes: 8192, Store: sdfs.Config{Dir: "store"}, Run: func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
 		report, err := task.RunGraph(ctx, g, rt, stats)
 		rows = stats.Rows.Load()
@@ -78,7 +81,7 @@ func TestLastRows(t *testing.T) {
 		ask("FROM './"+file+"' INTO '"+file+"'", "", 0)
 		ask(last, "n\n500\n199998\n199999\n", 0)
 		ask(last, "n\n500\n199998\n199999\n", 4000)
-		ask("FROM '"+file+"' FILTER n < 100 SORT t DESC LIMIT 2 TRANSFORM n", "n\n99\n96\n", 0) // the splits with the last rows have none of these
+		ask("FROM '"+file+"' FILTER n < 100 SORT t DESC LIMIT 2 TRANSFORM n", "n\n99\n96\n", 0) // the splits with the latest rows have no matches
 		ask("FROM '"+file+"' FILTER n <> 500 SORT t LIMIT 2 TRANSFORM n", "n\n0\n1\n", 4000)
 		ask("FROM '"+file+"' SORT t + 0 DESC LIMIT 1 TRANSFORM n", "n\n500\n", 0)
 		ask("FROM range(3) TRANSFORM value AS n, 70000 + value AS t, 'new' AS text INTO '"+file+"' (mode = 'append')", "", 0)
@@ -87,7 +90,8 @@ func TestLastRows(t *testing.T) {
 		ask(last, "n\n0\n1\n2\n", 0)
 		ask(last, "n\n0\n1\n2\n", 8000)
 	}
-	// Row groups of 2^20 rows at most: the last is read, and the one with the row that is out of order.
+	// Row groups have at most 2^20 rows. Only the last group and the group with the out-of-order
+	// row are read.
 	run(2, "FROM range(6000000) TRANSFORM value AS n, CASE value WHEN 500 THEN 9000000 ELSE value END AS t INTO './large.parquet'")
 	for _, query := range []string{"SORT t DESC LIMIT 2", "SORT _line DESC LIMIT 2"} {
 		want := map[string]string{"SORT t DESC LIMIT 2": "n\n500\n5999999\n", "SORT _line DESC LIMIT 2": "n\n5999999\n5999998\n"}[query]

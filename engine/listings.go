@@ -16,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// newDescription returns the table of a DESCRIBE without its rows.
+// newDescription returns an empty DESCRIBE result.
 func newDescription() listing.Table { return listing.NewTextTable("column_name", "column_type") }
 
 func (s *Session) describe(schema types.Schema, h Handler) error {
@@ -35,7 +35,8 @@ func (s *Session) show(ctx context.Context, what string, h Handler) error {
 	return errors.Join(sendListing(h, t), err)
 }
 
-// systemListing returns the table of a SHOW. An error beside a table names the missing part.
+// systemListing returns the result of a SHOW statement. If it returns both a table and an error,
+// the error describes what is missing.
 func (s *Session) systemListing(ctx context.Context, what string) (listing.Table, error) {
 	switch what {
 	case "SETTINGS":
@@ -91,8 +92,8 @@ func (cat *catalog) SystemTable(ctx context.Context, name string) (*listing.Tabl
 		return nil, names, nil
 	}
 	t, err := cat.session.systemListing(ctx, strings.ToUpper(name))
-	if err != nil && len(t.Schema) > 0 { // some is missing, such as the tasks of a server that does not answer
-		cat.notices = append(cat.notices, fmt.Sprintf("system.%s is not whole: %s", name, err))
+	if err != nil && len(t.Schema) > 0 { // partial result, for example if a server is unreachable
+		cat.notices = append(cat.notices, fmt.Sprintf("system.%s is incomplete: %s", name, err))
 		err = nil
 	}
 	if err != nil {
@@ -101,7 +102,7 @@ func (cat *catalog) SystemTable(ctx context.Context, name string) (*listing.Tabl
 	return &t, names, nil
 }
 
-// FileListing returns the table of SHOW FILES.
+// FileListing returns the result of SHOW FILES.
 func FileListing(files []sdfs.FileInfo) listing.Table {
 	var l listing.Table
 	l.Column("name", types.STRING)
@@ -115,7 +116,6 @@ func FileListing(files []sdfs.FileInfo) listing.Table {
 	return l
 }
 
-// sendListing hands a listing to the caller.
 func sendListing(h Handler, l listing.Table) error {
 	out, err := h.Rows(l.Schema)
 	if err != nil {

@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/test/syscalls"
 )
 
-// TestLocalFilesOfOneMoment replaces two files of the disk at each system call, in turn, of the goroutine that plans a query over both.
+// TestLocalFilesOfOneMoment replaces two local files at each system call in turn while a query over
+// both is planned.
 func TestLocalFilesOfOneMoment(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write := func(ending, text string) {

@@ -10,8 +10,8 @@ import (
 	"sync"
 )
 
-// MachineMemory is how many bytes the queries of this process may hold: 80% of what the machine, or the control group of this process, has; 0
-// where neither can be told.
+// MachineMemory returns the number of bytes that queries in this process may use: 80% of the
+// machine's memory or of the process's cgroup limit. It returns 0 if neither can be determined.
 func MachineMemory() int64 { return defaultMemoryLimit() }
 
 var defaultMemoryLimit = sync.OnceValue(func() int64 { return usableMemory(os.DirFS("/")) })
@@ -24,8 +24,9 @@ func usableMemory(root fs.FS) int64 {
 	return total / 10 * 8
 }
 
-// cgroupMemoryLimit is the least limit of the control groups that this process is in: containers, and units of systemd with MemoryMax, have one. A
-// process that takes more is killed. 0: there is none.
+// cgroupMemoryLimit returns the lowest memory limit of this process's cgroups, or 0 if there is no
+// limit. Containers and systemd units with MemoryMax set such a limit, and a process that exceeds
+// it is killed.
 func cgroupMemoryLimit(root fs.FS) (least int64) {
 	groups, err := fs.ReadFile(root, "proc/self/cgroup")
 	if err != nil {
@@ -36,7 +37,7 @@ func cgroupMemoryLimit(root fs.FS) (least int64) {
 		if len(parts) < 3 {
 			continue
 		}
-		mount, file := "sys/fs/cgroup", "memory.max" // version 2
+		mount, file := "sys/fs/cgroup", "memory.max" // cgroup v2
 		if parts[1] != "" {
 			mount, file = "sys/fs/cgroup/memory", "memory.limit_in_bytes"
 		}
@@ -62,7 +63,7 @@ func fileNumber(root fs.FS, name string) int64 {
 	}
 	n, err := strconv.ParseInt(strings.TrimSpace(string(b)), 10, 64)
 	if err != nil {
-		return 0 // "max"
+		return 0 // the file contains "max"
 	}
 	return n
 }

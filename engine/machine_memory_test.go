@@ -5,7 +5,7 @@ import (
 	"testing/fstest"
 )
 
-// TestGroupMemory: the least limit of all groups above this process counts, in both versions of control groups.
+// The lowest limit among all ancestor cgroups applies, in both cgroup v1 and v2.
 func TestGroupMemory(t *testing.T) {
 	for name, c := range map[string]struct {
 		files map[string]string
@@ -39,7 +39,8 @@ func TestMemoryOfMachine(t *testing.T) {
 	}
 }
 
-// TestUsableMemory: queries may use 80% of the machine's memory, or of the control group's limit if that is less. They ignore a figure that cannot be read.
+// Queries may use 80% of the machine's memory or of the cgroup limit, whichever is lower.
+// Unreadable values are ignored.
 func TestUsableMemory(t *testing.T) {
 	for _, c := range []struct {
 		machine, group string
@@ -58,7 +59,8 @@ func TestUsableMemory(t *testing.T) {
 	}
 }
 
-// TestMemoryLimitOfSession: the setting comes before the configuration. Without either, the servers of a cluster use their own memory, not the client's.
+// The setting overrides the configuration. If neither is set, cluster servers use their own memory
+// size, not the client's.
 func TestMemoryLimitOfSession(t *testing.T) {
 	for _, tc := range []struct {
 		cfg     Config

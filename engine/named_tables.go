@@ -47,8 +47,9 @@ func nameMatcher(name string, anyCase bool) func(string) bool {
 	return func(s string) bool { return s == name || anyCase && strings.EqualFold(s, name) }
 }
 
-// storedTables returns the tables and views of a name in the store. The store lists by prefix, so
-// each case of the first letter takes one listing, which all lookups of the statement share.
+// storedTables returns the tables and views in the store with the given name. The store lists by
+// prefix, so each case of the first letter needs one listing. All lookups in a statement share the
+// listings.
 func (cat *catalog) storedTables(ctx context.Context, name string, anyCase bool) ([]string, error) {
 	_, size := utf8.DecodeRuneInString(name)
 	var rest strings.Builder
@@ -92,7 +93,7 @@ func (cat *catalog) findTables(ctx context.Context, name string, anyCase bool) (
 	}
 	var names []string
 	isName := nameMatcher(name, anyCase)
-	here, _ := os.ReadDir(".") // a directory that is gone has no tables
+	here, _ := os.ReadDir(".") // a deleted directory has no tables
 	for _, f := range here {
 		switch {
 		case !f.IsDir():
@@ -113,8 +114,8 @@ func (cat *catalog) findTables(ctx context.Context, name string, anyCase bool) (
 	return found, nil
 }
 
-// tablesAmong returns the files whose names match without their extension, and a glob for each
-// matching directory whose files have one format.
+// tablesAmong returns the files whose names match once the extension is removed, plus a glob for
+// each matching directory whose files all have the same format.
 func tablesAmong(names []string, isName func(string) bool) (found []string) {
 	extensions := map[string][]string{} // by directory
 	for _, file := range names {
@@ -165,7 +166,7 @@ func (s *Session) dropTable(ctx context.Context, cat *catalog, m *analyze.DropTa
 	return nil
 }
 
-// maxViewBytes bounds the text of a view.
+// maxViewBytes limits the size of a view definition.
 const maxViewBytes = 1 << 20
 
 // ReadView implements analyze.Catalog.
@@ -178,9 +179,9 @@ func (cat *catalog) ReadView(ctx context.Context, path string) (string, error) {
 	if err != nil {
 		return "", cat.recordFault(err)
 	}
-	defer f.Close() //nolint:errcheck // it was only read
+	defer f.Close() //nolint:errcheck // read-only
 	if f.Size() > maxViewBytes {
-		return "", fmt.Errorf("%s is too long for a view", path)
+		return "", fmt.Errorf("%s is too large to be a view definition", path)
 	}
 	text := make([]byte, f.Size())
 	if _, err := f.ReadAt(text, 0); err != nil && !errors.Is(err, io.EOF) {
@@ -189,7 +190,7 @@ func (cat *catalog) ReadView(ctx context.Context, path string) (string, error) {
 	return string(text), nil
 }
 
-// createView writes the text of a view into the store.
+// createView writes a view definition to the store.
 func (s *Session) createView(ctx context.Context, cat *catalog, m *analyze.CreateView, h Handler) error {
 	if err := cat.checkMayAdminister(); err != nil {
 		return err
@@ -218,7 +219,7 @@ func (s *Session) createView(ctx context.Context, cat *catalog, m *analyze.Creat
 	if err := w.Commit(ctx); err != nil {
 		return err
 	}
-	h.Notice("view " + m.Name + " is kept in the file store, as " + m.Path)
+	h.Notice("view " + m.Name + " is saved in the file store as " + m.Path)
 	if len(others) > 0 { // not an error, because earlier releases accepted the statement
 		h.Notice(fmt.Sprintf("the table '%s' has the same name, so %s is now ambiguous; 'rainsql fs rm %s' removes the view",
 			others[0], m.Name, m.Path))

@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// TestLeastBehindNaN: the least numbers are found in row groups behind many that have only NaN, which is greater than all numbers.
+// The smallest values are found even after many row groups that contain only NaN.
 func TestLeastBehindNaN(t *testing.T) {
 	t.Chdir(t.TempDir())
 	src := "FROM range(1500000) TRANSFORM CASE WHEN value < 700000 THEN 'nan'::FLOAT ELSE value::FLOAT END AS f INTO './f.parquet'; " +

@@ -15,8 +15,8 @@ import (
 	"github.com/rainsql/rainsql/test/objectstore"
 )
 
-// testConcurrentMoves has six writers start on an empty table. In each round, each moves the shared
-// keys 0 to 2 into a new partition and adds a key of its own.
+// testConcurrentMoves starts six writers on an empty table. In every round, each writer moves the
+// shared keys 0 to 2 to a new partition and adds one unique key.
 func testConcurrentMoves(t *testing.T, table string, newEngine func() *engine.Engine) {
 	const writers, rounds = 6, 2
 	glob := strings.Replace(table, "{part}", "*", 1)
@@ -59,7 +59,7 @@ func TestS3ConcurrentPartitionedUpserts(t *testing.T) {
 	})
 }
 
-// A script is planned before it runs, so the upsert has not read the partition that appears.
+// A script is planned before it runs, so the upsert has not read the new partition.
 func TestUpsertKeepsPartitionCreatedAfterPlanning(t *testing.T) {
 	_, _, e, _ := outside(t)
 	for _, dir := range []string{"./t/", "t/", "s3://b/t/"} {
@@ -71,7 +71,7 @@ func TestUpsertKeepsPartitionCreatedAfterPlanning(t *testing.T) {
 	}
 }
 
-// The rows 1, 3 and 5 move in a cycle, 7 moves to a new partition, and the table gains a column.
+// Rows 1, 3 and 5 move in a cycle, row 7 moves to a new partition, and the table gains a column.
 const (
 	rowsBeforeMoves = "FROM range(1, 9) TRANSFORM value AS id, chr(97 + (value - 1) // 2) AS part, DATE '2026-01-31' AS day"
 	movedRows       = "SELECT *, TIMESTAMP '2026-02-01 10:00:00' AS day, 1 AS v " +

@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/engine"
 )
 
-// TestPlanningEnds: constants that take hours are not computed before the query runs, and planning ends with its caller.
+// Expensive constant expressions are not folded during planning, and planning stops when its
+// context is canceled.
 func TestPlanningEnds(t *testing.T) {
 	const hard = "regexp_matches(repeat('a', 60000), '((a{0,100}){0,10}){0,1}[bc]')"
 	e := engine.New(engine.Config{})

@@ -24,32 +24,33 @@ const (
 	maxPlanningText = 4 << 10
 )
 
-// planningBudget limits the time and memory that parsing and planning one script take. It is not safe
-// for concurrent use.
+// A planningBudget limits the time and memory used to parse and plan one script. It is not safe for
+// concurrent use.
 type planningBudget struct {
 	session  *Session
 	src      string
 	checking *ast.Statement // the latest statement that checkScript has started
 
-	memoryLimit int64 // 0 means none
+	memoryLimit int64 // 0 means no limit
 	exempt      int64 // bytes that do not count against memoryLimit
 	used        int64 // the sum of the parts below
 	shared      *op.Memory
-	sharedBytes int64 // held in shared: used, rounded up
+	sharedBytes int64 // bytes reserved in shared: used, rounded up
 	exhausted   error // the first failed reservation
 
 	syntax    int64 // tokens and syntax trees
-	bound     int64 // the plans of all statements, bound before the script runs
+	bound     int64 // plans of all statements, bound before the script runs
 	rebound   int64 // the plan of the current statement, if it was bound again
 	graph     int64 // the current optimized plan and its stage graph
 	collected int64 // the latest result of QueryValues or QueryRows
 
-	// ctx ends when a phase is interrupted, but not when a phase finishes: the analyzer and the files
-	// that it opens keep it for the whole script. It is nil if phases are not limited.
+	// ctx is canceled when a phase is interrupted, but not when a phase finishes, because the
+	// analyzer and the files that it opens keep ctx for the whole script. It is nil if phases are
+	// not limited.
 	ctx       context.Context
 	interrupt context.CancelCauseFunc
-	timeLimit string     // as SET has it
-	timer     *timeLimit // of the current phase
+	timeLimit string     // value of the time_limit setting
+	timer     *timeLimit // timer of the current phase
 	endPhase  func()     // nil outside a phase
 	untimed   bool       // a continuous query is running; its epochs are planned without phases
 }
@@ -74,13 +75,14 @@ func (b *planningBudget) close() {
 	}
 }
 
-// phase runs plan under time_limit and Config.OnPlanning. A phase within another is part of it.
+// phase runs plan under time_limit and Config.OnPlanning. A nested phase counts as part of the
+// outer phase.
 func (b *planningBudget) phase(plan func() error) error {
 	if b.ctx == nil || b.endPhase != nil || b.untimed {
 		return plan()
 	}
 	b.beginPhase()
-	defer func() { b.endPhase() }() // suspend and applySetting replace it
+	defer func() { b.endPhase() }() // suspend and applySetting may replace endPhase
 	err := plan()
 	if b.ctx.Err() != nil {
 		return context.Cause(b.ctx)
@@ -128,7 +130,8 @@ func (b *planningBudget) useSessionLimits() {
 	b.exempt = freePlanningBytes + b.syntax + b.bound
 }
 
-// applySetting makes a SET limit the statements after it, which are bound before the SET runs.
+// applySetting applies a SET of a limit to the statements after it, which are bound before the SET
+// runs.
 func (b *planningBudget) applySetting(set *analyze.Setting) {
 	switch set.Name {
 	case "memory_limit":
@@ -178,7 +181,7 @@ func (b *planningBudget) release(part *int64) {
 	_ = b.reserve(part, -*part) // releasing cannot fail
 }
 
-// parse parses the script. syntaxErrs are reported later, together with the errors of binding.
+// parse parses the script. syntaxErrs are reported later, together with any binding errors.
 func (b *planningBudget) parse(at lexer.Position) (script *ast.Script, syntaxErrs, err error) {
 	if err := b.reserve(&b.syntax, int64(len(b.src))); err != nil {
 		return nil, nil, err
@@ -195,7 +198,7 @@ func planningText(src string) string {
 	if len(src) <= maxPlanningText {
 		return secrets.Mask(src)
 	}
-	// Drop a URL that is cut off: a password is only recognized with the "@" after it.
+	// Drop a truncated URL, because a password is only recognized when followed by "@".
 	text := src[:maxPlanningText]
 	if word := strings.LastIndexAny(text, " \t\r\n'\"") + 1; strings.Contains(text[word:], "://") { //nolint:storagekind // only to mask it
 		text = text[:word]

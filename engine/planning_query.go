@@ -16,7 +16,8 @@ import (
 // collectedValueBytes estimates the overhead of a collected value.
 const collectedValueBytes = 128
 
-// QueryValues implements analyze.Catalog: planning needs values of the data, which a query of its own finds.
+// QueryValues implements analyze.Catalog. It runs a separate query to fetch values that the planner
+// needs.
 func (cat *catalog) QueryValues(ctx context.Context, plan *logical.Sink) (values []string, err error) {
 	err = cat.runDuringPlanning(ctx, plan, funcSink(func(cols []arrow.Array, rows int) error {
 		for i := range rows {
@@ -94,7 +95,7 @@ func textRowSink(add func(row []*string) error) funcSink {
 	}
 }
 
-// discardingHandler is the Handler of a query that only planning sees.
+// discardingHandler is the Handler for queries that run during planning.
 type discardingHandler struct{}
 
 func (discardingHandler) Rows(types.Schema) (connect.Sink, error) {

@@ -7,35 +7,35 @@ import (
 	"github.com/rainsql/rainsql/exec/task"
 )
 
-// ProgressWatcher is a Handler that wants to see how far a query has come.
+// A ProgressWatcher is a Handler that observes the progress of queries.
 type ProgressWatcher interface {
-	// Watch comes as a query begins to run. The function that it returns is
-	// called once, when the query has ended and before anything is told of it.
-	// Rows may be handed out in between, by another goroutine.
+	// Watch is called when a query starts running. The returned function is called once, after the
+	// query ends and before its outcome is reported. In between, another goroutine may deliver
+	// rows.
 	Watch(p *Progress) (done func())
 }
 
-// Progress has the figures of a query under way. It is safe for concurrent use, and may
-// be kept when the query has ended.
+// Progress provides the statistics of a running query. It is safe for concurrent use and remains
+// valid after the query ends.
 type Progress struct {
 	begin time.Time
 	stats *task.Stats
 	mem   *op.Memory
 }
 
-// Snapshot has the figures of a query so far.
+// A Snapshot holds the statistics of a query at one point in time.
 type Snapshot struct {
 	Elapsed     time.Duration
-	Waiting     bool  // for slots of a cluster
-	Rows, Bytes int64 // that have been read
-	Done, Total int64 // bytes of its files that are behind it, and all; Total is -1 where that is not known
-	Sorting     int64 // rows that are put in order
-	Sorted      int64 // those of them that are
-	Memory      int64 // bytes that its operators hold now
+	Waiting     bool  // waiting for cluster slots
+	Rows, Bytes int64 // amounts read so far
+	Done, Total int64 // input bytes processed and in total; Total is -1 if unknown
+	Sorting     int64 // rows to sort
+	Sorted      int64 // rows sorted so far
+	Memory      int64 // bytes currently held by operators
 	Spilled     int64 // bytes written to temporary files
 }
 
-// Snapshot returns the figures of this moment.
+// Snapshot returns the current statistics.
 func (p *Progress) Snapshot() Snapshot {
 	done, total := p.stats.Covered()
 	return Snapshot{
@@ -47,7 +47,7 @@ func (p *Progress) Snapshot() Snapshot {
 	}
 }
 
-// startProgress begins to show progress, if the handler wants to.
+// startProgress starts progress reporting if h is a ProgressWatcher.
 func startProgress(h Handler, p *Progress) (done func()) {
 	if w, ok := h.(ProgressWatcher); ok {
 		return w.Watch(p)

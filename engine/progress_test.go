@@ -14,8 +14,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// watcher notes in what order a session calls it, and how far the query was
-// when it ended.
+// watcher records the order of a session's calls and the query's final progress.
 type watcher struct {
 	noProgressHandler
 	calls []string
@@ -64,7 +63,7 @@ func TestProgress(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows := []string{"watch", "ended", "rows", "done"} // the first rows of text wait, for a guess may be wrong
+	rows := []string{"watch", "ended", "rows", "done"} // the first rows of a text file are held back
 	for _, tt := range []struct {
 		query       string
 		calls       []string
@@ -94,7 +93,7 @@ func TestProgress(t *testing.T) {
 	}
 }
 
-// The end of a pipe is not known.
+// The total size of a pipe is unknown.
 func TestProgressOfPipe(t *testing.T) {
 	r, p, err := os.Pipe()
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/engine"
 )
 
-// texts is a handler that keeps what is text.
+// texts is a handler that records text results.
 type texts struct {
 	noProgressHandler
 	strings.Builder
@@ -20,8 +20,8 @@ func (t *texts) Text(s string) error {
 	return nil
 }
 
-// A comparison with a constant passes over the row groups that it excludes,
-// through a pattern and a renamed column too, and gives what it gives without.
+// A comparison with a constant prunes row groups without changing the result, even with a glob or a
+// renamed column.
 func TestRowGroupsArePassedOver(t *testing.T) {
 	dir := t.TempDir()
 	run := func(text string) string {

@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// TestRefusedAddresses: an address that the process may not reach is refused wherever a query names it, before anything is sent.
+// A forbidden URL is rejected wherever it appears in a query, before any request is sent.
 func TestRefusedAddresses(t *testing.T) {
 	t.Chdir(t.TempDir())
 	check(t, os.WriteFile("n.csv", []byte("n\n1\n2\n"), 0o600))
@@ -47,7 +47,7 @@ func TestRefusedAddresses(t *testing.T) {
 	}
 }
 
-// TestRefusedFiles: a path that cannot be read as it is written says why.
+// The error for an unreadable path explains why it cannot be read.
 func TestRefusedFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	check(t, os.MkdirAll("m/folder", 0o700))
@@ -83,7 +83,7 @@ func TestRefusedFiles(t *testing.T) {
 		if want == "" && (err != nil || got != "one\n1\n") {
 			t.Errorf("%s: %q, %v", query, got, err)
 		}
-		for part := range strings.SplitSeq(want, "; ") { // the message, and the advice
+		for part := range strings.SplitSeq(want, "; ") { // the message and the hint
 			if want != "" && (err == nil || !strings.Contains(err.Error(), part)) {
 				t.Errorf("%s: %q, %v, without %q", query, got, err, part)
 			}

@@ -17,16 +17,16 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// The limits on plans of one statement. Writers that conflict get many, because one of them makes
-// progress each time.
+// These constants limit how often one statement is planned. The limit for write conflicts is high
+// because one of the conflicting writers makes progress in each round.
 const maxReplans, maxConflicts = 5, 30
 
 // errReplan is returned by an attempt whose plan is out of date.
 var errReplan = errors.New("the statement must be planned again")
 
-// replan is the only loop that plans a statement or script more than once. It repeats attempt, with
-// all knowledge of files dropped, while that returns errReplan. Each reason for a new plan must be
-// counted, or change the catalog so that it cannot recur.
+// replan is the only loop that plans a statement or script more than once. While attempt returns
+// errReplan, it drops all cached file information and tries again. Each reason for replanning must
+// either be counted or change the catalog so that it cannot recur.
 func (cat *catalog) replan(attempt func() error) error {
 	for {
 		if err := attempt(); !errors.Is(err, errReplan) {
@@ -38,8 +38,8 @@ func (cat *catalog) replan(attempt func() error) error {
 	}
 }
 
-// bindStable is replan for an attempt that binds. It adds the reasons that all binding has: a query
-// run by planning has disproved a guess, or a file was replaced between two looks at it.
+// bindStable calls bind through replan. It also retries in two cases common to all binding: a query
+// run during planning disproved an inferred type, or a file was replaced between two reads.
 func (cat *catalog) bindStable(ctx context.Context, bind func() error) error {
 	changes := 0
 	return cat.replan(func() error {
@@ -57,21 +57,21 @@ func (cat *catalog) bindStable(ctx context.Context, bind func() error) error {
 	})
 }
 
-// runWithReplanning runs one statement, and plans it again if its plan proves out of date before any
-// rows are out. That is safe because a statement's files appear only when it succeeds.
+// runWithReplanning runs one statement and replans it if the plan turns out to be stale before any
+// rows are returned. This is safe because a statement's files become visible only when it succeeds.
 func (s *Session) runWithReplanning(ctx context.Context, cat *catalog, meaning analyze.Statement, bind func() (analyze.Statement, error), h Handler) error {
 	s.out = statementResult{holds: readsSampledText(meaning) && len(cat.streams) == 0, late: cat.opener.Seen != nil, timeZone: s.timeZone()}
-	cat.wrongGuesses.now = nil // a later statement was planned before the one that found them
+	cat.wrongGuesses.now = nil // later statements were planned before these types were corrected
 	var (
 		runs, inconsistent int
-		failure            error            // of the previous run, until a new plan replaces its plan
-		seen               *places.Versions // the files of that run
+		failure            error            // error of the previous run, until a new plan is bound
+		seen               *places.Versions // file versions used by the previous run
 	)
 	err := cat.replan(func() (err error) {
 		if meaning == nil {
 			switch meaning, err = bind(); {
 			case err != nil && errors.Is(failure, connect.ErrGuess) && !errors.Is(failure, connect.ErrOdd):
-				return failure // the row that did not fit explains more than an error about the wider type
+				return failure // the mismatched row is more helpful than an error about the wider type
 			case err != nil:
 				return err
 			case cat.invalidateGuesses(failure, seen):
@@ -126,15 +126,17 @@ func backOff(ctx context.Context, conflicts int, attempt time.Duration) {
 	}
 }
 
-// addsToFile reports whether a query rewrites a file with its existing rows. If several do so at
-// once, each finds that the file was replaced after it started.
+// addsToFile reports whether a query rewrites a file while keeping its existing rows. If several
+// such queries run concurrently, they may find that the file was replaced after they started.
 func addsToFile(meaning analyze.Statement) bool {
 	q, ok := meaning.(*analyze.Query)
 	return ok && slices.ContainsFunc(analyze.Targets(q.Plan), func(t logical.Target) bool { return t.KeepsRows || len(t.Options.Key) > 0 })
 }
 
-// canReplanAfter reports whether a statement failed because others changed files meanwhile, and may be run again: a file that it reads or one that
-// it writes. Not where programs have done what they do, nor after a conflict where rows have gone into a pipe.
+// canReplanAfter reports whether a failed statement can be retried because a file that it reads or
+// writes changed concurrently or an inferred type was wrong. Statements that run programs are never
+// retried, because programs may have side effects. A write conflict is not retried if rows were
+// written to a pipe.
 func canReplanAfter(meaning analyze.Statement, err error) bool {
 	conflict := isWriteConflict(err)
 	if !conflict && !errors.Is(err, connector.ErrChanged) && !errors.Is(err, connect.ErrGuess) {
@@ -152,7 +154,7 @@ func runsPrograms(plan *logical.Sink) bool {
 	return hasNode(plan, func(*logical.Exec) bool { return true })
 }
 
-// hasNode reports whether a plan or one of its shared tables has a matching node of a type.
+// hasNode reports whether a plan or one of its shared tables contains a matching node of type T.
 func hasNode[T logical.Node](plan *logical.Sink, matches func(T) bool) (found bool) {
 	visit := func(n logical.Node) {
 		t, ok := n.(T)

@@ -15,10 +15,10 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestReplannedStatements: a statement runs again after others have changed its files. Writers of one file take turns for long, readers give up
-// soon. Rows that have left, and a caller that has gone, allow no second run.
+// A statement is retried if its files change concurrently. Writers retry many times and readers
+// only a few. There is no retry once rows have been returned or the context is canceled.
 func TestReplannedStatements(t *testing.T) {
-	const many = 10 // failures: more than a reader tries
+	const many = 10 // more failures than a reader retries
 	const piped = "FROM t TEE INTO '" + os.DevNull + "' (format = 'csv') INTO 'out.csv'"
 	unknownPlan := errors.New("not a graph: not a plan: json: unknown field")
 	wrongGuess := &connect.Error{File: "t.csv", Msg: "a row does not fit", Err: connect.ErrGuess}
@@ -26,10 +26,10 @@ func TestReplannedStatements(t *testing.T) {
 		text          string
 		err           error
 		failures      int
-		late          bool // the run fails behind its rows
-		cancel, drops bool // the first failure comes with the end of the context, or of the table
+		late          bool // the run fails after producing its rows
+		cancel, drops bool // the first failure cancels the context or drops the table
 		runs          int
-		want          string // in the error; "": there is none
+		want          string // substring of the error, or "" for success
 	}{
 		"a conflict in the store":  {text: "FROM t INTO 'out.csv'", err: sdfs.ErrConflict, failures: many, runs: many + 1},
 		"a conflict on the disk":   {text: "FROM t INTO './out.csv'", err: local.ErrOvertaken, failures: many, runs: many + 1},
@@ -65,7 +65,7 @@ func TestReplannedStatements(t *testing.T) {
 				return nil, tc.err
 			}
 			e = engine.New(cfg)
-			err := e.NewSession(nil).Run(ctx, "test", tc.text, &told{})
+			err := e.NewSession(nil).Run(ctx, "test", tc.text, &recorder{})
 			if !isError(err, tc.want) || runs != tc.runs {
 				t.Errorf("%v after %d runs, not %q after %d", err, runs, tc.want, tc.runs)
 			}
@@ -74,7 +74,7 @@ func TestReplannedStatements(t *testing.T) {
 	}
 }
 
-// isError reports whether an error has a text. For "" it has to be nil.
+// isError reports whether err contains text or, if text is empty, whether err is nil.
 func isError(err error, text string) bool {
 	return text == "" && err == nil || text != "" && err != nil && strings.Contains(err.Error(), text)
 }

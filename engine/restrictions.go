@@ -6,11 +6,12 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// ErrRestricted is found by errors.Is in the error for a statement that ForbidPrograms or
-// ForbidChanges rules out.
+// ErrRestricted is wrapped by the error for a statement that ForbidPrograms or ForbidChanges
+// disallows.
 var ErrRestricted = errkind.Denied.New("not allowed")
 
-// restrictions limit what a session may do. Each is the reason that errors give, or "".
+// restrictions limit what a session may do. Each field is the reason shown in errors, or "" if the
+// action is allowed.
 type restrictions struct{ programs, changes string }
 
 // ForbidPrograms makes TRANSFORM USING EXEC an error in this session. reason is shown to the user.

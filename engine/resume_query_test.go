@@ -16,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// growing is a file that a query has read as far as it went when the query began.
+// growing is a file that grows between runs. Each run reads to the current end of the file.
 type growing struct {
 	t    *testing.T
 	text string
@@ -38,7 +38,8 @@ func (g *growing) has(name, want string) {
 	}
 }
 
-// TestGoesOnWithOtherOptions: a query that a value has stopped goes on from there with other options, and its columns keep their types.
+// A query that failed on a bad value can resume with different options, and its columns keep their
+// types.
 func TestGoesOnWithOtherOptions(t *testing.T) {
 	t.Chdir(t.TempDir())
 	g := &growing{t: t}
@@ -49,7 +50,7 @@ func TestGoesOnWithOtherOptions(t *testing.T) {
 	if err := run("k,n\na,1\nb,2\n", ""); err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // the second time the whole file is there to guess from
+	for range 2 { // the second run could infer types from the whole file
 		if err := run("a,x\n", ""); err == nil || !strings.Contains(err.Error(), "value 'x' is not INT") {
 			t.Errorf("x among numbers: %v", err)
 		}
@@ -60,7 +61,7 @@ func TestGoesOnWithOtherOptions(t *testing.T) {
 	g.has("out.csv", "k,s\na,1\nb,7\n")
 }
 
-// TestJobGoesOn: a job takes another text as long as that groups as before, and reads nothing again.
+// A job can resume with a new query that has the same grouping, without rereading its input.
 func TestJobGoesOn(t *testing.T) {
 	t.Chdir(t.TempDir())
 	g := &growing{t: t}
@@ -93,7 +94,8 @@ func TestJobGoesOn(t *testing.T) {
 	}
 }
 
-// TestJobKeepsAllGroups: what comes behind an AGGREGATE chooses what is shown, not what is kept. Another text finds all groups whole.
+// Verbs after an AGGREGATE affect the output but not the state, so a replacement query sees all
+// groups.
 func TestJobKeepsAllGroups(t *testing.T) {
 	for _, behind := range []string{
 		"FILTER k = 'a'", "JOIN (FROM range(1) TRANSFORM 'a' AS k) USING (k)", "FILTER k IN (FROM range(1) TRANSFORM 'a')", "FILTER s > 100", "LIMIT 1",
@@ -117,7 +119,8 @@ func TestJobKeepsAllGroups(t *testing.T) {
 	}
 }
 
-// TestJobKeepsWindows: a job does not go on with windows of another size, kind or time. Another spelling is the same window.
+// A job cannot resume with windows of a different size, kind or time column. An equivalent spelling
+// is accepted.
 func TestJobKeepsWindows(t *testing.T) {
 	t.Chdir(t.TempDir())
 	g := &growing{t: t}
@@ -149,7 +152,8 @@ func TestJobKeepsWindows(t *testing.T) {
 	g.has("out.csv", "window_start,window_end,c\n2026-01-01T10:00:00Z,2026-01-01T10:01:00Z,1\n")
 }
 
-// TestNewKeys: a key that JSON rows have got since is named once, and read once the options say so.
+// A key that first appears in later JSON rows is reported once, and is read when the options
+// declare it.
 func TestNewKeys(t *testing.T) {
 	t.Chdir(t.TempDir())
 	e := engine.New(engine.Config{Store: sdfs.Config{Dir: "store"}})
@@ -159,7 +163,7 @@ func TestNewKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := func(row, columns string) []string {
-		h := &told{}
+		h := &recorder{}
 		if err := store.Append(t.Context(), "a.jsonl", []byte(row+"\n")); err != nil {
 			t.Fatal(err)
 		}
@@ -181,7 +185,7 @@ func TestNewKeys(t *testing.T) {
 	}
 }
 
-// TestLateAfterRestart: a row that comes behind the watermark is late also if the query has been stopped since.
+// A row older than the watermark is still late after a restart.
 func TestLateAfterRestart(t *testing.T) {
 	t.Chdir(t.TempDir())
 	g := &growing{t: t}
@@ -199,7 +203,8 @@ func TestLateAfterRestart(t *testing.T) {
 	g.has("late.csv", "at,n\n2026-01-01T10:00:20Z,3\n")
 }
 
-// TestJobKeepsColumns: a job that goes on with its own text has the columns that it had, even if the rows that are there now lack one.
+// A job that resumes with the same query keeps its columns, even if the current rows lack one of
+// them.
 func TestJobKeepsColumns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := engine.New(Store(disks.New()))
@@ -214,7 +219,7 @@ func TestJobKeepsColumns(t *testing.T) {
 			}
 			cancel()
 		}
-		h := &told{}
+		h := &recorder{}
 		if err := e.NewSession(nil).Run(t.Context(), "test", "FROM 'out.csv'", h); err != nil || h.String() != "n,k\n1,a\n2,\n" {
 			t.Errorf("%q, %v", h, err)
 		}

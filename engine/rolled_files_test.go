@@ -11,18 +11,19 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// TestRolledFiles: a stream writes a file whenever the time or the size of one is reached, and the rest as it ends, is stopped, or has its rows. A job that is stopped and a stream that fails
-// keep the rest for their next run.
+// A stream writes a file whenever the roll time or size is reached. It writes the remaining rows
+// when it ends, is stopped or reaches its LIMIT. A stopped job and a failed stream keep the
+// remaining rows for the next run.
 func TestRolledFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	good, bad := "n\n1\n2\n3\n", "n\n1\n2\nx\n"
 	const source = "SET checkpoint_interval = 0s; FROM './n.csv' (columns = (n INT)) FOLLOW "
 	for _, tc := range []struct {
 		name, text, input string
-		job               bool // it is stopped after two epochs
+		job               bool // run as a job that is stopped after two epochs
 		want              []string
 		waiting           int  // files in the outbox
-		state             bool // it can go on
+		state             bool // resumable state is expected
 		fails             bool
 	}{
 		{name: "each size", text: source + "INTO 'out/' (format = 'csv', roll = '1B')", input: good, want: []string{"n\n1\n", "n\n2\n", "n\n3\n"}, state: true},
@@ -48,7 +49,7 @@ func TestRolledFiles(t *testing.T) {
 			}})
 			cancel()
 		} else {
-			err = e.NewSession(nil).Run(t.Context(), "test", tc.text, &told{})
+			err = e.NewSession(nil).Run(t.Context(), "test", tc.text, &recorder{})
 		}
 		if (err != nil) != tc.fails {
 			t.Errorf("%s: %v", tc.name, err)

@@ -23,7 +23,7 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// planQuery takes a query from its meaning to its stages.
+// planQuery optimizes a bound plan and builds its stage graph.
 func (s *Session) planQuery(
 	ctx context.Context, cat *catalog, plan *logical.Sink, trace func(string, *logical.Sink),
 ) (optimized *logical.Sink, g *dag.Graph, err error) {
@@ -37,12 +37,13 @@ func (s *Session) planQuery(
 	return optimized, g, err
 }
 
-// reserveGraph accounts for optimizing a plan and building its graph, in place of the previous graph.
+// reserveGraph reserves memory for optimizing a plan and building its graph, replacing the
+// reservation for the previous graph.
 func (s *Session) reserveGraph(b *planningBudget, plan *logical.Sink) error {
 	structure, data := logical.PlanBytes(plan)
 	bytes := 2 * structure // a rule's input and output, or the optimized plan and the graph
 	if s.engine.cfg.Remote {
-		bytes += structure + 2*data // the encoded graph and the copy that is decoded from it
+		bytes += structure + 2*data // the encoded graph and its decoded copy
 	}
 	return b.reserve(&b.graph, bytes-b.graph)
 }
@@ -73,7 +74,7 @@ func (s *Session) optimizeAndBuild(
 }
 
 func (s *Session) runQuery(ctx context.Context, cat *catalog, plan *logical.Sink, h Handler) error {
-	own := analyze.OverwrittenSources(plan) // before the optimiser may find that a file need not be read
+	own := analyze.OverwrittenSources(plan) // must run before the optimizer removes unneeded scans
 	kept := keptRows(plan)
 	cat.opener.UpsertScan = upsertScanOptions(plan)
 	plan, g, err := s.planQuery(ctx, cat, plan, nil)
@@ -98,7 +99,7 @@ func (s *Session) runQuery(ctx context.Context, cat *catalog, plan *logical.Sink
 		}
 	}
 	for _, path := range own {
-		h.Notice(path + " is what the query read: its rows have been replaced")
+		h.Notice(path + " was also an input of the query; its rows have been replaced")
 	}
 	done.RowsOut -= kept
 	h.Done(done.Summary)
@@ -113,7 +114,7 @@ type queryOutcome struct {
 	skipped, nulled int64
 }
 
-// notify reports the files written, and the rows that were left out or changed on the way.
+// notify reports the files written and the rows that were skipped or modified.
 func (o *queryOutcome) notify(h Handler) {
 	if o.skipped > 0 {
 		h.Notice(fmt.Sprintf("%s skipped (on_error = 'skip')", human.Count(o.skipped, "row")))
@@ -126,7 +127,7 @@ func (o *queryOutcome) notify(h Handler) {
 	}
 }
 
-// runGraph runs a graph; rows of its result go to out.
+// runGraph runs a graph and writes its result rows to out.
 func (s *Session) runGraph(ctx context.Context, cat *catalog, g *dag.Graph, out connect.Sink, h Handler, measure bool) (o queryOutcome, err error) {
 	ctx, limit, cancel := s.withTimeLimit(ctx)
 	defer cancel()
@@ -139,7 +140,7 @@ func (s *Session) runGraph(ctx context.Context, cat *catalog, g *dag.Graph, out 
 	}
 	mem := s.newQueryMemory()
 	defer mem.Close()
-	planning := cat.budget.timer // not nil if planning runs this graph
+	planning := cat.budget.timer // non-nil if the graph runs during planning
 	pool := recycle.NewCleared(s.engine.cfg.Alloc, op.Recycled)
 	defer pool.Close()
 	stats := &task.Stats{}
@@ -157,7 +158,7 @@ func (s *Session) runGraph(ctx context.Context, cat *catalog, g *dag.Graph, out 
 		},
 	}
 	if here == nil {
-		rt.RowLimit = s.rowLimit() // for rows to the caller, not in files
+		rt.RowLimit = s.rowLimit() // the limit does not apply to files
 	}
 	var rows int64
 	rt.Result = func(ctx context.Context, cols []arrow.Array, n int) (op.Flow, error) {
@@ -177,7 +178,7 @@ func (s *Session) runGraph(ctx context.Context, cat *catalog, g *dag.Graph, out 
 	done := startProgress(h, &Progress{begin: begin, stats: stats, mem: mem})
 	o.report, err = s.engine.cfg.Run(ctx, g, rt, stats)
 	done()
-	if err == nil { // before, others tell of files that may never appear
+	if err == nil { // after a failure, the reported files may never become visible
 		o.written = stats.WrittenFiles()
 	}
 	if here != nil {
@@ -200,7 +201,7 @@ func (s *Session) runGraph(ctx context.Context, cat *catalog, g *dag.Graph, out 
 	return o, err
 }
 
-// logFailure logs the part of an error that a user need not see: the stack of a fault of this program.
+// logFailure logs the stack trace of an internal error, which is not shown to the user.
 func (s *Session) logFailure(err error) {
 	var internal *task.InternalError
 	if errors.As(err, &internal) {

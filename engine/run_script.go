@@ -18,14 +18,15 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// Run runs a script. Its errors that can be found before running come together,
-// as *parser.Diagnostics, and then nothing has run; otherwise it stops at the
-// first statement that fails. file names the text in messages.
+// Run runs a script. Errors that can be detected before execution are returned together as
+// *parser.Diagnostics, and in that case no statement has run. Otherwise Run stops at the first
+// statement that fails. file is the script's name in error messages.
 func (s *Session) Run(ctx context.Context, file, src string, h Handler) error {
 	return s.RunPart(ctx, lexer.Position{Filename: file, Line: 1, Column: 1}, src, h)
 }
 
-// RunPart is Run for a part of a script that begins at a line and column, which messages then name.
+// RunPart is like Run for a fragment of a script that starts at the given position. Error messages
+// report positions in the whole script.
 func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h Handler) error {
 	cat := newCatalog(s)
 	defer cat.close()
@@ -65,7 +66,7 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 		meaning := ready[i]
 		cat.opener.Seen = planned
 		budget.useSessionLimits()
-		bind := func() (m analyze.Statement, err error) { // once more, to the files as they are now
+		bind := func() (m analyze.Statement, err error) { // rebinds against the current files
 			err = budget.phase(func() error {
 				m, err = cat.bindAgain(planCtx, a, st, src)
 				return err
@@ -73,7 +74,7 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 			return m, err
 		}
 		if q, ok := meaning.(*analyze.Query); ok && q.Stream != nil && slices.ContainsFunc(q.Stream.Paths, isForgotten) {
-			meaning = nil // an earlier statement has followed the same sources
+			meaning = nil // an earlier statement followed the same sources
 		}
 		if meaning == nil {
 			if meaning, err = bind(); err != nil {
@@ -95,13 +96,13 @@ func (s *Session) RunPart(ctx context.Context, at lexer.Position, src string, h 
 			return withStatementNumber(script, at, st, err)
 		}
 		if x, ok := h.(*explainingHandler); ok && !x.analyze {
-			cat.notePlannedFiles(meaning)
+			cat.recordPlannedFiles(meaning)
 		}
 	}
 	return nil
 }
 
-// bindAgain binds a checked statement to the files as they are now.
+// bindAgain rebinds a checked statement against the current files.
 func (cat *catalog) bindAgain(ctx context.Context, a *analyze.Analyzer, st *ast.Statement, src string) (m analyze.Statement, err error) {
 	if err := cat.forgetFiles(); err != nil {
 		return nil, err
@@ -117,8 +118,8 @@ func (cat *catalog) bindAgain(ctx context.Context, a *analyze.Analyzer, st *ast.
 	return m, err
 }
 
-// bindScript binds the statements that can be bound before any has run. wrong are the syntax errors.
-// h receives the notices while it waits for the first rows of a stream.
+// bindScript binds the statements that can be bound before any statement has run. wrong holds the
+// syntax errors. h receives notices while bindScript waits for the first rows of a stream.
 func (s *Session) bindScript(
 	ctx context.Context, cat *catalog, script *ast.Script, src string, wrong error, h Handler,
 ) (a *analyze.Analyzer, ready []analyze.Statement, err error) {
@@ -135,7 +136,7 @@ func (s *Session) bindScript(
 		cat.budget.release(&cat.budget.collected)
 		awaited, wait := cat.sources.Files.TakeAwaited()
 		if err := cmp.Or(context.Cause(ctx), cat.budget.exhausted); err != nil || cat.wrongGuesses.planning {
-			return err // bindStable acts on the wrong guess
+			return err // bindStable handles a wrongly inferred type
 		}
 		if cat.needsCurrentFiles(ready, errors.Join(wrong, a.Err())) {
 			cat.notices, cat.faults = nil, nil
@@ -151,19 +152,20 @@ func (s *Session) bindScript(
 		if err == nil {
 			return nil
 		}
-		if all, ok := errors.AsType[*parser.Diagnostics](err); ok && len(all.List) == awaited { // nothing is wrong except that streams have no rows yet
+		if all, ok := errors.AsType[*parser.Diagnostics](err); ok && len(all.List) == awaited { // the only errors are streams that have no rows yet
 			return cmp.Or(s.waitForFirstRows(ctx, cat, wait, h), errReplan)
 		}
 		return cat.withStoreError(err)
 	})
 	if err != nil {
-		s.env = before // nothing has run, so none of its names stays
+		s.env = before // nothing ran, so discard the script's definitions
 		return nil, nil, err
 	}
 	return a, ready, nil
 }
 
-// withStatementNumber adds the place of the statement to an error where the script has, or had, several.
+// withStatementNumber prefixes err with the statement's position if the script has more than one
+// statement or is a fragment of a larger script.
 func withStatementNumber(script *ast.Script, begin lexer.Position, st *ast.Statement, err error) error {
 	isOnly := len(script.Statements) == 1 && begin.Line == 1 && begin.Column == 1
 	if isOnly || errors.As(err, new(*parser.Diagnostics)) {
@@ -172,13 +174,13 @@ func withStatementNumber(script *ast.Script, begin lexer.Position, st *ast.State
 	return fmt.Errorf("%s:%d:%d: %w", st.Pos.Filename, st.Pos.Line, st.Pos.Column, err)
 }
 
-// statementText returns the text of a statement as others may see it.
+// statementText returns the text of a statement with its secrets masked.
 func statementText(st *ast.Statement, src string) string {
 	return secrets.Mask(strings.TrimSpace(src[st.Pos.Offset:st.EndPos.Offset]))
 }
 
-// checkScript binds every statement that can be bound before any has run. Errors of
-// the grammar, which are in wrong, may turn out to be about names of columns.
+// checkScript binds every statement that can be bound before any statement has run. It adds a hint
+// to the syntax errors in wrong that may be caused by an unquoted column name.
 func (s *Session) checkScript(a *analyze.Analyzer, budget *planningBudget, script *ast.Script, wrong error) []analyze.Statement {
 	ready := make([]analyze.Statement, len(script.Statements))
 	var diags *parser.Diagnostics
@@ -186,7 +188,7 @@ func (s *Session) checkScript(a *analyze.Analyzer, budget *planningBudget, scrip
 	if errors.As(wrong, &diags) {
 		faults = slices.SortedStableFunc(slices.Values(diags.List), func(a, b *parser.Diagnostic) int { return cmp.Compare(a.Start.Offset, b.Start.Offset) })
 	}
-	hinted := 0 // later errors are not shown
+	hinted := 0 // number of errors that were given hints
 	defer func() { s.checkedZone = "" }()
 	for i, st := range script.Statements {
 		budget.checking = st
@@ -210,7 +212,8 @@ func (s *Session) checkScript(a *analyze.Analyzer, budget *planningBudget, scrip
 	return ready
 }
 
-// countFaultsIn returns how many of the faults, which are in order, begin in a statement.
+// countFaultsIn returns the number of diagnostics that start within st. faults must be sorted by
+// position.
 func countFaultsIn(faults []*parser.Diagnostic, st *ast.Statement) int {
 	if n := slices.IndexFunc(faults, func(d *parser.Diagnostic) bool { return d.Start.Offset > st.EndPos.Offset }); n >= 0 {
 		return n
@@ -218,7 +221,7 @@ func countFaultsIn(faults []*parser.Diagnostic, st *ast.Statement) int {
 	return len(faults)
 }
 
-// checkClusterResults refuses statements whose results a cluster could not return.
+// checkClusterResults rejects statements whose results a cluster cannot return.
 func (cat *catalog) checkClusterResults(src string, list []*ast.Statement, meanings []analyze.Statement) error {
 	wrong := &parser.Diagnostics{Source: src}
 	for i, st := range list {
@@ -232,8 +235,8 @@ func (cat *catalog) checkClusterResults(src string, list []*ast.Statement, meani
 	return wrong.Err()
 }
 
-// withStoreError lets errors.Is find the store's error in an error of planning, such
-// as that it cannot be reached.
+// withStoreError wraps a planning error so that errors.Is also finds the underlying store errors,
+// such as an unreachable store.
 func (cat *catalog) withStoreError(err error) error {
 	if len(cat.faults) == 0 {
 		return err
@@ -241,7 +244,7 @@ func (cat *catalog) withStoreError(err error) error {
 	return &errorWithCause{err, cat.faults}
 }
 
-// recordFault notes an error of the store for withStoreError, and returns it.
+// recordFault records a store error for withStoreError and returns it.
 func (cat *catalog) recordFault(err error) error {
 	cat.faults = append(cat.faults, err)
 	return err
@@ -254,7 +257,7 @@ type errorWithCause struct {
 
 func (c *errorWithCause) Unwrap() []error { return append([]error{c.error}, c.cause...) }
 
-// ErrorKind returns the kind of a cause for which the statement is not to blame, if there is one.
+// ErrorKind returns the kind of the first cause that is a permission error or a server failure.
 func (c *errorWithCause) ErrorKind() errkind.Kind {
 	for _, cause := range c.cause {
 		if k := errkind.Of(cause); k == errkind.Denied || k.IsServerFault() {
@@ -264,7 +267,7 @@ func (c *errorWithCause) ErrorKind() errkind.Kind {
 	return errkind.Unknown
 }
 
-// joinErrors joins the errors of the grammar and of the meaning.
+// joinErrors combines syntax errors and binding errors.
 func joinErrors(src string, errs ...error) error {
 	all := &parser.Diagnostics{Source: src}
 	for _, err := range errs {
@@ -276,13 +279,13 @@ func joinErrors(src string, errs ...error) error {
 	return all.Err()
 }
 
-// runStatement runs one statement: the one place where meanings become actions.
+// runStatement executes one bound statement.
 func (s *Session) runStatement(ctx context.Context, cat *catalog, meaning analyze.Statement, h Handler) error {
 	switch m := meaning.(type) {
 	case *analyze.Query:
 		if x, ok := h.(*explainingHandler); ok {
 			if m.Stream != nil && x.analyze {
-				return errors.New("a query that follows a source does not end, and so cannot be analyzed; leave FOLLOW out, or --analyze")
+				return errors.New("cannot analyze a query with FOLLOW because it never ends; remove FOLLOW or --analyze")
 			}
 			return s.explain(ctx, cat, &analyze.Explain{Plan: m.Plan, Analyze: x.analyze, Format: x.format}, h)
 		}

@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/test/objectstore"
 )
 
-// engineWith returns an engine that has its own clients, as a separate process would.
+// engineWith returns an engine with its own storage clients, as a separate process would have.
 func engineWith(t *testing.T, getenv func(string) string) *engine.Engine {
 	e := engine.New(engine.Config{External: places.NewExternalClients(external.Access{Getenv: getenv})})
 	t.Cleanup(func() { check(t, e.Close()) })
@@ -31,7 +31,7 @@ func wantResult(t *testing.T, e *engine.Engine, query, want string) {
 	}
 }
 
-// onEachS3Server runs a test against two in-memory stores, and the real servers of `make s3`.
+// onEachS3Server runs a test against two in-memory stores and the real servers from `make s3`.
 func onEachS3Server(t *testing.T, test func(t *testing.T, getenv func(string) string)) {
 	t.Run("strict", func(t *testing.T) { test(t, objectstore.Start(t).Getenv) })
 	t.Run("lax", func(t *testing.T) {
@@ -87,7 +87,7 @@ func TestS3MultipartUpsert(t *testing.T) {
 	})
 }
 
-// Another writer gets in just before the final request of each kind of read-modify-write.
+// Another writer commits just before the final request of each kind of read-modify-write.
 func TestS3WriteAfterOtherWriter(t *testing.T) {
 	for _, c := range []struct{ query, before, want string }{
 		{"TRANSFORM 3 AS id INTO 's3://b/t.csv' (key = id)", "id\n1\n", "id\n1\n2\n3\n"},
@@ -114,7 +114,7 @@ func TestS3WriteAfterOtherWriter(t *testing.T) {
 	}
 }
 
-// The object appears after planning found none, and before the sink lists the directory.
+// The object appears after planning found none, but before the sink lists the directory.
 func TestS3UpsertOfObjectCreatedAfterPlanning(t *testing.T) {
 	s := objectstore.Start(t)
 	var once sync.Once

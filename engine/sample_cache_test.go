@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/terminal/render"
 )
 
-// answers has the rows that a session gives, as csv, and its notices.
+// answers records a session's rows, as CSV, and its notices.
 type answers struct{ out, notices bytes.Buffer }
 
 func (a *answers) Rows(schema types.Schema) (connect.Sink, error) {
@@ -23,7 +23,8 @@ func (a *answers) Text(text string) error { a.out.WriteString(text); return nil 
 func (a *answers) Notice(text string)     { a.notices.WriteString(text + "\n") }
 func (a *answers) Done(engine.Summary)    {}
 
-// A session does not look at the first rows of a file again, but notices each change of them: also one that leaves size and times as they were.
+// A session caches the sample of a file but detects every change to the sampled rows, even if the
+// size and timestamps stay the same.
 func TestSampleIsOfFileAsItIs(t *testing.T) {
 	t.Chdir(t.TempDir())
 	e := engine.New(engine.Config{Parallelism: 2})
@@ -45,7 +46,7 @@ func TestSampleIsOfFileAsItIs(t *testing.T) {
 			}
 			return strings.ReplaceAll(f.row, "%", value)
 		}
-		many := f.head + strings.Repeat(text("10"), 200_000) // more than a sample, and than what is read for it
+		many := f.head + strings.Repeat(text("10"), 200_000) // larger than the sample and its read buffer
 		for _, c := range []struct{ what, content, want string }{
 			{"numbers", f.head + text("10") + text("9"), "INT"},
 			{"again", f.head + text("10") + text("9"), "INT"},
@@ -69,7 +70,7 @@ func TestSampleIsOfFileAsItIs(t *testing.T) {
 				}
 			}
 		}
-		// A value behind the sample has the query planned again.
+		// A mismatched value after the sample causes a replan.
 		if err := os.WriteFile(f.name, []byte(many+text("late")), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -79,7 +80,7 @@ func TestSampleIsOfFileAsItIs(t *testing.T) {
 			}
 		}
 	}
-	// Notices about a file come with each query, as before.
+	// Notices about a file are repeated for each query, even with a cached sample.
 	if err := os.WriteFile("n.csv", []byte("a\n1\n2\n3\n4\n5\nnone\n"), 0o644); err != nil {
 		t.Fatal(err)
 	}

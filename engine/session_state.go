@@ -10,17 +10,18 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// SessionState has a session's settings, and the names that LET and CREATE FUNCTION have defined. A conversation can
-// so go on in another session, such as one for each statement. Its zero value is that of a new session.
+// SessionState holds a session's settings and its LET and CREATE FUNCTION definitions. It lets a
+// client continue in a different Session, for example one per statement. The zero value is the
+// state of a new session.
 type SessionState struct {
 	settings map[string]string
 	env      analyze.Env
 }
 
-// State returns the state of the session, which may go on.
+// State returns a snapshot of the session's state. The session remains usable.
 func (s *Session) State() SessionState { return SessionState{maps.Clone(s.settings), s.env} }
 
-// SetState has the session go on from a state.
+// SetState replaces the session's state.
 func (s *Session) SetState(state SessionState) {
 	s.settings, s.env = maps.Clone(state.settings), state.env
 	if s.settings == nil {
@@ -28,10 +29,10 @@ func (s *Session) SetState(state SessionState) {
 	}
 }
 
-// Setting returns the value that a setting has got, or "".
+// Setting returns the value of a setting, or "" if it has not been set.
 func (s SessionState) Setting(name string) string { return s.settings[name] }
 
-// WithSetting returns the state after SET name = value; "" is the default.
+// WithSetting returns the state after SET name = value. An empty value restores the default.
 func (s SessionState) WithSetting(name, value string) (SessionState, error) {
 	changed := maps.Clone(s.settings)
 	if changed == nil {
@@ -48,7 +49,8 @@ func (s SessionState) WithSetting(name, value string) (SessionState, error) {
 	return s, nil
 }
 
-// SetTypedParam gives $name a value with a type, for later statements. SetParam gives a text, which reads as whatever its place asks for.
+// SetTypedParam sets $name to a typed value for later statements. In contrast, SetParam sets a
+// string that is converted to the type its context requires.
 func (s *Session) SetTypedParam(name string, value *expr.Literal) {
 	if s.typed == nil {
 		s.typed = &analyze.TypedParameters{Values: map[string]*expr.Literal{}}
@@ -56,7 +58,8 @@ func (s *Session) SetTypedParam(name string, value *expr.Literal) {
 	s.typed.Values[name] = value
 }
 
-// Describe returns the columns of the rows that a text would give, as Schema does, and the types that its places ask of some parameters without a value.
+// Describe returns the result columns of text, like Schema, and the inferred types of the
+// parameters listed in unknown.
 func (s *Session) Describe(ctx context.Context, text string, unknown []string) (columns types.Schema, params []types.Type, err error) {
 	before := s.typed
 	defer func() { s.typed = before }()

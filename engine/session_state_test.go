@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// TestSessionState: a state goes on in another session, and neither a wrong value nor a later change of the session changes it.
+// A state can be restored in another session. Neither an invalid value nor later changes to the
+// original session affect it.
 func TestSessionState(t *testing.T) {
 	e := New(Config{Store: sdfs.Config{FS: disks.New()}})
 	defer e.Close()
@@ -49,7 +50,8 @@ func TestSessionState(t *testing.T) {
 	}
 }
 
-// TestDisabledRules: servers of an earlier version get plans without what they do not know, and without what the configuration leaves out.
+// Plans for older servers skip both the rules that they do not support and the rules that the
+// configuration disables.
 func TestDisabledRules(t *testing.T) {
 	s := New(Config{DisableRules: map[string]bool{"join-order": true, "push-filters": false, "nested-fields": false}}).NewSession(nil)
 	for earlier, want := range map[bool]map[string]bool{false: {"join-order": true}, true: {"join-order": true, "nested-fields": true}} {
@@ -62,7 +64,8 @@ func TestDisabledRules(t *testing.T) {
 	}
 }
 
-// TestWrongGuessOfPlanning: a query that planning runs is a reason to plan again once, if it has found that files are not as planned, and not for other errors.
+// A query run during planning triggers one replan if it finds that the files do not match the plan,
+// and none for other errors.
 func TestWrongGuessOfPlanning(t *testing.T) {
 	s := New(Config{Store: sdfs.Config{FS: disks.New()}}).NewSession(nil)
 	cat := newCatalog(s)
@@ -81,7 +84,8 @@ func TestWrongGuessOfPlanning(t *testing.T) {
 	}
 }
 
-// TestRejectedPlanOfChangedFiles: a rejected plan has planning read all rows only if no file has changed, as a change explains the rejection.
+// A rejected plan forces inference from all rows only if no file has changed, because a change
+// would explain the rejection.
 func TestRejectedPlanOfChangedFiles(t *testing.T) {
 	versionsWith := func(generation uint64) *places.Versions {
 		v := places.NewVersions()

@@ -17,12 +17,14 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// Stored implements analyze.Catalog. system.logs has the lines that servers have shipped, so it is on a cluster only.
+// SystemTableFiles implements analyze.Catalog. system.logs contains the log lines shipped by
+// servers, so it exists only on a cluster.
 func (cat *catalog) SystemTableFiles(name string) (string, connect.Options, bool) {
 	return shippedlogs.Pattern, connect.Options{Format: "jsonl", Columns: shippedlogs.Schema}, name == "logs" && cat.opener.Store.Remote
 }
 
-// shippedLogsTable is the table of shipped lines. Its columns are known: no file is opened.
+// shippedLogsTable returns the table of shipped log lines. Its schema is fixed, so no file is
+// opened.
 func (cat *catalog) shippedLogsTable(ctx context.Context, o connect.Options) (*analyze.Table, error) {
 	list, err := cat.opener.Store.List(ctx, shippedlogs.Pattern)
 	if err != nil {
@@ -37,7 +39,8 @@ func (cat *catalog) shippedLogsTable(ctx context.Context, o connect.Options) (*a
 	return found, nil
 }
 
-// pruneShippedLogs has scans of shipped lines read those files only that may have lines which pass their filters, as far as server, log and time tell.
+// pruneShippedLogs restricts scans of shipped logs to the files that can match their filters, based
+// on each file's server, log name and time range.
 func (cat *catalog) pruneShippedLogs(ctx context.Context, plan *logical.Sink, now time.Time) *logical.Sink {
 	scans := 0
 	return optimize.ReplaceScans(plan, func(s *logical.Scan) logical.Node {
@@ -62,10 +65,12 @@ func (cat *catalog) pruneShippedLogs(ctx context.Context, plan *logical.Sink, no
 	})
 }
 
-// maxPlanningDelay is the longest time between planning and a query's now().
+// maxPlanningDelay is the longest expected time between planning a query and evaluating its now().
 const maxPlanningDelay = 24 * time.Hour
 
-// canHaveMatchingLines reports whether a line of a file may pass the filter of a scan. It cannot if the filter is false for the values in the file's name, at any time at which the query may run.
+// canHaveMatchingLines reports whether any line of a log file can pass the scan's filter. No line
+// can pass if the filter is false for the values in the file's name at every time at which the
+// query might run.
 func canHaveMatchingLines(ctx context.Context, s *logical.Scan, log shippedlogs.File, now time.Time) bool {
 	for _, at := range []time.Time{now, now.Add(maxPlanningDelay)} {
 		cond, err := expr.Fold(ctx, expr.Rewrite(s.Filter, func(e expr.Expr) expr.Expr {
@@ -92,7 +97,7 @@ func canHaveMatchingLines(ctx context.Context, s *logical.Scan, log shippedlogs.
 	return false
 }
 
-// valueFromFileName replaces a column by the value in a file's name.
+// valueFromFileName replaces a column with its value from the file's name, if the name contains it.
 func valueFromFileName(s *logical.Scan, log shippedlogs.File, c *expr.Column) expr.Expr {
 	switch storedColumnName(s, c) {
 	case "node":
@@ -103,7 +108,8 @@ func valueFromFileName(s *logical.Scan, log shippedlogs.File, c *expr.Column) ex
 	return c
 }
 
-// storedColumnName is that of a stored column; "" for all others.
+// storedColumnName returns the name of the stored column that e refers to, or "" for any other
+// expression.
 func storedColumnName(s *logical.Scan, e expr.Expr) string {
 	c, ok := e.(*expr.Column)
 	if !ok {
@@ -117,7 +123,8 @@ func storedColumnName(s *logical.Scan, e expr.Expr) string {
 	return ""
 }
 
-// foldTimeComparison replaces a comparison of the time with a constant by its value, if that is the same for all lines of a file.
+// foldTimeComparison folds a comparison between the time column and a constant if the result is the
+// same for every line of the file.
 func foldTimeComparison(s *logical.Scan, log shippedlogs.File, e expr.Expr) expr.Expr {
 	c, ok := e.(*expr.Call)
 	if !ok || len(c.Args) != 2 {

@@ -13,7 +13,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// TestPrunedLogTimes compares the time with each moment around the first and the last of a file: the file is read if and only if one of its moments passes.
+// TestPrunedLogTimes compares the time column with timestamps around both ends of a file's range.
+// The file must be read if and only if some time in its range passes.
 func TestPrunedLogTimes(t *testing.T) {
 	file := shippedlogs.NewFile("n1", "/var/log/app.log", time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC), shippedlogs.Day)
 	first, last := file.From.UnixMicro(), file.End().UnixMicro()-1

@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// several are engines whose tasks write together: in this process, in parts of it, and elsewhere.
+// several runs a test with parallel writers, both in this process and on a fakeCluster.
 func several(t *testing.T, splitBytes int64, test func(t *testing.T, e *engine.Engine, s *sdfs.EmbeddedStore)) {
 	t.Helper()
 	for _, name := range []string{"here", "elsewhere"} {
@@ -25,7 +25,7 @@ func several(t *testing.T, splitBytes int64, test func(t *testing.T, e *engine.E
 			mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 			cfg := engine.Config{Files: s.Store, Alloc: mem, Parallelism: 4, SplitBytes: splitBytes}
 			if name == "elsewhere" {
-				cfg.Remote, cfg.Run = true, (&elsewhere{files: s.Store}).run
+				cfg.Remote, cfg.Run = true, (&fakeCluster{files: s.Store}).run
 			}
 			e := engine.New(cfg)
 			test(t, e, s)
@@ -36,7 +36,7 @@ func several(t *testing.T, splitBytes int64, test func(t *testing.T, e *engine.E
 	}
 }
 
-// numbered is a file of n rows.
+// numbered returns a CSV file with n rows.
 func numbered(n int) string {
 	var sb strings.Builder
 	sb.WriteString("n,s\n")
@@ -46,12 +46,13 @@ func numbered(n int) string {
 	return sb.String()
 }
 
-// A file that all tasks write has all rows, in order, in few blocks, and is told of once.
+// A file written by several tasks contains all rows in order, uses few blocks, and is reported
+// once.
 func TestWrittenTogether(t *testing.T) {
 	text := numbered(300_000)
 	several(t, 64<<10, func(t *testing.T, e *engine.Engine, s *sdfs.EmbeddedStore) {
 		put(t, s.Store, "in.csv", text, sdfs.Replace)
-		h := &told{}
+		h := &recorder{}
 		check(t, e.NewSession(nil).Run(t.Context(), "test", `
 			FROM 'in.csv' TEE INTO 'all.csv' FILTER n % 3 = 0 TRANSFORM n TEE INTO 'parts/' (format = 'csv') FILTER n < 900 INTO 'some.jsonl';
 			FROM 'parts/*' AGGREGATE count(*) AS c, sum(n) AS s;`, h))
@@ -86,7 +87,7 @@ func TestWrittenTogether(t *testing.T) {
 	})
 }
 
-// What is appended begins a line of its own, without a header.
+// Appended rows start on a new line and have no header.
 func TestAppendedTogether(t *testing.T) {
 	several(t, 1000, func(t *testing.T, e *engine.Engine, s *sdfs.EmbeddedStore) {
 		text := numbered(500)
@@ -97,7 +98,7 @@ func TestAppendedTogether(t *testing.T) {
 		put(t, s.Store, "head.csv", "n,s", sdfs.Replace)
 		for name, want := range map[string]string{"cut.csv": "n,s\n7,seven\n" + rows, "empty.csv": text, "head.csv": text, "new.csv": text} {
 			for round := range 2 {
-				check(t, e.NewSession(nil).Run(t.Context(), "test", "FROM 'in.csv' INTO '"+name+"' (mode = 'append')", &told{}))
+				check(t, e.NewSession(nil).Run(t.Context(), "test", "FROM 'in.csv' INTO '"+name+"' (mode = 'append')", &recorder{}))
 				if got := content(t, s.Store, name); got != want {
 					t.Errorf("%s, round %d: got\n%s", name, round, got)
 				}
@@ -107,7 +108,7 @@ func TestAppendedTogether(t *testing.T) {
 	})
 }
 
-// A query that fails leaves nothing of what its tasks have written.
+// A failed query discards everything that its tasks wrote.
 func TestFailedTogether(t *testing.T) {
 	several(t, 64<<10, func(t *testing.T, e *engine.Engine, s *sdfs.EmbeddedStore) {
 		put(t, s.Store, "in.csv", numbered(200_000), sdfs.Replace)
@@ -122,7 +123,7 @@ func TestFailedTogether(t *testing.T) {
 			"FROM 'in.csv' TEE INTO 'd/' TRANSFORM n INTO 'old.csv' (mode = 'error')":                         "exists already",
 			"FROM 'in.csv' TRANSFORM CASE WHEN n = 190000 THEN ',' ELSE s END AS s INTO 'a.csv' (quote = '')": "needs quotes",
 		} {
-			h := &told{}
+			h := &recorder{}
 			err := e.NewSession(nil).Run(t.Context(), "test", query, h)
 			if err == nil || !strings.Contains(err.Error(), why) || len(h.notices) > 0 {
 				t.Errorf("%s: %v, %q", query, err, h.notices)
@@ -145,14 +146,15 @@ func TestFailedTogether(t *testing.T) {
 	})
 }
 
-// What has no rows is a file with a header, where the format has one, and else an empty one; appended it is nothing.
+// An empty result produces a file with only a header, or an empty file if the format has no header.
+// Appending it changes nothing.
 func TestNothingTogether(t *testing.T) {
 	several(t, 1000, func(t *testing.T, e *engine.Engine, s *sdfs.EmbeddedStore) {
 		put(t, s.Store, "in.csv", numbered(500), sdfs.Replace)
 		for _, query := range []string{"FROM 'in.csv' FILTER n < 0 TRANSFORM n, s", "FROM 'in.csv' FILTER n < 0 AGGREGATE count(*) AS n BY s TRANSFORM n, s", "FROM 'in.csv' AS a JOIN 'in.csv' AS b ON a.n = b.n FILTER a.s = b.s || 'x' TRANSFORM a.n AS n, b.s AS s"} {
 			for name, want := range map[string]string{"e.csv": "n,s\n", "e.tsv": "n\ts\n", "e.jsonl": ""} {
 				for _, mode := range []string{"replace", "append", "append"} {
-					check(t, e.NewSession(nil).Run(t.Context(), "test", query+" INTO '"+name+"' (mode = '"+mode+"')", &told{}))
+					check(t, e.NewSession(nil).Run(t.Context(), "test", query+" INTO '"+name+"' (mode = '"+mode+"')", &recorder{}))
 					info, err := s.Stat(t.Context(), name)
 					check(t, err)
 					if got := content(t, s.Store, name); got != want || info.Size != int64(len(want)) {
@@ -161,7 +163,7 @@ func TestNothingTogether(t *testing.T) {
 				}
 				check(t, s.Remove(t.Context(), name))
 			}
-			check(t, e.NewSession(nil).Run(t.Context(), "test", query+" INTO 'd/' (format = 'csv')", &told{}))
+			check(t, e.NewSession(nil).Run(t.Context(), "test", query+" INTO 'd/' (format = 'csv')", &recorder{}))
 			list, err := s.List(t.Context(), "d/*")
 			check(t, err)
 			if len(list) != 1 || content(t, s.Store, list[0].Name) != "n,s\n" {
@@ -171,14 +173,15 @@ func TestNothingTogether(t *testing.T) {
 	})
 }
 
-// One scan whose rows are put into order twice, with a filter before one of the two that drops all that a task has for long: nobody waits for ever.
+// A scan that feeds two ordered outputs does not deadlock when a filter before one of them drops
+// long runs of rows.
 func TestTeeBeforeFilter(t *testing.T) {
 	text := numbered(500_000)
 	several(t, 4<<20, func(t *testing.T, e *engine.Engine, s *sdfs.EmbeddedStore) {
 		put(t, s.Store, "in.csv", text, sdfs.Replace)
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		h := &told{}
+		h := &recorder{}
 		check(t, e.NewSession(nil).Run(ctx, "test", `
 			FROM 'in.csv' TEE INTO 'all.csv.gz' FILTER n < 150000 OR n = 499999 INTO 'some.csv.gz';
 			FROM 'all.csv.gz' AGGREGATE count(*) AS n;
@@ -189,7 +192,7 @@ func TestTeeBeforeFilter(t *testing.T) {
 	})
 }
 
-// Queries that append to a file at once, which none of them has found there, all do: who comes late goes on behind the others.
+// Concurrent appends to a file that does not exist yet all succeed.
 func TestBegunAtOnce(t *testing.T) {
 	several(t, 1<<20, func(t *testing.T, e *engine.Engine, s *sdfs.EmbeddedStore) {
 		for round := range 20 {
@@ -198,7 +201,7 @@ func TestBegunAtOnce(t *testing.T) {
 			for who := range 3 {
 				queries.Go(func() {
 					src := fmt.Sprintf("FROM range(3) TRANSFORM value + %d AS n INTO '%s' (mode = 'append')", 10*who, name)
-					if err := e.NewSession(nil).Run(t.Context(), "test", src, &told{}); err != nil {
+					if err := e.NewSession(nil).Run(t.Context(), "test", src, &recorder{}); err != nil {
 						t.Error(err)
 					}
 				})

@@ -20,12 +20,13 @@ import (
 	"github.com/rainsql/rainsql/test/clusters"
 )
 
-// logFile is a file that grows, and what its rows are: file, number, length of the text, line and offset.
+// A logFile is a growing file and its expected rows: file name, number, text length, line and
+// offset.
 type logFile struct {
 	name       string
 	text, rows string
-	there      int   // bytes that have been written
-	from, to   int64 // the slice at hand
+	there      int   // bytes written so far
+	from, to   int64 // the current slice
 }
 
 func newLog(name string, rows int) *logFile {
@@ -38,13 +39,13 @@ func newLog(name string, rows int) *logFile {
 	return l
 }
 
-// input is the file as far as it is there.
+// input is the part of the file that has been written so far.
 type input struct{ *bytes.Reader }
 
 func (input) Forget(int64) {}
 func (input) Close() error { return nil }
 
-// grow writes more of the file and finds the next slice.
+// grow appends to the file and finds the next slice.
 func (l *logFile) grow(t *testing.T, s *sdfs.Store, bytesMore int) {
 	t.Helper()
 	more := l.text[l.there:min(len(l.text), l.there+bytesMore)]
@@ -56,14 +57,14 @@ func (l *logFile) grow(t *testing.T, s *sdfs.Store, bytesMore int) {
 	check(t, err)
 }
 
-// slicing has a runner read the slices at hand of some files.
+// slicing wraps a runner so that it reads only the current slice of each file.
 func slicing(run engine.GraphRunner, logs []*logFile) engine.GraphRunner {
 	return func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
 		for _, in := range g.Inputs {
 			for i := range in.Files {
 				f, l := &in.Files[i], logs[i]
 				f.From, f.Size = l.from, l.to
-				if l.there%2 == 0 { // else they are counted
+				if l.there%2 == 0 { // otherwise the reader counts the lines
 					f.Lines = int64(strings.Count(l.text[:l.from], "\n"))
 				}
 			}
@@ -72,7 +73,7 @@ func slicing(run engine.GraphRunner, logs []*logFile) engine.GraphRunner {
 	}
 }
 
-// follow reads two files slice by slice while they grow, and after each slice as a whole.
+// follow reads two growing files slice by slice, and in full after each slice.
 func follow(t *testing.T, s *sdfs.Store, cfg engine.Config, epochs int) {
 	t.Helper()
 	r := rand.New(rand.NewPCG(1, 1))
@@ -85,7 +86,7 @@ func follow(t *testing.T, s *sdfs.Store, cfg engine.Config, epochs int) {
 			more := r.IntN(2 * len(l.text) / epochs)
 			switch i {
 			case 0:
-				more = 20 // or the columns would not be known
+				more = 20 // enough for the header
 			case epochs - 1:
 				more = len(l.text)
 			}
@@ -102,7 +103,7 @@ func follow(t *testing.T, s *sdfs.Store, cfg engine.Config, epochs int) {
 			complete += strings.Count(got[l.name], "\n")
 			l.from = 0
 		}
-		count, err := enginetest.Run(t, cfg, nil, "test", source+"AGGREGATE count(*) AS c") // what was counted of slices is not taken for the file's
+		count, err := enginetest.Run(t, cfg, nil, "test", source+"AGGREGATE count(*) AS c") // cached counts of slices must not be used for the whole file
 		check(t, err)
 		if want := fmt.Sprintf("c\n%d\n", complete); count != want {
 			t.Errorf("epoch %d: %q, want %q", i, count, want)
@@ -124,7 +125,8 @@ func follow(t *testing.T, s *sdfs.Store, cfg engine.Config, epochs int) {
 	}
 }
 
-// TestSlices: a graph whose inputs are slices gives the rows that begin there, run as a whole and in parts.
+// A graph whose inputs are slices returns the rows that start in those slices, whether it runs
+// whole or in parts.
 func TestSlices(t *testing.T) {
 	for name, run := range map[string]engine.GraphRunner{"whole": task.RunGraph, "parts": tasktest.InParts(3)} {
 		t.Run(name, func(t *testing.T) {
@@ -142,7 +144,7 @@ func TestSlices(t *testing.T) {
 	}
 }
 
-// TestSlicesOnCluster is the same on three servers.
+// TestSlicesOnCluster is TestSlices on three servers.
 func TestSlicesOnCluster(t *testing.T) {
 	clusters.Queries(t, 3, func(t *testing.T, s *sdfs.Store, cfg engine.Config) {
 		cfg.SplitBytes = 50

@@ -11,7 +11,8 @@ import (
 	"testing"
 )
 
-// sourceHints finds the hints that the code of some folders can give: by the place of each, the texts that are always in it.
+// sourceHints finds the hints in the Go source of the given directories. It maps each hint's source
+// position to its constant substrings.
 func sourceHints(t *testing.T, folders ...string) map[string][]string {
 	t.Helper()
 	found := map[string][]string{}
@@ -42,7 +43,7 @@ func sourceHints(t *testing.T, folders ...string) map[string][]string {
 	return found
 }
 
-// hintOf is the expression of a hint that a node gives, or nil.
+// hintOf returns the hint expression in an AST node, or nil.
 func hintOf(n ast.Node) ast.Expr {
 	switch n := n.(type) {
 	case *ast.CallExpr:
@@ -50,11 +51,11 @@ func hintOf(n ast.Node) ast.Expr {
 		if at > 0 && len(n.Args) > at {
 			return n.Args[at]
 		}
-	case *ast.CompositeLit: // of notRQL
+	case *ast.CompositeLit: // a notRQL literal
 		if id, ok := n.Type.(*ast.Ident); ok && id.Name == "notRQL" && len(n.Elts) == 2 {
 			return n.Elts[1]
 		}
-	case *ast.KeyValueExpr: // of sqlVerbs
+	case *ast.KeyValueExpr: // an entry of sqlVerbs
 		if lit, ok := n.Value.(*ast.CompositeLit); ok && lit.Type == nil && len(lit.Elts) == 2 {
 			return lit.Elts[1]
 		}
@@ -82,7 +83,7 @@ func nameOf(e ast.Expr) string {
 
 var verbs = regexp.MustCompile(`%(\[\d\])?[a-z]`)
 
-// constantParts are the texts in an expression, without what a format fills in.
+// constantParts returns the string literals in an expression, split at format verbs.
 func constantParts(e ast.Expr) (parts []string) {
 	ast.Inspect(e, func(n ast.Node) bool {
 		if lit, ok := n.(*ast.BasicLit); ok && lit.Kind == token.STRING {

@@ -16,18 +16,20 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// pipeWith makes a pipe that gives a text and ends. The function that it returns waits for the writer.
+// pipeWith creates a FIFO that yields text and then closes. The returned function waits for the
+// writer.
 func pipeWith(t *testing.T, name, text string) (wait func()) {
 	t.Helper()
 	if err := syscall.Mkfifo(name, 0o600); err != nil {
 		t.Skip("no pipes here:", err)
 	}
 	var writer sync.WaitGroup
-	writer.Go(func() { _ = os.WriteFile(name, []byte(text), 0o600) }) // the reader may leave early
+	writer.Go(func() { _ = os.WriteFile(name, []byte(text), 0o600) }) // the reader may close the pipe early
 	return writer.Wait
 }
 
-// TestRefusedPipes: a pipe that cannot be read as the query says ends it with the reason. Its rows are not asked for a second time.
+// If a pipe cannot be read as requested, the query fails with the reason and does not read the pipe
+// again.
 func TestRefusedPipes(t *testing.T) {
 	for _, tc := range []struct{ text, verbs, wrong string }{
 		{"PAR1", "(format = 'parquet') FOLLOW", "format parquet is read whole"},
@@ -43,7 +45,6 @@ func TestRefusedPipes(t *testing.T) {
 	}
 }
 
-// TestStreamIntoPipe: the rows of a stream reach the reader of a pipe.
 func TestStreamIntoPipe(t *testing.T) {
 	t.Chdir(t.TempDir())
 	check(t, os.WriteFile("n.csv", []byte("n\n1\n"), 0o600))
@@ -62,7 +63,7 @@ func TestStreamIntoPipe(t *testing.T) {
 	}
 }
 
-// TestSpecialFilesAreNoTables: neither patterns nor the list of tables take hidden files or pipes.
+// Globs and table listings ignore hidden files and FIFOs.
 func TestSpecialFilesAreNoTables(t *testing.T) {
 	t.Chdir(t.TempDir())
 	check(t, errors.Join(os.Mkdir("d", 0o700), os.WriteFile("d/a.csv", []byte("n\n1\n"), 0o600), os.WriteFile("d/.b.jsonl", []byte("{}\n"), 0o600)))
@@ -78,7 +79,7 @@ func TestSpecialFilesAreNoTables(t *testing.T) {
 	}
 }
 
-// TestFollowedSocket: the file of a socket is no pipe, and cannot be opened.
+// A socket file is not a pipe and cannot be opened.
 func TestFollowedSocket(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := syscall.Mknod("s", syscall.S_IFSOCK|0o600, 0); err != nil {

@@ -29,7 +29,7 @@ func (h *csvAndNotices) Rows(schema types.Schema) (connect.Sink, error) {
 }
 func (h *csvAndNotices) Notice(text string) { h.notices.WriteString(text + "\n") }
 
-// runOnFiles runs a script in a new working directory that holds the files.
+// runOnFiles runs a script in a new working directory that contains the given files.
 func runOnFiles(t *testing.T, files map[string]string, script string) (rows, notices string, err error) {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -45,7 +45,7 @@ func runOnFiles(t *testing.T, files map[string]string, script string) (rows, not
 	return h.rows.String(), h.notices.String(), err
 }
 
-// zipArchive makes an archive from names and contents, which alternate.
+// zipArchive builds an archive from alternating names and contents.
 func zipArchive(t *testing.T, members ...string) string {
 	t.Helper()
 	var b bytes.Buffer
@@ -75,7 +75,8 @@ func gzipText(t *testing.T, text string) string {
 	return b.String()
 }
 
-// oneCellWorkbook has the column v with one cell, whose attributes and content are given.
+// oneCellWorkbook returns a workbook whose column v has one cell with the given attributes and
+// content.
 func oneCellWorkbook(t *testing.T, cell string) string {
 	return zipArchive(t,
 		"_rels/.rels", `<Relationships><Relationship Type="x/officeDocument" Target="/book/main.xml"/></Relationships>`,

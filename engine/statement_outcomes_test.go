@@ -17,7 +17,6 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// TestStatementOutcomes runs statements over a store and a working folder with a few files.
 func TestStatementOutcomes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	check(t, errors.Join(os.Mkdir("sales", 0o700), os.Mkdir("other", 0o700)))
@@ -47,22 +46,22 @@ func TestStatementOutcomes(t *testing.T) {
 	check(t, e.Close())
 }
 
-// TestPlaceOfFailedStatement: an error of running names the place of its statement, unless that is the whole script.
+// A runtime error includes the statement's position, unless the statement is the whole script.
 func TestPlaceOfFailedStatement(t *testing.T) {
 	s := engine.New(engine.Config{}).NewSession(nil)
 	for want, at := range map[string]lexer.Position{"column": {Line: 1, Column: 1}, "f:3:1: column": {Line: 3, Column: 1}, "f:1:9: column": {Line: 1, Column: 9}} {
 		at.Filename = "f"
-		if err := s.RunPart(t.Context(), at, "FROM range(1) TRANSFORM ('x' || value)::INT", &told{}); err == nil || !strings.HasPrefix(err.Error(), want) {
+		if err := s.RunPart(t.Context(), at, "FROM range(1) TRANSFORM ('x' || value)::INT", &recorder{}); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%v: %v", at, err)
 		}
 	}
 }
 
-// TestInsertedRowsAreCounted: the rows of an INSERT are those that it adds, whether the file is extended or written anew.
+// INSERT reports only the rows that it adds, whether it appends to the file or rewrites it.
 func TestInsertedRowsAreCounted(t *testing.T) {
 	e := engine.New(Store(prepareDisk(t, "FROM range(3) TEE INTO 'c.csv' TEE INTO 'p.parquet' TEE INTO 'a.arrow' INTO 'from.parquet'")))
 	for _, table := range []string{"c", "p"} {
-		h := &told{}
+		h := &recorder{}
 		check(t, e.NewSession(nil).Run(t.Context(), "test", "INSERT INTO "+table+" SELECT * FROM 'from.parquet' UNION ALL SELECT 7", h))
 		if got := h.rows(); !slices.Equal(got, []int64{4}) {
 			t.Errorf("%s: %v rows", table, got)
@@ -71,17 +70,17 @@ func TestInsertedRowsAreCounted(t *testing.T) {
 	check(t, e.Close())
 }
 
-// TestAnalyzedScriptReadsItsFiles: with ANALYZE files are written, so later statements have the types that the files tell.
+// ANALYZE writes files, so later statements see the types inferred from those files.
 func TestAnalyzedScriptReadsItsFiles(t *testing.T) {
 	e := engine.New(Store(disks.New()))
 	const text = "FROM range(3) TRANSFORM value::STRING AS s INTO 'x.csv'; FROM 'x.csv' AGGREGATE sum(s) AS total"
-	check(t, e.NewSession(nil).ExplainScript(t.Context(), "test", text, true, "", &told{}))
+	check(t, e.NewSession(nil).ExplainScript(t.Context(), "test", text, true, "", &recorder{}))
 	check(t, e.Close())
 }
 
-// closedPager is a handler whose reader has left when the last rows come.
+// closedPager is a handler whose reader has exited by the time the last rows arrive.
 type closedPager struct {
-	told
+	recorder
 	connect.Sink
 }
 
@@ -89,7 +88,7 @@ func (p *closedPager) Rows(types.Schema) (connect.Sink, error) { return p, nil }
 func (*closedPager) Write([]arrow.Array, int) error            { return nil }
 func (*closedPager) Commit() error                             { return connect.ErrEnough }
 
-// TestReaderLeavesAtTheEnd: a caller that wants no more rows when the result ends has no error.
+// It is not an error if the caller stops reading just as the result ends.
 func TestReaderLeavesAtTheEnd(t *testing.T) {
 	h := &closedPager{}
 	if err := engine.New(engine.Config{}).NewSession(nil).Run(t.Context(), "test", "FROM range(2)", h); err != nil || len(h.sums) != 1 {

@@ -10,22 +10,24 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// How much of a result is held, and how long: while none of it is out, the statement can be planned again.
+// These constants limit how many result rows are held back, and for how long. A statement can be
+// replanned only until it has returned its first row.
 const (
-	maxHeldBatches = 32 // batches
+	maxHeldBatches = 32
 	maxHoldTime    = time.Second
 )
 
-// statementResult is the target of the rows of the current statement: one sink, however often the statement is planned. It is used by one goroutine at a time.
+// A statementResult receives the rows of the current statement. It uses a single sink even if the
+// statement is replanned. It is not safe for concurrent use.
 type statementResult struct {
 	handler  Handler
 	schema   types.Schema
-	sink     connect.Sink // nil: no row has left yet, or it has ended
-	started  bool         // rows have left
-	timeZone string       // in which TIMESTAMPs are shown; "": UTC
+	sink     connect.Sink // nil before the result starts and after it ends
+	started  bool         // rows have been sent to the handler
+	timeZone string       // time zone for displaying TIMESTAMPs; "" means UTC
 
-	late  bool // the sink is made with the first rows: on a cluster the files may change until then, and their columns with them
-	holds bool // the first rows wait: a guess may prove wrong
+	late  bool // create the sink with the first rows, because cluster files and their columns may change until then
+	holds bool // hold back the first rows in case an inferred type is wrong
 	held  []heldRows
 	since time.Time
 }
@@ -35,10 +37,10 @@ type heldRows struct {
 	rows int
 }
 
-// begin begins the result, unless it was before.
+// begin starts the result if it has not started yet.
 func (r *statementResult) begin(h Handler, schema types.Schema) error {
 	if r.started && !r.schema.Equal(schema) {
-		return errors.New("a file that the query reads was replaced while it began, and gives other columns now; run it again")
+		return errors.New("an input file was replaced while the query was starting and now has different columns; run the query again")
 	}
 	r.handler, r.schema = h, schema
 	if r.holds || r.late {
@@ -77,7 +79,7 @@ func (r *statementResult) write(cols []arrow.Array, rows int) error {
 	return r.sink.Write(cols, rows)
 }
 
-// createSink has the handler make the sink.
+// createSink requests the sink from the handler.
 func (r *statementResult) createSink() (err error) {
 	if r.sink == nil {
 		var sink connect.Sink
@@ -88,7 +90,7 @@ func (r *statementResult) createSink() (err error) {
 	return err
 }
 
-// flushHeldRows lets go of the rows that were held.
+// flushHeldRows writes the held rows to the sink and stops holding rows back.
 func (r *statementResult) flushHeldRows() error {
 	r.holds = false
 	defer r.dropHeldRows()
@@ -100,7 +102,6 @@ func (r *statementResult) flushHeldRows() error {
 	return nil
 }
 
-// dropHeldRows drops the rows that were held.
 func (r *statementResult) dropHeldRows() {
 	for _, k := range r.held {
 		for _, c := range k.cols {
@@ -118,7 +119,7 @@ func (r *statementResult) Bytes() int64 {
 	return r.sink.Bytes()
 }
 
-// Commit ends the result well.
+// Commit completes the result.
 func (r *statementResult) Commit() error {
 	err := r.flushHeldRows()
 	if err != nil && !errors.Is(err, connect.ErrEnough) {
@@ -132,7 +133,8 @@ func (r *statementResult) Commit() error {
 	return sink.Commit()
 }
 
-// Abort notes that the statement has failed, unless its result has ended, or none of it was shown.
+// Abort reports the statement's failure to the sink. It does nothing if the result has already
+// ended or was never started.
 func (r *statementResult) Abort() error {
 	r.dropHeldRows()
 	if r.sink == nil {

@@ -12,11 +12,13 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// ExplainColumn is the column in which Schema has the text that EXPLAIN gives to Handler.Text.
+// ExplainColumn is the name of the column that Schema reports for EXPLAIN, whose output goes to
+// Handler.Text.
 const ExplainColumn = "plan"
 
-// Schema returns the columns of the rows that a text would give to Handler.Rows, without running it or changing the session. Of several
-// statements it is the last with rows that counts; nil means that none has any.
+// Schema returns the columns of the rows that text would send to Handler.Rows, without running it
+// or changing the session. If there are several statements, it describes the last one that returns
+// rows. It returns nil if no statement returns rows.
 func (s *Session) Schema(ctx context.Context, text string) (types.Schema, error) {
 	names, zone := s.env, s.checkedZone
 	defer func() { s.env, s.checkedZone = names, zone }()
@@ -42,7 +44,7 @@ func (s *Session) scriptSchema(ctx context.Context, cat *catalog, text string) (
 	}
 	var found types.Schema
 	for i, meaning := range ready {
-		if meaning == nil { // it reads what an earlier statement would write
+		if meaning == nil { // the statement reads the output of an earlier statement
 			if err := cat.forgetFiles(); err != nil {
 				return nil, err
 			}
@@ -50,7 +52,7 @@ func (s *Session) scriptSchema(ctx context.Context, cat *catalog, text string) (
 				return nil, cmp.Or(cat.budget.exhausted, cat.withStoreError(err))
 			}
 		}
-		cat.notePlannedFiles(meaning)
+		cat.recordPlannedFiles(meaning)
 		columns, err := s.resultSchema(ctx, meaning)
 		if err != nil {
 			return nil, err
@@ -62,7 +64,7 @@ func (s *Session) scriptSchema(ctx context.Context, cat *catalog, text string) (
 	return found, nil
 }
 
-// resultSchema returns the columns of a statement's rows; nil: it has none.
+// resultSchema returns the result columns of a statement, or nil if it returns no rows.
 func (s *Session) resultSchema(ctx context.Context, meaning analyze.Statement) (types.Schema, error) {
 	switch m := meaning.(type) {
 	case *analyze.Query:

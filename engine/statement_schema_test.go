@@ -54,7 +54,7 @@ func TestSchema(t *testing.T) {
 	}
 }
 
-// TestSchemaOfBrokenStore: the columns of a listing that cannot be made are an error, and not a statement without rows.
+// If a listing fails, Schema returns the error instead of reporting a statement without rows.
 func TestSchemaOfBrokenStore(t *testing.T) {
 	e := engine.New(engine.Config{Files: sdfs.NewStore(broken{}, sdfs.BlockSizes{Block: 1 << 20, Small: 1 << 10})})
 	if got, err := e.NewSession(nil).Schema(t.Context(), "SHOW FILES"); !errors.Is(err, errBroken) {

@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// StoreRows begins a new Parquet file of the store, for rows that a client sends. It is there after Commit.
+// StoreRows creates a Parquet file in the store for rows uploaded by a client. The file becomes
+// visible on Commit.
 func (s *Session) StoreRows(ctx context.Context, name string, columns types.Schema) (connect.Sink, error) {
 	w, err := s.StoreFile(ctx, name)
 	if err != nil {
@@ -23,7 +24,8 @@ func (s *Session) StoreRows(ctx context.Context, name string, columns types.Sche
 	return &storedRows{rows, ctx, w}, nil
 }
 
-// StoreFile begins a new file of the store, for data that a client sends. It is there after Commit.
+// StoreFile creates a file in the store for data uploaded by a client. The file becomes visible on
+// Commit.
 func (s *Session) StoreFile(ctx context.Context, name string) (*sdfs.Writer, error) {
 	store, err := s.engine.store.Open(ctx)
 	if err != nil {
@@ -32,7 +34,7 @@ func (s *Session) StoreFile(ctx context.Context, name string) (*sdfs.Writer, err
 	return store.Create(ctx, name, sdfs.MustNotExist)
 }
 
-// RemoveStored removes a file of StoreRows or StoreFile.
+// RemoveStored removes a file created by StoreRows or StoreFile.
 func (s *Session) RemoveStored(ctx context.Context, name string) error {
 	store, err := s.engine.store.Open(ctx)
 	if err != nil {
@@ -41,7 +43,7 @@ func (s *Session) RemoveStored(ctx context.Context, name string) error {
 	return store.Remove(ctx, name)
 }
 
-// storedRows commits a file with its rows.
+// storedRows is a sink that also commits or aborts the underlying file.
 type storedRows struct {
 	connect.Sink
 	ctx  context.Context

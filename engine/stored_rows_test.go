@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestRowsOfClientAreNotStored has each call of the store fail, in turn, while a client sends more rows than a small block has. No file appears then.
+// TestRowsOfClientAreNotStored fails each store call in turn while a client uploads more rows than
+// fit in a small block. No file may appear.
 func TestRowsOfClientAreNotStored(t *testing.T) {
 	s := newStoredStream(t, "")
 	b := array.NewInt64Builder(memory.DefaultAllocator)

@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// randomCuts returns where the epochs end that read a file in nine steps.
+// randomCuts returns random epoch boundaries that read a file in nine steps.
 func randomCuts(rnd *rand.Rand, size int64) []int64 {
 	cuts := make([]int64, 8)
 	for i := range cuts {
@@ -22,8 +22,8 @@ func randomCuts(rnd *rand.Rand, size int64) []int64 {
 	return append(cuts, size)
 }
 
-// TestStreamSurvivesCrashes: a stream into the store is killed, or the power goes, at changes that it makes to the disk, time and again. In the end the
-// store has what the same pipeline gives over the whole input: nothing is lost, and nothing is there twice.
+// TestStreamSurvivesCrashes repeatedly simulates a kill or power loss while a stream writes to the
+// store. The final output must equal that of the bounded query, with no lost or duplicate rows.
 func TestStreamSurvivesCrashes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	rnd := rand.New(rand.NewPCG(5, 6))
@@ -41,7 +41,7 @@ func TestStreamSurvivesCrashes(t *testing.T) {
 	} {
 		follow := func(disk *disks.Disk) error {
 			cfg := engine.WithCuts(Store(disk), func(string) []int64 { return slices.Clone(cuts) })
-			cfg.Parallelism, cfg.SplitBytes = 1+rnd.IntN(4), 300 // what was kept is read by other tasks
+			cfg.Parallelism, cfg.SplitBytes = 1+rnd.IntN(4), 300 // different tasks read the saved state
 			return run(cfg, "SET checkpoint_interval = 0s; "+source+q)
 		}
 		whole := disks.New()
@@ -50,7 +50,7 @@ func TestStreamSurvivesCrashes(t *testing.T) {
 		}
 		want := contents(t, whole)
 		late := "ts,k,n,text\n"
-		if q == windowed { // rows without a time are in no window
+		if q == windowed { // rows without an event time belong to no window
 			late = contents(t, untimed)["late.csv"]
 		}
 		disk := disks.New()
@@ -88,8 +88,8 @@ func TestStreamSurvivesCrashes(t *testing.T) {
 	}
 }
 
-// TestStreamSurvivesFailedCalls has each call of the store's disk fail, in turn, while a stream runs, and starts the stream again if that has ended it. In the
-// end the store has each row once.
+// TestStreamSurvivesFailedCalls fails each disk operation of a stream in turn and restarts the
+// stream if it fails. The store must end up with each row exactly once.
 func TestStreamSurvivesFailedCalls(t *testing.T) {
 	t.Chdir(t.TempDir())
 	size := events(t, rand.New(rand.NewPCG(9, 10)), 30)
@@ -117,7 +117,7 @@ func TestStreamSurvivesFailedCalls(t *testing.T) {
 				return fault
 			})
 			err := follow(disk, q)
-			disk.SetHook(nil) // it may have made fewer calls this time
+			disk.SetHook(nil) // this run may have made fewer calls
 			if err != nil {
 				ended++
 				if disk = disk.Restart(true, 0); !errors.Is(err, syscall.EIO) {
@@ -140,7 +140,7 @@ func TestStreamSurvivesFailedCalls(t *testing.T) {
 	}
 }
 
-// TestStreamLeavesNothing: after a thousand epochs the disk has what the state and the results need, and no more.
+// After a thousand epochs, the disk holds only the state and the results.
 func TestStreamLeavesNothing(t *testing.T) {
 	t.Chdir(t.TempDir())
 	size := events(t, rand.New(rand.NewPCG(7, 8)), 4000)
@@ -155,7 +155,7 @@ func TestStreamLeavesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		disk = disk.Restart(true, 0)
-		contents(t, disk) // it is opened, and checked
+		contents(t, disk) // opens and checks the store
 		return disk.Used()
 	}
 	few, many := used(10), used(1000)

@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/engine/tails"
 )
 
-// WithCuts has sources that are followed look as if they grew: each epoch finds a file at the next of its sizes. Behind the last one the source has ended.
+// WithCuts simulates growing FOLLOW sources. Each epoch sees a file at the next size returned by
+// cuts, and the source ends after the last size.
 func WithCuts(cfg Config, cuts func(path string) []int64) Config {
 	cfg.tails = func(path string, o connect.Options, from tails.Positions) tails.Tail {
 		t := &cutTail{path: path, options: o, sizes: cuts(path)}
@@ -29,7 +30,7 @@ type cutTail struct {
 	from, to int64
 }
 
-// upTo is the beginning of a file.
+// upTo is a prefix of a file.
 type upTo struct {
 	scan.Input
 	size int64

@@ -16,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/test/objectstore"
 )
 
-// rowsOf returns the rows of several csv files with equal headers, in order.
+// rowsOf returns the sorted rows of several CSV files with the same header.
 func rowsOf(t *testing.T, files map[string]string) []string {
 	t.Helper()
 	rows := []string{}
@@ -34,8 +34,9 @@ func rowsOf(t *testing.T, files map[string]string) []string {
 	return rows
 }
 
-// TestStreamIntoObjects: a stream into an object store is killed at changes that it makes to its disk, and answers of the object store are lost. In the end the
-// objects have what the same pipeline gives over the whole input, each row once.
+// TestStreamIntoObjects crashes a stream that writes to an object store and drops some of the
+// object store's responses. The objects must end up with the rows of the bounded query, each
+// exactly once.
 func TestStreamIntoObjects(t *testing.T) {
 	t.Chdir(t.TempDir())
 	rnd := rand.New(rand.NewPCG(15, 16))
@@ -58,14 +59,15 @@ func TestStreamIntoObjects(t *testing.T) {
 		for round := range rounds {
 			seed := rnd.Uint64()
 			t.Run(q.verbs, func(t *testing.T) {
-				t.Parallel() // it waits before it repeats lost calls
+				t.Parallel() // most of the time is spent in retry backoff
 				streamIntoFailingObjects(t, rand.New(rand.NewPCG(seed, uint64(round))), cuts, round, q.verbs, q.into, want)
 			})
 		}
 	}
 }
 
-// streamIntoFailingObjects runs a stream until it comes to its end, and compares the rows of the objects.
+// streamIntoFailingObjects runs a stream to completion and compares the rows in the objects with
+// want.
 func streamIntoFailingObjects(t *testing.T, rnd *rand.Rand, cuts []int64, round int, verbs, into string, want []string) {
 	objects, disk, crashes := objectstore.Start(t), disks.New(), 0
 	var mu sync.Mutex

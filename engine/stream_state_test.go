@@ -12,13 +12,14 @@ import (
 	"github.com/rainsql/rainsql/test/stores"
 )
 
-// storedStream runs queries and jobs over the present rows of ./n.csv, with a store whose calls may fail.
+// storedStream runs queries and jobs over the current rows of ./n.csv, using a store with fault
+// injection.
 type storedStream struct {
 	t     *testing.T
 	own   *sdfs.EmbeddedStore
 	store *sdfs.Store
 	gate  *stores.Gated
-	text  string // of the file
+	text  string // contents of the file
 	last  engine.JobStatus
 }
 
@@ -52,14 +53,13 @@ func (s *storedStream) job(text string) error {
 	return s.engine().RunJob(s.t.Context(), engine.Job{Text: text, Folder: countsFolder, Report: func(now engine.JobStatus) { s.last = now }})
 }
 
-// names lists the files of the store that match a pattern.
 func (s *storedStream) names(pattern string) []string {
 	list, err := s.own.List(s.t.Context(), pattern)
 	check(s.t, err)
 	return each(list, func(f sdfs.FileInfo) string { return f.Name })
 }
 
-// has checks the contents of the files that match a pattern, joined.
+// has checks the concatenated contents of the files that match a glob.
 func (s *storedStream) has(pattern, want string) {
 	s.t.Helper()
 	if got := strings.Join(each(s.names(pattern), func(name string) string { return content(s.t, s.own.Store, name) }), ""); got != want {
@@ -67,7 +67,7 @@ func (s *storedStream) has(pattern, want string) {
 	}
 }
 
-// TestLimitedStreamBeginsAnew: a query with a LIMIT keeps no position, so each run has its rows.
+// A query with a LIMIT has no checkpoint, so each run starts from the beginning.
 func TestLimitedStreamBeginsAnew(t *testing.T) {
 	s := newStoredStream(t, "n\n1\n2\n3\n")
 	for range 2 {
@@ -77,7 +77,7 @@ func TestLimitedStreamBeginsAnew(t *testing.T) {
 	s.has("system/**", "")
 }
 
-// TestReplacingStreamBeginsAnew: with mode = 'replace' a query has the columns that its source has now, and reads all rows.
+// With mode = 'replace', a query infers its columns again and rereads all rows.
 func TestReplacingStreamBeginsAnew(t *testing.T) {
 	const text = "FROM './n.csv' FOLLOW INTO 'out.csv' (mode = 'replace')"
 	s := newStoredStream(t, "n\n1\n")
@@ -86,7 +86,8 @@ func TestReplacingStreamBeginsAnew(t *testing.T) {
 	s.has("out.csv", "n\n1\nx\n")
 }
 
-// TestOldStateIsRemoved: a query that begins anew fails if its old state stays. A file of it that is gone already does no harm.
+// A query that restarts from scratch fails if it cannot remove its old state. State files that are
+// already gone are ignored.
 func TestOldStateIsRemoved(t *testing.T) {
 	const text = "FROM './n.csv' FOLLOW INTO 'out.csv' (mode = 'replace')"
 	for _, gone := range []bool{false, true} {
@@ -109,7 +110,7 @@ func TestOldStateIsRemoved(t *testing.T) {
 	}
 }
 
-// TestDamagedState: a job names the file of its state that it cannot read, and writes no row twice.
+// A job reports which state file it cannot read, and writes no duplicate rows.
 func TestDamagedState(t *testing.T) {
 	const text = "FROM './n.csv' FOLLOW AGGREGATE count(*) AS c BY n INTO 'out.csv'"
 	first := newStoredStream(t, "n\n1\n")
@@ -125,7 +126,8 @@ func TestDamagedState(t *testing.T) {
 	}
 }
 
-// TestJobBeginsToRoll: a job that wrote one file goes on with a folder of files. Other files in its outbox are left alone.
+// A job that wrote a single file can switch to rolling files. Unrelated files in its outbox are
+// left alone.
 func TestJobBeginsToRoll(t *testing.T) {
 	s := newStoredStream(t, "n\n1\n")
 	check(t, s.job("FROM './n.csv' FOLLOW INTO 'out.csv'"))
@@ -136,7 +138,7 @@ func TestJobBeginsToRoll(t *testing.T) {
 	s.has(countsFolder+"outbox/**", "mine")
 }
 
-// TestDeliveredFileIsGone: a file of the outbox may be removed by others once its rows are delivered.
+// It is not an error if an outbox file is removed after its rows were delivered.
 func TestDeliveredFileIsGone(t *testing.T) {
 	s := newStoredStream(t, "n\n1\n")
 	s.gate.SetGate(func(int, string) error {
@@ -149,7 +151,8 @@ func TestDeliveredFileIsGone(t *testing.T) {
 	s.has("out/*", "n\n1\n")
 }
 
-// TestJobCountsReplacedValues: the count of rows with replaced values lasts over the runs of a job. A job that cannot store it fails.
+// The count of rows with replaced values persists across runs. A job fails if it cannot store the
+// count.
 func TestJobCountsReplacedValues(t *testing.T) {
 	const text = "FROM './n.csv' (columns = (n INT), on_error = 'null') FOLLOW INTO 'out.csv'"
 	s := newStoredStream(t, "n\n1\n")
@@ -171,7 +174,7 @@ func TestJobCountsReplacedValues(t *testing.T) {
 	}
 }
 
-// TestGoesOnWithJSONValues: JSON whose values are not one to a line is read in that way again, also with other options.
+// A resumed query keeps reading multiline JSON values, even with different options.
 func TestGoesOnWithJSONValues(t *testing.T) {
 	s := newStoredStream(t, "{\n\"n\": 1\n}\n{\n\"n\": 2\n}\n")
 	check(t, s.query("FROM './n.csv' (format = 'json') FOLLOW INTO 'out.csv'"))
@@ -179,7 +182,7 @@ func TestGoesOnWithJSONValues(t *testing.T) {
 	s.has("out.csv", "n\n1\n2\n3\n")
 }
 
-// TestJobLosesHome: a job that follows files in the home folder fails once that is not known.
+// A job that follows files in the home directory fails if the home directory becomes unknown.
 func TestJobLosesHome(t *testing.T) {
 	s := newStoredStream(t, "n\n1\n")
 	dir, err := os.Getwd()
@@ -196,10 +199,11 @@ func TestJobLosesHome(t *testing.T) {
 	s.has("out.csv", "n\n1\n")
 }
 
-// TestLongFirstRow: a file whose first line is very long may have rows behind it, so a query tells that it appends.
+// The append notice is emitted even if the target's first line is too long to see the rows after
+// it.
 func TestLongFirstRow(t *testing.T) {
 	name := strings.Repeat("n", 70_000)
-	s, h := newStoredStream(t, name+"\n1\n"), &told{}
+	s, h := newStoredStream(t, name+"\n1\n"), &recorder{}
 	put(t, s.own.Store, "out.csv", s.text, sdfs.Replace)
 	check(t, s.engine().NewSession(nil).Run(t.Context(), "test", "FROM './n.csv' FOLLOW INTO 'out.csv'", h))
 	if !strings.Contains(strings.Join(h.notices, "|"), "begins anew and appends to out.csv") {

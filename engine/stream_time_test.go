@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// The rows of lines.txt, written by a program that is late by up to a minute: the third belongs to the first minute, the last to the second.
+// lines is the content of lines.txt. The third row belongs to the first minute and the last row to
+// the second minute.
 const lines = `2026-01-01 10:00:03 ERROR a
 2026-01-01 10:00:41 INFO b
 2026-01-01 10:00:59 ERROR a
@@ -20,7 +21,8 @@ no time at all
 2026-01-01 10:01:07 ERROR b
 `
 
-// TestEventTimeBehindVerbs: the time of rows may be made by any verb that works row by row, and the clause stands behind it or behind FOLLOW.
+// The event time can be computed by any row-wise verb, and EVENT TIME can appear after that verb or
+// after FOLLOW.
 func TestEventTimeBehindVerbs(t *testing.T) {
 	t.Chdir(t.TempDir())
 	files := map[string]string{
@@ -85,7 +87,7 @@ func TestEventTimeBehindVerbs(t *testing.T) {
 	}
 }
 
-// TestDatesOfDigits: a date that is written as digits alone is no number since 1970. The hint reads it.
+// An all-digit date is not mistaken for a Unix timestamp, and the suggested fix parses it.
 func TestDatesOfDigits(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for value, form := range map[string]string{"20260101100000": "%Y%m%d%H%M%S", "202601011000": "%Y%m%d%H%M", "20260101": "%Y%m%d"} {
@@ -108,7 +110,7 @@ func TestDatesOfDigits(t *testing.T) {
 	}
 }
 
-// TestLateIntoKeepsText: what was no time is written as it was read.
+// LATE INTO writes an invalid timestamp exactly as it was read.
 func TestLateIntoKeepsText(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, c := range []struct{ name, text, want string }{
@@ -129,7 +131,8 @@ func TestLateIntoKeepsText(t *testing.T) {
 	}
 }
 
-// TestRowsAddUp: rows that a job has read are used, filtered out, late, without a time or skipped, wherever EVENT TIME stands.
+// Every row that a job reads is counted as used, filtered out, late, untimed or skipped, wherever
+// EVENT TIME appears.
 func TestRowsAddUp(t *testing.T) {
 	t.Chdir(t.TempDir())
 	text := "at,k\n2026-01-01 10:00:01,a\n,b\n,c\n2026-01-01 10:02:00,a\n2026-01-01 10:00:02,a\n2026-01-01 10:02:01,b\n2062-01-01 00:00:00,a\n2026-01-01 10:03:01,a\n"
@@ -145,7 +148,7 @@ func TestRowsAddUp(t *testing.T) {
 		{"FOLLOW EVENT TIME at LATE INTO 'late.csv'" + window, engine.StreamCounts{Read: 8, Used: 5, Late: 1, Untimed: 2, Ahead: 1}},
 		{"FOLLOW EVENT TIME at TEE INTO 'tee.csv' FILTER k <> 'b'" + window, engine.StreamCounts{Read: 8, Used: 4, Late: 1, Untimed: 2, Ahead: 1}},
 		{"FOLLOW FILTER k <> 'b' EVENT TIME at" + window, engine.StreamCounts{Read: 8, Used: 4, Late: 1, Untimed: 1, Ahead: 1}},
-		{"FOLLOW FILTER k <> 'b'" + window, engine.StreamCounts{Read: 8, Used: 4, Late: 1, Untimed: 2, Ahead: 1}}, // as if EVENT TIME stood behind FOLLOW
+		{"FOLLOW FILTER k <> 'b'" + window, engine.StreamCounts{Read: 8, Used: 4, Late: 1, Untimed: 2, Ahead: 1}}, // as if EVENT TIME came directly after FOLLOW
 		{"FOLLOW EXTEND [1, 2] AS list UNNEST list AS i FILTER i = 1 EVENT TIME at" + window, engine.StreamCounts{Read: 8, Used: 5, Late: 1, Untimed: 2, Ahead: 1}},
 		{"FOLLOW EVENT TIME at EVENT TIME at" + window, engine.StreamCounts{Read: 8, Used: 5, Late: 1, Untimed: 2, Ahead: 1}},
 		{"FOLLOW EVENT TIME at FILTER k <> 'b' EVENT TIME at" + window, engine.StreamCounts{Read: 8, Used: 4, Late: 1, Untimed: 1, Ahead: 1}},
@@ -168,7 +171,7 @@ func TestRowsAddUp(t *testing.T) {
 	}
 }
 
-// TestUnusedRowsAreTold: a stream tells of rows that are late or have no time, once, and of nothing else.
+// A stream emits a single notice about late or untimed rows, and no other warnings.
 func TestUnusedRowsAreTold(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, c := range []struct {
@@ -183,7 +186,7 @@ func TestUnusedRowsAreTold(t *testing.T) {
 			t.Fatal(err)
 		}
 		cfg := engine.WithCuts(engine.Config{Parallelism: 1}, func(string) []int64 { return []int64{int64(len(text)) / 2, int64(len(text))} })
-		e, h := engine.New(cfg), &told{}
+		e, h := engine.New(cfg), &recorder{}
 		err := e.NewSession(nil).Run(t.Context(), "test", "SET checkpoint_interval = 0s; FROM './t.csv' (columns = (at TIMESTAMP)) FOLLOW EVENT TIME at WATERMARK 5s AGGREGATE count(*) AS c BY tumble(at, 1m)", h)
 		if err := errors.Join(err, e.Close()); err != nil {
 			t.Fatal(err)

@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// unpack writes the files of a compressed archive below a folder.
+// unpack extracts a gzipped tar archive into dir.
 func unpack(t *testing.T, archive, dir string) {
 	t.Helper()
 	f, err := os.Open(archive)
@@ -47,7 +47,8 @@ func unpack(t *testing.T, archive, dir string) {
 	}
 }
 
-// TestFirstStreams: queries that the first version with FOLLOW has stopped go on. It had read a,1 and b,2 of in.csv, and kept no notes of its groups.
+// Queries checkpointed by the first release with FOLLOW can resume. The fixture has read a,1 and
+// b,2 of in.csv and has no grouping metadata.
 func TestFirstStreams(t *testing.T) {
 	dir := t.TempDir()
 	unpack(t, "testdata/streams-format-1.tgz", dir)
@@ -62,7 +63,7 @@ func TestFirstStreams(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, query := range []string{"AGGREGATE sum(n) AS n, count(*) AS c BY k INTO 'out.csv'", "FILTER n > 1 INTO 'rows.csv'"} {
-			if err := e.NewSession(nil).Run(t.Context(), "test", "SET time_limit = 300ms; FROM 'in.csv' FOLLOW "+query, &told{}); err != nil {
+			if err := e.NewSession(nil).Run(t.Context(), "test", "SET time_limit = 300ms; FROM 'in.csv' FOLLOW "+query, &recorder{}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -75,7 +76,9 @@ func TestFirstStreams(t *testing.T) {
 	}
 }
 
-// TestKeptRows: versions that kept rows where states are kept now had read a,1 b,2 a,1 a,7 of in.csv. The query goes on, twice: from the rows, and from its own states.
+// The fixture comes from a release that stored raw rows instead of aggregate states, and has read
+// a,1 b,2 a,1 a,7 of in.csv. The query resumes twice: first from the rows, then from its own
+// states.
 func TestKeptRows(t *testing.T) {
 	dir := t.TempDir()
 	unpack(t, "testdata/streams-rows.tgz", dir)
@@ -90,7 +93,7 @@ func TestKeptRows(t *testing.T) {
 			t.Fatal(err)
 		}
 		const query = "FROM 'in.csv' FOLLOW AGGREGATE count(DISTINCT n) AS d, median(n) AS m, list(n) AS l, mode(n) AS o, count(*) AS c BY k INTO 'out.jsonl'"
-		if err := e.NewSession(nil).Run(t.Context(), "test", "SET time_limit = 500ms; "+query, &told{}); err != nil {
+		if err := e.NewSession(nil).Run(t.Context(), "test", "SET time_limit = 500ms; "+query, &recorder{}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -100,7 +103,7 @@ func TestKeptRows(t *testing.T) {
 	}
 }
 
-// TestStateOfValues: what is kept of a query does not grow with rows that have the same values.
+// A query's state does not grow with duplicate values.
 func TestStateOfValues(t *testing.T) {
 	t.Chdir(t.TempDir())
 	row := "a,1,x\n"

@@ -12,14 +12,14 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// summarize runs the plan of a SUMMARIZE and turns its one row into a row for
-// each column, named as DuckDB names them.
+// summarize runs a SUMMARIZE plan and pivots its single row into one row per column. The result
+// uses the same column names as DuckDB.
 func (s *Session) summarize(ctx context.Context, cat *catalog, m *analyze.Summarize, h Handler) error {
 	_, g, err := s.planQuery(ctx, cat, m.Plan, nil)
 	if err != nil {
 		return err
 	}
-	var values []*string // of the plan's only row
+	var values []*string // the plan's only row
 	done, err := s.runGraph(ctx, cat, g, textRowSink(func(row []*string) error { values = row; return nil }), h, false)
 	done.notify(h)
 	if err != nil {
@@ -53,7 +53,7 @@ func (s *Session) summarize(ctx context.Context, cat *catalog, m *analyze.Summar
 	return nil
 }
 
-// newSummary returns the table of a SUMMARIZE without its rows.
+// newSummary returns an empty SUMMARIZE result.
 func newSummary() listing.Table {
 	table := listing.NewTextTable("column_name", "column_type")
 	for _, name := range []string{"min", "max", "approx_unique", "avg", "std", "q25", "q50", "q75", "count", "null_percentage"} {

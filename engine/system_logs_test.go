@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/test/stores"
 )
 
-// shippedLines are files of the store with the lines that two servers have shipped.
+// shippedLines holds the stored log files of two servers.
 var shippedLines = map[string]string{
 	"system/logs/n1/var/log/web.log/2026-01-02.jsonl": `{"time":"2026-01-02T10:00:00.000000Z","line":1,"message":"10.0.0.1 - - [02/Jan/2026:10:00:00 +0000] \"GET /a HTTP/1.1\" 200 0 \"-\" \"curl\" 0.000"}
 {"time":"2026-01-02T11:00:00.000000Z","level":"error","line":2,"message":"it broke"}
@@ -23,8 +23,8 @@ var shippedLines = map[string]string{
 	"system/logs/n2/var/log/app.log/2026-01-04.jsonl": "",
 }
 
-// TestSystemLogs: the columns of shipped lines come from the rows, from the names of the files, and from what the messages say. Conditions may be about all of them, and files are read only if they
-// may have lines that pass.
+// The columns of system.logs come from the rows, the file names and the parsed messages. Filters
+// can use any of them, and only files that might match are read.
 func TestSystemLogs(t *testing.T) {
 	e, far := client(t)
 	for name, text := range shippedLines {
@@ -64,7 +64,7 @@ func TestSystemLogs(t *testing.T) {
 	}
 }
 
-// TestSystemLogsOfBrokenStore: a query for shipped lines ends with the error of any call of the store that fails.
+// A query on system.logs returns the error of any failed store call.
 func TestSystemLogsOfBrokenStore(t *testing.T) {
 	cfg := Store(disks.New()).Store
 	own, err := sdfs.Open(t.Context(), cfg)
@@ -80,7 +80,7 @@ func TestSystemLogsOfBrokenStore(t *testing.T) {
 			}
 			return nil
 		})
-		e := engine.New(engine.Config{Files: store, Remote: true, Run: (&elsewhere{files: store}).run, Parallelism: 1})
+		e := engine.New(engine.Config{Files: store, Remote: true, Run: (&fakeCluster{files: store}).run, Parallelism: 1})
 		_, err = ask(t, e, "FROM system.logs FILTER node = 'n1' TRANSFORM text, status")
 		return calls, errors.Join(err, e.Close())
 	}
@@ -97,7 +97,7 @@ func TestSystemLogsOfBrokenStore(t *testing.T) {
 	check(t, errors.Join(store.Close(), own.Close()))
 }
 
-// TestFollowedSystemLogs: FOLLOW reads the shipped lines that are there, too.
+// FOLLOW also reads the log lines that already exist.
 func TestFollowedSystemLogs(t *testing.T) {
 	e, far := client(t)
 	for name, text := range shippedLines {

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// timeLimit ends a query that has run longer than time_limit. A query that waits for its turn in a cluster does not run. nil is no limit.
+// A timeLimit cancels a query that has run longer than time_limit. Time spent waiting for cluster
+// slots does not count. A nil *timeLimit means no limit.
 type timeLimit struct {
 	end context.CancelCauseFunc
 	err error
@@ -17,16 +18,17 @@ type timeLimit struct {
 	mu      sync.Mutex
 	left    time.Duration
 	since   time.Time   // when the timer was started
-	timer   *time.Timer // nil: the query waits
+	timer   *time.Timer // nil while the query is waiting
 	stopped bool
 }
 
-// withTimeLimit bounds a query by time_limit.
+// withTimeLimit applies the session's time_limit to ctx.
 func (s *Session) withTimeLimit(ctx context.Context) (context.Context, *timeLimit, context.CancelFunc) {
 	return withTimeLimitOf(ctx, s.settings["time_limit"])
 }
 
-// withTimeLimitOf is withTimeLimit for a given value of the setting; "" is no limit.
+// withTimeLimitOf is like withTimeLimit for a given value of the setting. An empty value means no
+// limit.
 func withTimeLimitOf(ctx context.Context, v string) (context.Context, *timeLimit, context.CancelFunc) {
 	d, err := setting.ParseDuration(v)
 	if err != nil || d == 0 {
@@ -39,7 +41,7 @@ func withTimeLimitOf(ctx context.Context, v string) (context.Context, *timeLimit
 	return ctx, l, l.stop
 }
 
-// timeLimitError is the end of a query by time_limit.
+// timeLimitError is the error of a query that exceeded time_limit.
 type timeLimitError struct{ limit string }
 
 func (o *timeLimitError) Error() string { return "the query ran longer than time_limit = " + o.limit }
@@ -47,7 +49,7 @@ func (o *timeLimitError) Error() string { return "the query ran longer than time
 // ErrorKind implements errkind.Classified.
 func (o *timeLimitError) ErrorKind() errkind.Kind { return errkind.TimeLimit }
 
-// setWaiting notes whether the query waits.
+// setWaiting pauses the timer while the query waits, and restarts it afterward.
 func (l *timeLimit) setWaiting(waits bool) {
 	if l == nil {
 		return

@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// TestStreamDays: windows of days over a stream begin at the midnights of the session's zone, as over a whole file. October 25, 2026, has 25 hours in Berlin.
+// Daily windows over a stream start at midnight in the session's time zone, as in a bounded query.
+// October 25, 2026, has 25 hours in Berlin.
 func TestStreamDays(t *testing.T) {
 	t.Chdir(t.TempDir())
 	rows := "t,n\n2026-10-24 23:30:00,1\n2026-10-25 00:30:00,2\n2026-10-25T02:30:00+02:00,3\n2026-10-25T02:30:00+01:00,4\n2026-10-25 23:30:00,5\n2026-10-26 00:00:00,6\n"
@@ -27,12 +28,12 @@ func TestStreamDays(t *testing.T) {
 	}
 }
 
-// TestZoneSetTwice: the statements behind a SET of a script have its zone, not the one that the session had before.
+// Statements after a SET use the new time zone, not the session's earlier one.
 func TestZoneSetTwice(t *testing.T) {
 	t.Chdir(t.TempDir())
 	check(t, os.WriteFile("t.csv", []byte("t\n2026-01-01 12:00:00\n"), 0o600))
 	e := engine.New(engine.Config{})
-	s, h := e.NewSession(nil), &told{}
+	s, h := e.NewSession(nil), &recorder{}
 	check(t, s.Set("timezone", "Asia/Tokyo"))
 	const script = "SET timezone = 'Europe/Berlin'; FROM './t.csv' FILTER t = TIMESTAMP '2026-01-01 11:00:00Z' AGGREGATE count(*) AS n"
 	if err := s.Run(t.Context(), "test", script, h); err != nil || h.String() != "n\n1\n" {

@@ -12,11 +12,12 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// rankedRow is a row of TestTopRows. Values below 0 are NULL.
+// rankedRow is a row in TestTopRows. Negative values represent NULL.
 type rankedRow struct{ id, n, day int }
 
-// TestTopRows asks one session again and again for the first rows of a stored file in many splits, by columns whose values come in order, in reverse and in
-// none: the value ranges that it remembers of splits change no answer, also after an append.
+// TestTopRows runs repeated top-k queries in one session over a stored file with many splits, using
+// ascending, descending and unordered columns. The cached value ranges of the splits must not
+// change any result, even after an append.
 func TestTopRows(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	store, err := sdfs.Open(t.Context(), Store(disks.New()).Store)
@@ -66,7 +67,7 @@ func TestTopRows(t *testing.T) {
 			for _, row := range want[:k] {
 				answer += fmt.Sprintln(row.id)
 			}
-			out := &told{}
+			out := &recorder{}
 			if err := s.Run(t.Context(), "test.rql", text, out); err != nil || out.String() != answer {
 				t.Errorf("%s, round %d: %s\n%s--- not\n%s%v", order, round, text, out, answer, err)
 			}

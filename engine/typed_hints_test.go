@@ -16,18 +16,20 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write down the hints that are given now")
 
-// untyped are hints that need more than a query: a cluster, an object store, values of parameters, a text of several lines, or one of thousands of words.
+// untyped lists the hints that a simple query cannot test, because they need a cluster, an object
+// store, parameter values, or a multiline or very long script.
 var untyped = []string{
-	"end it with INTO 'name.csv'", "write FOLLOW behind the source: FROM 'events/*.jsonl' FOLLOW …", "write DROP JOB j DRAIN",
-	"leave it out; DROP JOB ends a job", "name a file of SDFS, and fetch it with fs get", "$a has one: did you mean that? Else x",
-	"give names to its parts with EXTEND", "a LET that uses another several times multiplies it", "is its closing quote missing?",
-	"a script is UTF-8 text: save it as that, unless this is the wrong file", "write the one that you mean in single quotes", "write it anew with CREATE OR REPLACE VIEW",
-	"leave it out, and have the servers find it in the file that their --secrets names", "end its name with /", "such as result.parquet", "such as totals.parquet", "name a file of the store",
-	"put the password into ~/.netrc or, on a cluster, into the servers' --secrets file",
+	"end the pipeline with INTO 'name.csv'", "add FOLLOW after the source: FROM 'events/*.jsonl' FOLLOW …", "write DROP JOB j DRAIN",
+	"remove LIMIT, and use DROP JOB to stop the job", "write to a file in SDFS, and download it with fs get", "$a has one: did you mean that? Else x",
+	"compute intermediate results with EXTEND", "a LET that uses another several times multiplies it", "is the closing quote missing?",
+	"check that this is the right file, and save it as UTF-8", "write the full file name in single quotes", "recreate it with CREATE OR REPLACE VIEW",
+	"remove the secret, and put it in the servers' --secrets file", "end the path with /", "such as result.parquet", "such as totals.parquet", "write to a file in the store",
+	"put the password in ~/.netrc or, on a cluster, in the servers' --secrets file",
 }
 
-// TestTypedHints types what hints advise. testdata/hints.txt has a refused query, its hint, and the query that follows the hint and must run.
-// Each hint of the parser and the analyzer has to be among them.
+// TestTypedHints checks that following each hint produces a working query. Each entry in
+// testdata/hints.txt has a rejected query, its hint and the corrected query. Every hint in the
+// parser and the analyzer must be covered.
 func TestTypedHints(t *testing.T) {
 	const golden = "testdata/hints.txt"
 	text, err := os.ReadFile(golden)
@@ -46,7 +48,7 @@ func TestTypedHints(t *testing.T) {
 		}
 	}
 	e := engine.New(engine.Config{Store: sdfs.Config{Dir: "store"}})
-	defer e.Close() //nolint:errcheck // the folder goes with it
+	defer e.Close() //nolint:errcheck // the directory is removed anyway
 	var now, hints []string
 	for block := range strings.SplitSeq(strings.TrimSpace(string(text)), "\n\n") {
 		lines := strings.Split(block, "\n")
@@ -62,7 +64,7 @@ func TestTypedHints(t *testing.T) {
 		if len(lines) == 3 && !*rewrite && strings.TrimSpace(lines[1]) != hint {
 			t.Errorf("%s\nhint   %s\nbefore %s", refused, hint, strings.TrimSpace(lines[1]))
 		}
-		if strings.Contains(typed, "FOLLOW") && !strings.Contains(typed, "EXPLAIN") { // it would not end
+		if strings.Contains(typed, "FOLLOW") && !strings.Contains(typed, "EXPLAIN") { // a stream would never end
 			typed = "EXPLAIN " + typed
 		}
 		if err := try(t, e, typed); err != nil {
@@ -70,7 +72,7 @@ func TestTypedHints(t *testing.T) {
 		}
 	}
 	for at, parts := range inSource {
-		if !countResultRows(hints, parts) && !countResultRows(untyped, parts) {
+		if !anyContainsAll(hints, parts) && !anyContainsAll(untyped, parts) {
 			t.Errorf("%s: no query in %s gets the hint %q", at, golden, parts)
 		}
 	}
@@ -87,8 +89,8 @@ func try(t *testing.T, e *engine.Engine, query string) error {
 	return e.NewSession(nil).Run(ctx, "q", query, noProgressHandler{})
 }
 
-// countResultRows tells whether one of some hints has all parts of one in the source.
-func countResultRows(hints, parts []string) bool {
+// anyContainsAll reports whether any hint contains all of the parts.
+func anyContainsAll(hints, parts []string) bool {
 	for _, h := range hints {
 		all := true
 		for _, p := range parts {

@@ -27,8 +27,9 @@ func upsertScanOptions(plan *logical.Sink) (options *connect.Options) {
 	return options
 }
 
-// withStyleOfTarget makes an upsert use the target's CSV dialect, and warns about whatever the
-// rewrite does not keep. Planning has just read the target with the options that apply to reading.
+// withStyleOfTarget makes an upsert use the target's CSV dialect, and warns about formatting that
+// the rewrite does not preserve. It relies on planning having just read the target with the
+// corresponding read options.
 func (cat *catalog) withStyleOfTarget(path string, o connect.Options) connect.Options {
 	read := connect.Options{Format: o.Format, Header: o.Header, Delimiter: o.Delimiter, Quote: o.Quote, Null: o.Null}
 	read.TimeZone = o.TimeZone
@@ -49,7 +50,7 @@ func (cat *catalog) withStyleOfTarget(path string, o connect.Options) connect.Op
 			warn(change)
 		}
 		if s.CSVDialect != styles[0].CSVDialect {
-			warn("writes all files in one CSV dialect, although they differ now")
+			warn("writes all files in one CSV dialect, although they currently differ")
 		}
 	}
 	if o.Delimiter == nil && dialect.Delimiter != "" {

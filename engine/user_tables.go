@@ -15,22 +15,23 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// userTables tells the catalogs of the tables that a session can read by a name without quotes.
+// userTables provides the PostgreSQL catalogs with the tables that a session can reference by an
+// unquoted name.
 type userTables struct {
 	ctx context.Context
 	cat *catalog
 }
 
-// UserTables lists the tables that the session can read by a name without quotes.
+// UserTables lists the tables that the session can reference by an unquoted name.
 func (s *Session) UserTables(ctx context.Context, withColumns bool) ([]pgcatalog.UserTable, error) {
 	cat := newCatalog(s)
 	defer cat.close()
 	return userTables{ctx, cat}.UserTables(withColumns)
 }
 
-// UserTables implements pgcatalog.Source. A file that cannot be read is a table without columns.
+// UserTables implements pgcatalog.Source. An unreadable file is listed as a table without columns.
 func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) {
-	if found, ok := u.cat.userTables[withColumns]; ok { // a statement may read several catalogs, and find names by oids in each
+	if found, ok := u.cat.userTables[withColumns]; ok { // one statement may read several catalogs and resolve OIDs in each
 		return slices.Clone(found), nil
 	}
 	store := u.cat.opener.Store
@@ -40,7 +41,7 @@ func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) 
 	}
 	tables := tablesOfFiles(files, "")
 	if !store.Remote {
-		for _, t := range tablesOfFiles(filesOfFolder("."), "./") {
+		for _, t := range tablesOfFiles(dataFilesIn("."), "./") {
 			if !slices.ContainsFunc(tables, func(stored namedTable) bool { return stored.name == t.name }) {
 				tables = append(tables, t)
 			}
@@ -59,9 +60,9 @@ func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) 
 		}
 		if withColumns && table.Definition != "" {
 			s := u.cat.session.engine.NewSession(nil)
-			s.ForbidChanges("a view only reads") // planning runs queries, as for PIVOT
+			s.ForbidChanges("views are read-only") // planning can run queries, for example for PIVOT
 			s.ReserveStdin()
-			table.Columns, _ = s.Schema(u.ctx, table.Definition) // a view of a table that is gone has none
+			table.Columns, _ = s.Schema(u.ctx, table.Definition) // a view over a dropped table has no columns
 		} else if withColumns {
 			if found, err := u.cat.Table(u.ctx, t.path, connect.Options{}); err == nil {
 				table.Columns = found.Schema
@@ -77,13 +78,14 @@ func (u userTables) UserTables(withColumns bool) ([]pgcatalog.UserTable, error) 
 // Client implements pgcatalog.Source.
 func (u userTables) Client() *pgcatalog.Client { return u.cat.session.postgres }
 
-// namedTable is a file, or a folder of files, that a name without quotes means.
+// A namedTable is a file or directory that an unquoted name refers to.
 type namedTable struct {
 	name, path string
 	bytes      int64
 }
 
-// tablesOfFiles returns the tables among files, in the order of their names. Where two fit a name, it means neither. prefix is put before their paths.
+// tablesOfFiles groups files into tables, sorted by name. Ambiguous names are omitted. prefix is
+// prepended to each path.
 func tablesOfFiles(files []sdfs.FileInfo, prefix string) (tables []namedTable) {
 	names, bytes := map[string][]string{}, map[string]int64{}
 	for _, f := range files {
@@ -105,8 +107,9 @@ func tablesOfFiles(files []sdfs.FileInfo, prefix string) (tables []namedTable) {
 	return tables
 }
 
-// filesOfFolder lists the data files of a folder on disk, and those right within its folders. One that cannot be read has none.
-func filesOfFolder(folder string) (files []sdfs.FileInfo) {
+// dataFilesIn lists the data files in a local directory and its immediate subdirectories.
+// Unreadable directories are treated as empty.
+func dataFilesIn(folder string) (files []sdfs.FileInfo) {
 	entries, _ := os.ReadDir(folder)
 	add := func(name string, f os.DirEntry) {
 		if _, known := formats.DetectByName(name); !known || strings.HasPrefix(f.Name(), ".") {

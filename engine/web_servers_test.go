@@ -17,7 +17,7 @@ import (
 
 // outcome returns the rows of a query, followed by its notices and its error.
 func outcome(t *testing.T, e *engine.Engine, query string) string {
-	h := &told{}
+	h := &recorder{}
 	err := e.NewSession(nil).Run(t.Context(), "test", query, h)
 	if err != nil {
 		h.notices = append(h.notices, "error: "+err.Error())
@@ -33,7 +33,7 @@ func TestResponseLabels(t *testing.T) {
 	_, err = io.WriteString(member, "id\n1\n")
 	check(t, errors.Join(err, z.Close()))
 	const csv, html, json = "Content-Type: text/csv", "Content-Type: text/html", "Content-Type: application/json"
-	for _, c := range []struct{ path, header, body, want string }{ // a want without a newline is a part of a message
+	for _, c := range []struct{ path, header, body, want string }{ // a want without a newline is a substring of a message
 		{"export", csv, "Name,Price ($)\r\nanna,2\r\n", "Name,Price ($)\nanna,2\n"},
 		{"export", csv, "\xEF\xBB\xBFid\n1\n", "id\n1\n"},
 		{"export", csv, `{"id":1}`, "id\n1\n"},
@@ -115,7 +115,8 @@ func TestResponseTimeout(t *testing.T) {
 	}
 }
 
-// Planning keeps each streamed file open, so they must not count against the requests per host.
+// Planning keeps each streamed file open, so these files must not count against the per-host
+// request limit.
 func TestManyStreamedFiles(t *testing.T) {
 	body := numberedRows(150_000, 1)
 	e, url := serveBoth(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, body) })

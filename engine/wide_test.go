@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// widest takes rows, and remembers how many bytes came at once at most.
+// widest is a sink that records the size of the largest batch.
 type widest struct {
 	rows  int
 	bytes int64
@@ -35,7 +35,8 @@ func (w *widest) Write(cols []arrow.Array, rows int) error {
 	return nil
 }
 
-// TestWideRows: rows that functions make wide travel a few at a time, since what is on its way to other tasks counts for nobody.
+// Rows that functions make very wide are sent in small batches, because batches in transit between
+// tasks do not count against any memory budget.
 func TestWideRows(t *testing.T) {
 	for _, src := range []string{
 		"FROM range(20000) TRANSFORM repeat('x', 9000) || value::STRING AS t",

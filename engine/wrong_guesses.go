@@ -14,22 +14,23 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// wrongGuesses are the sources whose first rows misled planning about the others.
+// wrongGuesses tracks the sources whose schema was inferred from a sample that turned out to be
+// unrepresentative.
 type wrongGuesses struct {
-	files map[string]bool // as the query or a pattern of it names them
-	now   map[string]bool // those that the statement at hand has found
-	odd   bool            // in some of them text is written otherwise than in the first rows
+	files map[string]bool // paths as written in the query or matched by its globs
+	now   map[string]bool // the files found by the current statement
+	odd   bool            // some files change their text layout after the sample
 	all   bool
 
-	planning bool // a query that planning ran has found some: a plan made with its result is void
+	planning bool // a query run during planning found such a file, so the plan is invalid
 }
 
-// needsAllRows reports whether planning has to read all rows of a path.
+// needsAllRows reports whether schema inference must read all rows of path.
 func (d *wrongGuesses) needsAllRows(path string) bool {
 	return d.all || d.files[path] || len(d.files) > 0 && connect.HasPattern(path)
 }
 
-// describe describes a table, from all of its rows if a sample has proved misleading.
+// describe infers a table's schema, using all of its rows if the sample was unrepresentative.
 func (d *wrongGuesses) describe(ctx context.Context, c connector.Connector, path string, o connect.Options) (*analyze.Table, error) {
 	if o.SampleAllRows = d.needsAllRows(path); o.SampleAllRows && d.odd {
 		o.Reading = &connect.Reading{Careful: true}
@@ -43,7 +44,7 @@ func (d *wrongGuesses) describe(ctx context.Context, c connector.Connector, path
 		return t, err
 	}
 	hasKey := t.HasUnsampledKey
-	t.HasUnsampledKey = func(key string) bool { // if it has, the statement is planned again
+	t.HasUnsampledKey = func(key string) bool { // finding the key causes the statement to be replanned
 		if d.needsAllRows(path) || !hasKey(key) {
 			return false
 		}
@@ -61,25 +62,28 @@ func (d *wrongGuesses) addFile(path string) {
 	d.files[path] = true
 }
 
-// recordWrongGuess notes the wrong guess that an error names. It returns false if it is known already: planning again would change nothing.
+// recordWrongGuess records the file named in a type inference error. It returns false if replanning
+// would not help, for example because the file was already recorded.
 func (cat *catalog) recordWrongGuess(err error) bool {
 	if !errors.Is(err, connect.ErrGuess) {
 		return true
 	}
-	told, ok := errors.AsType[*connect.Error](err)
-	if !ok || len(cat.streams) > 0 || cat.wrongGuesses.now[told.File] || cat.wrongGuesses.all {
+	connErr, ok := errors.AsType[*connect.Error](err)
+	if !ok || len(cat.streams) > 0 || cat.wrongGuesses.now[connErr.File] || cat.wrongGuesses.all {
 		return false
 	}
 	if cat.wrongGuesses.now == nil {
 		cat.wrongGuesses.now = map[string]bool{}
 	}
-	cat.wrongGuesses.now[told.File] = true
+	cat.wrongGuesses.now[connErr.File] = true
 	cat.wrongGuesses.odd = cat.wrongGuesses.odd || errors.Is(err, connect.ErrOdd)
-	cat.wrongGuesses.addFile(told.File)
+	cat.wrongGuesses.addFile(connErr.File)
 	return true
 }
 
-// recordWrongGuessOfPlanning is doubt for a query that planning runs. A cluster says just that files are not as planned, so all are doubted then.
+// recordWrongGuessOfPlanning is like recordWrongGuess for a query that runs during planning. A
+// cluster reports only that some file does not match the plan, so in that case all files are
+// marked.
 func (cat *catalog) recordWrongGuessOfPlanning(err error) bool {
 	switch {
 	case errors.Is(err, connect.ErrGuess):
@@ -93,14 +97,16 @@ func (cat *catalog) recordWrongGuessOfPlanning(err error) bool {
 	return false
 }
 
-// takeReplanRequest reports whether planning has to begin anew, once for each wrong guess.
+// takeReplanRequest reports whether planning must restart because of a wrongly inferred type, and
+// clears the request.
 func (cat *catalog) takeReplanRequest() bool {
 	again := cat.wrongGuesses.planning
 	cat.wrongGuesses.planning = false
 	return again
 }
 
-// invalidateGuesses makes planning read all rows if a cluster rejected the plan although no file has changed since before.
+// invalidateGuesses makes planning read all rows if the cluster rejected the plan even though every
+// file still has the version recorded in before.
 func (cat *catalog) invalidateGuesses(err error, before *places.Versions) bool {
 	if !errors.Is(err, dag.ErrChanged) || cat.opener.Seen == nil || before == nil || len(before.Unvalidated()) > 0 || cat.wrongGuesses.all || !before.Equal(cat.opener.Seen) {
 		return false
@@ -109,7 +115,8 @@ func (cat *catalog) invalidateGuesses(err error, before *places.Versions) bool {
 	return true
 }
 
-// readsSampledText reports whether a statement reads text of which planning has seen only the first rows.
+// readsSampledText reports whether a statement reads a text file whose schema was inferred from a
+// sample.
 func readsSampledText(meaning analyze.Statement) bool {
 	q, ok := meaning.(*analyze.Query)
 	return ok && hasNode(q.Plan, func(s *logical.Scan) bool {

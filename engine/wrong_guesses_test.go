@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// late writes a csv or jsonl whose last row is unlike the 30,000 before it.
+// late writes a CSV or JSON Lines file whose last row differs from the 30,000 rows before it.
 func late(t *testing.T, name, head, each, last string) {
 	t.Helper()
 	var b bytes.Buffer
@@ -25,7 +25,8 @@ func late(t *testing.T, name, head, each, last string) {
 	}
 }
 
-// A guess is no promise: what the first rows did not tell is learned from all, as long as no row has left.
+// If a row does not match the inferred schema, the schema is inferred again from all rows, provided
+// that no row has been returned yet.
 func TestLateRows(t *testing.T) {
 	t.Chdir(t.TempDir())
 	late(t, "n.csv", "id,n\n", "%d,1\n", "30000,0.5\n")
@@ -56,16 +57,16 @@ func TestLateRows(t *testing.T) {
 		"FROM './deep.jsonl' FILTER id = 30000":                                      "id,at\n30000,\"{\"\"x\"\":2,\"\"y\"\":3}\"\n",
 		"FROM './code.csv' INTO './out.csv'; FROM './out.csv' FILTER id = 30000":     "id,code\n30000,017\n",
 		"FROM './n.csv' AGGREGATE sum(n) AS s; FROM './n.csv' AGGREGATE max(n) AS m": "s\n30000.5\nm\n1.0\n",
-		// PIVOT runs a query of its own first.
+		// PIVOT runs a separate query first.
 		"FROM './n.csv' TRANSFORM n PIVOT count(*) FOR n":                                    "0.5,1.0\n1,30000\n",
 		"FROM './code.csv' FILTER id > 29998 TRANSFORM code PIVOT count(*) FOR code":         "017,17\n1,1\n",
 		"SET row_limit = 9; FROM './inch.csv' TRANSFORM what PIVOT count(*) FOR what":        "\"5\"\" pipe\",pipe\n1,30000\n",
 		"FROM './n.csv' INTO './out.csv'; FROM './out.csv' TRANSFORM n PIVOT count(*) FOR n": "0.5,1.0\n1,30000\n",
-		// What the query does with a column goes no more with what that is: the row at fault says so.
+		// If the query is invalid for the widened type, the error points to the offending row.
 		"FROM './word.csv' AGGREGATE sum(n) AS s":                  "./word.csv:30002: column \"n\": value 'many' is not INT; columns = (n STRING)",
-		"FROM './size.csv' AGGREGATE sum(n) AS s":                  "sum does not take (STRING)", // the quote at fault is read by now
+		"FROM './size.csv' AGGREGATE sum(n) AS s":                  "sum does not take (STRING)", // the stray quote has been handled by this point
 		"FROM './n.csv' (columns = (n INT)) AGGREGATE sum(n) AS s": "./n.csv:30002: column \"n\": value '0.5' is not INT; columns = (n FLOAT) would read it",
-		// The message for a late row advises these options.
+		// The error for a mismatched row suggests these options.
 		`FROM './inch.csv' (escape = '"') FILTER id > 29998`:          "id,what\n29999,pipe\n30000,\"5\"\" pipe\"\n",
 		"FROM './inch.csv' (columns = (id INT, what STRING)) LIMIT 1": "id,what\n0,pipe\n",
 	} {
@@ -78,7 +79,7 @@ func TestLateRows(t *testing.T) {
 	}
 }
 
-// Folders named key=value are columns, and those that a filter excludes are not read.
+// Directories named key=value become columns, and directories excluded by a filter are not read.
 func TestFolders(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{

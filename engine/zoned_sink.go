@@ -8,14 +8,14 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// zonedSink shows TIMESTAMPs in the time zone of a session.
+// A zonedSink converts TIMESTAMPs to the session's time zone for display.
 type zonedSink struct {
 	connect.Sink
 	schema types.Schema
 	zone   string
 }
 
-// withTimeZone wraps the sink of a caller, unless the zone is "", which is UTC.
+// withTimeZone wraps sink in a zonedSink, unless zone is "" (UTC).
 func withTimeZone(sink connect.Sink, schema types.Schema, zone string) connect.Sink {
 	if sink == nil || zone == "" {
 		return sink
@@ -33,7 +33,7 @@ func (z *zonedSink) Write(cols []arrow.Array, rows int) error {
 	return z.Sink.Write(shown, rows)
 }
 
-// Flush shows the rows of an epoch, if the sink keeps them back.
+// Flush flushes the underlying sink, if it buffers rows.
 func (z *zonedSink) Flush() error {
 	if f, ok := z.Sink.(interface{ Flush() error }); ok {
 		return f.Flush()

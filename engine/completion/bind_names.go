@@ -12,15 +12,15 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// bindNames finds the names that are known at the place: the definitions of the statements before it,
-// and the columns of the pipeline so far.
+// bindNames resolves the names in scope at the cursor: the definitions from earlier statements and
+// the columns of the pipeline so far.
 func (c *completer) bindNames(ctx context.Context) {
 	c.env = c.Env
 	if !c.wants(complete.Columns | complete.Sources | complete.Macros) {
 		return
 	}
 	cat, here := c.Catalog()
-	defer here.Close() //nolint:errcheck // read-only files: nothing is lost
+	defer here.Close() //nolint:errcheck // read-only
 	known := &cachedCatalog{Catalog: cat, here: here, seen: c.Cache, now: c.Now}
 	c.bindEarlierStatements(ctx, known)
 	pipes := c.openPipelines()
@@ -36,8 +36,8 @@ func (c *completer) newAnalyzer(ctx context.Context, known analyze.Catalog, text
 	return a
 }
 
-// parameterValues returns the values of the parameters, with one for each that has none:
-// a query is typed before its parameters are known.
+// parameterValues returns the parameter values, with a placeholder for each unset parameter,
+// because users often type a query before setting its parameters.
 func (c *completer) parameterValues() map[string]string {
 	params := maps.Clone(c.Params)
 	if params == nil {
@@ -51,7 +51,7 @@ func (c *completer) parameterValues() map[string]string {
 	return params
 }
 
-// bindEarlierStatements runs through the statements before the one at the place, for the names
+// bindEarlierStatements binds the statements before the cursor's statement to collect the names
 // that they define.
 func (c *completer) bindEarlierStatements(ctx context.Context, known analyze.Catalog) {
 	before := c.text[:c.want.Statement]
@@ -68,8 +68,8 @@ func (c *completer) bindEarlierStatements(ctx context.Context, known analyze.Cat
 	}
 }
 
-// openPipelines reads the pipelines that are open at the place, as far as columns
-// come from them: the last, and those around it that it sees.
+// openPipelines parses the pipelines whose columns are in scope at the cursor: the innermost
+// pipeline and the enclosing ones that are visible from it.
 func (c *completer) openPipelines() []*ast.Pipeline {
 	var pipes []*ast.Pipeline
 	for i := len(c.want.Pipelines) - 1; i >= 0; i-- {
@@ -82,7 +82,7 @@ func (c *completer) openPipelines() []*ast.Pipeline {
 	return pipes
 }
 
-// parseWholeVerbs reads what of a pipeline is whole. Its nodes have their places in the whole text.
+// parseWholeVerbs parses the complete verbs of a pipeline. Node positions refer to the whole text.
 func (c *completer) parseWholeVerbs(p complete.Pipeline) *ast.Pipeline {
 	none := &ast.Pipeline{}
 	if p.From >= p.To {
@@ -90,7 +90,7 @@ func (c *completer) parseWholeVerbs(p complete.Pipeline) *ast.Pipeline {
 	}
 	pipe := parsePipeline(c.blankOthers(p, func(keep func(from, to int)) { keep(p.From, p.To) }))
 	if pipe == nil {
-		// Something in it is wrong: leave out each verb that cannot be read by itself.
+		// The pipeline has a syntax error. Omit each verb that does not parse on its own.
 		pipe = parsePipeline(c.blankOthers(p, func(keep func(from, to int)) {
 			for i, from := range p.Starts {
 				to := p.To
@@ -110,7 +110,7 @@ func (c *completer) parseWholeVerbs(p complete.Pipeline) *ast.Pipeline {
 	if pipe == nil {
 		return none
 	}
-	if p.Select { // its items would leave columns out
+	if p.Select { // the select list would hide columns
 		pipe.Verbs = slices.DeleteFunc(pipe.Verbs, func(v ast.Verb) bool { _, ok := v.(*ast.Select); return ok })
 	}
 	if p.Join {
@@ -119,8 +119,8 @@ func (c *completer) parseWholeVerbs(p complete.Pipeline) *ast.Pipeline {
 	return pipe
 }
 
-// completeJoin makes the last verb, a JOIN without its condition, one that gives the
-// columns of both sides.
+// completeJoin turns a final JOIN without a condition into a CROSS JOIN, so that the columns of
+// both sides are in scope.
 func completeJoin(pipe *ast.Pipeline) {
 	if n := len(pipe.Verbs); n > 0 {
 		if j, ok := pipe.Verbs[n-1].(*ast.Join); ok {
@@ -129,10 +129,11 @@ func completeJoin(pipe *ast.Pipeline) {
 	}
 }
 
-// anySelect takes the place of the SELECT before a FROM, which is at least as long.
+// anySelect replaces the SELECT clause before a FROM. The original clause is never shorter.
 const anySelect = "SELECT*"
 
-// blankOthers is the text with blanks in place of all that is not kept of a pipeline.
+// blankOthers returns the text with everything except the kept ranges of a pipeline replaced by
+// spaces.
 func (c *completer) blankOthers(p complete.Pipeline, keep func(func(from, to int))) string {
 	blank := bytes.Repeat([]byte{' '}, len(c.text))
 	keep(func(from, to int) {
@@ -149,7 +150,7 @@ func (c *completer) blankOthers(p complete.Pipeline, keep func(func(from, to int
 	return string(blank)
 }
 
-// parsePipeline parses a pipeline, or returns nil.
+// parsePipeline parses a pipeline. It returns nil if text is not a valid pipeline.
 func parsePipeline(text string) *ast.Pipeline {
 	script, err := parser.Parse("", text)
 	if err != nil || len(script.Statements) != 1 {

@@ -21,7 +21,8 @@ import (
 	"github.com/rainsql/rainsql/test/stores"
 )
 
-// strictLog is a log into which nothing may be written: completion goes on behind its own faults, and logs them.
+// strictLog returns a logger that fails the test on any entry. Completion recovers from panics and
+// only logs them.
 func strictLog(t *testing.T) *zap.Logger {
 	return zap.NewExample(zap.Hooks(func(e zapcore.Entry) error {
 		t.Errorf("logged: %s", e.Message)
@@ -29,7 +30,7 @@ func strictLog(t *testing.T) *zap.Logger {
 	}))
 }
 
-// offered is what a session completes at the end of a text, up to a number of items.
+// offered returns up to most completions at the end of text.
 func offered(t *testing.T, s *engine.Session, text string, most int) string {
 	t.Helper()
 	var list []string
@@ -41,7 +42,8 @@ func offered(t *testing.T, s *engine.Session, text string, most int) string {
 	return strings.Join(list, " ")
 }
 
-// TestCompletionCache: what completion has learned of a local file holds until the file changes, and what it has learned of others for five seconds.
+// Cached metadata is valid until the file changes for local files, and for five seconds for other
+// files.
 func TestCompletionCache(t *testing.T) {
 	t.Chdir(t.TempDir())
 	now := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC)
@@ -107,7 +109,8 @@ func TestCompletionCache(t *testing.T) {
 	}
 }
 
-// TestCompletionOfFilesAndFields: links count as what they lead to, patterns without a file have no columns, and fields are found by whole paths.
+// Symlinks are treated as their targets, a glob without matches has no columns, and fields are
+// resolved by their full path.
 func TestCompletionOfFilesAndFields(t *testing.T) {
 	t.Chdir(t.TempDir())
 	err := errors.Join(os.MkdirAll("d/folder", 0o700), os.WriteFile("d/file.csv", []byte("a\n1\n"), 0o600), os.Symlink("folder", "d/to-folder"), os.Symlink("file.csv", "d/to-file.csv"),
@@ -153,7 +156,7 @@ func TestCompletionOfFilesAndFields(t *testing.T) {
 	}
 }
 
-// TestCompletionWithBrokenStore: completion goes on without what the file store does not tell.
+// Completion still works if the file store fails, omitting the stored files.
 func TestCompletionWithBrokenStore(t *testing.T) {
 	t.Chdir(t.TempDir())
 	cfg := sdfs.Config{FS: disks.New()}

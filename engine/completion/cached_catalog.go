@@ -13,11 +13,10 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// FileCache has the findings of completion about files: it is asked at every key, and
-// they seldom change.
+// A FileCache caches file metadata for completion, which runs on every keystroke.
 type FileCache struct {
 	tables map[string]cachedTable
-	system map[string]cachedListing // tables of the system
+	system map[string]cachedListing // system tables
 	names  places.NameCache
 }
 
@@ -29,16 +28,15 @@ type cachedListing struct {
 type cachedTable struct {
 	table *analyze.Table
 	size  int64
-	time  time.Time // of the file's last change; of a pattern, when it was looked at
+	time  time.Time // the file's mtime, or the lookup time for a glob
 }
 
-// maxCacheAge is how long completion trusts findings that it cannot check cheaply.
+// maxCacheAge is the lifetime of cache entries that cannot be validated cheaply.
 const maxCacheAge = 5 * time.Second
 
-// maxCachedTables bounds how many tables are remembered.
 const maxCachedTables = 256
 
-// cachedCatalog is a catalog that looks at sources, and does not care about targets.
+// A cachedCatalog is a catalog that caches source descriptions and does not check targets.
 type cachedCatalog struct {
 	analyze.Catalog
 	here *places.SessionOpener
@@ -51,7 +49,7 @@ func (p *cachedCatalog) Follow(ctx context.Context, path string, o connect.Optio
 	return p.Table(ctx, path, o)
 }
 
-// Table implements analyze.Catalog. It leaves alone sources that can be read only once.
+// Table implements analyze.Catalog. It does not open sources that can be read only once.
 func (p *cachedCatalog) Table(ctx context.Context, path string, o connect.Options) (*analyze.Table, error) {
 	if p.here.Store.HasLogs(path) {
 		return &analyze.Table{Options: o, Schema: shippedlogs.Schema}, nil
@@ -90,12 +88,12 @@ func (p *cachedCatalog) Table(ctx context.Context, path string, o connect.Option
 	return t, nil
 }
 
-// Target implements analyze.Catalog.
+// CheckTarget implements analyze.Catalog.
 func (*cachedCatalog) CheckTarget(_ string, o connect.Options, _ types.Schema) (connect.Options, error) {
 	return o, nil
 }
 
-// Program implements analyze.Catalog.
+// CheckProgram implements analyze.Catalog.
 func (*cachedCatalog) CheckProgram(string) error { return nil }
 
 // SystemTable implements analyze.Catalog.
@@ -113,15 +111,15 @@ func (p *cachedCatalog) SystemTable(ctx context.Context, name string) (*listing.
 	return t, names, err
 }
 
-// Replace implements analyze.Catalog.
+// BeginJobReplacement implements analyze.Catalog.
 func (*cachedCatalog) BeginJobReplacement(context.Context, string) (func(), error) {
 	return func() {}, nil
 }
 
-// QueryRows implements analyze.Catalog. Completion runs no query.
+// QueryRows implements analyze.Catalog. Completion never runs queries.
 func (*cachedCatalog) QueryRows(context.Context, *logical.Sink) ([][]*string, error) { return nil, nil }
 
-// QueryValues implements analyze.Catalog. Completion runs no query.
+// QueryValues implements analyze.Catalog. Completion never runs queries.
 func (p *cachedCatalog) QueryValues(context.Context, *logical.Sink) ([]string, error) {
 	return nil, nil
 }

@@ -1,5 +1,6 @@
-// Package completion lists what fits at a place of a text that is being typed. Package parser/complete tells what the grammar allows there; the names of
-// columns, files, functions and settings come from here.
+// Package completion suggests completions for a partially typed query. Package parser/complete
+// determines what the grammar allows at the cursor, and this package supplies the names of columns,
+// files, functions and settings.
 package completion
 
 import (
@@ -17,44 +18,46 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// Completion is the list of texts that may replace the word at the cursor.
+// A Completion lists the candidates that can replace the word at the cursor.
 type Completion struct {
-	From, To int // the bytes of the text that an item replaces
+	From, To int // byte range that an item replaces
 	Items    []Item
 }
 
-// Item is one of the things that fit.
+// An Item is one completion candidate.
 type Item struct {
-	Text   string // what to put there, quotes and all
-	Kind   string // verb, keyword, column, table, function, file, folder, setting, option, value, type, parameter
-	Detail string // of a column its type, of a function its signature, of a file its size; may be empty
-	Open   bool   // more belongs right behind it, such as the arguments of a function: put no blank there
+	Text   string // text to insert, including any quotes
+	Kind   string // "verb", "keyword", "column", "table", "function", "file", "folder", "setting", "option", "value", "type" or "parameter"
+	Detail string // column type, function signature or file size; may be empty
+	Open   bool   // more text follows directly, so do not append a space
 }
 
-// maxCompletionTime bounds how long completion may look at files, however long its caller would wait.
+// maxCompletionTime limits the time that completion spends inspecting files, regardless of the
+// caller's deadline.
 const maxCompletionTime = 500 * time.Millisecond
 
-// maxItems bounds a completion: a user reads no more.
+// maxItems limits the number of candidates in a completion.
 const maxItems = 2000
 
-// Session is what completion sees of a session.
+// Session is the part of a session's state that completion needs.
 type Session struct {
-	Env              analyze.Env // with the names that it has defined
+	Env              analyze.Env // names defined in the session
 	Params, Settings map[string]string
 	Store            *places.Store
-	Catalog          func() (analyze.Catalog, *places.SessionOpener) // makes one, which completion closes
-	Cache            *FileCache                                      // kept from completion to completion
-	Reserve          func(bytes int64) error                         // as analyze.Analyzer.Reserve
+	Catalog          func() (analyze.Catalog, *places.SessionOpener) // creates a catalog; completion closes the opener
+	Cache            *FileCache                                      // shared between completions
+	Reserve          func(bytes int64) error                         // see analyze.Analyzer.Reserve
 	Now              func() time.Time
 	Log              *zap.Logger
 }
 
-// At returns what fits at a byte offset of a text, which may hold several statements, unfinished or wrong in any way. Where nothing can be said,
-// it says nothing. It opens the files that the statement reads, as far as their columns, makes no store, and leaves the session as it is.
+// At returns the completions at a byte offset in text, which may contain several statements and may
+// be incomplete or invalid. It returns no items if nothing applies. At opens the statement's input
+// files to read their schemas, but does not create the store or modify the session.
 func At(ctx context.Context, s Session, text string, cursor int) (c Completion) {
 	cursor = min(max(cursor, 0), len(text))
 	defer func() {
-		// A fault of the program must not cost the text that is being typed.
+		// A bug in completion must not lose the text that the user is typing.
 		if r := recover(); r != nil {
 			s.Log.Error("internal error", zap.String("reason", fmt.Sprint(r)), zap.ByteString("stack", debug.Stack()))
 			c = Completion{From: cursor, To: cursor}
@@ -64,7 +67,7 @@ func At(ctx context.Context, s Session, text string, cursor int) (c Completion) 
 	if want.Kinds == 0 && len(want.Words) == 0 {
 		return Completion{From: cursor, To: cursor}
 	}
-	// Binding continues after the timeout for files, but not after the caller has gone.
+	// Binding continues after the file timeout, but stops if the caller's context is canceled.
 	reserve, caller := s.Reserve, ctx
 	s.Reserve = func(bytes int64) error {
 		if caller.Err() != nil || reserve == nil {
@@ -85,30 +88,30 @@ func At(ctx context.Context, s Session, text string, cursor int) (c Completion) 
 	return Completion{From: want.From, To: want.To, Items: distinct(in.items)}
 }
 
-// completer gathers the items of one completion.
+// A completer collects the items of one completion.
 type completer struct {
 	Session
 	text  string
 	want  complete.Expected
-	env   analyze.Env    // with the definitions before the place
+	env   analyze.Env    // includes the definitions before the cursor
 	names []analyze.Name // the columns of the pipeline so far
 	items []Item
 }
 
-// wants reports whether any of these kinds fit.
+// wants reports whether any of the kinds in k is valid at the cursor.
 func (c *completer) wants(k complete.Kind) bool { return c.want.Kinds&k != 0 }
 
-// matchesTyped reports whether a name begins with the typed text.
+// matchesTyped reports whether name starts with the typed text.
 func (c *completer) matchesTyped(name string) bool { return hasPrefixFold(name, c.want.Typed) }
 
-// hasPrefixFold is strings.HasPrefix in any case.
+// hasPrefixFold is a case-insensitive strings.HasPrefix.
 func hasPrefixFold(name, prefix string) bool {
 	return len(name) >= len(prefix) && strings.EqualFold(name[:len(prefix)], prefix)
 }
 
 func (c *completer) add(i Item) { c.items = append(c.items, i) }
 
-// distinct drops items with the same text, and those beyond maxItems.
+// distinct removes duplicate items and truncates the list to maxItems.
 func distinct(items []Item) []Item {
 	seen := map[string]bool{}
 	items = slices.DeleteFunc(items, func(i Item) bool {
@@ -119,7 +122,7 @@ func distinct(items []Item) []Item {
 	return items[:min(len(items), maxItems)]
 }
 
-// addGrammarWords offers the words of the grammar.
+// addGrammarWords offers verbs and keywords.
 func (c *completer) addGrammarWords() {
 	for _, w := range c.want.Words {
 		if w.Rarely && c.want.Typed == "" || !c.matchesTyped(w.Text) {
@@ -133,7 +136,7 @@ func (c *completer) addGrammarWords() {
 	}
 }
 
-// addParameters offers the names behind $.
+// addParameters offers parameter names after $.
 func (c *completer) addParameters() {
 	if !c.wants(complete.Params) || c.want.Quote != '$' && c.want.Typed != "" {
 		return

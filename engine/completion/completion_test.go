@@ -18,9 +18,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// completions are texts with ▮ for the cursor, and what is offered there: all
-// of it, or what comes first where it ends in …; after + what must be offered
-// as well, wherever, and after - what must not.
+// completions lists texts, with ▮ marking the cursor, and the expected items. A list that ends in …
+// is a prefix of the items. Items after + must appear somewhere, and items after - must not appear.
 var completions = []struct{ name, text, want string }{
 	{"nothing typed", "▮", "FROM LET SET EXPLAIN DESCRIBE SUMMARIZE SHOW CREATE_FUNCTION DROP_FUNCTION TRANSFORM"},
 	{"a statement begun", "ex▮", "EXPLAIN"},
@@ -118,7 +117,7 @@ var completions = []struct{ name, text, want string }{
 	{"what to read", "FROM ▮", "'logs/ 'kept.csv' './data/ './posts.csv' './semi.csv' './signs.csv' './trips.jsonl' './notes' range( generate_series( nexmark( $least $most"},
 	{"what is named", "LET live = (FROM './signs.csv'); LET dead = (FROM './signs.csv'); FROM ▮", "dead live 'logs/ …"},
 	{"a table of the system begun", "FROM sy▮", "system."},
-	{"tables of the system", "FROM './signs.csv' JOIN system.▮", "files functions settings"},
+	{"system tables", "FROM './signs.csv' JOIN system.▮", "files functions settings"},
 	{"a table of the system", "FROM system.fi▮", "files"},
 	{"columns of a table of the system", "FROM system.settings DROP ▮", "name value description"},
 	{"columns of what is named", "LET live = (FROM './signs.csv' DROP id); FROM live FILTER ▮", "Category \"odd name\" posted live. …"},
@@ -194,7 +193,7 @@ func TestComplete(t *testing.T) {
 	}
 }
 
-// completionEngine is an engine in a folder with a few files, and some in its store.
+// completionEngine returns an engine with a few files in its working directory and in its store.
 func completionEngine(t testing.TB) *engine.Engine {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -232,14 +231,14 @@ func completionEngine(t testing.TB) *engine.Engine {
 	return e
 }
 
-// TestCompletionItems looks at more of the items than what they put in.
+// TestCompletionItems checks the item fields other than Text.
 func TestCompletionItems(t *testing.T) {
 	s := completionEngine(t).NewSession(map[string]string{"most": "2"})
 	for _, c := range []struct {
 		text string
 		want completion.Item
 	}{
-		{"FROM './signs.csv' FI", completion.Item{Text: "FILTER", Kind: "verb", Detail: "keeps the rows for which a condition is true"}},
+		{"FROM './signs.csv' FI", completion.Item{Text: "FILTER", Kind: "verb", Detail: "keeps rows that match a condition"}},
 		{"FROM './signs.csv' FILTER pos", completion.Item{Text: "posted", Kind: "column", Detail: "DATE"}},
 		{"FROM './signs.csv' FILTER sig", completion.Item{Text: "signs.", Kind: "table", Open: true}},
 		{"FROM './signs.csv' FILTER lower", completion.Item{Text: "lower(", Kind: "function", Detail: "lower(STRING) -> STRING", Open: true}},
@@ -256,8 +255,7 @@ func TestCompletionItems(t *testing.T) {
 	}
 }
 
-// TestCompletionLeavesNoTrace: it makes no store, keeps none from others, waits
-// for no pipe, and defines nothing.
+// Completion does not create or lock the store, block on a pipe, or define names.
 func TestCompletionLeavesNoTrace(t *testing.T) {
 	ctx := context.Background()
 	e := completionEngine(t)
@@ -288,7 +286,7 @@ func TestCompletionLeavesNoTrace(t *testing.T) {
 	}
 
 	if err := exec.Command("mkfifo", "pipe.csv").Run(); err == nil {
-		s.Complete(ctx, "FROM './pipe.csv' FILTER ", 25) // would never come back
+		s.Complete(ctx, "FROM './pipe.csv' FILTER ", 25) // would block forever if it opened the pipe
 	}
 	s.Complete(ctx, "LET a = (FROM './signs.csv'); FROM a FILTER ", 44)
 	if got := s.Complete(ctx, "FROM ", 5).Items; slices.ContainsFunc(got, func(i completion.Item) bool { return i.Text == "a" }) {
@@ -296,8 +294,7 @@ func TestCompletionLeavesNoTrace(t *testing.T) {
 	}
 }
 
-// TestCompletedNamesAreRead: whatever a file's columns are called, what is
-// offered for them names them, and so does what is offered for the file.
+// Completed file and column names are valid in a query, whatever characters they contain.
 func TestCompletedNamesAreRead(t *testing.T) {
 	ctx := context.Background()
 	e := completionEngine(t)

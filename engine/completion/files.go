@@ -9,8 +9,8 @@ import (
 	"github.com/rainsql/rainsql/parser/complete"
 )
 
-// addPaths offers files: of this machine where the path says so; otherwise of the
-// store, and then those that could be meant with ./ before them.
+// addPaths offers file paths. For an explicitly local prefix it offers local files. Otherwise it
+// offers stored files, followed by matching local files prefixed with "./".
 func (c *completer) addPaths(ctx context.Context) {
 	if !c.wants(complete.Files | complete.Targets | complete.Programs) {
 		return

@@ -5,14 +5,13 @@ import (
 	"testing"
 )
 
-// FuzzComplete: whatever is typed, completion answers with ranges of the text,
-// and with nothing that went wrong inside.
+// For any input, completion returns a valid range and does not panic.
 func FuzzComplete(f *testing.F) {
 	for _, c := range completions {
 		f.Add(c.text, len(c.text)/2)
 		f.Add(c.text, len(c.text))
 	}
-	e := completionEngine(f) // it logs what goes wrong inside
+	e := completionEngine(f) // fails the test on a recovered panic
 	f.Fuzz(func(t *testing.T, text string, cursor int) {
 		s := e.NewSession(nil)
 		c := s.Complete(context.Background(), text, cursor)

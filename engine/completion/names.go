@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// quoteName writes a name as it must stand in a text; quotes that were begun stay.
+// quoteName quotes a name if necessary. If the user has typed an opening quote, it uses that quote
+// style.
 func (c *completer) quoteName(name string) string {
 	if c.want.Quote == '`' {
 		return "`" + strings.ReplaceAll(name, "`", "``") + "`"
@@ -22,13 +23,13 @@ func (c *completer) quoteName(name string) string {
 	if c.want.Quote == '"' {
 		return `"` + strings.ReplaceAll(name, `"`, `""`) + `"`
 	}
-	if len(c.want.Qualifier) > 0 && format.IsPlain(name) { // behind a dot any word is a name
+	if len(c.want.Qualifier) > 0 && format.IsPlain(name) { // keywords need no quotes after a dot
 		return name
 	}
 	return format.Name(name)
 }
 
-// addColumns offers the columns of the pipeline so far, then the tables they are of.
+// addColumns offers the columns of the pipeline so far, followed by their table names.
 func (c *completer) addColumns() {
 	if !c.wants(complete.Columns) {
 		return
@@ -55,7 +56,7 @@ func (c *completer) addColumns() {
 		return
 	}
 	for _, n := range c.names {
-		if n.Table != "" && c.matchesTyped(n.Table) && !connect.HasPattern(n.Table) { // a pattern names no table
+		if n.Table != "" && c.matchesTyped(n.Table) && !connect.HasPattern(n.Table) { // a glob is not a usable table name
 			c.add(Item{Text: c.quoteName(n.Table) + c.suffixUnlessPresent("."), Kind: "table", Open: true})
 		}
 	}
@@ -80,7 +81,7 @@ func (c *completer) addQualifiedNames(q []string) {
 	}
 }
 
-// addFields offers those of a STRUCT that a path leads to.
+// addFields offers the fields of the STRUCT at the given path within t.
 func (c *completer) addFields(t types.Type, path []string) {
 	for _, name := range path {
 		if name != complete.Element {
@@ -103,7 +104,8 @@ func (c *completer) addFields(t types.Type, path []string) {
 	}
 }
 
-// innermostElement is the type of what a list has at last, for l.name is a field of the elements.
+// innermostElement strips all list levels from t, because l.name refers to a field of the elements
+// of list l.
 func innermostElement(t types.Type) types.Type {
 	for t.Kind == types.List {
 		t = *t.Elem
@@ -117,7 +119,7 @@ func (c *completer) addField(name string, t types.Type) {
 	}
 }
 
-// typeName is the type of a column, or nothing where it is not known.
+// typeName returns the name of t, or "" if the type is unknown.
 func typeName(t types.Type) string {
 	if t.Kind == types.Null {
 		return ""
@@ -125,7 +127,8 @@ func typeName(t types.Type) string {
 	return t.String()
 }
 
-// suffixUnlessPresent returns the text that belongs behind a name unless it is there already.
+// suffixUnlessPresent returns next, or "" if the text after the current word already starts with
+// it.
 func (c *completer) suffixUnlessPresent(next string) string {
 	if strings.HasPrefix(c.text[c.want.To:], next) {
 		return ""
@@ -145,7 +148,7 @@ func (c *completer) addArguments() {
 	}
 }
 
-// addSources offers the names that FROM reads.
+// addSources offers the LET names that can follow FROM.
 func (c *completer) addSources() {
 	if !c.wants(complete.Sources) {
 		return
@@ -157,18 +160,19 @@ func (c *completer) addSources() {
 	}
 }
 
-// addSystemTables offers the tables of the system, once their prefix has been typed or begun.
+// addSystemTables offers the system schema once its first letter is typed, and the system tables
+// after "system.".
 func (c *completer) addSystemTables(ctx context.Context) {
 	const schema = "system"
 	if c.wants(complete.Sources) && c.want.Typed != "" && c.matchesTyped(schema) {
-		c.add(Item{Text: schema + c.suffixUnlessPresent("."), Kind: "table", Detail: "tables of the system", Open: true})
+		c.add(Item{Text: schema + c.suffixUnlessPresent("."), Kind: "table", Detail: "system tables", Open: true})
 	}
 	if !c.wants(complete.System) {
 		return
 	}
 	cat, here := c.Catalog()
 	defer here.Close()                      //nolint:errcheck // nothing was opened
-	_, names, _ := cat.SystemTable(ctx, "") // of no name: it only tells which there are
+	_, names, _ := cat.SystemTable(ctx, "") // an empty name only lists the tables
 	for _, name := range names {
 		if c.matchesTyped(name) {
 			c.add(Item{Text: c.quoteName(name), Kind: "table"})
@@ -176,7 +180,6 @@ func (c *completer) addSystemTables(ctx context.Context) {
 	}
 }
 
-// addTableFunctions offers the functions that FROM reads.
 func (c *completer) addTableFunctions() {
 	if !c.wants(complete.Sources) || c.want.Quote != 0 {
 		return
@@ -188,8 +191,8 @@ func (c *completer) addTableFunctions() {
 	}
 }
 
-// addFunctions offers the functions that fit, in order of their names; where groups
-// are computed, aggregates first.
+// addFunctions offers the applicable functions in alphabetical order. In an aggregation, aggregate
+// functions come first.
 func (c *completer) addFunctions() {
 	var first, then []Item
 	for _, f := range expr.Functions() {
@@ -222,7 +225,7 @@ func (c *completer) addFunctions() {
 		if !c.wants(complete.Macros) || !c.matchesTyped(name) {
 			continue
 		}
-		if !c.wants(complete.Scalars) { // DROP FUNCTION takes its name only
+		if !c.wants(complete.Scalars) { // DROP FUNCTION takes only the name
 			c.add(Item{Text: format.Name(name), Kind: "function", Detail: usage})
 			continue
 		}
@@ -232,8 +235,7 @@ func (c *completer) addFunctions() {
 	c.items = append(append(c.items, first...), then...)
 }
 
-// matchingFunctionName is the name of a function that what is typed begins: its own, or
-// another that means the same.
+// matchingFunctionName returns the name or alias of f that starts with the typed text, or "".
 func (c *completer) matchingFunctionName(f expr.Function) string {
 	for _, name := range append([]string{f.Name}, f.Aliases...) {
 		if c.matchesTyped(name) && format.IsPlain(name) {
@@ -251,7 +253,7 @@ func (c *completer) functionItem(name, usage string, none bool) Item {
 	return i
 }
 
-// signature writes "STRING, INT -> STRING" as left(STRING, INT) -> STRING.
+// signature formats "STRING, INT -> STRING" as "name(STRING, INT) -> STRING".
 func signature(name string, all []string) string {
 	if len(all) == 0 {
 		return name + "()"
@@ -264,7 +266,7 @@ func signature(name string, all []string) string {
 	return text
 }
 
-// takesNoArguments reports whether no signature has an argument.
+// takesNoArguments reports whether every signature has an empty argument list.
 func takesNoArguments(all []string) bool {
 	return !slices.ContainsFunc(all, func(sig string) bool {
 		args, _, _ := strings.Cut(sig, "->")

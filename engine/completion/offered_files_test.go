@@ -16,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/test/objectstore"
 )
 
-// TestOfferedFiles: files are offered where the query can use them, by names that can be typed.
+// Files are offered only where the query can use them, and only if their names can be typed.
 func TestOfferedFiles(t *testing.T) {
 	home := t.TempDir()
 	t.Setenv("HOME", home)
@@ -56,7 +56,7 @@ func TestOfferedFiles(t *testing.T) {
 	}
 }
 
-// TestListingsAreRenewed: the names of the store and the tables of a cluster are asked for again after five seconds.
+// Store listings and cluster tables are fetched again after five seconds.
 func TestListingsAreRenewed(t *testing.T) {
 	t.Chdir(t.TempDir())
 	now, column := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC), ""

@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// addSettings offers the names behind SET.
+// addSettings offers setting names after SET.
 func (c *completer) addSettings() {
 	if !c.wants(complete.Settings) {
 		return
@@ -25,12 +25,11 @@ func (c *completer) addSettings() {
 			if v, ok := c.Settings[st.Name]; ok {
 				value = v
 			}
-			c.add(Item{Text: st.Name, Kind: "setting", Detail: fmt.Sprintf("%s; now %s", st.Description, value)})
+			c.add(Item{Text: st.Name, Kind: "setting", Detail: fmt.Sprintf("%s; currently %s", st.Description, value)})
 		}
 	}
 }
 
-// addOptions offers the names of options.
 func (c *completer) addOptions() {
 	if !c.wants(complete.Options) {
 		return
@@ -39,7 +38,7 @@ func (c *completer) addOptions() {
 		complete.OfSource: analyze.SourceOptions(), complete.OfSink: analyze.SinkOptions(),
 		complete.OfProgram: analyze.ProgramOptions(), complete.OfExplain: {"format"},
 	}[c.want.Use]
-	// Behind the name of an option stands an =, even of null, which is a word elsewhere.
+	// An option name is always followed by "=", even null, which is a keyword elsewhere.
 	equals := !strings.HasPrefix(strings.TrimLeft(c.text[c.want.To:], " \t"), "=")
 	for _, name := range names {
 		if !c.matchesTyped(name) {
@@ -56,24 +55,23 @@ func (c *completer) addOptions() {
 	}
 }
 
-// formatDetails are the descriptions of the option format at each of its places.
+// formatDetails describes the format option in each context.
 var formatDetails = map[complete.Use]string{
-	complete.OfSource: "how the file is read, whatever its name ends in", complete.OfSink: "how the rows are written, whatever the name ends in",
-	complete.OfProgram: "how rows go to the program and come back", complete.OfExplain: "how the plan is shown",
+	complete.OfSource: "input format, overriding the file extension", complete.OfSink: "output format, overriding the file extension",
+	complete.OfProgram: "format of the rows sent to and from the program", complete.OfExplain: "output format of the plan",
 }
 
 var optionDetails = map[string]string{
-	"header": "the first line holds the names", "delimiter": "between the fields of csv",
-	"quote": "around the fields of csv", "escape": "makes a character of a quote in csv", "comment": "begins lines of csv that are no rows",
-	"skip": "how many lines are above the header", "encoding": "how the file writes characters", "null": "text that means NULL", "columns": "(name TYPE, …)",
-	"on_error": "what to do with what does not fit", "mode": "what to do with a file that is there",
-	"sheet": "the sheet of an Excel workbook", "member": "the file in a zip archive that is read",
-	"escape_formulas": "puts an apostrophe before csv text that a spreadsheet would evaluate",
-	"roll":            "for how long, or up to which size, a continuous query gathers rows for one file: 10s, 1h, 128MB",
-	"partition_by":    "columns of which each value has a file of its own, as in 'out/{country}.csv'", "timeout": "how long a batch may take, such as 30s",
+	"header": "whether the first line contains column names", "delimiter": "CSV field separator",
+	"quote": "CSV quote character", "escape": "character that escapes a quote in CSV", "comment": "prefix of CSV comment lines",
+	"skip": "number of lines to skip before the header", "encoding": "character encoding of the file", "null": "string that represents NULL", "columns": "(name TYPE, …)",
+	"on_error": "how to handle invalid rows", "mode": "what to do if the file exists",
+	"sheet": "sheet of an Excel workbook", "member": "file to read from a zip archive",
+	"escape_formulas": "prefix CSV values that look like spreadsheet formulas with an apostrophe",
+	"roll":            "duration or size after which a continuous query starts a new file: 10s, 1h, 128MB",
+	"partition_by":    "write one file per value of these columns, as in 'out/{country}.csv'", "timeout": "time limit per batch, such as 30s",
 }
 
-// addOptionValues offers the values of an option.
 func (c *completer) addOptionValues() {
 	if !c.wants(complete.Values) {
 		return
@@ -118,7 +116,7 @@ func (c *completer) addOptionValues() {
 	}
 }
 
-// addTypes offers the names of types: SQL's own where they are typed.
+// addTypes offers type names. SQL aliases are offered only once the user has typed a prefix.
 func (c *completer) addTypes() {
 	if !c.wants(complete.Types) {
 		return
@@ -147,7 +145,7 @@ func (c *completer) addTypes() {
 	}
 }
 
-// addDateParts offers what extract( takes.
+// addDateParts offers the date parts that extract accepts.
 func (c *completer) addDateParts() {
 	if !c.wants(complete.DateParts) {
 		return

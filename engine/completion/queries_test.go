@@ -21,8 +21,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestCompletionFollowsQueries cuts queries that people wrote at each of their
-// words: the word that stands there must be among those offered.
+// TestCompletionFollowsQueries truncates the example queries at each word and checks that the word
+// is offered.
 func TestCompletionFollowsQueries(t *testing.T) {
 	paths, err := filepath.Glob("../../queries/*/*.rql")
 	if err != nil || len(paths) == 0 {
@@ -31,7 +31,7 @@ func TestCompletionFollowsQueries(t *testing.T) {
 	scripts := map[string]string{}
 	for _, p := range paths {
 		switch filepath.Base(filepath.Dir(p)) {
-		case "nexmark", "tpch", "ops": // another script names their tables, or a cluster has them
+		case "nexmark", "tpch", "ops": // these need another script or a cluster for their tables
 		default:
 			scripts[p] = readFile(t, p)
 		}
@@ -53,7 +53,7 @@ func TestCompletionFollowsQueries(t *testing.T) {
 	for _, p := range slices.Sorted(maps.Keys(scripts)) {
 		s.script(t, filepath.Base(p), scripts[p], params)
 	}
-	// The reference makes files as it goes on, so its examples run in order.
+	// Examples in the reference create files for later examples, so they run in order.
 	for i := 0; i < len(reference); i++ {
 		info, fenced := strings.CutPrefix(reference[i], "```")
 		if !fenced {
@@ -92,7 +92,7 @@ func readFile(t *testing.T, path string) string {
 	return string(b)
 }
 
-// score counts the words of queries, and those that completion offers.
+// score counts the words in queries and how many of them completion offers.
 type score struct {
 	words, blank, letter int
 	missed               []string
@@ -100,7 +100,8 @@ type score struct {
 
 func (s *score) percent(n int) float64 { return float64(n) * 100 / float64(max(s.words, 1)) }
 
-// script asks for each word of a script, and then runs it, for the files it writes.
+// script requests a completion at each word of a script, then runs the script to create its output
+// files.
 func (s *score) script(t *testing.T, name, src string, params map[string]string) {
 	t.Helper()
 	cfg := engine.Config{Store: sdfs.Config{Dir: ".sdfs"}}
@@ -129,11 +130,11 @@ func (s *score) script(t *testing.T, name, src string, params map[string]string)
 	if err := e.Close(); err != nil {
 		t.Fatal(err)
 	}
-	_, _ = enginetest.Run(t, cfg, params, name, src) // some are there to fail
+	_, _ = enginetest.Run(t, cfg, params, name, src) // some examples are meant to fail
 }
 
-// completable reports whether a token is one that can be known before it is
-// written: no number, no text, no name that it gives to something.
+// completable reports whether a token can be predicted. Numbers, string values and newly defined
+// names cannot.
 func completable(toks []lexer.Token, i int) bool {
 	t := toks[i]
 	before := func(n int) string {
@@ -152,7 +153,7 @@ func completable(toks []lexer.Token, i int) bool {
 		return err == nil && lex.WordOf(t) == "" && i > 2 && toks[i+1].Value == ")"
 	case before(1) == "LET", before(1) == "FUNCTION" && before(2) == "CREATE":
 		return false
-	case toks[i+1].Value == ":", toks[i+1].Value == "=" && before(1) == "(": // a field of a STRUCT, an option or argument
+	case toks[i+1].Value == ":", toks[i+1].Value == "=" && before(1) == "(": // a STRUCT field, an option or a named argument
 		return toks[i+1].Value == "=" && before(2) != ")" && toks[max(i-2, 0)].Type == lex.String
 	}
 	return true
@@ -168,7 +169,7 @@ func offers(c completion.Completion, t lexer.Token) bool {
 		for _, end := range []string{"()", "(", ".", "<", " ("} {
 			text = strings.TrimSuffix(text, end)
 		}
-		text = text[strings.LastIndexByte(text, '.')+1:] // of t.c
+		text = text[strings.LastIndexByte(text, '.')+1:] // strip the table qualifier
 		word, _, _ := strings.Cut(text, " ")
 		return strings.EqualFold(text, t.Value) || strings.EqualFold(word, t.Value) ||
 			t.Type == lex.Quoted && strings.Trim(text, "\"`") == lex.Unquote(t.Value)

@@ -1,4 +1,5 @@
-// Package explain shows the stages of a query, with what each part did if it has run: for people, as JSON, and for Graphviz.
+// Package explain renders the stages of a query as text, JSON or Graphviz DOT, including runtime
+// statistics if the query has run.
 package explain
 
 import (
@@ -15,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// Totals has the figures of a whole run.
+// Totals holds the statistics of an entire run.
 type Totals struct {
 	Elapsed             time.Duration
 	BytesRead, RowsRead int64
@@ -25,8 +26,8 @@ type Totals struct {
 	GroupsPruned        int64
 }
 
-// Analysis shows the stages with the figures of each operator. Numbers come first, so
-// that they stand in line however long an operator's text is.
+// Analysis renders the stages with the statistics of each operator. The numbers come first on each
+// line, so that they stay aligned regardless of the length of the description.
 func Analysis(g *dag.Graph, report *task.Report, sum Totals) string {
 	var sb strings.Builder
 	fmt.Fprintf(&sb, "-- run: %s, %s and %s read, %s out, peak memory %s",
@@ -39,7 +40,7 @@ func Analysis(g *dag.Graph, report *task.Report, sum Totals) string {
 	if sum.GroupsPruned > 0 {
 		fmt.Fprintf(&sb, "%s passed over by statistics\n", human.Count(sum.GroupsPruned, "row group"))
 	}
-	if report == nil { // the graph ran without measurements of its operators
+	if report == nil { // the graph ran without per-operator measurements
 		return sb.String() + g.String()
 	}
 	all := runColumnsOf(g, report)
@@ -63,7 +64,8 @@ func Analysis(g *dag.Graph, report *task.Report, sum Totals) string {
 	return sb.String()
 }
 
-// writeTaskPlaces shows what each task of a stage did, and where, if that was on several servers.
+// writeTaskPlaces writes the node and statistics of each task of a stage, if the query ran on a
+// cluster.
 func writeTaskPlaces(sb *strings.Builder, report *task.Report, stage int) {
 	rows := [][]string{{"task", "node", "rows in", "rows out", "read", "time", "waited"}}
 	for _, t := range report.Tasks {
@@ -90,10 +92,10 @@ func writeTaskPlaces(sb *strings.Builder, report *task.Report, stage int) {
 	}
 }
 
-// runColumns has the figures of all operators that the columns of an analysis need.
+// runColumns holds the total time and the column widths of an analysis.
 type runColumns struct {
 	total                       time.Duration
-	time, expected, rows, bytes int // widths
+	time, expected, rows, bytes int // column widths
 }
 
 func runColumnsOf(g *dag.Graph, report *task.Report) runColumns {
@@ -115,7 +117,7 @@ func runColumnsOf(g *dag.Graph, report *task.Report) runColumns {
 	return all
 }
 
-// expectedRows is how many rows planning thought an operator to give, if it did.
+// expectedRows returns the planner's row estimate for an operator, or "" if there is no estimate.
 func expectedRows(o dag.Op) string {
 	if o.Expected == 0 {
 		return ""
@@ -123,10 +125,10 @@ func expectedRows(o dag.Op) string {
 	return human.Thousands(int64(math.Min(o.Expected, 1e15)))
 }
 
-// barWidth is how many characters a bar has.
+// barWidth is the width of a bar in characters.
 const barWidth = 10
 
-// shareBar draws a share as a bar and a percentage.
+// shareBar renders a fraction as a bar and a percentage.
 func shareBar(part, of time.Duration) string {
 	share := 0.0
 	if of > 0 {

@@ -15,7 +15,6 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// graphOf returns the stages of a query.
 func graphOf(t *testing.T, query string) (graph *dag.Graph) {
 	t.Helper()
 	_, err := enginetest.Run(t, engine.Config{Parallelism: 2, SplitBytes: 8, Run: func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
@@ -76,7 +75,7 @@ const graphviz = `digraph plan {
 
 const run = `"run":{"elapsed_us":1000000,"rows_read":2,"bytes_read":3000,"rows_out":1,"peak_memory":4000,"spilled":5000,"row_groups_pruned":6,"operators":[[{"rows_in":1,"rows":0,"bytes":0,"time_us":0},{"rows_in":2,"rows":1,"bytes":2000,"time_us":5000}],[{"rows_in":101,"rows":1000,"bytes":2000,"time_us":10000},{"rows_in":102,"rows":1001,"bytes":4000,"time_us":15000}],[{"rows_in":201,"rows":2000,"bytes":4000,"time_us":20000},{"rows_in":202,"rows":2001,"bytes":6000,"time_us":25000}]],"edges":[[{"rows_in":3,"rows":2,"bytes":4000,"time_us":10000}],[{"rows_in":103,"rows":1002,"bytes":6000,"time_us":20000}],[]],"tasks":[{"stage":0,"task":0,"node":"n1","rows_in":4,"rows_out":2,"bytes":19,"time_us":1000000,"waited_us":2000},{"stage":1,"task":1,"node":"node2","rows_in":2000,"rows_out":1,"bytes":0,"time_us":3000,"waited_us":60000000}]}`
 
-// TestFigures shows a query of two stages in each format, with figures that are all different.
+// TestFigures renders a two-stage query in each format, using a distinct value for every statistic.
 func TestFigures(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("n.csv", []byte("k,n\na,1\nb,2\na,3\nb,4\n"), 0o600); err != nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// runJSON has the figures of a run, for EXPLAIN (format = 'json'). Times are in
-// microseconds, those of operators summed over their tasks.
+// runJSON holds the statistics of a run for EXPLAIN (format = 'json'). Times are in microseconds,
+// and operator times are summed over all tasks.
 type runJSON struct {
 	Elapsed    int64      `json:"elapsed_us"`
 	RowsRead   int64      `json:"rows_read"`
@@ -21,12 +21,12 @@ type runJSON struct {
 	PeakMemory int64      `json:"peak_memory"`
 	Spilled    int64      `json:"spilled"`
 	Pruned     int64      `json:"row_groups_pruned"`
-	Operators  [][]opJSON `json:"operators"` // by stage, then as in its ops
-	Edges      [][]opJSON `json:"edges"`     // by stage, then as in its outputs
+	Operators  [][]opJSON `json:"operators"` // indexed by stage, then by operator
+	Edges      [][]opJSON `json:"edges"`     // indexed by stage, then by output
 	Tasks      []taskJSON `json:"tasks,omitempty"`
 }
 
-// taskJSON has the figures of a task on one of several servers.
+// taskJSON holds the statistics of one task on a cluster.
 type taskJSON struct {
 	Stage   int    `json:"stage"`
 	Task    int    `json:"task"`
@@ -55,8 +55,8 @@ type opJSON struct {
 	Time   int64 `json:"time_us"`
 }
 
-// JSON returns the wire form of a graph for people and programs, and the figures of
-// a run, if there was one: report is nil if not.
+// JSON returns the indented wire form of a graph, together with the statistics of its run. report
+// is nil if the graph has not run.
 func JSON(g *dag.Graph, report *task.Report, sum Totals) (string, error) {
 	b, err := dag.Encode(g)
 	if err != nil {
@@ -95,8 +95,7 @@ func metersJSON(report [][]*task.Meter) [][]opJSON {
 	return out
 }
 
-// Dot draws a graph for Graphviz, with rows and times if it has been run: report
-// is nil if not.
+// Dot renders a graph in Graphviz format, with row counts and times if report is not nil.
 func Dot(g *dag.Graph, report *task.Report) string {
 	var sb strings.Builder
 	sb.WriteString("digraph plan {\n  rankdir=BT;\n  node [shape=box];\n")

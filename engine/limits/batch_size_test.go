@@ -23,8 +23,8 @@ func (m *batchMeter) Write(cols []arrow.Array, rows int) error {
 	return m.rowCounter.Write(cols, rows)
 }
 
-// Batches between operators count against no memory limit, so wide rows must come in short batches,
-// whichever operator produces them.
+// Batches between operators do not count against any memory limit, so every operator must emit wide
+// rows in short batches.
 func TestWideRowsComeInShortBatches(t *testing.T) {
 	const rows, columns, most = 2000, 256, 1024
 	s := newSession(t, engine.Config{})
@@ -53,7 +53,7 @@ func TestWideRowsComeInShortBatches(t *testing.T) {
 }
 
 func TestLongValuesComeInShortBatches(t *testing.T) {
-	const rows, most = 2000, 1000 // a row has 8,000 bytes on average, and a batch about 4 MB
+	const rows, most = 2000, 1000 // rows average 8,000 bytes, and a batch is about 4 MB
 	for _, query := range []string{
 		"SELECT list(value) OVER (ORDER BY value) FROM range(2000)",
 		"SELECT list(value) OVER (ORDER BY value) FROM range(2000) ORDER BY value DESC",

@@ -45,9 +45,10 @@ func compressedZeros(t *testing.T, rows int) string {
 	return file.String()
 }
 
-// Each file can be read with enough memory, and is refused with the limit named otherwise.
+// Each file is readable with enough memory. Otherwise the query fails with an error that names the
+// limit.
 func TestExpandingFilesCountAgainstBudget(t *testing.T) {
-	parquet, err := os.ReadFile("testdata/long_value.parquet") // 24 million times "x", compressed with zstd by pyarrow
+	parquet, err := os.ReadFile("testdata/long_value.parquet") // 24 million x characters, written by pyarrow with zstd
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,13 +13,14 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// givenText and givenList are what the others are given.
+// givenText and givenList are the arguments of the calls in modest.
 const (
 	givenText = "repeat('Köln ', 100000)"
 	givenList = "range(100000)"
 )
 
-// modest has those that return a text or a list, yet no longer one than they were given, or one of a few bytes.
+// modest has a call for each function that returns a string or list that is either tiny or no
+// larger than its input.
 var modest = map[string]string{
 	"arg_max": "list_aggregate(" + givenList + ", 'max')", "arg_min": "list_aggregate(" + givenList + ", 'min')",
 	"array_pop_back": "array_pop_back(" + givenList + ")", "array_pop_front": "array_pop_front(" + givenList + ")",
@@ -41,7 +42,7 @@ var modest = map[string]string{
 	"url_decode": "url_decode(" + givenText + ")", "unhex": "unhex(repeat('41', 100000))",
 }
 
-// grows tells whether a function could: a number or a date takes what it takes.
+// grows reports whether f can return a variable-size value.
 func grows(f expr.Function) bool {
 	for _, s := range f.Signatures {
 		_, result, _ := strings.Cut(s, "-> ")
@@ -54,9 +55,9 @@ func grows(f expr.Function) bool {
 	return false
 }
 
-// TestGrowingFunctions: a function that makes more than it was given asks for the memory before it does.
+// A function whose result can be larger than its input reserves the memory before allocating it.
 func TestGrowingFunctions(t *testing.T) {
-	const most = 250 << 20 // bytes that a query may have allocated in all, garbage too: its process never has more
+	const most = 250 << 20 // total bytes allocated, including garbage; bounds peak usage
 	cfg := engine.Config{Parallelism: 1, MemoryLimit: 100_000_000}
 	for _, f := range expr.Functions() {
 		if !grows(f) {
@@ -107,14 +108,16 @@ func checkModest(t *testing.T, cfg engine.Config, f expr.Function) {
 	if !ok {
 		t.Fatalf("can %s return more than it was given? Then it asks for the memory, and belongs to enginetest.Greedy, else to modest", f.Name)
 	}
-	// The longest of what the calls are given is the list, with less than 6 bytes a number, or the text, with 6 times 100000.
+	// The largest inputs are the list, with under 6 bytes per number, and the string, with 6 ×
+	// 100,000 bytes.
 	got, err := enginetest.Run(t, cfg, nil, "test", "FROM range(1) TRANSFORM strlen(("+call+")::STRING) <= 600100 AS fits")
 	if err != nil || got != "fits\ntrue\n" {
 		t.Errorf("%s: %s, %v", call, got, err)
 	}
 }
 
-// TestSharedText: rows may share a text of 1 MB. Who gives each its own asks for the memory, or does so row by row.
+// Many rows can share one 1 MB string. Operators that copy it per row must reserve the memory or
+// work one row at a time.
 func TestSharedText(t *testing.T) {
 	const most, source = 350 << 20, "FROM range(1000) TRANSFORM repeat('x', 1000000) AS t, value AS v "
 	for src, want := range map[string]string{
@@ -145,7 +148,7 @@ func TestSharedText(t *testing.T) {
 	}
 }
 
-// TestSharedTextInArrow: a record batch in which each row has its own copy of a text has few of them.
+// Arrow record batches copy a shared string into every row, so they must be short.
 func TestSharedTextInArrow(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if _, err := enginetest.Run(t, engine.Config{Parallelism: 1}, nil, "test", "FROM range(64) TRANSFORM repeat('x', 1000000) AS t INTO './x.arrow'"); err != nil {
@@ -161,7 +164,7 @@ func TestSharedTextInArrow(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer r.Close()
-	if n := r.NumRecords(); n < 8 { // of 8 MB at most
+	if n := r.NumRecords(); n < 8 { // at most 8 MB each
 		t.Errorf("64 MB are in %d record batches", n)
 	}
 }

@@ -74,7 +74,7 @@ func liveBytes() int64 {
 	return int64(m.HeapAlloc)
 }
 
-// When a graph starts, everything that parsing and planning keep must be accounted for.
+// When a graph starts, all memory retained by parsing and planning must be accounted for.
 func TestPlanningReservesWhatItKeeps(t *testing.T) {
 	for _, q := range growingQueries {
 		if q.fails || q.name == "explain" { // no graph runs

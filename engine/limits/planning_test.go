@@ -18,7 +18,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// repeated joins n copies of a pattern, with # replaced by 1 to n and @ by one less.
+// repeated joins n copies of pattern. In copy i, starting at 1, # is replaced by i and @ by i-1.
 func repeated(n int, pattern, separator string) string {
 	parts := make([]string, n)
 	for i := range parts {
@@ -27,7 +27,8 @@ func repeated(n int, pattern, separator string) string {
 	return strings.Join(parts, separator)
 }
 
-// expand replaces each «pattern|separator» of a template by n copies, and ¶ by n.
+// expand replaces each «pattern|separator» in a template with n copies of the pattern, and each ¶
+// with n.
 func expand(template string, n int) string {
 	parts := strings.Split(strings.ReplaceAll(template, "¶", fmt.Sprint(n)), "«")
 	for i, part := range parts[1:] {
@@ -102,7 +103,7 @@ var growingQueries = []struct {
 	{"unknown-tables", 300, "«LET x# = (FROM range(1)); FROM y#;|»", true},
 }
 
-// rowCounter is a handler that discards results.
+// rowCounter is a handler that counts and discards rows.
 type rowCounter struct{ rows int }
 
 func (c *rowCounter) Rows(types.Schema) (connect.Sink, error) { return c, nil }
@@ -139,7 +140,7 @@ func allocatedBy(f func()) float64 {
 	return float64(after.TotalAlloc - before.TotalAlloc)
 }
 
-// Ten times the text may allocate at most fifteen times the bytes.
+// A script ten times as long may allocate at most fifteen times as much memory.
 func TestPlanningGrowsLinearly(t *testing.T) {
 	for _, q := range growingQueries {
 		t.Run(q.name, func(t *testing.T) {
@@ -172,7 +173,7 @@ func TestPlanningGrowsLinearly(t *testing.T) {
 	}
 }
 
-// Queries that cannot be planned in linear space are refused, with the limit in the message.
+// Queries that cannot be planned in linear space are rejected with a message that states the limit.
 func TestPlanningLimits(t *testing.T) {
 	const columns, nodes = "more than 2000000 columns", "more than 1000000 expression nodes"
 	for text, want := range map[string]string{
@@ -191,7 +192,8 @@ func TestPlanningLimits(t *testing.T) {
 	}
 }
 
-// Long lists take other paths through the planner than short ones, and must give the same rows.
+// Long lists take different paths through the planner than short lists, but must produce the same
+// rows.
 func TestLongListsKeepTheirRows(t *testing.T) {
 	rows := []string{
 		"1, 'a', 1.5, DATE '2026-01-01', TIMESTAMP '2026-01-01 10:00:00', [1], {x: 1}",
@@ -220,7 +222,7 @@ func TestLongListsKeepTheirRows(t *testing.T) {
 	}
 }
 
-// A long run of EXTENDs shares projections, except where one reads the column of another.
+// Consecutive EXTENDs share a projection, unless one of them reads a column defined by another.
 func TestLongRunOfExtends(t *testing.T) {
 	text := expand("FROM range(2) EXTEND 0 AS b0 «EXTEND value + # AS a# EXTEND a# AS c# EXTEND b@ + a# AS b#, (SELECT #) AS d#| » "+
 		"«EXTEND value * # AS e#| » SELECT a¶, b¶, c¶, d¶, e1, e¶", 100)
@@ -230,7 +232,7 @@ func TestLongRunOfExtends(t *testing.T) {
 	}
 }
 
-// Comparing every row with every element would take far more than the limit.
+// Comparing every row with every element would far exceed the memory limit.
 func TestAnyOfLongArrayIsLookup(t *testing.T) {
 	text := expand("SET memory_limit = 16MB; SELECT count(*) AS n, count(value <> ALL('{1,NULL}'::INT[])) AS known "+
 		"FROM range(8000) WHERE value = ANY('{«#|,»}'::INT[])", 5000)

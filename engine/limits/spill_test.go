@@ -7,7 +7,8 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// TestLittleMemory runs queries over 600,000 numbers, which take more than the memory that there is. The wanted results are worked out from the numbers.
+// TestLittleMemory runs queries over 600,000 numbers that do not fit in the memory limit. The
+// expected results are derived arithmetically.
 func TestLittleMemory(t *testing.T) {
 	for src, want := range map[string]string{
 		"INTERSECT (FROM range(0, 1200000, 2)) AGGREGATE count(*) AS n, sum(value) AS s":                           "n,s\n300000,89999700000\n",

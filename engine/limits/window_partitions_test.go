@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// Each partition fits into memory_limit, but no two do, so the tasks must load them one at a time.
+// Each partition fits in memory_limit, but two do not, so the tasks must load them one at a time.
 func TestWindowPartitionsThatOnlyFitAlone(t *testing.T) {
 	file := "'" + filepath.Join(t.TempDir(), "rows.csv") + "'"
 	query := `SELECT value AS id, value::STRING || repeat('x', 200) AS s FROM range(100000) INTO ` + file + `;

@@ -24,14 +24,14 @@ func keywordRows(*session) (rows []row) {
 	return rows
 }
 
-// sqlNames are the names that SQL has for types, where these are not those of pg_type.
+// sqlNames maps type OIDs to their SQL names where these differ from the names in pg_type.
 var sqlNames = map[int64]string{
 	16: "boolean", 17: "bytea", 18: `"char"`, 19: "name", 20: "bigint", 21: "smallint", 23: "integer", 25: "text", 114: "json", 700: "real", 701: "double precision",
 	1042: "character", 1043: "character varying", 1082: "date", 1083: "time without time zone", 1114: "timestamp without time zone",
 	1184: "timestamp with time zone", 1186: "interval", 1266: "time with time zone", 1700: "numeric",
 }
 
-// typeNames are the names of pg_type.
+// typeNames maps type OIDs to their names in pg_type.
 var typeNames = sync.OnceValue(func() map[int64]string {
 	names := map[int64]string{}
 	for f := range records(typesText) {
@@ -40,7 +40,8 @@ var typeNames = sync.OnceValue(func() map[int64]string {
 	return names
 })
 
-// TypeName returns the name of a type as format_type does: "bigint", "text[]"; "???" where there is none.
+// TypeName returns the name of a type as format_type does, such as "bigint" or "text[]". It returns
+// "???" for an unknown OID.
 func TypeName(oid int64) string {
 	for f := range records(typesText) {
 		if number(f[0]) != oid {

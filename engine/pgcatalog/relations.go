@@ -1,4 +1,5 @@
-// Package pgcatalog has the catalogs that programs ask of PostgreSQL, pg_catalog and information_schema, as tables over the files of a session.
+// Package pgcatalog emulates the PostgreSQL catalogs pg_catalog and information_schema, presenting
+// a session's files as tables.
 package pgcatalog
 
 import (
@@ -10,9 +11,9 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Relation is a table of the catalogs.
+// A Relation is a catalog table or view.
 type Relation struct {
-	Schema, Name, Kind string // Kind is r for a table and v for a view
+	Schema, Name, Kind string // Kind is "r" for a table and "v" for a view
 	OID                int64
 	Columns            types.Schema
 }
@@ -20,7 +21,7 @@ type Relation struct {
 //go:embed relations.txt
 var relationsText string
 
-// relations are all tables of the catalogs.
+// relations lists all catalog tables and views.
 var relations = sync.OnceValue(func() (list []Relation) {
 	for f := range records(relationsText) {
 		schema, name, _ := strings.Cut(f[0], ".")
@@ -34,7 +35,7 @@ var relations = sync.OnceValue(func() (list []Relation) {
 	return list
 })
 
-// records yields the lines of an embedded table, as their fields.
+// records yields the fields of each line of an embedded table.
 func records(text string) func(func([]string) bool) {
 	return func(yield func([]string) bool) {
 		for line := range strings.Lines(text) {
@@ -45,16 +46,16 @@ func records(text string) func(func([]string) bool) {
 	}
 }
 
-// number reads a number of the embedded tables.
+// number parses an integer from an embedded table.
 func number(text string) int64 {
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
-		panic("an embedded table of the catalogs is damaged: " + err.Error())
+		panic("embedded catalog table is damaged: " + err.Error())
 	}
 	return n
 }
 
-// typeOfCatalogColumn returns our type for one of PostgreSQL's.
+// typeOfCatalogColumn returns the rainsql type for a PostgreSQL type name.
 func typeOfCatalogColumn(name string) types.Type {
 	if elem, isList := strings.CutPrefix(name, "_"); isList {
 		return types.ListOf(typeOfCatalogColumn(elem))
@@ -86,7 +87,7 @@ func typeOfCatalogColumn(name string) types.Type {
 	case "sql_identifier":
 		name = "name"
 	case "name", "char":
-	default: // the others are shown as text
+	default: // other types are presented as text
 		return t
 	}
 	t.Catalog = name

@@ -6,7 +6,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// rowsOf has the rows of the catalogs that are not empty.
+// rowsOf maps each non-empty catalog to the function that builds its rows.
 var rowsOf = map[string]func(*session) []row{
 	"pg_catalog.pg_class":            classRows,
 	"pg_catalog.pg_attribute":        attributeRows,
@@ -98,7 +98,7 @@ func classRows(s *session) []row {
 	return rows
 }
 
-// pageBytes is the size of PostgreSQL's pages.
+// pageBytes is PostgreSQL's page size.
 const pageBytes = 8192
 
 func newClassRow(oid int64, name string, schema int, kind string, more row) row {
@@ -160,7 +160,7 @@ func newAttributeRow(table int64, i int, f types.Field) row {
 	return r
 }
 
-// innermost is the type within lists.
+// innermost strips all list levels from t.
 func innermost(t types.Type) types.Type {
 	for t.Kind == types.List {
 		t = *t.Elem

@@ -7,14 +7,14 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// someTables is a Source with an empty table, one of unknown size, and a view.
+// someTables is a Source with an empty table, a table of unknown size and a view.
 type someTables struct{ noTables }
 
 func (someTables) UserTables(bool) ([]UserTable, error) {
 	return []UserTable{{Name: "empty"}, {Name: "far", Bytes: -1, Rows: -1}, {Name: "few", Definition: "SELECT 1", Bytes: 9}}, nil
 }
 
-// TestTablesAndViews: as in PostgreSQL, statistics are of tables only, and rules and definitions of views only.
+// As in PostgreSQL, only tables have statistics, and only views have rules and definitions.
 func TestTablesAndViews(t *testing.T) {
 	tables, _ := someTables{}.UserTables(false)
 	numberTables(tables)
@@ -42,7 +42,7 @@ func TestTablesAndViews(t *testing.T) {
 	}
 }
 
-// TestSchemasOfCatalogs: pg_class has each table of the catalog in its own schema.
+// pg_class lists each catalog table under the correct schema.
 func TestSchemasOfCatalogs(t *testing.T) {
 	got := map[any]any{}
 	for _, r := range classRows(&session{otherClient, nil}) {
@@ -53,7 +53,7 @@ func TestSchemasOfCatalogs(t *testing.T) {
 	}
 }
 
-// TestPositionsOfColumns: information_schema counts columns from 1.
+// information_schema numbers columns from 1.
 func TestPositionsOfColumns(t *testing.T) {
 	r := (&session{otherClient, nil}).newColumnRow("public", "t", 0, types.Field{Name: "n", Type: types.INT})
 	if r["ordinal_position"] != 1 || r["dtd_identifier"] != "1" {

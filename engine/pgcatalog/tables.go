@@ -10,16 +10,16 @@ import (
 	"github.com/rainsql/rainsql/internal/listing"
 )
 
-// Client is who asks by the protocol of PostgreSQL.
+// A Client describes a client connected through the PostgreSQL protocol.
 type Client struct {
 	User, Database string
 	Settings       func() map[string]string
 }
 
-// otherClient stands for those that ask in other ways.
+// otherClient is the placeholder for clients that use other protocols.
 var otherClient = &Client{User: "rainsql", Database: "rainsql", Settings: func() map[string]string { return map[string]string{"server_version": "15.18"} }}
 
-// Rows of PostgreSQL that others point to.
+// OIDs that other catalog rows refer to.
 const (
 	ownerOID       = 10
 	catalogOID     = 11
@@ -30,35 +30,37 @@ const (
 	firstTableOID  = 16384
 )
 
-// UserTable is a table or view that a session can read by its name.
+// A UserTable is a table or view that a session can reference by name.
 type UserTable struct {
 	Name       string
-	Definition string // of a view; "" for a table
-	Bytes      int64  // -1: unknown
-	Rows       int64  // -1: unknown
+	Definition string // view definition, or "" for a table
+	Bytes      int64  // -1 if unknown
+	Rows       int64  // -1 if unknown
 	Columns    types.Schema
 
 	oid int64
 }
 
-// Source tells of a session.
+// A Source provides the session information that the catalogs expose.
 type Source interface {
-	// Client returns who asks; nil: not by the protocol of PostgreSQL.
+	// Client returns the PostgreSQL client, or nil if the session uses another protocol.
 	Client() *Client
-	// UserTables returns them. Only withColumns they have their columns, for which files are opened.
+	// UserTables returns the session's tables and views. If withColumns is set, it opens their
+	// files to fill in Columns.
 	UserTables(withColumns bool) ([]UserTable, error)
 }
 
-// session is what the catalogs tell of.
+// session holds the data from which catalog rows are built.
 type session struct {
 	*Client
 	tables []UserTable
 }
 
-// row is a row of a catalog by the names of its columns. Others are 0, false or NULL.
+// A row maps column names to values. Missing columns default to 0, false or NULL.
 type row map[string]any
 
-// Table returns a table of the catalogs, "pg_catalog.pg_class" for example. ok is false where there is none.
+// Table returns a catalog table, such as "pg_catalog.pg_class". ok is false if the table does not
+// exist.
 func Table(name string, from Source) (t listing.Table, ok bool, err error) {
 	schema, short, _ := strings.Cut(name, ".")
 	at := slices.IndexFunc(relations(), func(r Relation) bool { return r.Name == short && r.Schema == schema })
@@ -82,7 +84,7 @@ func Table(name string, from Source) (t listing.Table, ok bool, err error) {
 	return t, true, nil
 }
 
-// cells are those of a row in the order of the columns.
+// cells returns the values of a row in column order.
 func (r *Relation) cells(values row) []any {
 	cells := make([]any, len(r.Columns))
 	for i, f := range r.Columns {
@@ -102,7 +104,8 @@ func (r *Relation) cells(values row) []any {
 	return cells
 }
 
-// numberTables gives each table an oid that follows from its name: so all servers, and all sessions, know it by the same.
+// numberTables derives each table's OID from its name, so that all servers and sessions agree on
+// it.
 func numberTables(tables []UserTable) {
 	slices.SortFunc(tables, func(a, b UserTable) int { return cmp.Compare(a.Name, b.Name) })
 	taken := make(map[int64]bool, len(tables))
@@ -118,7 +121,8 @@ func numberTables(tables []UserTable) {
 	}
 }
 
-// Which catalogs tell of the tables of a session, and which of these need their columns.
+// usesTables lists the catalogs that describe user tables, and needsColumns lists the ones that
+// also need their columns.
 var (
 	usesTables = map[string]bool{
 		"pg_catalog.pg_class": true, "pg_catalog.pg_attribute": true, "pg_catalog.pg_tables": true, "pg_catalog.pg_views": true, "pg_catalog.pg_stat_user_tables": true,

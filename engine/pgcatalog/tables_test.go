@@ -2,13 +2,12 @@ package pgcatalog
 
 import "testing"
 
-// noTables is a Source of a client that has none.
+// noTables is a Source without user tables.
 type noTables struct{}
 
 func (noTables) Client() *Client                      { return nil }
 func (noTables) UserTables(bool) ([]UserTable, error) { return nil, nil }
 
-// TestEachTable: each table of the catalogs is found by its name.
 func TestEachTable(t *testing.T) {
 	for _, r := range relations() {
 		found, ok, err := Table(r.Schema+"."+r.Name, noTables{})

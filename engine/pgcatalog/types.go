@@ -33,7 +33,7 @@ var typeRows = sync.OnceValue(func() (rows []row) {
 	return rows
 })
 
-// functionRows are the rows of pg_proc: the functions that pg_type names.
+// functionRows are the rows of pg_proc: the functions that pg_type refers to.
 var functionRows = sync.OnceValue(func() (rows []row) {
 	for f := range records(functionsText) {
 		rows = append(rows, row{
@@ -44,7 +44,9 @@ var functionRows = sync.OnceValue(func() (rows []row) {
 	return rows
 })
 
-// TypeOID returns the type of PostgreSQL for one of ours, which is JSON where there is none: its oid, the length of its values, and its modifier, which has the precision of a DECIMAL.
+// TypeOID returns the OID, value length and type modifier of the PostgreSQL type that corresponds
+// to t. Types without an equivalent map to json. The modifier encodes the precision and scale of a
+// DECIMAL.
 func TypeOID(t types.Type) (oid int64, length, modifier int) {
 	if own := catalogTypes()[t.Catalog]; t.Catalog != "" && own.oid != 0 {
 		return own.oid, own.length, -1
@@ -77,7 +79,7 @@ func TypeOID(t types.Type) (oid int64, length, modifier int) {
 	case types.Json, types.Struct:
 		return 114, -1, -1
 	case types.List:
-		if t.Elem.IsNested() { // its lists may have different lengths, which no array has
+		if t.Elem.IsNested() { // nested lists may be ragged, unlike PostgreSQL arrays
 			return 114, -1, -1
 		}
 		elem, _, modifier := TypeOID(*t.Elem)
@@ -86,7 +88,7 @@ func TypeOID(t types.Type) (oid int64, length, modifier int) {
 	return 25, -1, -1
 }
 
-// arrayOf has the array type of each type.
+// arrayOf maps each type OID to the OID of its array type.
 var arrayOf = sync.OnceValue(func() map[int64]int64 {
 	arrays := map[int64]int64{}
 	for f := range records(typesText) {
@@ -95,13 +97,13 @@ var arrayOf = sync.OnceValue(func() map[int64]int64 {
 	return arrays
 })
 
-// catalogType is a type that only the catalogs have.
+// A catalogType describes a PostgreSQL type that appears only in catalog columns.
 type catalogType struct {
 	oid    int64
 	length int
 }
 
-// catalogTypes are these types by name.
+// catalogTypes maps type names to their OIDs and lengths.
 var catalogTypes = sync.OnceValue(func() map[string]catalogType {
 	all := map[string]catalogType{}
 	for f := range records(typesText) {

@@ -6,7 +6,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestTypeName: the names are those of PostgreSQL's format_type.
+// The expected names come from PostgreSQL's format_type.
 func TestTypeName(t *testing.T) {
 	for oid, want := range map[int64]string{
 		16: "boolean", 19: "name", 20: "bigint", 22: "int2vector", 26: "oid", 1000: "boolean[]", 1009: "text[]", 1016: "bigint[]", 1: "???",
@@ -17,7 +17,7 @@ func TestTypeName(t *testing.T) {
 	}
 }
 
-// TestFlagsOfTypes: typbyval and typispreferred are as in PostgreSQL's pg_type.
+// typbyval and typispreferred match PostgreSQL's pg_type.
 func TestFlagsOfTypes(t *testing.T) {
 	want := map[any][2]any{"bool": {true, true}, "bytea": {false, false}, "int8": {true, false}, "text": {false, true}}
 	for _, r := range typeRows() {
@@ -30,7 +30,7 @@ func TestFlagsOfTypes(t *testing.T) {
 	}
 }
 
-// TestTypeOfCatalogColumn: a column of the catalog keeps its PostgreSQL type.
+// A catalog column keeps its PostgreSQL type.
 func TestTypeOfCatalogColumn(t *testing.T) {
 	for name, want := range map[string][2]int64{"": {20, 8}, "oid": {26, 4}} {
 		typ := types.INT

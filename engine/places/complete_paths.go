@@ -22,7 +22,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// NameCache completes paths. It keeps the listings that are slow to get for a few seconds.
+// A NameCache completes paths. It caches slow listings for a few seconds.
 type NameCache struct {
 	stored   []sdfs.FileInfo
 	listed   time.Time                // when stored was listed
@@ -39,18 +39,18 @@ const (
 	maxCachedListings = 256
 )
 
-// NameSearch is an incomplete path.
+// A NameSearch describes a partial path to complete.
 type NameSearch struct {
 	Prefix            string
-	Targets, Programs bool // what the path is for; neither: a source
-	Limit             int  // of the entries of a local directory
+	Targets, Programs bool // what the path is used for; a source if neither is set
+	Limit             int  // maximum number of entries from a local directory
 }
 
-// Find returns the files and directories that continue a path by one level. Directories end with a
-// slash. A bare name is continued with the store's files, and then with local ones.
+// Find returns the files and directories that complete the last component of a path. Directories
+// end with a slash. For a bare name, it returns stored files followed by local files.
 func (c *NameCache) Find(ctx context.Context, s *Store, q NameSearch, now time.Time) (list []external.Entry) {
-	// A query on a cluster cannot read this machine's disk. It can write to it, unless this machine
-	// is a server.
+	// A query on a cluster cannot read this machine's disk. It can write to the disk unless this
+	// machine is a server.
 	here := (!s.Remote || q.Targets) && !s.confined
 	switch d := registry.Lookup(q.Prefix); {
 	case d == registry.Store:
@@ -73,7 +73,8 @@ func (c *NameCache) Find(ctx context.Context, s *Store, q NameSearch, now time.T
 	return list
 }
 
-// matches reports whether a name starts with the prefix, in any case, and can be typed.
+// matches reports whether name starts with the prefix, ignoring case, and contains only printable
+// characters.
 func (q NameSearch) matches(name string) bool {
 	return len(name) >= len(q.Prefix) && strings.EqualFold(name[:len(q.Prefix)], q.Prefix) &&
 		utf8.ValidString(name) && !strings.ContainsFunc(name, unicode.IsControl)
@@ -99,7 +100,7 @@ func localEntries(q NameSearch) (list []external.Entry) {
 	if err != nil || connect.HasPattern(folder) {
 		return nil
 	}
-	entries, _ := os.ReadDir(dir) // a directory that cannot be read has nothing to offer
+	entries, _ := os.ReadDir(dir) // an unreadable directory has no completions
 	for _, e := range entries {
 		name := folder + e.Name()
 		if strings.HasPrefix(e.Name(), ".") && !strings.HasPrefix(base, ".") || !q.matches(name) {
@@ -142,7 +143,7 @@ func (c *NameCache) externalEntries(ctx context.Context, s *Store, q NameSearch,
 	if !ok || now.Sub(known.time) >= maxListingAge {
 		found, err := s.BrowseExternal(ctx, folder)
 		if err != nil && ctx.Err() != nil {
-			return nil // it had no time to answer
+			return nil // do not cache a timeout
 		}
 		if c.external == nil || len(c.external) >= maxCachedListings {
 			c.external = map[string]cachedEntries{}
@@ -153,8 +154,8 @@ func (c *NameCache) externalEntries(ctx context.Context, s *Store, q NameSearch,
 	return slices.DeleteFunc(slices.Clone(known.entries), func(e external.Entry) bool { return !q.matches(e.Address) })
 }
 
-// Peek returns an error if describing a table would have a side effect: consuming a pipe, or creating
-// the store. It returns the file's attributes if they are cheap to get, and otherwise nil.
+// Peek returns an error if describing a table would have a side effect, such as consuming a pipe or
+// creating the store. It returns the file's attributes if they are cheap to get, and nil otherwise.
 func (s *Store) Peek(path string) (fs.FileInfo, error) {
 	if d := registry.Lookup(path); d != registry.Disk {
 		if d.Files && !s.Exists() {
@@ -173,7 +174,7 @@ func (s *Store) Peek(path string) (fs.FileInfo, error) {
 	return info, nil
 }
 
-// FirstMatch returns the first file that a glob matches. It searches only as long as ctx allows.
+// FirstMatch returns the first file that matches a glob. It stops searching when ctx is canceled.
 func (h *SessionOpener) FirstMatch(ctx context.Context, pattern string) (string, error) {
 	if !registry.Lookup(pattern).Files {
 		return pattern, nil
@@ -191,7 +192,7 @@ func (h *SessionOpener) FirstMatch(ctx context.Context, pattern string) (string,
 	if len(names) == 0 {
 		return "", errors.Join(err, fs.ErrNotExist)
 	}
-	if connect.HasPattern(names[0]) { // it would be read as a glob again
+	if connect.HasPattern(names[0]) { // the name would be interpreted as a glob again
 		return "", PatternError(names[0])
 	}
 	return names[0], nil
@@ -213,7 +214,7 @@ func firstLocalMatch(ctx context.Context, pattern string) (found []string, err e
 	return found, err
 }
 
-// cancellableFS is a file system that can be read until ctx ends.
+// cancellableFS is a file system whose Open fails once ctx is canceled.
 type cancellableFS struct {
 	ctx context.Context
 	fs.FS

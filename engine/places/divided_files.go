@@ -24,7 +24,7 @@ func (p StorePlace) Piece(path, display string, place int64) (write.Piece, error
 	if err != nil {
 		return nil, err
 	}
-	w, err := open.CreatePiece(p.ctx, path, place+1) // the first one has place 0
+	w, err := open.CreatePiece(p.ctx, path, place+1) // position 0 belongs to the first piece
 	if err != nil {
 		return nil, ExplainError(err, display)
 	}
@@ -44,10 +44,10 @@ func (p StorePlace) FolderFile(folder, ending, display string, part int, mode co
 	return &storeTarget{Writer: w, place: p, path: w.Name(), display: display}, nil
 }
 
-// explainFolderError is ExplainError for a folder.
+// explainFolderError is like ExplainError for a directory target.
 func explainFolderError(err error, display string) error {
 	if errors.Is(err, sdfs.ErrExists) {
-		return &connect.Error{File: display, Msg: "has files already", Hint: "mode = 'replace' would replace them, mode = 'append' leave them", Err: err}
+		return &connect.Error{File: display, Msg: "directory is not empty", Hint: "use mode = 'replace' to replace its files, or mode = 'append' to keep them", Err: err}
 	}
 	return ExplainError(err, display)
 }

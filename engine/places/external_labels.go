@@ -17,16 +17,17 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// labelledFile is the start of an external file, with what its server states about it.
+// A labelledFile holds the first bytes of a remote file and the metadata that its server reported.
 type labelledFile struct {
 	external.Labels
 	head []byte
 }
 
-// labelHeadBytes is how much of a file is compared with its labels.
+// labelHeadBytes is the number of leading bytes that are checked against a file's metadata.
 const labelHeadBytes = 4096
 
-// checkIsData refuses what servers send with status 200 in place of the requested file.
+// checkIsData rejects placeholder responses that servers send with status 200 instead of the
+// requested file.
 func (f labelledFile) checkIsData(display string) error {
 	switch {
 	case external.IsWebPage(f.head, f.MediaType):
@@ -52,7 +53,7 @@ var formatsByMediaType = map[string]string{
 	"application/vnd.openxmlformats-officedocument.spreadsheetml.sheet": "xlsx",
 }
 
-// declaredFormat returns the format that the labels name, or "".
+// declaredFormat returns the format implied by the server's file name or media type, or "".
 func (f labelledFile) declaredFormat() string {
 	if format, ok := formats.DetectByName(f.Name); ok && formats.WithoutCompression(format) != "text" {
 		return formats.WithoutCompression(format)
@@ -65,14 +66,15 @@ func (f labelledFile) declaredFormat() string {
 
 func (f labelledFile) hasZipHeader() bool { return bytes.HasPrefix(f.head, []byte("PK\x03\x04")) }
 
-// isArchive reports a zip file that is not declared to be a workbook.
+// isArchive reports whether the file is a zip archive according to both its metadata and its
+// header.
 func (f labelledFile) isArchive() bool {
 	declared := strings.HasSuffix(strings.ToLower(f.Name), ".zip") || strings.Contains(f.MediaType, "zip")
 	return declared && f.hasZipHeader()
 }
 
-// chooseFormat weighs the declared format against the one detected from the first lines. The
-// declared format wins unless the content contradicts it.
+// chooseFormat chooses between the declared format and the format detected from the first lines.
+// The declared format wins unless the content contradicts it.
 func (f labelledFile) chooseFormat(detected string, lines []byte) string {
 	lines = bytes.TrimSpace(bytes.TrimPrefix(lines, scan.BOM))
 	isJSON := bytes.HasPrefix(lines, []byte("{")) || bytes.HasPrefix(lines, []byte("["))
@@ -100,8 +102,9 @@ var charsetAliases = map[string]string{
 	"iso-8859-9": "windows-1254", "ibm866": "cp866",
 }
 
-// encoding returns the declared charset as a value of the option encoding, or "" to detect it. Many
-// servers declare a default charset for everything, so signs of Unicode in the content win.
+// encoding returns the declared charset as a value for the encoding option, or "" if it should be
+// detected. Many servers declare a default charset for every file, so evidence of Unicode in the
+// content takes precedence.
 func (f labelledFile) encoding() string {
 	name := cmp.Or(charsetAliases[f.Charset], f.Charset)
 	if name == "utf-8" || !slices.Contains(connect.Encodings(), name) || compress.Detect(f.head) != "" || f.hasZipHeader() ||
@@ -116,41 +119,42 @@ func (f labelledFile) encoding() string {
 	}
 	text := f.head
 	for i := 1; i < utf8.UTFMax && len(f.head) == labelHeadBytes && !utf8.Valid(text); i++ {
-		text = text[:len(text)-1] // the head may end inside a character
+		text = text[:len(text)-1] // head may end in the middle of a character
 	}
 	isASCII := !slices.ContainsFunc(text, func(c byte) bool { return c >= utf8.RuneSelf })
-	if utf8.Valid(text) && (!isASCII || name == "latin1" || name == "windows-1252") { // detection covers these two
+	if utf8.Valid(text) && (!isASCII || name == "latin1" || name == "windows-1252") { // these two encodings are detected anyway
 		return ""
 	}
 	return name
 }
 
-// notice returns a warning that the response may not be the data that the query expects, or "".
+// notice returns a warning if the response may not be the data that the query expects, and ""
+// otherwise.
 func (f labelledFile) notice(in scan.Input, format string) string {
 	switch {
 	case f.HasNextPage || f.declaredFormat() == "json" && f.namesNextPage(in):
 		return "only one page was read: the server reports more pages; combine their URLs with UNION ALL, or request a larger page"
 	case f.MediaType == "text/html" && format != "text":
-		return "the server labels this response text/html: check that it is data and not a login or error page"
+		return "the response has content type text/html: check that it is data and not a login or error page"
 	}
 	return ""
 }
 
-// maxPageBytes bounds the JSON documents that are searched for a reference to a next page.
+// maxPageBytes is the size of the largest JSON document that is searched for a next-page link.
 const maxPageBytes = 1 << 20
 
-// namesNextPage reports whether a file is one JSON object with a field by which APIs paginate.
+// namesNextPage reports whether the file is a single JSON object with a common pagination field.
 func (f labelledFile) namesNextPage(in scan.Input) bool {
 	if !bytes.HasPrefix(bytes.TrimSpace(f.head), []byte("{")) || in.Size() > maxPageBytes {
 		return false
 	}
 	text, whole := f.head, len(f.head) < labelHeadBytes
 	if !whole {
-		// An endless stream of JSON lines must not be waited for: its first value ends early.
+		// Avoid blocking on an endless JSON Lines stream, whose first value ends within head.
 		if err := json.NewDecoder(bytes.NewReader(text)).Decode(new(json.RawMessage)); !errors.Is(err, io.ErrUnexpectedEOF) {
 			return false
 		}
-		text, whole, _ = scan.ReadHead(in, 0, maxPageBytes+1) // the reader of the rows reports an error
+		text, whole, _ = scan.ReadHead(in, 0, maxPageBytes+1) // the row reader reports any error
 	}
 	return whole && hasNextField(text, true)
 }

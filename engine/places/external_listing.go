@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// listDataFiles returns the objects that a glob matches, without those that a glob on a local disk
-// would skip: hidden files, sidecar files and directories.
+// listDataFiles returns the objects that match a glob. Like a local glob, it skips hidden files,
+// sidecar files and directories.
 func listDataFiles(ctx context.Context, client external.Client, pattern string) ([]external.FileInfo, error) {
 	found, err := client.List(ctx, pattern)
 	if err != nil || len(found) == 1 && found[0].Address == pattern {
@@ -32,7 +32,8 @@ func listDataFiles(ctx context.Context, client external.Client, pattern string) 
 	}), nil
 }
 
-// isHidden reports whether a component of name starts with a dot that the glob does not spell out.
+// isHidden reports whether a component of name starts with a dot that the glob does not match
+// explicitly.
 func isHidden(pattern, name string) bool {
 	for component := range strings.SplitSeq(name, "/") {
 		if strings.HasPrefix(component, ".") && !slices.ContainsFunc(strings.Split(pattern, "/"), func(glob string) bool {
@@ -45,7 +46,7 @@ func isHidden(pattern, name string) bool {
 	return false
 }
 
-// parentOf returns the directory of a path or URL without a trailing slash, or "" at the top.
+// parentOf returns the directory of a path or URL without a trailing slash, or "" at the top level.
 func parentOf(name string) string {
 	dir := name[:max(strings.LastIndexByte(name, '/'), 0)]
 	if strings.HasSuffix(dir, ":/") {

@@ -15,18 +15,18 @@ import (
 	"github.com/rainsql/rainsql/internal/suggest"
 )
 
-// ExternalPlace is a system outside of this machine and its cluster as a Place.
+// ExternalPlace is a Place for remote storage, such as S3 or HTTP.
 type ExternalPlace struct {
-	ctx     context.Context // its end ends all reads and writes
+	ctx     context.Context // cancels all reads and writes
 	system  external.System
 	client  external.Client
 	clients *ExternalClients
-	seen    *Versions            // what files are read as
-	ahead   *externalPrefetcher  // opens files that are asked for next; nil: none does
-	batch   *externalTransaction // gathers the files that are written; nil: none are
-	upsert  bool                 // files are written with the rows that they had
+	seen    *Versions            // the file versions that the query reads
+	ahead   *externalPrefetcher  // opens upcoming files in the background; may be nil
+	batch   *externalTransaction // collects written files; nil if writing is not allowed
+	upsert  bool                 // files are rewritten with their existing rows
 
-	upserted *connect.Options // as SessionOpener.UpsertScan
+	upserted *connect.Options // see SessionOpener.UpsertScan
 }
 
 func newExternalPlace(ctx context.Context, clients *ExternalClients, path string, seen *Versions, batch *externalTransaction) (ExternalPlace, error) {
@@ -48,12 +48,12 @@ func (p ExternalPlace) WithContext(ctx context.Context) Place {
 
 // Glob implements Place.
 func (p ExternalPlace) Glob(pattern string) ([]string, error) {
-	if names, ok := p.seen.filesBehind(pattern); ok {
+	if names, ok := p.seen.matchedFiles(pattern); ok {
 		return names, nil
 	}
 	found, err := listDataFiles(p.ctx, p.client, pattern)
 	if errors.Is(err, fs.ErrPermission) && connect.HasPattern(pattern) && !strings.Contains(pattern, "*") {
-		// A name such as report[1].csv can be read without the permission to list.
+		// A name such as report[1].csv can be read without list permission.
 		if in, openErr := p.Open(pattern, pattern); openErr == nil {
 			return p.seen.recordMatches(pattern, []string{pattern}), in.Close()
 		}
@@ -63,7 +63,7 @@ func (p ExternalPlace) Glob(pattern string) ([]string, error) {
 	}
 	names := make([]string, len(found))
 	for i, f := range found {
-		if _, _, err := p.clients.find(f.Address); err != nil { // braces can lead outside of the allowed prefix
+		if _, _, err := p.clients.find(f.Address); err != nil { // brace expansion can escape the allowed prefix
 			return nil, err
 		}
 		if err := p.seen.pin(f.Address, f.Version, f.Size); err != nil {
@@ -74,12 +74,13 @@ func (p ExternalPlace) Glob(pattern string) ([]string, error) {
 	return p.seen.recordMatches(pattern, names), nil
 }
 
-// Exists implements Place. It makes no request: Glob finds a file whose name looks like a glob.
+// Exists implements Place. It always returns false, to avoid a request. Glob finds a file whose
+// name looks like a glob.
 func (ExternalPlace) Exists(string) bool { return false }
 
-// MissingFileError implements Place. It looks for a file of the same folder with a similar name.
+// MissingFileError implements Place. It suggests a similarly named file in the same directory.
 func (p ExternalPlace) MissingFileError(path string) error {
-	e := &connect.Error{Msg: fmt.Sprintf("no file %q", secrets.Mask(path)), Hint: "check the address", Err: fs.ErrNotExist}
+	e := &connect.Error{Msg: fmt.Sprintf("file %q does not exist", secrets.Mask(path)), Hint: "check the URL", Err: fs.ErrNotExist}
 	folder := path[:strings.LastIndexByte(path, '/')+1]
 	if connect.HasPattern(folder) {
 		return e
@@ -104,19 +105,19 @@ func (p ExternalPlace) CheckTarget(path string) error {
 		return confinedError(path)
 	}
 	if !p.system.CanWrite {
-		return &connect.Error{File: secrets.Mask(path), Msg: "no files can be written to " + p.system.Schemes[0] + "://", Hint: "write a local file: INTO './name'"}
+		return &connect.Error{File: secrets.Mask(path), Msg: "cannot write files to " + p.system.Schemes[0] + "://", Hint: "write to a local file instead: INTO './name'"}
 	}
 	return nil
 }
 
 func confinedError(url string) error {
-	return &connect.Error{File: secrets.Mask(url), Msg: "is outside of the cluster, where this query may not write", Hint: "name a file of SDFS"}
+	return &connect.Error{File: secrets.Mask(url), Msg: "this query is not allowed to write outside the cluster", Hint: "write to a file in the file store instead"}
 }
 
-// CreateFolder implements Place: folders are only parts of names.
+// CreateFolder implements Place. It does nothing, because directories are only name prefixes.
 func (ExternalPlace) CreateFolder(string) error { return nil }
 
-// Open implements formats.Place. A file that has been read once has the same content when it is read again.
+// Open implements formats.Place. Opening a file again returns the same version.
 func (p ExternalPlace) Open(path, _ string) (scan.Input, error) {
 	in, _, err := p.openLabelled(path)
 	return in, err
@@ -143,12 +144,12 @@ func (p ExternalPlace) openLabelled(path string) (_ scan.Input, labels external.
 	return in, f.Labels, nil
 }
 
-// openFile asks for a file, in the version that the query reads.
+// openFile requests the version of a file that the query reads.
 func (p ExternalPlace) openFile(ctx context.Context, address string) (*external.File, error) {
 	return p.client.Open(ctx, address, p.seen.versionOf(address))
 }
 
-// explainExternalError is the error for users of a read that failed.
+// explainExternalError converts a read error into a user-facing error.
 func explainExternalError(err error, address string) error {
 	if errors.Is(err, external.ErrChanged) {
 		return changedFileError(secrets.Mask(address), "replaced")
@@ -159,7 +160,7 @@ func explainExternalError(err error, address string) error {
 // Create implements formats.Place.
 func (p ExternalPlace) Create(path, display string, mode connect.WriteMode) (formats.Target, error) {
 	if p.batch == nil {
-		return nil, &connect.Error{File: secrets.Mask(path), Msg: "is outside of the cluster, and its servers write nothing there", Hint: "restart the client: it is of an earlier version"}
+		return nil, &connect.Error{File: secrets.Mask(path), Msg: "servers do not write outside the cluster", Hint: "the client is from an earlier release; restart it"}
 	}
 	if mode == connect.Append {
 		return nil, appendError(display)

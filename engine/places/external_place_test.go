@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/test/objectstore"
 )
 
-// TestObjectChangesBetweenPatterns: an object that two patterns of a query match is read in one version.
+// An object that matches two globs of a query is read at a single version.
 func TestObjectChangesBetweenPatterns(t *testing.T) {
 	objects := objectstore.Start(t)
 	p, err := newExternalPlace(t.Context(), NewExternalClients(external.Access{Getenv: objects.Getenv}), "s3://b/", NewVersions(), nil)
@@ -24,7 +24,7 @@ func TestObjectChangesBetweenPatterns(t *testing.T) {
 	}
 }
 
-// TestListedObjectIsRefused: files of a listing are not opened once their address may not be reached.
+// Listed files are not opened if access to their URL is denied.
 func TestListedObjectIsRefused(t *testing.T) {
 	objects := objectstore.Start(t)
 	access := external.Access{Getenv: objects.Getenv, CheckAddress: func(string) error { return errors.New("may not be reached") }}
@@ -33,12 +33,12 @@ func TestListedObjectIsRefused(t *testing.T) {
 	wantErrors(t, "may not be reached", map[string]error{"opening": err})
 }
 
-// incompleteOutput is a file of which its system has not got all bytes.
+// incompleteOutput is a file whose upload is incomplete.
 type incompleteOutput struct{ external.Output }
 
 func (incompleteOutput) Prepare() error { return io.ErrShortWrite }
 
-// TestIncompleteObject: a file whose content has not arrived is not among those that a query makes visible.
+// An incompletely uploaded file is not published.
 func TestIncompleteObject(t *testing.T) {
 	batch := &externalTransaction{}
 	if err := (externalTarget{Output: incompleteOutput{}, batch: batch}).Commit(); !errors.Is(err, io.ErrShortWrite) || len(batch.files) > 0 {

@@ -7,28 +7,29 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// externalPrefetcher opens the files behind a pattern some at a time, while a query looks at one after the other: each takes as long as an answer does. Safe for concurrent use.
+// An externalPrefetcher opens the files of a glob concurrently, ahead of a query that reads them in
+// order, to hide request latency. It is safe for concurrent use.
 type externalPrefetcher struct {
 	open func(ctx context.Context, address string) (*external.File, error)
 
 	ctx    context.Context
 	cancel context.CancelFunc
 	names  []string
-	at     map[string]int // by address
+	at     map[string]int // index in names, by URL
 
 	mu    sync.Mutex
 	ahead map[string]*openingFile
 	work  sync.WaitGroup
 }
 
-// openingFile is a file that is being opened; the result is there when done is closed.
+// An openingFile is a file that is being opened. file and err are valid once done is closed.
 type openingFile struct {
 	done chan struct{}
 	file *external.File
 	err  error
 }
 
-// maxOpening is how many files are opened at the same time.
+// maxOpening is the maximum number of files that are opened concurrently.
 const maxOpening = 16
 
 func newExternalPrefetcher(ctx context.Context, names []string, open func(ctx context.Context, address string) (*external.File, error)) *externalPrefetcher {
@@ -40,7 +41,7 @@ func newExternalPrefetcher(ctx context.Context, names []string, open func(ctx co
 	return a
 }
 
-// take gives a file, and has those behind it opened meanwhile.
+// take returns a file and starts opening the files after it.
 func (a *externalPrefetcher) take(ctx context.Context, address string) (*external.File, error) {
 	i, ok := a.at[address]
 	if !ok {
@@ -67,7 +68,7 @@ func (a *externalPrefetcher) take(ctx context.Context, address string) (*externa
 	}
 }
 
-// begin opens a file in the background. Called with the lock held.
+// begin opens a file in the background. a.mu must be held.
 func (a *externalPrefetcher) begin(address string) {
 	f := &openingFile{done: make(chan struct{})}
 	a.ahead[address] = f
@@ -77,15 +78,15 @@ func (a *externalPrefetcher) begin(address string) {
 	})
 }
 
-// close drops a file that is not read.
+// close discards a file that will not be read.
 func (f *openingFile) close() {
 	<-f.done
 	if f.file != nil && f.file.Rest != nil {
-		_ = f.file.Rest.Close() // it was only read
+		_ = f.file.Rest.Close() // the file was only read
 	}
 }
 
-// close ends the requests for files that were not taken.
+// close cancels the requests for files that were not taken.
 func (a *externalPrefetcher) close() error {
 	a.cancel()
 	a.mu.Lock()

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/internal/secrets"
 )
 
-// ListExternal returns the files of a system outside whose addresses match a pattern.
+// ListExternal returns the remote files whose URLs match a glob.
 func (s *Store) ListExternal(ctx context.Context, pattern string) ([]external.FileInfo, error) {
 	_, client, err := s.clients.find(pattern)
 	if err != nil {
@@ -19,16 +19,17 @@ func (s *Store) ListExternal(ctx context.Context, pattern string) ([]external.Fi
 	return listDataFiles(ctx, client, pattern)
 }
 
-// CheckFollow reports whether new files of an address can be found.
+// CheckFollow returns an error if the storage at address cannot list files, which FOLLOW requires.
 func (s *Store) CheckFollow(address string) error {
 	system, _, err := s.clients.find(address)
 	if err == nil && !system.CanList {
-		err = &connect.Error{File: secrets.Mask(address), Msg: "cannot be followed: its server does not list its files", Hint: "read it without FOLLOW"}
+		err = &connect.Error{File: secrets.Mask(address), Msg: "FOLLOW is not supported because the server cannot list files", Hint: "read it without FOLLOW"}
 	}
 	return err
 }
 
-// OpenExternal returns a function that opens some files of a system outside, in the versions that a listing had. While one is looked at, the next are opened. end must follow.
+// OpenExternal returns a function that opens the given remote files at their listed versions.
+// Opening one file prefetches the next ones. The caller must call end.
 func (s *Store) OpenExternal(ctx context.Context, files []external.FileInfo) (open func(address string) (scan.Input, error), end func() error, err error) {
 	if len(files) == 0 {
 		return nil, func() error { return nil }, nil
@@ -46,7 +47,8 @@ func (s *Store) OpenExternal(ctx context.Context, files []external.FileInfo) (op
 	return func(address string) (scan.Input, error) { return p.Open(address, address) }, p.ahead.close, nil
 }
 
-// BrowseExternal returns what the next part of an address may be. Systems that do not tell have no entries.
+// BrowseExternal returns the completions for the last component of a URL. It returns no entries if
+// the storage cannot be listed.
 func (s *Store) BrowseExternal(ctx context.Context, typed string) ([]external.Entry, error) {
 	return s.clients.browse(ctx, typed)
 }

@@ -18,7 +18,8 @@ import (
 	"github.com/rainsql/rainsql/internal/secrets"
 )
 
-// ExternalClients are the clients of a process, each made when it is needed. Safe for concurrent use.
+// ExternalClients holds a process's clients for remote storage and creates them on demand. It is
+// safe for concurrent use.
 type ExternalClients struct {
 	access external.Access
 	cache  *external.Cache
@@ -28,7 +29,8 @@ type ExternalClients struct {
 	connectors  map[*connector.Driver]connector.Connector
 }
 
-// NewExternalClients returns the clients that reach what access allows; without Getenv they take the process's environment.
+// NewExternalClients returns clients that can reach the URLs that access allows. If access.Getenv
+// is nil, they use the process's environment.
 func NewExternalClients(access external.Access) *ExternalClients {
 	if access.Getenv == nil {
 		access.Getenv = os.Getenv
@@ -39,7 +41,7 @@ func NewExternalClients(access external.Access) *ExternalClients {
 	}
 }
 
-// allowedDriver returns the driver of a URL that queries may reach.
+// allowedDriver returns the driver for a URL, or an error if queries may not access the URL.
 func (c *ExternalClients) allowedDriver(url string) (*connector.Driver, error) {
 	d, err := registry.LookupURL(url)
 	if check := c.access.CheckAddress; err == nil && check != nil {
@@ -48,7 +50,7 @@ func (c *ExternalClients) allowedDriver(url string) (*connector.Driver, error) {
 	return d, err
 }
 
-// connector returns the connector of a URL whose driver has no files.
+// connector returns the connector for a URL whose driver is not file-based.
 func (c *ExternalClients) connector(url string) (connector.Connector, error) {
 	d, err := c.allowedDriver(url)
 	if err != nil {
@@ -62,11 +64,11 @@ func (c *ExternalClients) connector(url string) (connector.Connector, error) {
 	return c.connectors[d], nil
 }
 
-// find returns the file system of a URL, and its client.
+// find returns the file system and the client for a URL.
 func (c *ExternalClients) find(url string) (external.System, external.Client, error) {
 	d, err := c.allowedDriver(url)
 	if err == nil && d.FileSystem == nil {
-		err = &connect.Error{File: secrets.Mask(url), Msg: "is not a file", Hint: "name it after FROM or INTO in a query"}
+		err = &connect.Error{File: secrets.Mask(url), Msg: "is not a file", Hint: "use it after FROM or INTO in a query"}
 	}
 	if err != nil {
 		return external.System{}, nil, err
@@ -79,7 +81,7 @@ func (c *ExternalClients) find(url string) (external.System, external.Client, er
 	return *d.FileSystem, c.fileSystems[d], nil
 }
 
-// browse returns one page of the entries that start with a prefix, if the system has listings.
+// browse returns one page of the entries that start with prefix, if the storage supports listing.
 func (c *ExternalClients) browse(ctx context.Context, prefix string) ([]external.Entry, error) {
 	_, client, err := c.find(prefix)
 	if b, ok := client.(external.Browser); ok {
@@ -88,7 +90,7 @@ func (c *ExternalClients) browse(ctx context.Context, prefix string) ([]external
 	return nil, err
 }
 
-// Create starts to write a file outside of any query. It replaces an existing file.
+// Create starts writing a file outside of any query, replacing any existing file.
 func (c *ExternalClients) Create(ctx context.Context, address string) (external.Output, error) {
 	system, client, err := c.find(address)
 	if err != nil {
@@ -97,7 +99,8 @@ func (c *ExternalClients) Create(ctx context.Context, address string) (external.
 	if !system.CanWrite {
 		return nil, &connect.Error{File: secrets.Mask(address), Msg: "is read-only", Hint: "write to a local file or to s3://"}
 	}
-	// The content may be computed from the object itself. If the object cannot be read, it was not.
+	// The new content may be derived from the existing object, so require that version. If the
+	// object is unreadable, the content cannot depend on it.
 	old, openErr := client.Open(ctx, address, "")
 	if openErr == nil && old.Rest != nil {
 		openErr = old.Rest.Close()
@@ -142,7 +145,7 @@ func uploadAtomically(url string, write func(io.Writer) error) error {
 		err = out.Commit()
 	}
 	if errors.Is(err, external.ErrChanged) {
-		err = fmt.Errorf("%s was changed by another writer meanwhile, and is not replaced; INTO in the query would retry", url)
+		err = fmt.Errorf("%s was modified concurrently and was not replaced; use INTO in the query to retry automatically", url)
 	}
 	return errors.Join(err, out.Abort())
 }

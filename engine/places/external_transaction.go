@@ -15,14 +15,15 @@ import (
 	"github.com/rainsql/rainsql/internal/secrets"
 )
 
-// externalTransaction gathers the files of systems outside that one query writes. All of them are complete before the first appears; there is no one step for
-// all. Safe for concurrent use.
+// An externalTransaction collects the remote files that one query writes. They cannot be published
+// atomically, but all of them are fully written before the first becomes visible. It is safe for
+// concurrent use.
 type externalTransaction struct {
 	mu    sync.Mutex
 	files []externalTarget
 
-	upsert       *externalUpsert // the partitioned upsert of the query, if it has one
-	upsertWrites int             // how many of files, from the first, belong to it
+	upsert       *externalUpsert // the query's partitioned upsert, or nil
+	upsertWrites int             // number of leading files that belong to upsert
 }
 
 func (b *externalTransaction) addUpsert(u *externalUpsert, writes []externalTarget) {
@@ -31,7 +32,7 @@ func (b *externalTransaction) addUpsert(u *externalUpsert, writes []externalTarg
 	b.upsert, b.upsertWrites, b.files = u, len(writes), append(writes, b.files...)
 }
 
-// commit makes the files visible, one after the other.
+// commit publishes the files one at a time.
 func (b *externalTransaction) commit() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -59,8 +60,8 @@ func (b *externalTransaction) commit() error {
 			case i < upsertWrites:
 				return upsert.incompleteError(err, written)
 			}
-			// Not %w: the query must not be run again.
-			return fmt.Errorf("%s: written before this failed: %s", err, strings.Join(written, ", "))
+			// Not %w, so that the query is not retried.
+			return fmt.Errorf("%s; already written: %s", err, strings.Join(written, ", "))
 		}
 		if f.replaces == nil {
 			written = append(written, secrets.Mask(f.address))
@@ -70,7 +71,7 @@ func (b *externalTransaction) commit() error {
 	return nil
 }
 
-// abort drops the files that were not committed.
+// abort discards the uncommitted files.
 func (b *externalTransaction) abort() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -82,7 +83,7 @@ func (b *externalTransaction) abort() error {
 	return errors.Join(errs...)
 }
 
-// externalTarget is a file that is written anew. It implements formats.Target.
+// An externalTarget is a remote file that is written in full. It implements formats.Target.
 type externalTarget struct {
 	external.Output
 	address string
@@ -90,11 +91,12 @@ type externalTarget struct {
 	seen    *Versions
 	upsert  bool
 
-	replaces external.Output // an interim version of the file that the query publishes first, or nil
+	replaces external.Output // interim version that the query publishes first, or nil
 }
 
-// publish makes the file visible. If the query has read the file, or is an upsert that found none,
-// the write succeeds only while that still holds; otherwise the query runs again.
+// publish makes the file visible. If the query has read the file, the write is conditional on that
+// version. If an upsert found no file, the write is conditional on its absence. A failed condition
+// causes the query to be retried.
 func (t externalTarget) publish() error {
 	if interim, ok := t.replaces.(external.VersionedOutput); ok {
 		version, err := interim.CommittedVersion()
@@ -117,7 +119,7 @@ func (t externalTarget) publish() error {
 	return err
 }
 
-// Commit implements write.Output. The file appears with the others of its query.
+// Commit implements write.Output. The file becomes visible together with the query's other files.
 func (t externalTarget) Commit() error {
 	if err := t.Prepare(); err != nil {
 		return err
@@ -128,7 +130,7 @@ func (t externalTarget) Commit() error {
 	return nil
 }
 
-// Existing implements formats.Target: such files are not extended.
+// Existing implements formats.Target. Remote files are never appended to.
 func (externalTarget) Existing() (scan.Input, error) { return nil, nil }
 
 // RequireEmptyTarget implements formats.Target.
@@ -137,9 +139,9 @@ func (externalTarget) RequireEmptyTarget() {}
 // EndLine implements formats.Target.
 func (externalTarget) EndLine() error { return nil }
 
-// appendError refuses to extend a file.
+// appendError returns the error for an attempt to append to a remote file.
 func appendError(display string) error {
-	return &connect.Error{File: display, Msg: "mode = 'append': files of other systems cannot be extended", Hint: "write another file, and read both by a pattern"}
+	return &connect.Error{File: display, Msg: "mode = 'append' is not supported for remote files", Hint: "write a new file, and read both with a glob"}
 }
 
 var _ formats.Target = externalTarget{}

@@ -19,20 +19,24 @@ import (
 	"github.com/rainsql/rainsql/internal/secrets"
 )
 
-// externalUpsert is the sink of a partitioned upsert into an object store, which can replace only
-// one object at a time. It orders the writes so that every key is in some object at all times:
+// An externalUpsert is the sink of a partitioned upsert into an object store, which can replace
+// only one object at a time. It orders the writes so that every key is present in some object at
+// all times:
 //
-//  1. objects that lose no key;
-//  2. an interim version, with the old rows and the gained rows, of objects that both gain and lose
-//     keys. No order of final versions is safe for those, as when two rows swap partitions;
-//  3. the final versions of objects that lose keys.
+//  1. Objects that lose no keys.
+//  2. Interim versions of objects that both gain and lose keys.
+//  3. Final versions of objects that lose keys.
 //
-// After a failure a moved key can be in two objects. The same upsert then replaces both rows.
+// An interim version contains both the old rows and the gained rows. It is needed because there may
+// be no safe order for the final versions, for example when two rows swap partitions.
+//
+// After a failure, a moved key can be in two objects. Running the same upsert again replaces both
+// rows.
 type externalUpsert struct {
 	*partition.Sink
 	upsert
 	place   ExternalPlace
-	old     *oldRows // nil: at most one object has rows, and writing it last is enough
+	old     *oldRows // nil if at most one object has rows; writing that object last suffices
 	keys    []int    // positions of the key columns in the schema
 	objects []*upsertedObject
 }
@@ -42,7 +46,7 @@ func newExternalUpsert(p ExternalPlace, u upsert) (connect.Sink, error) {
 	for _, name := range u.options.Key {
 		i, ok, _ := u.schema.Index(name)
 		if !ok {
-			return nil, errkind.Internal.Errorf("internal: the key column %q is not written to %s", name, secrets.Mask(u.path))
+			return nil, errkind.Internal.Errorf("internal: key column %q is not written to %s", name, secrets.Mask(u.path))
 		}
 		s.keys = append(s.keys, i)
 	}
@@ -64,8 +68,8 @@ type upsertedObject struct {
 	connect.Sink
 	table   *externalUpsert
 	address string
-	oldKeys []uint64     // sorted hashes; a collision can only cause an unsafe order, not a wrong result
-	kept    []bool       // for each of oldKeys, whether the final version has it
+	oldKeys []uint64     // sorted hashes; a collision can cause an unsafe order, but not a wrong result
+	kept    []bool       // whether the final version contains each of oldKeys
 	gained  connect.Sink // the interim version; nil until the object gains a key
 
 	final, interim externalTransaction // each receives one prepared version
@@ -166,7 +170,7 @@ func (o *upsertedObject) abortInterim() error {
 	return errors.Join(o.gained.Abort(), o.interim.abort())
 }
 
-// prepareInterim completes the interim version, which the final version then replaces.
+// prepareInterim finishes the interim version and marks the final version as its replacement.
 func (o *upsertedObject) prepareInterim() error {
 	all := make([]int, len(o.table.schema))
 	for i := range all {
@@ -189,7 +193,7 @@ func (s *externalUpsert) Commit() error {
 		return errors.Join(err, s.Abort())
 	}
 	for _, o := range s.objects {
-		o.final.files, o.interim.files, o.gained = nil, nil, nil // the query's transaction owns them now
+		o.final.files, o.interim.files, o.gained = nil, nil, nil // now owned by the query's transaction
 	}
 	if len(writes) > 0 {
 		s.place.batch.addUpsert(s, writes)
@@ -233,8 +237,8 @@ func (s *externalUpsert) orderWrites() ([]externalTarget, error) {
 // Abort implements connect.Sink.
 func (s *externalUpsert) Abort() error { return errors.Join(s.Sink.Abort(), s.old.close()) }
 
-// lock excludes other upserts, and checks that the table is still as the query read it. held ends if
-// the lock is lost.
+// lock excludes other upserts and checks that the table has not changed since the query read it.
+// held is canceled if the lock is lost.
 func (s *externalUpsert) lock() (held context.Context, unlock func(), err error) {
 	p := s.place
 	err = errors.ErrUnsupported
@@ -261,11 +265,10 @@ func (s *externalUpsert) lock() (held context.Context, unlock func(), err error)
 	return held, unlock, nil
 }
 
-// incompleteError describes the state after a write failed. It does not wrap the cause, because the
-// query must not be retried automatically: its input can depend on the objects that it has replaced.
+// incompleteError describes the state of the table after a failed write. It does not wrap the
+// cause, because the query must not be retried automatically: its input may depend on objects that
+// it has already replaced.
 func (s *externalUpsert) incompleteError(cause error, written []string) error {
-	return fmt.Errorf("%s: the upsert into %s is incomplete. No row is lost, but a row that moves to another partition "+
-		"can be in both. Run the same statement again to complete it, unless it reads that table. "+
-		"Already written: %s",
+	return fmt.Errorf("%s: the upsert into %s is incomplete. No rows were lost, but a row that moves between partitions may be in both. Run the same statement again to complete it, unless the statement reads that table. Already written: %s",
 		cause, secrets.Mask(s.path), strings.Join(written, ", "))
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// fileConnector is the connector for the files of a place, in any format.
+// fileConnector is the connector for files of any format in a Place.
 type fileConnector struct {
 	FileStreams
 	place   Place
@@ -28,8 +28,8 @@ type FileStreams interface {
 	connector.StreamDescriber
 }
 
-// Describe implements connector.Connector. The session keeps the source open for the query, and
-// records the versions of its files for workers.
+// Describe implements connector.Connector. The session keeps the source open for the query and
+// records its file versions for workers.
 func (c fileConnector) Describe(ctx context.Context, path string, o connect.Options) (*connector.Table, error) {
 	o, src, err := Open(ctx, c.place, path, o)
 	o.Samples = nil
@@ -51,7 +51,7 @@ func (c fileConnector) Describe(ctx context.Context, path string, o connect.Opti
 	}
 	if other := t.OtherDelimiter(); other != "" {
 		t.Notices = append(t.Notices, fmt.Sprintf(
-			"%s has one column, %q: if %s separates its fields, write (delimiter = '%[3]s') behind its name", path, t.Schema[0].Name, other))
+			"%s has only one column, %q; if its fields are separated by %s, add (delimiter = '%[3]s') after the file name", path, t.Schema[0].Name, other))
 	}
 	t.Notices = slices.Concat(t.Notices, SourceNotices(c.place, path, src), ignoredOptions(path, t.Options))
 	if styled, ok := src.(connect.StyledSource); ok {
@@ -62,7 +62,7 @@ func (c fileConnector) Describe(ctx context.Context, path string, o connect.Opti
 	}); ok && !o.SampleAllRows && strings.HasPrefix(o.Format, "json") {
 		t.HasUnsampledKey = func(key string) bool {
 			found, err := file.MayContain(ctx, string(text.AppendJSONString(nil, key)))
-			return found && err == nil // reading the rows reports the error
+			return found && err == nil // the row reader reports any error
 		}
 	}
 	switch t.ReadOnce = IsPipeOrTerminal(c.place, path); {
@@ -91,7 +91,7 @@ func (c fileConnector) NewSink(_ context.Context, path string, schema types.Sche
 	return newSink(c.place, path, schema, o)
 }
 
-// SourceNotices returns the warnings about a source that Open has returned.
+// SourceNotices returns the warnings about a source returned by Open.
 func SourceNotices(p Place, path string, src connect.Source) (list []string) {
 	if n := Notice(p, path, src); n != "" {
 		list = append(list, path+": "+n)
@@ -105,21 +105,21 @@ func SourceNotices(p Place, path string, src connect.Source) (list []string) {
 }
 
 // ignoredOptions returns warnings about source options that do not apply to a file. They are not
-// errors, because earlier releases accepted them. o has its format resolved.
+// errors because earlier releases accepted them. The format in o must be resolved.
 func ignoredOptions(path string, o connect.Options) (list []string) {
 	if o.Sheet != "" && formats.WithoutCompression(o.Format) != "xlsx" {
-		list = append(list, path+": the option sheet is ignored, because the file is not a workbook")
+		list = append(list, path+": the sheet option is ignored because the file is not a workbook")
 	}
-	// Without a known extension, the content may have shown that the file is an archive.
+	// A file without a known extension may have been detected as an archive from its content.
 	named, known := formats.DetectByName(path)
 	if o.Member != "" && known && !strings.HasSuffix(named, ".zip") && !strings.HasSuffix(o.Format, ".zip") {
-		list = append(list, path+": the option member is ignored, because the file is not a zip archive")
+		list = append(list, path+": the member option is ignored because the file is not a zip archive")
 	}
 	return list
 }
 
-// WithDetectedReading adds to the options what opening a source has detected about its text, so
-// that readers need not detect it again.
+// WithDetectedReading adds the parsing settings detected while opening src to the options, so that
+// readers do not have to detect them again.
 func WithDetectedReading(o connect.Options, src connect.Source) connect.Options {
 	o.SampleAllRows, o.FormatFromName = false, false
 	if text, ok := src.(interface {

@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/connect/formats"
 )
 
-// maxRemoteLakeChecks bounds the listings that one glob spends on finding lake tables in the store or
-// an object store. The directories nearest to the top are checked first.
+// maxRemoteLakeChecks limits the number of listings that one glob uses to detect lake tables in the
+// store or an object store. The shallowest directories are checked first.
 const maxRemoteLakeChecks = 16
 
 // lakeKind describes how to recognize a table format from the files in its metadata directory.
@@ -30,7 +30,7 @@ var (
 // lakeTable is a directory that may be the root of a table.
 type lakeTable struct {
 	kind *lakeKind
-	root string // with a trailing slash, unless it is empty
+	root string // empty, or ends with a slash
 }
 
 func (t lakeTable) existsIn(p Place) bool {
@@ -42,8 +42,9 @@ func (t lakeTable) existsIn(p Place) bool {
 	})
 }
 
-// lakeNotice returns a warning if some of the files that a glob matched belong to a Delta Lake or
-// Iceberg table. Such a table keeps the files of deleted rows, which only its metadata identifies.
+// lakeNotice returns a warning if any files matched by a glob belong to a Delta Lake or Iceberg
+// table. Such tables retain files with deleted rows, which can only be identified from the table's
+// metadata.
 func lakeNotice(p Place, files []string) string {
 	candidates := lakeCandidates(files)
 	if _, local := p.(Local); !local {
@@ -65,7 +66,8 @@ func lakeNotice(p Place, files []string) string {
 	return ""
 }
 
-// lakeCandidates returns the directories in which tables with these data files would have their root.
+// lakeCandidates returns the possible root directories of lake tables that contain the given data
+// files.
 func lakeCandidates(files []string) (list []lakeTable) {
 	seen := map[lakeTable]bool{}
 	add := func(kind *lakeKind, components []string) {
@@ -97,8 +99,8 @@ func lakeCandidates(files []string) (list []lakeTable) {
 	return list
 }
 
-// fileNamesIn returns the names of some files in a directory. It ignores errors, because the
-// permission to read data files need not extend to the directories next to them.
+// fileNamesIn returns the names of some of the files in a directory. It ignores errors, because
+// permission to read the data files does not imply permission to list sibling directories.
 func fileNamesIn(p Place, directory string) (names []string) {
 	switch p := p.(type) {
 	case Local:
@@ -123,7 +125,8 @@ func fileNamesIn(p Place, directory string) (names []string) {
 
 var globEscaper = strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`, "{", `\{`)
 
-// lakeTableError returns an error if a path that could not be read as a file is the root of a table.
+// lakeTableError returns an error if a path that could not be read as a file is the root of a lake
+// table.
 func lakeTableError(p Place, name string) error {
 	for _, kind := range []*lakeKind{&deltaLake, &iceberg} {
 		if (lakeTable{kind, strings.TrimSuffix(name, "/") + "/"}).existsIn(p) {

@@ -10,16 +10,16 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// localFileError refuses to read a file of this machine where the query runs on others.
+// localFileError returns the error for reading a local file in a query that runs on a cluster.
 func localFileError(local string) error {
-	e := &connect.Error{Msg: fmt.Sprintf("%q is on this machine's disk, and the query runs on a cluster", local), Hint: "put it there first: " + putCommand(local)}
+	e := &connect.Error{Msg: fmt.Sprintf("%q is a local file, but the query runs on a cluster", local), Hint: "upload it first: " + putCommand(local)}
 	if connect.HasPattern(local) {
-		e.Hint = "put the files there first, one by one: rainsql fs put FILE NAME"
+		e.Hint = "upload each file first: rainsql fs put FILE NAME"
 	}
 	return e
 }
 
-// putCommand returns the shell command that puts a local file into the store.
+// putCommand returns the shell command that uploads a local file to the store.
 func putCommand(local string) string {
 	local = strings.TrimPrefix(local, "file://")
 	name := path.Base(local)
@@ -31,7 +31,7 @@ func putCommand(local string) string {
 
 var plainWord = regexp.MustCompile(`^[A-Za-z0-9_@%+=:,./~-]+$`)
 
-// ShellWord quotes a word if a shell would change it.
+// ShellWord quotes s for a POSIX shell, if necessary.
 func ShellWord(s string) string {
 	if plainWord.MatchString(s) {
 		return s

@@ -16,22 +16,22 @@ import (
 	"github.com/rainsql/rainsql/internal/logline"
 )
 
-// derivedColumns are the columns of system.logs that are made from message and fields.
+// derivedColumns are the columns of system.logs that are computed from message and fields.
 var derivedColumns = []string{"text", "service", "address", "method", "path", "status", "bytes", "duration"}
 
 func isDerivedColumn(column string) bool { return slices.Contains(derivedColumns, column) }
 
-// logColumnMaker makes columns of a scan.
-type logColumnMaker struct {
-	from   []connect.Column // message and fields
-	wanted []string         // by the place of the column in the scan; "": another column
-	log    string           // what has written the lines, if they do not say it
-	access bool             // a part of an access is wanted
+// A logColumnBuilder computes the derived columns of a scan.
+type logColumnBuilder struct {
+	from   []connect.Column // the message and fields columns
+	wanted []string         // derived column name for each scan column, or ""
+	log    string           // default service name
+	access bool             // some requested column needs access log parsing
 }
 
-// newLogColumnMaker returns nil if the scan wants no such column.
-func newLogColumnMaker(schema types.Schema, scan connect.Scan, log string) *logColumnMaker {
-	m := &logColumnMaker{log: serviceOf(log), wanted: make([]string, len(scan.Columns))}
+// newLogColumnBuilder returns nil if the scan has no derived columns.
+func newLogColumnBuilder(schema types.Schema, scan connect.Scan, log string) *logColumnBuilder {
+	m := &logColumnBuilder{log: serviceOf(log), wanted: make([]string, len(scan.Columns))}
 	found := false
 	for i, c := range scan.Columns {
 		if name := schema[c.Index].Name; c.Pseudo == "" && isDerivedColumn(name) {
@@ -48,23 +48,25 @@ func newLogColumnMaker(schema types.Schema, scan connect.Scan, log string) *logC
 	return m
 }
 
-// ofContainer is the name of a container's log on a node of Kubernetes: POD_NAMESPACE_CONTAINER-ID.
-var ofContainer = regexp.MustCompile(`^[^_]+_[^_]+_(.+)-[0-9a-f]{64}$`)
+// containerLogName matches the name of a Kubernetes container log: POD_NAMESPACE_CONTAINER-ID.
+var containerLogName = regexp.MustCompile(`^[^_]+_[^_]+_(.+)-[0-9a-f]{64}$`)
 
-// serviceOf is the name of a log without its ending.
+// serviceOf derives a service name from a log's path: the container name, or the base name without
+// its extension.
 func serviceOf(log string) string {
 	name := path.Base(log)
 	if short := strings.TrimSuffix(name, path.Ext(name)); short != "" {
 		name = short
 	}
-	if c := ofContainer.FindStringSubmatch(name); c != nil {
+	if c := containerLogName.FindStringSubmatch(name); c != nil {
 		return c[1]
 	}
 	return name
 }
 
-// fill puts the columns in their places. It returns the columns of the batch without the last two, message and fields, which it releases.
-func (m *logColumnMaker) fill(alloc memory.Allocator, rows int, have, all []arrow.Array) []arrow.Array {
+// fill stores the derived columns in all. It releases the last two columns of have, message and
+// fields, and returns the others.
+func (m *logColumnBuilder) fill(alloc memory.Allocator, rows int, have, all []arrow.Array) []arrow.Array {
 	last := len(have) - len(m.from)
 	message, fields := vec.Strings(have[last]), vec.Strings(have[last+1])
 	defer have[last].Release()
@@ -115,18 +117,18 @@ func (m *logColumnMaker) fill(alloc memory.Allocator, rows int, have, all []arro
 	}
 	var a logline.Access
 	for row := range rows {
-		var said, rest []byte
+		var value, rest []byte
 		if !message.Null(row) {
-			said = message.At(row)
+			value = message.At(row)
 		}
 		if !fields.Null(row) {
 			rest = fields.At(row)
 		}
 		if m.access {
-			a = logline.ParseAccess(said, rest)
+			a = logline.ParseAccess(value, rest)
 		}
 		for _, p := range put {
-			p(row, said, rest, &a)
+			p(row, value, rest, &a)
 		}
 	}
 	for _, f := range finish {
@@ -135,8 +137,8 @@ func (m *logColumnMaker) fill(alloc memory.Allocator, rows int, have, all []arro
 	return have[:last]
 }
 
-// textOf returns what makes the values of a column that is text.
-func (m *logColumnMaker) textOf(name string) func(message, fields []byte, a *logline.Access) []byte {
+// textOf returns the function that computes the named string column.
+func (m *logColumnBuilder) textOf(name string) func(message, fields []byte, a *logline.Access) []byte {
 	switch name {
 	case "text":
 		return func(message, fields []byte, _ *logline.Access) []byte {
@@ -148,8 +150,8 @@ func (m *logColumnMaker) textOf(name string) func(message, fields []byte, a *log
 	case "service":
 		file := []byte(m.log)
 		return func(message, fields []byte, _ *logline.Access) []byte {
-			if said := logline.ServiceName(message, fields); said != nil {
-				return said
+			if value := logline.ServiceName(message, fields); value != nil {
+				return value
 			}
 			return file
 		}

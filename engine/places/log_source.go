@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/internal/shippedlogs"
 )
 
-// openFile opens a file; a file of shipped lines gets the values in its name, too.
+// openFile opens a file. For a file of shipped logs, it adds the columns encoded in the file's
+// name.
 func openFile(ctx context.Context, p Place, path, display string, o connect.Options) (connect.Source, error) {
 	if _, stored := p.(StorePlace); stored {
 		if f, ok := shippedlogs.Parse(path); ok {
@@ -29,18 +30,20 @@ func openFile(ctx context.Context, p Place, path, display string, o connect.Opti
 	return formats.OpenSource(ctx, p, path, secrets.Mask(display), o)
 }
 
-// logSource is a file of shipped lines whose name has the values of some columns, the same for all rows. Others are made from the lines as they are read, so that those shipped by
-// earlier versions have them, too. It implements connect.CountingSource.
+// A logSource is a file of shipped log lines. Some columns are constants taken from the file's
+// name. Others are derived from the lines at read time, so that they also exist for lines shipped
+// by earlier releases. It implements connect.CountingSource.
 type logSource struct {
 	connect.Source
 	log         string
-	nameColumns map[string]string // by column
+	nameColumns map[string]string // values from the file name, by column
 }
 
-// withoutNameColumns returns the part of a scan that the file itself has to answer, and for each column of the scan its value in the name.
+// withoutNameColumns returns the part of a scan that must be read from the file's contents. For
+// each scan column, it also returns the value from the file's name, or nil.
 func (s *logSource) withoutNameColumns(scan connect.Scan) (connect.Scan, []*string) {
 	schema := s.Schema()
-	said := func(index int) *string {
+	fromName := func(index int) *string {
 		if text, ok := s.nameColumns[schema[index].Name]; ok {
 			return &text
 		}
@@ -53,14 +56,16 @@ func (s *logSource) withoutNameColumns(scan connect.Scan) (connect.Scan, []*stri
 			continue
 		}
 		if c.Pseudo == "" {
-			fill[i] = said(c.Index)
+			fill[i] = fromName(c.Index)
 		}
 		if fill[i] == nil {
 			own.Columns = append(own.Columns, c)
 		}
 	}
-	own.Where = slices.DeleteFunc(slices.Clone(scan.Where), func(c connect.Condition) bool { return said(c.Index) != nil || isDerivedColumn(schema[c.Index].Name) })
-	own.OneOf = slices.DeleteFunc(slices.Clone(scan.OneOf), func(c connect.OneOf) bool { return said(c.Index) != nil || isDerivedColumn(schema[c.Index].Name) })
+	own.Where = slices.DeleteFunc(slices.Clone(scan.Where), func(c connect.Condition) bool {
+		return fromName(c.Index) != nil || isDerivedColumn(schema[c.Index].Name)
+	})
+	own.OneOf = slices.DeleteFunc(slices.Clone(scan.OneOf), func(c connect.OneOf) bool { return fromName(c.Index) != nil || isDerivedColumn(schema[c.Index].Name) })
 	return own, fill
 }
 
@@ -70,7 +75,7 @@ func (s *logSource) Open(ctx context.Context, split connect.Split, scan connect.
 	if len(own.Columns) == len(scan.Columns) {
 		return s.Source.Open(ctx, split, own)
 	}
-	m := newLogColumnMaker(s.Schema(), scan, s.log)
+	m := newLogColumnBuilder(s.Schema(), scan, s.log)
 	if m != nil {
 		own.Columns = append(own.Columns, m.from...)
 	}
@@ -78,7 +83,7 @@ func (s *logSource) Open(ctx context.Context, split connect.Split, scan connect.
 	if err != nil {
 		return r, err
 	}
-	return &logReader{Reader: r, fill: fill, maker: m, alloc: scan.Alloc}, nil
+	return &logReader{Reader: r, fill: fill, builder: m, alloc: scan.Alloc}, nil
 }
 
 // NeedsCounts implements connect.CountingSource.
@@ -96,12 +101,12 @@ func (s *logSource) CountSplit(ctx context.Context, split connect.Split, scan co
 	}
 }
 
-// logReader puts in the columns that the name of the file tells, and those that are made from the lines.
+// A logReader adds the columns from the file's name and the derived columns to each batch.
 type logReader struct {
 	connect.Reader
-	maker *logColumnMaker // nil: none are
-	fill  []*string
-	alloc memory.Allocator
+	builder *logColumnBuilder // nil if there are no derived columns
+	fill    []*string
+	alloc   memory.Allocator
 }
 
 // Next implements connect.Reader.
@@ -111,8 +116,8 @@ func (r *logReader) Next() (*connect.Batch, error) {
 		return b, err
 	}
 	have, all := b.Columns, make([]arrow.Array, len(r.fill))
-	if r.maker != nil {
-		have = r.maker.fill(r.alloc, b.Rows, have, all)
+	if r.builder != nil {
+		have = r.builder.fill(r.alloc, b.Rows, have, all)
 	}
 	for i, text := range r.fill {
 		if all[i] != nil {

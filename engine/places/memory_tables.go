@@ -16,48 +16,49 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// MemoryPath begins the paths of tables that a continuous query keeps in this process.
+// MemoryPath is the path prefix of the in-memory tables of a continuous query.
 const MemoryPath = "memory:"
 
-// MemoryTables are the tables that a continuous query of this process keeps from epoch to epoch. The output of an epoch replaces its input once the whole
-// epoch has succeeded. Safe for concurrent use.
+// MemoryTables holds the in-memory state of a continuous query between epochs. An epoch's output
+// replaces its input only after the whole epoch has succeeded. It is safe for concurrent use.
 type MemoryTables struct {
-	alloc memory.Allocator
-	most  int64 // bytes
+	alloc    memory.Allocator
+	maxBytes int64 // size limit in bytes; 0 means no limit
 
 	mu    sync.Mutex
 	now   map[string]*memoryTable
 	next  map[string]*memoryTable
-	bytes int64 // of both
+	bytes int64 // total size of now and next
 }
 
-// memoryTable is rows in the order in which they were written.
+// A memoryTable holds rows in the order in which they were written.
 type memoryTable struct {
 	schema  types.Schema
 	batches []connect.Batch
 	bytes   int64
 }
 
-// NewMemoryTables makes room for tables of maxBytes together; 0: of any size.
+// NewMemoryTables returns an empty set of tables with a total size limit of maxBytes, or no limit
+// if maxBytes is 0.
 func NewMemoryTables(alloc memory.Allocator, maxBytes int64) *MemoryTables {
-	return &MemoryTables{alloc: alloc, most: maxBytes, now: map[string]*memoryTable{}, next: map[string]*memoryTable{}}
+	return &MemoryTables{alloc: alloc, maxBytes: maxBytes, now: map[string]*memoryTable{}, next: map[string]*memoryTable{}}
 }
 
-// Has tells whether an epoch before has written a table.
+// Has reports whether an earlier epoch wrote the table.
 func (m *MemoryTables) Has(path string) bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.now[path] != nil
 }
 
-// Size is how many bytes the tables have.
+// Size returns the total size of the tables in bytes.
 func (m *MemoryTables) Size() int64 {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.bytes
 }
 
-// Commit replaces the tables by the new ones.
+// Commit replaces the current tables with the new ones.
 func (m *MemoryTables) Commit() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -68,7 +69,7 @@ func (m *MemoryTables) Commit() {
 	clear(m.next)
 }
 
-// Abort drops the new tables.
+// Abort discards the new tables.
 func (m *MemoryTables) Abort() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -99,12 +100,12 @@ func (m *MemoryTables) releaseTable(t *memoryTable) {
 	t.batches = nil
 }
 
-// reserve makes room for bytes, or refuses them.
+// reserve accounts for n more bytes, or returns an error if they exceed the limit.
 func (m *MemoryTables) reserve(n int64) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.most > 0 && m.bytes+n > m.most {
-		return errors.New("what the query keeps from epoch to epoch outgrows memory_limit; group by fewer or shorter keys, by a window that closes, or raise the limit")
+	if m.maxBytes > 0 && m.bytes+n > m.maxBytes {
+		return errors.New("the query's state exceeds memory_limit; group by fewer or shorter keys, group by a window that closes, or raise the limit")
 	}
 	m.bytes += n
 	return nil
@@ -116,12 +117,12 @@ func (m *MemoryTables) Open(path string) (connect.Source, error) {
 	defer m.mu.Unlock()
 	t := m.now[path]
 	if t == nil {
-		return nil, errkind.Internal.New("internal: nothing was kept as " + strings.TrimPrefix(path, MemoryPath))
+		return nil, errkind.Internal.New("internal: no state table named " + strings.TrimPrefix(path, MemoryPath))
 	}
 	return &memorySource{memoryTable: t, path: path}, nil
 }
 
-// newSink begins a table.
+// newSink starts writing a table.
 func (m *MemoryTables) newSink(path string, schema types.Schema) connect.Sink {
 	return &memorySink{tables: m, path: path, table: &memoryTable{schema: schema}}
 }
@@ -130,10 +131,10 @@ func (m *MemoryTables) newSink(path string, schema types.Schema) connect.Sink {
 type memorySink struct {
 	tables *MemoryTables
 	path   string
-	table  *memoryTable // nil once it has ended
+	table  *memoryTable // nil after Commit or Abort
 }
 
-// CopyBatch copies rows into memory of their own.
+// CopyBatch copies rows into newly allocated memory.
 func CopyBatch(alloc memory.Allocator, cols []arrow.Array, rows int) (connect.Batch, error) {
 	b := connect.Batch{Rows: rows}
 	for _, c := range cols {
@@ -184,7 +185,8 @@ func (s *memorySink) Abort() error {
 
 func (s *memorySink) Bytes() int64 { return 0 }
 
-// memorySource reads a table. The table stays until its reader has ended: an epoch reads the tables of the one before. It implements connect.Source.
+// A memorySource reads a memoryTable. The table outlives its readers, because an epoch only reads
+// the tables of the previous epoch. It implements connect.Source.
 type memorySource struct {
 	*memoryTable
 	path string
@@ -206,7 +208,7 @@ func (s *memorySource) Open(ctx context.Context, _ connect.Split, scan connect.S
 }
 
 type memoryReader struct {
-	ctx     context.Context // it bounds the reader's life
+	ctx     context.Context // cancels the reader
 	left    []connect.Batch
 	columns []connect.Column
 	rows    int64
@@ -231,5 +233,5 @@ func (r *memoryReader) Next() (*connect.Batch, error) {
 	return b, nil
 }
 
-func (r *memoryReader) Stats() connect.Stats { return connect.Stats{} } // they are none of the query's input
+func (r *memoryReader) Stats() connect.Stats { return connect.Stats{} } // state rows do not count as query input
 func (r *memoryReader) Close() error         { return nil }

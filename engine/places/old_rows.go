@@ -10,12 +10,13 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// oldRows reads the files that an upsert replaces, with the columns and types that it writes. A nil
-// *oldRows has no rows. A compressed file can be read only once between two calls of close.
+// oldRows reads the files that an upsert replaces, converted to the columns and types that the
+// upsert writes. A nil *oldRows has no rows. A compressed file can be read only once between calls
+// to close.
 type oldRows struct {
 	place    ExternalPlace
 	pattern  string
-	scan     connect.Options // of the plan's scan, with KnownColumns
+	scan     connect.Options // options of the plan's scan, including KnownColumns
 	from, to types.Schema
 	timeZone string
 
@@ -53,7 +54,7 @@ func (r *oldRows) close() error {
 	return source.Close()
 }
 
-// read passes the rows of a file to visit. columns are positions in the schema that is written.
+// read passes the rows of a file to visit. columns holds positions in the output schema.
 func (r *oldRows) read(file string, columns []int, visit func(cols []arrow.Array, rows int) error) error {
 	if r == nil {
 		return nil

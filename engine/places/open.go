@@ -16,8 +16,8 @@ import (
 	"github.com/rainsql/rainsql/internal/secrets"
 )
 
-// Open opens what a path names: a file, or all that a pattern matches. The
-// options it returns are complete.
+// Open opens the file at path, or all files that match it if it is a glob. It returns the fully
+// resolved options.
 func Open(ctx context.Context, p Place, path string, o connect.Options) (connect.Options, connect.Source, error) {
 	o = o.Normalized()
 	if o.FixedColumns {
@@ -47,14 +47,14 @@ func Open(ctx context.Context, p Place, path string, o connect.Options) (connect
 		if table := lakeTableError(p, path); table != nil {
 			err = table
 		} else if _, local := p.(Local); local && IsFolder(there) {
-			err = &connect.Error{File: path, Msg: "is a directory", Hint: "read its files by a pattern: " + strings.TrimSuffix(path, "/") + "/*.csv"}
+			err = &connect.Error{File: path, Msg: "is a directory", Hint: "read its files with a glob: " + strings.TrimSuffix(path, "/") + "/*.csv"}
 		} else if !p.Exists(path) {
 			err = p.MissingFileError(path)
 		}
 		return o, nil, err
 	}
 	src, err := openFile(ctx, p, there, path, resolved)
-	if told, ok := errors.AsType[*connect.Error](err); errors.Is(err, fs.ErrNotExist) && !(ok && told.Hint != "") {
+	if connErr, ok := errors.AsType[*connect.Error](err); errors.Is(err, fs.ErrNotExist) && !(ok && connErr.Hint != "") {
 		err = p.MissingFileError(path)
 	}
 	return resolved, src, err
@@ -71,7 +71,7 @@ func Notice(p Place, path string, src connect.Source) string {
 	return ""
 }
 
-// interruptOnCancel makes the end of ctx interrupt a blocked read, until stop is called.
+// interruptOnCancel interrupts a blocked read when ctx is canceled, until stop is called.
 func interruptOnCancel(ctx context.Context, in scan.Input) (stop func() bool) {
 	if f, ok := in.(interface{ Interrupt() }); ok {
 		return context.AfterFunc(ctx, f.Interrupt)
@@ -79,9 +79,10 @@ func interruptOnCancel(ctx context.Context, in scan.Input) (stop func() bool) {
 	return func() bool { return false }
 }
 
-// openUnknownFormat opens a pipe, a URL or a file such as data.zip, whose name does not determine the
-// format. The first lines and the labels do. The lines are read byte by byte, so that a pipe is not
-// waited for longer than necessary. It takes ownership of in.
+// openUnknownFormat opens a pipe, a URL or a file such as data.zip, whose name does not determine
+// the format. It detects the format from the first lines and the server's metadata. The lines are
+// read one byte at a time, to avoid blocking on a pipe for longer than necessary. It takes
+// ownership of in.
 func openUnknownFormat(
 	ctx context.Context, in scan.Input, there, path string, o connect.Options, labels labelledFile,
 ) (_ connect.Options, _ connect.Source, err error) {
@@ -98,7 +99,7 @@ func openUnknownFormat(
 			o.Format = labels.chooseFormat(detected, head)
 		}
 		if len(head) == 0 && o.Format == "" {
-			o.Format = "jsonl" // without rows it has the columns that the query names
+			o.Format = "jsonl" // an empty input has the columns that the query declares
 		}
 	}
 	resolved, err := formats.ResolveOptions(there, path, o)
@@ -115,12 +116,12 @@ func openUnknownFormat(
 	return resolved, src, nil
 }
 
-// sniffFormat returns the format that the first lines of an input suggest, and those lines.
+// sniffFormat reads the first lines of an input and returns the detected format and those lines.
 func sniffFormat(in scan.Input) (format string, head []byte) {
 	for lines := 0; lines < 2 && len(head) < maxSniffedBytes; {
 		var next [1]byte
 		if n, _ := in.ReadAt(next[:], int64(len(head))); n == 0 {
-			break // the code that reads the rows reports an error
+			break // the row reader reports any error
 		}
 		if head = append(head, next[0]); next[0] == '\n' {
 			lines++
@@ -133,10 +134,10 @@ func sniffFormat(in scan.Input) (format string, head []byte) {
 	return format, head
 }
 
-// maxSniffedBytes is how many bytes of a pipe are looked at for its format.
+// maxSniffedBytes is the maximum number of bytes read to detect a format.
 const maxSniffedBytes = 64 << 10
 
-// openFileRanges opens the parts of a path for an epoch.
+// openFileRanges opens the file ranges that one epoch reads from path.
 func openFileRanges(ctx context.Context, p Place, path string, o connect.Options) (connect.Source, error) {
 	names, err := p.Glob(path)
 	if err != nil {
@@ -151,23 +152,23 @@ func openFileRanges(ctx context.Context, p Place, path string, o connect.Options
 		return openFile(ctx, p.WithContext(ctx), there, name, o)
 	})
 	if err != nil {
-		return nil, err // not src: a nil *Source would be a Source
+		return nil, err // not src, which would be a non-nil interface
 	}
 	return src, nil
 }
 
-// openPattern opens the files of a pattern as one table.
+// openPattern opens the files that match a glob as one table.
 func openPattern(ctx context.Context, p Place, pattern string, o connect.Options) (connect.Options, connect.Source, error) {
-	unprepared := p // opening a file twice would disturb the snapshot or the prefetching
+	unprepared := p // opening a file twice would disturb the snapshot or prefetcher
 	p, names, end, err := matchFiles(p, pattern)
 	if err != nil {
 		return o, nil, err
 	}
 	if len(names) == 0 {
-		return o, nil, &connect.Error{Msg: fmt.Sprintf("no file matches %q", pattern), Hint: "* stays within a folder, ** goes into them; hidden files are left out", Err: fs.ErrNotExist}
+		return o, nil, &connect.Error{Msg: fmt.Sprintf("no file matches %q", pattern), Hint: "* matches within one directory and ** matches subdirectories; hidden files are skipped", Err: fs.ErrNotExist}
 	}
 	schema := o.KnownColumns
-	o.KnownColumns = nil // the table's columns need not be those of its first file
+	o.KnownColumns = nil // the table's columns may differ from the first file's
 	if o, err = resolveCommonFormat(ctx, unprepared, pattern, names, o); err != nil {
 		return o, nil, errors.Join(err, end())
 	}
@@ -179,14 +180,14 @@ func openPattern(ctx context.Context, p Place, pattern string, o connect.Options
 		return openFile(ctx, p.WithContext(ctx), there, name, o)
 	}
 	keys := multi.FolderKeys(names)
-	if schema != nil { // planning has found which of them the files do not have themselves
+	if schema != nil { // planning has determined which columns come from directory names
 		if keys = nil; o.Reading != nil {
 			keys = o.Reading.Folders
 		}
 		schema = schema[:len(schema)-len(keys)]
 	}
-	said := o.Columns
-	o.Columns = slices.DeleteFunc(slices.Clone(said), func(c types.Field) bool { return slices.Contains(keys, c.Name) })
+	declared := o.Columns
+	o.Columns = slices.DeleteFunc(slices.Clone(declared), func(c types.Field) bool { return slices.Contains(keys, c.Name) })
 	var src *multi.Source
 	switch looks := knownMetadata(p, pattern); {
 	case schema == nil:
@@ -197,19 +198,20 @@ func openPattern(ctx context.Context, p Place, pattern string, o connect.Options
 		src, err = multi.OpenWithSchema(ctx, schema, names, o, open)
 	}
 	if err != nil {
-		return o, nil, errors.Join(err, end()) // not src: a nil *Source would be a Source
+		return o, nil, errors.Join(err, end()) // not src, which would be a non-nil interface
 	}
 	src.OnClose(end)
-	o.Columns = said
+	o.Columns = declared
 	own := src.Schema()
 	keys = slices.DeleteFunc(keys, func(key string) bool { _, has, _ := own.Index(key); return has })
 	if len(keys) > 0 {
-		return o, multi.WithFolders(src, names, keys, said), nil
+		return o, multi.WithFolders(src, names, keys, declared), nil
 	}
 	return o, src, nil
 }
 
-// matchFiles finds the files that a pattern matches, and returns the place that has them ready to be opened, until end is called.
+// matchFiles finds the files that match a glob. It returns a Place that snapshots or prefetches
+// those files until end is called.
 func matchFiles(p Place, pattern string) (ready Place, names []string, end func() error, err error) {
 	end = func() error { return nil }
 	if in, ok := p.(Local); ok && in.Transaction != nil {
@@ -240,13 +242,13 @@ func matchFiles(p Place, pattern string) (ready Place, names []string, end func(
 	return p, names, end, err
 }
 
-// resolveCommonFormat decides the one format of many files: said, or told by the
-// pattern, or by the files, which must then agree.
+// resolveCommonFormat determines the format of a glob's files from the options, from the glob's
+// extension, or from the files themselves, which must then all have the same format.
 func resolveCommonFormat(ctx context.Context, p Place, pattern string, names []string, o connect.Options) (connect.Options, error) {
 	if _, ok := formats.DetectByName(pattern); ok || o.Format != "" {
 		return formats.ResolveOptions(pattern, pattern, o)
 	}
-	policy, _ := o.ErrorPolicy() // opening the files reports an invalid one
+	policy, _ := o.ErrorPolicy() // an invalid policy is reported when the files are opened
 	var resolved connect.Options
 	var first string
 	var skipped error
@@ -271,17 +273,17 @@ func resolveCommonFormat(ctx context.Context, p Place, pattern string, names []s
 		case first == "":
 			resolved, first = other, name
 		case formats.WithoutCompression(other.Format) != formats.WithoutCompression(resolved.Format):
-			return o, &connect.Error{File: name, Msg: fmt.Sprintf("is %s and %s is %s", other.Format, first, resolved.Format), Hint: "a pattern reads files of one format: make it narrower, or say (format = '…')"}
+			return o, &connect.Error{File: name, Msg: fmt.Sprintf("has format %s, but %s has format %s", other.Format, first, resolved.Format), Hint: "all files of a glob must have the same format; narrow the glob or specify (format = '…')"}
 		}
 	}
 	if first == "" {
 		return o, skipped
 	}
-	resolved.Format = formats.WithoutCompression(resolved.Format) // each name tells its own compression
+	resolved.Format = formats.WithoutCompression(resolved.Format) // each file's extension determines its compression
 	return resolved, nil
 }
 
-// compressedFormat returns the format of the content of a file such as data.zip or data.gz.
+// compressedFormat returns the format of the data inside a file such as data.zip or data.gz.
 func compressedFormat(p Place, name string, o connect.Options) (format string, err error) {
 	there, err := p.Resolve(name)
 	if err != nil {

@@ -1,5 +1,6 @@
-// Package places opens what queries read and write: files on this machine's disk, in the file store and in systems outside, and tables in memory. Its two openers are SessionOpener,
-// for the queries of this process, and WorkerOpener, for a part of a query that another process has planned.
+// Package places opens the sources and targets of queries: local files, files in the store, remote
+// files and in-memory tables. SessionOpener serves queries that run in this process. WorkerOpener
+// serves a part of a query that another process planned.
 package places
 
 import (
@@ -19,31 +20,33 @@ import (
 	"github.com/rainsql/rainsql/internal/suggest"
 )
 
-// Place is the target of a path of the language: this machine's disk, the store, or a system outside.
+// A Place is the storage that a query's path refers to: the local disk, the file store or remote
+// storage.
 type Place interface {
 	formats.Place
-	// Resolve turns a path of the language into one of the place.
+	// Resolve converts a path as written in a query to the storage's own form.
 	Resolve(path string) (string, error)
-	// Glob returns the files that a pattern matches, in name order, as the
-	// language names them.
+	// Glob returns the sorted paths of the files that match a glob, as they would be written in a
+	// query.
 	Glob(pattern string) ([]string, error)
-	// Exists reports whether there is a file of that very name.
+	// Exists reports whether a file with exactly that name exists.
 	Exists(path string) bool
-	// MissingFileError returns the error for a file that is not there, with advice.
+	// MissingFileError returns the error for a missing file, with a hint.
 	MissingFileError(path string) error
-	// CheckTarget checks that a file of that name can be written.
+	// CheckTarget checks that a file can be written at path.
 	CheckTarget(path string) error
-	// CreateFolder makes the folder of a file that is one of many, whose names come from the data.
+	// CreateFolder creates the parent directory of a partition file, whose path depends on the
+	// data.
 	CreateFolder(path string) error
-	// WithContext returns the place for work that ctx bounds: it lasts as long as the
-	// files written there.
+	// WithContext returns a copy of the Place whose operations are canceled with ctx. ctx must
+	// outlive any files that are being written.
 	WithContext(ctx context.Context) Place
 }
 
-// Local is the disk of this machine.
+// Local is the Place for the local disk.
 type Local struct {
 	formats.Local
-	session *SessionOpener // commits the files that are written; nil: each file commits by itself
+	session *SessionOpener // commits written files; if nil, each file commits on its own
 }
 
 func (p Local) WithContext(context.Context) Place { return p }
@@ -59,8 +62,8 @@ func (p Local) Exists(path string) bool {
 	return err == nil
 }
 
-// Glob leaves out hidden files and those beside data, which programs keep for themselves, unless the
-// pattern names them, and whatever is not a regular file.
+// Glob returns only regular files. It skips hidden files and sidecar files unless the glob names
+// them explicitly.
 func (p Local) Glob(pattern string) ([]string, error) {
 	local, err := p.Resolve(pattern)
 	if err != nil {
@@ -71,7 +74,7 @@ func (p Local) Glob(pattern string) ([]string, error) {
 	case errors.Is(err, doublestar.ErrBadPattern):
 		return nil, PatternError(pattern)
 	case err != nil:
-		return nil, &connect.Error{File: pattern, Msg: "its folders cannot be read: " + err.Error(), Err: err}
+		return nil, &connect.Error{File: pattern, Msg: "cannot read directory: " + err.Error(), Err: err}
 	}
 	names := make([]string, 0, len(found))
 	for _, name := range found {
@@ -86,7 +89,8 @@ func (p Local) Glob(pattern string) ([]string, error) {
 	return names, nil
 }
 
-// WithPatternPrefix gives a file that was found the beginning that the pattern has.
+// WithPatternPrefix rewrites a matched path so that it starts with the glob's directory prefix as
+// written.
 func WithPatternPrefix(pattern, local, found string) string {
 	fixed, _ := doublestar.SplitPattern(filepath.ToSlash(filepath.Clean(local)))
 	written, _ := doublestar.SplitPattern(filepath.ToSlash(pattern))
@@ -100,21 +104,21 @@ func WithPatternPrefix(pattern, local, found string) string {
 	return strings.TrimSuffix(written, "/") + "/" + rest
 }
 
-// PatternError is the error of a pattern that cannot be read.
+// PatternError returns the error for a malformed glob.
 func PatternError(pattern string) error {
-	return &connect.Error{File: pattern, Msg: "is not a valid pattern", Hint: "close its brackets; * ? [a-z] {a,b} and ** have a meaning"}
+	return &connect.Error{File: pattern, Msg: "is not a valid glob", Hint: "check for unclosed brackets; *, ?, [a-z], {a,b} and ** are special"}
 }
 
-// MissingFileError returns an error that names similar files or folders.
+// MissingFileError returns an error that suggests a similar name or reports a missing directory.
 func (p Local) MissingFileError(path string) error {
-	e := &connect.Error{Msg: fmt.Sprintf("no file %q", path), Err: fs.ErrNotExist}
+	e := &connect.Error{Msg: fmt.Sprintf("file %q does not exist", path), Err: fs.ErrNotExist}
 	local, err := p.Resolve(path)
 	if err != nil {
 		return err
 	}
 	entries, err := os.ReadDir(filepath.Dir(local))
 	if err != nil {
-		e.Hint = fmt.Sprintf("there is no directory %q", filepath.Dir(path))
+		e.Hint = fmt.Sprintf("directory %q does not exist", filepath.Dir(path))
 		return e
 	}
 	var names []string
@@ -133,10 +137,10 @@ func (p Local) CheckTarget(path string) error {
 		return err
 	}
 	if IsFolder(local) {
-		return &connect.Error{File: path, Msg: "is a directory", Hint: "name a file in it"}
+		return &connect.Error{File: path, Msg: "is a directory", Hint: "specify a file in the directory"}
 	}
 	if folder := filepath.Dir(local); !IsFolder(folder) {
-		return &connect.Error{File: path, Msg: "its folder does not exist", Hint: "create it first: mkdir -p " + folder}
+		return &connect.Error{File: path, Msg: "parent directory does not exist", Hint: "create it first: mkdir -p " + folder}
 	}
 	return nil
 }
@@ -147,18 +151,18 @@ func (p Local) CreateFolder(path string) error {
 		return err
 	}
 	if err := os.MkdirAll(filepath.Dir(local), 0o777); err != nil {
-		return &connect.Error{File: path, Msg: "its folder cannot be made: " + err.Error(), Err: err}
+		return &connect.Error{File: path, Msg: "cannot create parent directory: " + err.Error(), Err: err}
 	}
 	return p.CheckTarget(path)
 }
 
-// IsFolder tells whether there is a folder on this machine's disk.
+// IsFolder reports whether local is a directory on the local disk.
 func IsFolder(local string) bool {
 	info, err := os.Stat(local)
 	return err == nil && info.IsDir()
 }
 
-// IsPipeOrTerminal reports whether a file can be read once only.
+// IsPipeOrTerminal reports whether a file can be read only once.
 func IsPipeOrTerminal(p Place, path string) bool {
 	if _, ok := p.(Local); !ok {
 		return false

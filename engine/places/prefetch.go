@@ -8,20 +8,22 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// filePrefetcher opens the files behind a pattern many at a time, while planning looks at one after the other. Safe for concurrent use.
+// A filePrefetcher opens the stored files of a glob in batches while planning reads them in order.
+// It is safe for concurrent use.
 type filePrefetcher struct {
 	names []string
 
 	mu   sync.Mutex
-	at   map[string]int // by name; nil: planning is over
+	at   map[string]int // index in names; nil after close
 	open map[string]*sdfs.File
-	read int // files up to here have had their first and last blocks read
+	read int // files before this index have their first and last blocks prefetched
 }
 
-// maxPrefetchedFiles is how many files are opened in one call.
+// maxPrefetchedFiles is the number of files opened in one call.
 const maxPrefetchedFiles = 512
 
-// maxReadAhead is of how many files the first and last blocks are read in one call: 8 MB at most.
+// maxReadAhead is the number of files whose first and last blocks are read in one call, at most 8
+// MB in total.
 const maxReadAhead = 16
 
 func newFilePrefetcher(names []string) *filePrefetcher {
@@ -32,7 +34,8 @@ func newFilePrefetcher(names []string) *filePrefetcher {
 	return a
 }
 
-// take gives a file that is open already, or opens it and those behind it; nil: it has to be opened by itself.
+// take returns a prefetched file, opening it and the files after it if necessary. It returns nil if
+// the caller must open the file itself.
 func (a *filePrefetcher) take(ctx context.Context, s *sdfs.Store, name string) (*sdfs.File, error) {
 	if a == nil {
 		return nil, nil
@@ -73,7 +76,7 @@ func (a *filePrefetcher) take(ctx context.Context, s *sdfs.Store, name string) (
 	return f, nil
 }
 
-// closeUnused closes the files that were not taken. Called with the lock held.
+// closeUnused closes the files that were not taken. a.mu must be held.
 func (a *filePrefetcher) closeUnused() error {
 	var errs []error
 	for _, f := range a.open {
@@ -83,7 +86,7 @@ func (a *filePrefetcher) closeUnused() error {
 	return errors.Join(errs...)
 }
 
-// close ends it: files are opened by themselves from now on.
+// close stops prefetching. Later files are opened individually.
 func (a *filePrefetcher) close() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()

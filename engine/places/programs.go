@@ -11,7 +11,7 @@ import (
 
 func findProgram(path string, allowed bool) error {
 	if !allowed {
-		return &connect.ProgramError{Program: path, Msg: "external programs are switched off here", Hint: "the server allows them if it is started with --allow-exec"}
+		return &connect.ProgramError{Program: path, Msg: "external programs are disabled", Hint: "start the server with --allow-exec to enable them"}
 	}
 	_, err := program.FindExecutable(path)
 	return err

@@ -18,7 +18,7 @@ import (
 
 var oneColumn = types.Schema{{Name: "n", Type: types.INT}}
 
-// storeWith returns a store in memory that has some files.
+// storeWith returns an in-memory store that contains the given files.
 func storeWith(t *testing.T, files map[string]string) (*Store, *sdfs.Store) {
 	t.Helper()
 	s := NewStore(sdfs.Config{FS: disks.New()}, nil, false)
@@ -38,10 +38,9 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// errorOf returns the error of a call with a result.
 func errorOf[T any](_ T, err error) error { return err }
 
-// wantErrors checks that each error has a text.
+// wantErrors checks that each error contains text.
 func wantErrors(t *testing.T, text string, errs map[string]error) {
 	t.Helper()
 	for name, err := range errs {
@@ -51,7 +50,7 @@ func wantErrors(t *testing.T, text string, errs map[string]error) {
 	}
 }
 
-// TestConfinedSession: a session that is confined to the store opens no local file, whatever its graph names.
+// A session confined to the store opens no local files, regardless of the graph.
 func TestConfinedSession(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s, _ := storeWith(t, nil)
@@ -63,7 +62,7 @@ func TestConfinedSession(t *testing.T) {
 	})
 }
 
-// TestWithoutStore: each way to write says that there is no store.
+// Every way of writing reports that there is no store.
 func TestWithoutStore(t *testing.T) {
 	p := NewStore(sdfs.Config{}, nil, false).Place(t.Context())
 	wantErrors(t, "there is no file store", map[string]error{
@@ -74,7 +73,7 @@ func TestWithoutStore(t *testing.T) {
 	})
 }
 
-// TestWithoutHome: each use of a path below ~ says that the home folder is not known.
+// Every use of a ~ path reports that the home directory is unknown.
 func TestWithoutHome(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("HOME", "")
@@ -88,7 +87,6 @@ func TestWithoutHome(t *testing.T) {
 	})
 }
 
-// TestFileInPlaceOfFolder: a partition whose folder cannot be made says so.
 func TestFileInPlaceOfFolder(t *testing.T) {
 	t.Chdir(t.TempDir())
 	must(t, os.WriteFile("7", nil, 0o600))
@@ -103,11 +101,11 @@ func TestFileInPlaceOfFolder(t *testing.T) {
 	must(t, sink.Abort())
 }
 
-// TestUnplannedFiles: a part of a query opens only the files that its graph names.
+// A worker opens only the files listed in its graph.
 func TestUnplannedFiles(t *testing.T) {
 	s, _ := storeWith(t, map[string]string{"a.csv": "n\n1\n"})
 	seen := versionsOf(&dag.Graph{})
-	wantErrors(t, "is not among the files that the query was planned for", map[string]error{
+	wantErrors(t, "is not one of the query's planned input files", map[string]error{
 		"the store":      errorOf(StorePlace{ctx: t.Context(), store: s, seen: seen}.Open("a.csv", "a.csv")),
 		"another system": errorOf(ExternalPlace{ctx: t.Context(), seen: seen}.Open("s3://b/a.csv", "")),
 	})

@@ -18,41 +18,44 @@ import (
 	"github.com/rainsql/rainsql/internal/secrets"
 )
 
-// SessionOpener opens what the queries of this process name: files on the disk of its machine and in the store, and tables that it keeps in memory. A source that
-// planning has opened is kept for the run that follows, so that its types are inferred once and it is the same file. It serves one statement at a
-// time, and implements task.Opener.
+// A SessionOpener opens the sources and targets of queries that run in this process: local files,
+// stored files and in-memory tables. A source opened during planning is kept for the run that
+// follows, so that its types are inferred only once and the run reads the same file. It serves one
+// statement at a time and implements task.Opener.
 type SessionOpener struct {
-	Store    *Store           // files whose names are not local
-	Seen     *Versions        // those that the current statement reads, if it runs on a cluster; nil: they are read as they are
-	Followed map[string]Place // by path: where the current epoch reads a local source that the statement follows
-	Memory   *MemoryTables    // the tables that the statement keeps from epoch to epoch; nil: it follows nothing
+	Store    *Store           // the store for non-local paths
+	Seen     *Versions        // file versions that a cluster statement reads; nil to read the latest
+	Followed map[string]Place // the current epoch's view of each followed local source, by path
+	Memory   *MemoryTables    // state kept between epochs; nil for a bounded query
 
 	// Streams implements FOLLOW for files. engine/tails sets it.
 	Streams FileStreams
 
-	NoLocalFiles bool // refuse files on this machine's disk, even if the store is not confined
+	NoLocalFiles bool // reject local files even if the store is not confined
 
-	// UpsertScan has the options with which the current statement, if it is an upsert, reads its target.
+	// UpsertScan holds the options for reading the target if the current statement is an upsert.
 	UpsertScan *connect.Options
 
-	// lockTable locks and validates the local partitions that the statement upserts into, or is nil.
+	// lockTable locks and validates the local partitions that the statement upserts into. It is nil
+	// for other statements.
 	lockTable func(context.Context) (unlock func(), err error)
 
-	opened   map[string]connect.Source // by SourceKey: sources for the first run that reads them
-	once     map[string]connect.Source // by path: pipes and terminals, for the one run that reads them; nil: that has begun
-	external *Versions                 // those of other systems that the statement reads, where Seen has none
-	files    *local.Transaction        // files of this machine's disk that the statement reads and writes
-	batch    storeTransaction          // those of the store that it writes
-	outputs  externalTransaction       // files of other systems that it writes
-	sinks    []connect.Sink            // of its connectors without files; guarded by outputs.mu while tasks run
+	opened   map[string]connect.Source // sources kept for the first run that reads them, by SourceKey
+	once     map[string]connect.Source // pipes and terminals, by path; the value is nil once a run has taken it
+	external *Versions                 // versions of the remote files read, if Seen is nil
+	files    *local.Transaction        // local files that the statement reads and writes
+	batch    storeTransaction          // stored files that the statement writes
+	outputs  externalTransaction       // remote files that the statement writes
+	sinks    []connect.Sink            // sinks of non-file connectors; guarded by outputs.mu while tasks run
 	programs bool                      // external programs may run
 }
 
-// maxKeptSources bounds the files that a long script holds open before it runs; those
-// beyond it are opened again when their statement comes.
+// maxKeptSources limits the number of files that a long script holds open before it runs. Any
+// others are reopened when their statement runs.
 const maxKeptSources = 64
 
-// NewSessionOpener returns an opener for the statements of a script, over a store that stays the caller's.
+// NewSessionOpener returns an opener for the statements of a script. The caller retains ownership
+// of s.
 func NewSessionOpener(s *Store, programs bool) *SessionOpener {
 	h := &SessionOpener{Store: s, programs: programs, files: &local.Transaction{}, external: NewVersions(), opened: map[string]connect.Source{}, once: map[string]connect.Source{}, Followed: map[string]Place{}}
 	if s.Remote {
@@ -61,14 +64,14 @@ func NewSessionOpener(s *Store, programs bool) *SessionOpener {
 	return h
 }
 
-// Place returns where a path leads.
+// Place returns the storage that path refers to.
 func (h *SessionOpener) Place(ctx context.Context, path string) (Place, error) {
 	switch registry.Lookup(path) {
 	case registry.Store:
 		return StorePlace{ctx: ctx, store: h.Store, batch: &h.batch, seen: h.Seen}, nil
 	case registry.Disk:
 		if h.Store.confined || h.NoLocalFiles {
-			return nil, &connect.Error{File: path, Msg: "is on the disk of a server, which this query may not touch", Hint: "name a file of SDFS"}
+			return nil, &connect.Error{File: path, Msg: "this query is not allowed to access the server's disk", Hint: "use a file in the file store instead"}
 		}
 		return Local{Local: formats.Local{Transaction: h.files}, session: h}, nil
 	}
@@ -88,7 +91,7 @@ func (h *SessionOpener) Source(ctx context.Context, path string) (connector.Conn
 		p, err := h.SourcePlace(ctx, path)
 		return fileConnector{h.Streams, p, h}, err
 	case h.Store.Remote && !d.Shared:
-		return nil, &connect.Error{File: path, Msg: "cannot be read by the servers of a cluster", Hint: "run the query without --connect"}
+		return nil, &connect.Error{File: path, Msg: "cannot be read by cluster servers", Hint: "run the query without --connect"}
 	}
 	return h.Store.clients.connector(path)
 }
@@ -112,7 +115,7 @@ func (h *SessionOpener) Target(ctx context.Context, path string) (connector.Writ
 	return w, nil
 }
 
-// SourcePlace is Place for sources.
+// SourcePlace is like Place for a path that is read.
 func (h *SessionOpener) SourcePlace(ctx context.Context, path string) (Place, error) {
 	if p := h.Followed[path]; p != nil {
 		return p, nil
@@ -123,7 +126,7 @@ func (h *SessionOpener) SourcePlace(ctx context.Context, path string) (Place, er
 	return h.Place(ctx, path)
 }
 
-// KeepSource leaves a source to the next run that reads it.
+// KeepSource keeps a source open for the next run that reads it.
 func (h *SessionOpener) KeepSource(path string, o connect.Options, src connect.Source) error {
 	key := SourceKey(path, o)
 	if len(h.opened) >= maxKeptSources || h.opened[key] != nil || h.Store.Remote {
@@ -133,7 +136,7 @@ func (h *SessionOpener) KeepSource(path string, o connect.Options, src connect.S
 	return nil
 }
 
-// KeepPipe leaves a pipe or terminal to the one run that reads it.
+// KeepPipe keeps a pipe or terminal open for the single run that reads it.
 func (h *SessionOpener) KeepPipe(path string, src connect.Source) { h.once[path] = src }
 
 // OpenSource implements task.Opener.
@@ -179,7 +182,7 @@ func (h *SessionOpener) NewSink(ctx context.Context, path string, schema types.S
 	return deferredSink{sink}, nil
 }
 
-// deferredSink leaves Commit and Abort to the SessionOpener.
+// A deferredSink defers Commit and Abort to the SessionOpener.
 type deferredSink struct{ connect.Sink }
 
 func (deferredSink) Commit() error { return nil }
@@ -199,12 +202,13 @@ func (h *SessionOpener) StartProgram(ctx context.Context, p *connect.Program, me
 	return startProgram(ctx, p, mem, h.programs)
 }
 
-// CheckProgram checks that an external program is there and may run.
+// CheckProgram checks that an external program exists and is allowed to run.
 func (h *SessionOpener) CheckProgram(path string) error { return findProgram(path, h.programs) }
 
-// Commit implements task.Opener. Remote files appear first, one by one, because they fail most often.
-// Then the store's files appear in one step, then local files. Connectors without files commit last,
-// when no conflict can make the query run again and write their rows twice.
+// Commit implements task.Opener. It publishes remote files first, one by one, because they are the
+// most likely to fail. It then commits the stored files atomically, followed by the local files.
+// Non-file connectors commit last, when a conflict can no longer cause a retry that would write
+// their rows twice.
 func (h *SessionOpener) Commit(ctx context.Context) error {
 	if lock := h.lockTable; lock != nil {
 		h.lockTable = nil
@@ -232,10 +236,11 @@ func (h *SessionOpener) Commit(ctx context.Context) error {
 	return err
 }
 
-// IsConsistent reports whether the local files that planning has opened belong together; else the query is to be planned again.
+// IsConsistent reports whether the local files opened during planning form a consistent snapshot.
+// If they do not, the query must be replanned.
 func (h *SessionOpener) IsConsistent() bool { return h.files.IsConsistent() }
 
-// Abort gives up the files that were not committed.
+// Abort discards the uncommitted files.
 func (h *SessionOpener) Abort() error {
 	h.lockTable = nil
 	err := errors.Join(h.files.Abort(), h.batch.abort(), h.outputs.abort())
@@ -246,7 +251,8 @@ func (h *SessionOpener) Abort() error {
 	return err
 }
 
-// CloseKeptSources closes the sources that were kept, because statements have run since and may have written them.
+// CloseKeptSources closes the kept sources. It is called when other statements have run and may
+// have modified them.
 func (h *SessionOpener) CloseKeptSources() error {
 	var errs []error
 	for _, s := range h.opened {
@@ -262,7 +268,7 @@ func (h *SessionOpener) CloseKeptSources() error {
 	return errors.Join(errs...)
 }
 
-// Close frees the sources that no run took over.
+// Close closes the sources that no run has taken.
 func (h *SessionOpener) Close() error {
 	errs := []error{h.CloseKeptSources()}
 	for _, s := range h.once {
@@ -274,12 +280,12 @@ func (h *SessionOpener) Close() error {
 	return errors.Join(errs...)
 }
 
-// ReadTwiceError is the error of a second look at a pipe or terminal.
+// ReadTwiceError returns the error for reading a pipe or terminal a second time.
 func ReadTwiceError(path string) error {
-	return &connect.Error{File: path, Msg: "can be read only once: it is a stream", Hint: "write it to a file first, with INTO"}
+	return &connect.Error{File: path, Msg: "is a stream and can be read only once", Hint: "write it to a file with INTO first"}
 }
 
-// SourceKey tells sources apart: a path that is read with other options is another source.
+// SourceKey returns a key that identifies a source by its path and options.
 func SourceKey(path string, o connect.Options) string {
 	b, err := json.Marshal(o)
 	if err != nil {

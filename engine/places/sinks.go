@@ -20,7 +20,8 @@ import (
 	"github.com/rainsql/rainsql/internal/secrets"
 )
 
-// CheckTarget checks that a path of a place can be written as asked, and completes the options. columns is nil where they are not known.
+// CheckTarget checks that path can be written with the given options and returns the resolved
+// options. columns is nil if the schema is unknown.
 func CheckTarget(p Place, path string, o connect.Options, columns types.Schema) (connect.Options, error) {
 	if o.Roll != "" && strings.HasSuffix(path, "/") {
 		return checkRolledFolder(p, path, o, columns)
@@ -50,7 +51,8 @@ func CheckTarget(p Place, path string, o connect.Options, columns types.Schema) 
 	return o, nil
 }
 
-// checkRolledFolder is CheckTarget for a folder into which a continuous query writes a file after the other.
+// checkRolledFolder is like CheckTarget for a directory into which a continuous query writes
+// rolling files.
 func checkRolledFolder(p Place, path string, o connect.Options, columns types.Schema) (connect.Options, error) {
 	folder := path
 	if len(o.PartitionBy) > 0 {
@@ -70,10 +72,10 @@ func checkRolledFolder(p Place, path string, o connect.Options, columns types.Sc
 	return o, err
 }
 
-// checkFolderTarget is CheckTarget for a folder of files, one of each task.
+// checkFolderTarget is like CheckTarget for a directory with one file per task.
 func checkFolderTarget(p Place, path string, o connect.Options, columns types.Schema) (connect.Options, error) {
 	if _, ok := p.(formats.ParallelWritePlace); !ok {
-		return o, &connect.Error{File: path, Msg: "a directory of parts is written in SDFS only", Hint: fmt.Sprintf("where all parts appear in one step: INTO '%s/', or name one file", filepath.Base(path))}
+		return o, &connect.Error{File: path, Msg: "a directory of part files can only be written to the file store", Hint: fmt.Sprintf("use INTO '%s/' to write it to the file store atomically, or write a single file", filepath.Base(path))}
 	}
 	if err := p.CheckTarget(strings.TrimSuffix(path, "/")); err != nil {
 		return o, err
@@ -85,7 +87,7 @@ func checkFolderTarget(p Place, path string, o connect.Options, columns types.Sc
 	return o, err
 }
 
-// newSink begins a file of a place, or one for each value of the columns that partition it.
+// newSink starts writing a file, or one file per value of the partition columns.
 func newSink(p Place, path string, schema types.Schema, o connect.Options) (connect.Sink, error) {
 	if len(o.Key) > 0 {
 		return newUpsertSink(p, path, schema, o)
@@ -99,7 +101,7 @@ func newSink(p Place, path string, schema types.Schema, o connect.Options) (conn
 			return newSink(p, path, schema, o)
 		})
 		if err != nil {
-			return nil, err // not sink: a nil *Sink would be a Sink
+			return nil, err // not sink, which would be a non-nil interface
 		}
 		return sink, nil
 	}
@@ -118,16 +120,16 @@ func newSink(p Place, path string, schema types.Schema, o connect.Options) (conn
 	return formats.NewSink(p, there, path, schema, o)
 }
 
-// newJoint begins what several tasks write, in a place where that is possible.
+// newJoint starts a target that several tasks write in parallel. p must support parallel writes.
 func newJoint(p Place, path string, schema types.Schema, o connect.Options, sharing connect.Sharing, tasks []int) (connect.JointTarget, error) {
 	d, ok := p.(formats.ParallelWritePlace)
 	if !ok {
-		return nil, errkind.Internal.Errorf("internal: %s is written by several tasks", path)
+		return nil, errkind.Internal.Errorf("internal: %s cannot be written by multiple tasks", path)
 	}
 	return formats.NewJoint(d, path, path, schema, o, sharing, tasks)
 }
 
-// maxHeaderBytes bounds how much of a file is read to find out whether it has more than a header.
+// maxHeaderBytes limits how much of a file is read to check whether it has more than a header.
 const maxHeaderBytes = 64 << 10
 
 // SizeIfHasRows returns the size of an appendable file, or 0 if it has no rows.
@@ -139,7 +141,7 @@ func (s *Store) SizeIfHasRows(ctx context.Context, path string) int64 {
 		if name, err = connect.LocalPath(path); err != nil {
 			return 0
 		}
-		if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() { // a pipe is not to be opened
+		if info, err := os.Stat(name); err != nil || !info.Mode().IsRegular() { // never open a pipe
 			return 0
 		}
 	} else {
@@ -149,7 +151,7 @@ func (s *Store) SizeIfHasRows(ctx context.Context, path string) int64 {
 	if err != nil {
 		return 0
 	}
-	defer f.Close() //nolint:errcheck // it was only read
+	defer f.Close() //nolint:errcheck // read-only
 	head := make([]byte, min(f.Size(), maxHeaderBytes))
 	if _, err := f.ReadAt(head, 0); err != nil && !errors.Is(err, io.EOF) {
 		return 0
@@ -161,8 +163,8 @@ func (s *Store) SizeIfHasRows(ctx context.Context, path string) int64 {
 	return f.Size()
 }
 
-// HidesLocalFile reports whether writing a path creates a file in the store, although queries have so
-// far read a local file under that path.
+// HidesLocalFile reports whether writing path would create a stored file that shadows a local file
+// of the same name.
 func (s *Store) HidesLocalFile(ctx context.Context, path string) bool {
 	if registry.Lookup(path) != registry.Store || s.Remote {
 		return false
@@ -174,7 +176,8 @@ func (s *Store) HidesLocalFile(ctx context.Context, path string) bool {
 // IsWrittenDirectly reports whether a target, such as a pipe, receives rows before the query commits.
 func IsWrittenDirectly(path string) bool { return connect.IsLocal(path) && local.IsDirect(path) }
 
-// DescribeTarget returns a path that has been written as a notice shows it, with how to fetch it.
+// DescribeTarget formats a written path for a notice. For a stored file, it includes the command to
+// download the file.
 func DescribeTarget(path string) string {
 	switch {
 	case registry.Lookup(path) != registry.Store:
@@ -182,5 +185,5 @@ func DescribeTarget(path string) string {
 	case strings.ContainsAny(path, " '\"\\$`*?[]{}()&|;<>!#~") || strings.HasSuffix(path, "/"): // needs quoting, or is a directory
 		return path + " in the file store"
 	}
-	return path + " in the file store: 'rainsql fs get " + path + " .' copies it here"
+	return path + " in the file store; run 'rainsql fs get " + path + " .' to download it"
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// countedSource counts how often it is closed. It has no reader, and needs counts for the numbers of lines only.
+// countedSource counts calls to Close. It cannot be opened, and needs counts only for line numbers.
 type countedSource struct {
 	connect.Source
 	connect.CountingSource
@@ -33,7 +33,7 @@ func (*countedSource) Open(context.Context, connect.Split, connect.Scan) (connec
 	return nil, fs.ErrClosed
 }
 
-// TestKeptSourcesAreClosed: each source that planning leaves to the opener is closed once, and only a bounded number stay open.
+// Each kept source is closed exactly once, and the number of open sources is bounded.
 func TestKeptSourcesAreClosed(t *testing.T) {
 	h := NewSessionOpener(NewStore(sdfs.Config{}, nil, false), false)
 	sources, open := make([]countedSource, 4*maxKeptSources), 0
@@ -52,7 +52,7 @@ func TestKeptSourcesAreClosed(t *testing.T) {
 	}
 }
 
-// TestLogSourceAsksItsFile: a source of shipped lines has the errors of its file, and needs counts when that does.
+// A logSource delegates errors and NeedsCounts to the underlying file.
 func TestLogSourceAsksItsFile(t *testing.T) {
 	s := &logSource{Source: &countedSource{}, nameColumns: map[string]string{"node": "n1"}}
 	node, _, _ := shippedlogs.Schema.Index("node")
@@ -65,7 +65,8 @@ func TestLogSourceAsksItsFile(t *testing.T) {
 	}
 }
 
-// prefixedPlace is the local disk, whose files are found below a folder. Without one it finds none.
+// prefixedPlace is a local Place that resolves paths under a directory. If the directory is empty,
+// Resolve fails.
 type prefixedPlace struct {
 	Local
 	folder string
@@ -81,7 +82,8 @@ func (p prefixedPlace) Resolve(path string) (string, error) {
 	return p.folder + "/" + path, nil
 }
 
-// TestMatchesAreResolved: the files of a pattern are opened where their place says, also for an epoch, and with no transaction.
+// The files of a glob are opened at their resolved paths, including in an epoch and without a
+// transaction.
 func TestMatchesAreResolved(t *testing.T) {
 	dir := t.TempDir()
 	must(t, os.WriteFile(dir+"/a.csv", []byte("n\n1\n"), 0o600))

@@ -19,28 +19,29 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Store is the engine's file store: one that it was given, or the embedded one,
-// opened when it is first needed: a query over local files alone neither opens
-// it nor needs its lock. Safe for concurrent use.
+// Store is the engine's file store: either a store provided by the caller or the embedded store.
+// The embedded store is opened on first use, so a query over local files neither opens nor locks
+// it. It is safe for concurrent use.
 type Store struct {
 	cfg    sdfs.Config
-	given  *sdfs.Store // the caller's; nil: the embedded one
-	Remote bool        // queries run where the store is, not here
+	given  *sdfs.Store // the caller's store, or nil to use the embedded one
+	Remote bool        // queries run on the store's cluster, not in this process
 	ranges *connect.SplitRanges
 
-	clients  *ExternalClients // of systems outside
-	confined bool             // queries write nowhere else
+	clients  *ExternalClients // clients for remote storage
+	confined bool             // queries may write only to the store
 
 	mu   sync.Mutex
 	open *sdfs.EmbeddedStore
 }
 
-// NewStore returns the existing store, or if it is nil the embedded one of a configuration. If it is remote, queries run where the store is.
+// NewStore returns a Store that wraps existing or, if existing is nil, the embedded store described
+// by cfg. If remote is set, queries run on the store's cluster.
 func NewStore(cfg sdfs.Config, existing *sdfs.Store, remote bool) *Store {
 	return &Store{cfg: cfg, given: existing, Remote: remote, ranges: connect.NewSplitRanges(), clients: NewExternalClients(external.Access{})}
 }
 
-// Reach has queries reach systems outside by way of clients that others share.
+// Reach makes queries use the given shared clients for remote storage.
 func (s *Store) Reach(clients *ExternalClients) *Store {
 	if clients != nil {
 		s.clients = clients
@@ -48,16 +49,16 @@ func (s *Store) Reach(clients *ExternalClients) *Store {
 	return s
 }
 
-// Place returns the store as a place of files, which are read as they are.
+// Place returns the store as a Place that reads the latest version of each file.
 func (s *Store) Place(ctx context.Context) StorePlace { return StorePlace{ctx: ctx, store: s} }
 
-// Confine has queries write into the store alone, if they are to.
+// Confine sets whether queries may write only to the store.
 func (s *Store) Confine(confined bool) *Store {
 	s.confined = confined
 	return s
 }
 
-// Open returns the store, made if it does not exist yet.
+// Open returns the store, creating it if necessary.
 func (s *Store) Open(ctx context.Context) (*sdfs.Store, error) {
 	if s.given != nil {
 		return s.given, nil
@@ -69,7 +70,7 @@ func (s *Store) Open(ctx context.Context) (*sdfs.Store, error) {
 	return open.Store, nil
 }
 
-// Embedded returns the embedded store, made if it does not exist yet.
+// Embedded returns the embedded store, creating it if necessary.
 func (s *Store) Embedded(ctx context.Context) (*sdfs.EmbeddedStore, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -77,14 +78,14 @@ func (s *Store) Embedded(ctx context.Context) (*sdfs.EmbeddedStore, error) {
 		return s.open, nil
 	}
 	if s.cfg.Dir == "" && s.cfg.FS == nil {
-		return nil, &connect.Error{Msg: "there is no file store: its folder is not known", Hint: "name one with --data DIR; a local file is written './name'"}
+		return nil, &connect.Error{Msg: "no file store directory is configured", Hint: "specify one with --data DIR, or use './name' for a local file"}
 	}
 	var err error
 	s.open, err = sdfs.Open(ctx, s.cfg)
 	return s.open, err
 }
 
-// OpenExisting returns the store, or nil where none has been made: reading makes none.
+// OpenExisting returns the store, or nil if it does not exist. It never creates the store.
 func (s *Store) OpenExisting(ctx context.Context) (*sdfs.Store, error) {
 	if s.given == nil && s.cfg.FS == nil {
 		if _, err := os.Stat(s.cfg.Dir); s.cfg.Dir == "" || errors.Is(err, fs.ErrNotExist) {
@@ -94,7 +95,7 @@ func (s *Store) OpenExisting(ctx context.Context) (*sdfs.Store, error) {
 	return s.Open(ctx)
 }
 
-// List returns the files whose names match a pattern, all for "", in name order.
+// List returns the files that match a glob, sorted by name. An empty glob matches all files.
 func (s *Store) List(ctx context.Context, pattern string) ([]sdfs.FileInfo, error) {
 	open, err := s.OpenExisting(ctx)
 	if open == nil || err != nil {
@@ -103,13 +104,15 @@ func (s *Store) List(ctx context.Context, pattern string) ([]sdfs.FileInfo, erro
 	return FindInStore(ctx, open, pattern)
 }
 
-// StreamFolder is the folder in the store for the state of queries that follow their sources.
+// StreamFolder is the store directory that holds the state of continuous queries.
 const StreamFolder = "system/streams/"
 
-// hiddenFolders are the folders of continuous queries and jobs, and of shipped logs. A pattern passes over them unless it names one.
-var hiddenFolders = []string{StreamFolder, "system/jobs/", shippedlogs.Folder, shippedlogs.Positions}
+// hiddenDirs are the directories for stream state, job state and shipped logs. A glob skips them
+// unless it names one explicitly.
+var hiddenDirs = []string{StreamFolder, "system/jobs/", shippedlogs.Folder, shippedlogs.Positions}
 
-// FindInStore returns the files whose names match a pattern of the language, all for "", in name order.
+// FindInStore returns the files that match a glob in query syntax, sorted by name. An empty glob
+// matches all files.
 func FindInStore(ctx context.Context, s *sdfs.Store, pattern string) ([]sdfs.FileInfo, error) {
 	if pattern == "" {
 		return s.List(ctx, "")
@@ -117,13 +120,13 @@ func FindInStore(ctx context.Context, s *sdfs.Store, pattern string) ([]sdfs.Fil
 	if !doublestar.ValidatePattern(pattern) {
 		return nil, PatternError(pattern)
 	}
-	all, err := s.List(ctx, storePattern(pattern)) // files that cannot match need not be sent
+	all, err := s.List(ctx, storePattern(pattern)) // prefilter in the store to reduce the response size
 	if err != nil {
 		return nil, err
 	}
 	var found []sdfs.FileInfo
 	for _, info := range all {
-		if slices.ContainsFunc(hiddenFolders, func(folder string) bool {
+		if slices.ContainsFunc(hiddenDirs, func(folder string) bool {
 			return strings.HasPrefix(info.Name, folder) && !strings.HasPrefix(pattern, folder)
 		}) {
 			continue
@@ -135,7 +138,8 @@ func FindInStore(ctx context.Context, s *sdfs.Store, pattern string) ([]sdfs.Fil
 	return found, nil
 }
 
-// storePattern gives a pattern of the store that fits all names, and others, that one of the language does: between its first and its last special mark any text.
+// storePattern converts a glob in query syntax to a store pattern that matches a superset of its
+// names. Everything from the first to the last special character becomes **.
 func storePattern(pattern string) string {
 	const special = `*?[]{}\`
 	i := strings.IndexAny(pattern, special)
@@ -146,12 +150,12 @@ func storePattern(pattern string) string {
 	if strings.HasSuffix(end, "/") {
 		end = ""
 	}
-	return strings.TrimRight(pattern[:i], "/") + "**" + strings.TrimLeft(end, "/") // "a/**" is "a", too, and "**/a"
+	return strings.TrimRight(pattern[:i], "/") + "**" + strings.TrimLeft(end, "/") // "a/**" and "**/a" both match "a"
 }
 
-// ListBriefly lists the files of the store without keeping it: a store that is not
-// open is opened for the while only, so that a look at its names does not keep
-// others out. There are none where it does not exist or another process has it.
+// ListBriefly lists the files in the store. If the store is not open, it is opened only for this
+// call, so that listing does not lock out other processes. No files are returned if the store does
+// not exist or another process has locked it.
 func (s *Store) ListBriefly(ctx context.Context) (list []sdfs.FileInfo, err error) {
 	if s.given != nil {
 		return s.given.List(ctx, "")
@@ -172,7 +176,7 @@ func (s *Store) ListBriefly(ctx context.Context) (list []sdfs.FileInfo, err erro
 	return open.List(ctx, "")
 }
 
-// Exists reports whether there is a store. It makes none.
+// Exists reports whether the store exists, without creating it.
 func (s *Store) Exists() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -183,7 +187,7 @@ func (s *Store) isCreated() bool {
 	return s.cfg.FS != nil || s.cfg.Dir != "" && sdfs.Exists(s.cfg.Dir)
 }
 
-// HasLogs tells whether a path is that of all lines that servers have shipped.
+// HasLogs reports whether path is the glob for the cluster's shipped logs.
 func (s *Store) HasLogs(path string) bool { return path == shippedlogs.Pattern && s.Remote }
 
 // Close closes the store if the engine opened it.
@@ -198,7 +202,7 @@ func (s *Store) Close() error {
 	return err
 }
 
-// ExplainError explains an error of the store to a user.
+// ExplainError converts a store error into a user-facing error.
 func ExplainError(err error, display string) error {
 	if err == nil {
 		return nil
@@ -207,13 +211,13 @@ func ExplainError(err error, display string) error {
 	refusal, _ := errors.AsType[*namespace.Refusal](err)
 	damage, _ := errors.AsType[*block.CorruptError](err)
 	if refusal != nil && refusal.Name == display || damage != nil && damage.File == display {
-		e.File = "" // it names the file itself
+		e.File = "" // the message already names the file
 	}
 	switch {
 	case errors.Is(err, sdfs.ErrNotFound):
 		e.File, e.Msg, e.Err = display, "no such file", fs.ErrNotExist
 	case errors.Is(err, sdfs.ErrExists):
-		e.File, e.Msg, e.Hint, e.Err = display, "exists already", "mode = 'replace' would replace it", fs.ErrExist
+		e.File, e.Msg, e.Hint, e.Err = display, "already exists", "use mode = 'replace' to overwrite it", fs.ErrExist
 	}
 	return e
 }

@@ -16,15 +16,15 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// StorePlace is the store as a Place.
+// StorePlace is the Place for the file store.
 type StorePlace struct {
-	ctx   context.Context // of all that is done by way of it: a formats.Place takes none
+	ctx   context.Context // used for all operations, because formats.Place methods take no context
 	store *Store
 	batch *storeTransaction
-	seen  *Versions       // what files are read as; nil: as they are
-	over  *uint64         // as connect.Options has it
-	ahead *filePrefetcher // has files open that are asked for next; nil: none does
-	life  context.Context // its end ends all reads of the opened files; nil: they are not bounded
+	seen  *Versions       // file versions to read; nil to read the latest
+	over  *uint64         // see connect.Options.ReplacedVersion
+	ahead *filePrefetcher // opens upcoming files in batches; may be nil
+	life  context.Context // cancels reads of opened files; may be nil
 }
 
 func (StorePlace) Resolve(path string) (string, error) { return path, nil }
@@ -34,14 +34,15 @@ func (p StorePlace) WithContext(ctx context.Context) Place {
 	return p
 }
 
-// Unversioned returns the place with its files as they are at each look, and not as the query has read them first.
+// Unversioned returns a copy of p that always reads the latest version of a file, instead of the
+// version that the query first read.
 func (p StorePlace) Unversioned() Place {
 	p.seen, p.batch = nil, nil
 	return p
 }
 
 func (p StorePlace) Glob(pattern string) ([]string, error) {
-	if names, ok := p.seen.filesBehind(pattern); ok {
+	if names, ok := p.seen.matchedFiles(pattern); ok {
 		return names, nil
 	}
 	found, err := p.store.List(p.ctx, pattern)
@@ -58,7 +59,7 @@ func (p StorePlace) Glob(pattern string) ([]string, error) {
 }
 
 func (p StorePlace) Exists(path string) bool {
-	if names, ok := p.seen.filesBehind(path); ok {
+	if names, ok := p.seen.matchedFiles(path); ok {
 		return len(names) == 1 && names[0] == path
 	}
 	open, err := p.store.OpenExisting(p.ctx)
@@ -69,32 +70,32 @@ func (p StorePlace) Exists(path string) bool {
 	return err == nil
 }
 
-// MissingFileError hints at a local file, or at a name of the store that is near.
+// MissingFileError returns an error that suggests a local file or a similar name in the store.
 func (p StorePlace) MissingFileError(path string) error {
-	e := &connect.Error{Msg: fmt.Sprintf("no file %q in SDFS", path), Hint: "a local file is written './" + path + "'", Err: fs.ErrNotExist}
+	e := &connect.Error{Msg: fmt.Sprintf("file %q does not exist in the file store", path), Hint: "for a local file, use './" + path + "'", Err: fs.ErrNotExist}
 	if p.store.Remote {
-		e.Hint = "SHOW FILES lists what is there"
+		e.Hint = "use SHOW FILES to list the stored files"
 	}
 	if path == "-" {
-		e.Hint = "standard input is FROM stdin"
+		e.Hint = "use FROM stdin to read standard input"
 		return e
 	}
-	if _, err := os.Stat(path); err == nil && !p.store.confined { // a server does not reveal its own files
+	if _, err := os.Stat(path); err == nil && !p.store.confined { // a server must not reveal its local files
 		e.Hint = fmt.Sprintf("did you mean './%s'?", path)
 		if p.store.Remote {
-			e.Hint = "there is one on this machine's disk; put it into SDFS first: " + putCommand("./"+path)
+			e.Hint = "a local file with this name exists; upload it first: " + putCommand("./"+path)
 		}
 		return e
 	}
 	all, err := p.store.List(p.ctx, "")
 	if err != nil {
-		return err // such as the lock of another process
+		return err // for example, another process holds the lock
 	}
 	names := make([]string, len(all))
 	for i, info := range all {
 		names[i] = info.Name
 		if folder := strings.TrimSuffix(path, "/") + "/"; strings.HasPrefix(info.Name, folder) {
-			e.Msg, e.Hint = fmt.Sprintf("%q is a folder of SDFS", path), "read its files by a pattern: '"+folder+"*'"
+			e.Msg, e.Hint = fmt.Sprintf("%q is a directory in the file store", path), "read its files with a glob: '"+folder+"*'"
 			return e
 		}
 	}
@@ -110,7 +111,7 @@ func (StorePlace) CheckTarget(path string) error {
 
 func (p StorePlace) CreateFolder(path string) error { return p.CheckTarget(path) }
 
-// Open implements formats.Place. A file that has been read once has the same content when it is read again.
+// Open implements formats.Place. Opening a file again returns the same contents.
 func (p StorePlace) Open(path, display string) (scan.Input, error) {
 	if err := p.seen.checkAllowed(path); err != nil {
 		return nil, err
@@ -133,7 +134,7 @@ func (p StorePlace) Open(path, display string) (scan.Input, error) {
 	return in, nil
 }
 
-// open opens a file as it is.
+// open opens a file without checking its version.
 func (p StorePlace) open(path, display string) (*sdfs.File, error) {
 	open, err := p.store.OpenExisting(p.ctx)
 	if err != nil {
@@ -177,13 +178,13 @@ func (p StorePlace) Create(path, display string, mode connect.WriteMode) (format
 
 var storeModes = map[connect.WriteMode]sdfs.Mode{connect.Replace: sdfs.Replace, connect.Append: sdfs.Append, connect.MustFail: sdfs.MustNotExist}
 
-// storeInput is a file of the store to read up to size, or a slice of it. It
-// is no longer than that, however much was appended since.
+// A storeInput reads a stored file, or a slice of one, up to a fixed size. It ignores data appended
+// after that.
 type storeInput struct {
 	*sdfs.File
 	size        int64
-	from, lines int64       // where its rows begin, and how many lines end before, if that is known
-	stop        func() bool // looking for the end of the place's life
+	from, lines int64       // start offset of the rows, and number of earlier lines if known
+	stop        func() bool // unregisters the cancellation callback
 	ranges      *connect.SplitRanges
 }
 
@@ -218,7 +219,7 @@ func (in storeInput) ReadAt(p []byte, off int64) (int, error) {
 	return in.File.ReadAt(p, off)
 }
 
-// IdentifyHead implements connect.HeadIdentifier: within a generation, bytes are only added at the end.
+// IdentifyHead implements connect.HeadIdentifier. A file is append-only within a generation.
 func (in storeInput) IdentifyHead(n int64) (id string, ok bool) {
 	info := in.Info()
 	return fmt.Sprint(info.ID, " ", info.Generation), in.from == 0 && n <= in.size
@@ -233,16 +234,16 @@ func (in storeInput) SplitRanges() (r *connect.SplitRanges, fileID string) {
 	return in.ranges, fileID
 }
 
-// Forget does nothing: any part of the file can be read again.
+// Forget does nothing, because any part of the file can be read again.
 func (storeInput) Forget(int64) {}
 
-// storeTarget is a file of the store that is being written.
+// A storeTarget is a stored file that is being written.
 type storeTarget struct {
 	*sdfs.Writer
 	place         StorePlace
 	path, display string
-	tail          bool // the rows go to the end of the file
-	replaces      bool // they take the place of what it has
+	tail          bool // rows are appended to the file
+	replaces      bool // rows replace the file's contents
 }
 
 // Write implements io.Writer.
@@ -251,7 +252,7 @@ func (t *storeTarget) Write(p []byte) (int, error) {
 	return n, ExplainError(err, t.display)
 }
 
-// Commit implements write.Output. The file appears with the others of its query.
+// Commit implements write.Output. The file becomes visible together with the query's other files.
 func (t *storeTarget) Commit() error {
 	t.place.batch.add(t.Writer, t.display, t.replaces)
 	return nil
@@ -287,12 +288,12 @@ func (t *storeTarget) EndLine() error {
 	if in == nil || err != nil {
 		return err
 	}
-	defer in.Close() //nolint:errcheck // only read
+	defer in.Close() //nolint:errcheck // read-only
 	var last [1]byte
 	if _, err := in.ReadAt(last[:], in.Size()-1); err != nil || last[0] == '\n' {
 		return err
 	}
-	t.RequireUnchanged() // another may be about to end it, too
+	t.RequireUnchanged() // another writer may also be adding the newline
 	_, err = t.Write([]byte{'\n'})
 	return err
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// TestNamesInMessages: the path finds a file of the store, and messages call it as the caller does.
+// Files are opened by path, but errors use the display name.
 func TestNamesInMessages(t *testing.T) {
 	const logs = "system/logs/n1/var/log/a.log/2026-01-02.jsonl"
 	s, _ := storeWith(t, map[string]string{"a.csv": "n\n1\n", logs: "{\"line\":1}\n"})
@@ -31,7 +31,7 @@ func TestNamesInMessages(t *testing.T) {
 	must(t, errors.Join(in.Close(), target.Abort()))
 }
 
-// TestHeadOfGrowingFile: an input names its first bytes only as far as it has them.
+// IdentifyHead succeeds only for a prefix that the input contains.
 func TestHeadOfGrowingFile(t *testing.T) {
 	s, _ := storeWith(t, map[string]string{"a": "1234"})
 	in, err := s.Place(t.Context()).Open("a", "a")
@@ -44,7 +44,8 @@ func TestHeadOfGrowingFile(t *testing.T) {
 	must(t, in.Close())
 }
 
-// TestReplacementOfChangedFile: a part of a query does not begin to replace a file that was written anew since planning, even with the same size.
+// A worker does not replace a file that was rewritten since planning, even if its size is
+// unchanged.
 func TestReplacementOfChangedFile(t *testing.T) {
 	s, open := storeWith(t, map[string]string{"a": "old"})
 	info, err := open.Stat(t.Context(), "a")
@@ -63,7 +64,7 @@ func TestReplacementOfChangedFile(t *testing.T) {
 	}
 }
 
-// TestRolledFolderWithUnknownColumns: a target is checked as far as it can be while its columns are not known.
+// A target can be checked before its columns are known.
 func TestRolledFolderWithUnknownColumns(t *testing.T) {
 	s, _ := storeWith(t, nil)
 	for _, format := range []string{"csv", "parquet", "text"} {
@@ -73,7 +74,7 @@ func TestRolledFolderWithUnknownColumns(t *testing.T) {
 	}
 }
 
-// TestExistsAsPlanned: a planned query sees the files that planning has seen. A pattern is no file, whatever it matches.
+// A planned query sees only the files that planning saw. A glob never counts as an existing file.
 func TestExistsAsPlanned(t *testing.T) {
 	s, _ := storeWith(t, map[string]string{"later": "1"})
 	a, b := dag.InputFile{Name: "a"}, dag.InputFile{Name: "b"}
@@ -86,7 +87,7 @@ func TestExistsAsPlanned(t *testing.T) {
 	}
 }
 
-// TestUnopenedStoreIsNotEmpty: the error of a store that cannot be opened is not taken for a missing file.
+// A failure to open the store is not mistaken for a missing file.
 func TestUnopenedStoreIsNotEmpty(t *testing.T) {
 	broken := errors.New("it is broken")
 	disk := disks.New()

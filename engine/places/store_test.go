@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestWider: the store is asked for all names that a pattern of the language fits.
+// The store pattern matches a superset of the names that the glob matches.
 func TestWider(t *testing.T) {
 	for pattern, want := range map[string]string{
 		"a/b.csv": "a/b.csv", "a/*.csv": "a**.csv", "a/**": "a**", "logs/**/x*7.csv": "logs**7.csv", "a/{b,{c,d}}/x": "a**x", `a\*b`: "a**b", "**/": "**",

@@ -10,16 +10,16 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// storeTransaction gathers the files of the store that one query writes, which appear in
-// one step. Safe for concurrent use.
+// A storeTransaction collects the stored files that one query writes and commits them atomically.
+// It is safe for concurrent use.
 type storeTransaction struct {
 	mu      sync.Mutex
-	writers []*sdfs.Writer    // whose sinks have committed
-	names   []string          // as messages call the files, each once
-	read    map[string]uint64 // versions of the files that the query has read; 0: several of one file
+	writers []*sdfs.Writer    // writers whose sinks have committed
+	names   []string          // distinct display names for error messages
+	read    map[string]uint64 // version of each file read; 0 if several versions were read
 }
 
-// recordRead remembers the version of a file that the query reads.
+// recordRead records the version of a file that the query reads.
 func (b *storeTransaction) recordRead(f sdfs.FileInfo) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -39,14 +39,15 @@ func (b *storeTransaction) hasRead(name string) bool {
 	return ok
 }
 
-// forgetReads is called when the query, or the next one, is planned anew: what was read before does not count.
+// forgetReads clears the recorded reads before a query is planned or replanned.
 func (b *storeTransaction) forgetReads() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.read = nil
 }
 
-// add takes over a file whose content is complete. One that replaces what the query has read is refused if it has changed since.
+// add takes ownership of a completely written file. If it replaces a file that the query has read,
+// the commit fails if that file has changed in the meantime.
 func (b *storeTransaction) add(w *sdfs.Writer, name string, replaces bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -77,7 +78,8 @@ func (b *storeTransaction) commit(ctx context.Context, s *Store) error {
 	return nil
 }
 
-// takeWriters hands over the writers, in the order in which their sinks have committed.
+// takeWriters transfers ownership of the writers to the caller, in the order in which their sinks
+// committed.
 func (b *storeTransaction) takeWriters() []*sdfs.Writer {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -86,7 +88,7 @@ func (b *storeTransaction) takeWriters() []*sdfs.Writer {
 	return list
 }
 
-// abort drops the files that were not committed.
+// abort discards the uncommitted files.
 func (b *storeTransaction) abort() error {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -15,17 +15,18 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// An upsert rewrites every file of its table, on condition that the file is still as the query read
-// it. With partitions that is not enough, because another writer can add a file that the query never
-// read. The commit therefore also checks the list of files, and excludes other upserts meanwhile.
+// An upsert rewrites every file of its table, on the condition that the file has not changed since
+// the query read it. That is not enough for a partitioned table, because another writer can add a
+// file that the query never read. The commit therefore also checks the list of files, while locking
+// out other upserts.
 
-// newUpsertSink starts to write a table whose rows the plan has merged with the new rows.
+// newUpsertSink starts writing a table whose existing rows the plan has merged with the new rows.
 func newUpsertSink(p Place, path string, schema types.Schema, o connect.Options) (connect.Sink, error) {
 	existing, err := p.Glob(partition.Pattern(path))
 	if err != nil {
 		return nil, err
 	}
-	// The plan has read the table through a glob, which must not have matched the files of another.
+	// The plan read the table through a glob, which must not have matched another table's files.
 	if connect.HasPattern(path) && strings.ContainsAny(path, "*?[") &&
 		(len(o.PartitionBy) > 0 || len(existing) > 0 && !slices.Contains(existing, path) && !p.Exists(path)) {
 		return nil, &connect.Error{
@@ -51,18 +52,18 @@ func newUpsertSink(p Place, path string, schema types.Schema, o connect.Options)
 	return nil, errkind.Internal.Errorf("internal: %s does not support upserts", path)
 }
 
-// upsert describes the target of a query with the option key.
+// An upsert describes the target of a query that has the key option.
 type upsert struct {
-	path     string // with {column} for each partition column
+	path     string // contains {column} for each partition column
 	schema   types.Schema
 	options  connect.Options
-	existing []string // the files of the table
+	existing []string // the table's existing files
 }
 
 func (u upsert) pattern() string { return partition.Pattern(u.path) }
 
-// newFile starts to write one file of the table. A file that did not exist must still be absent at
-// the commit.
+// newFile starts writing one file of the table. A file that did not exist must still be absent at
+// commit time.
 func (u upsert) newFile(p Place, name string) (connect.Sink, error) {
 	o := u.options
 	if len(o.PartitionBy) > 0 {
@@ -77,7 +78,8 @@ func (u upsert) newFile(p Place, name string) (connect.Sink, error) {
 	return newSink(p, name, u.schema, o)
 }
 
-// newPartitions returns the sink for all files. beforeCommit runs if any file is written.
+// newPartitions returns a sink for all partitions. beforeCommit is called only if at least one file
+// is written.
 func (u upsert) newPartitions(p Place, beforeCommit func() error) (connect.Sink, error) {
 	s := &checkedSink{check: func() error { return nil }}
 	var err error
@@ -139,15 +141,16 @@ func newLocalUpsert(p Local, u upsert) (connect.Sink, error) {
 	})
 }
 
-// newStoreUpsert needs no lock, because commits in the store are atomic and two upserts conflict on
-// any file that both have read. Only the first upserts of a table have no such file.
+// newStoreUpsert needs no lock, because store commits are atomic and two upserts conflict on any
+// file that both have read. The first upserts into a table have no such file, so they use a guard
+// file instead.
 func newStoreUpsert(p StorePlace, u upsert) (connect.Sink, error) {
 	onServer := p.seen != nil && p.seen.closed
 	checkFiles := func() error {
 		names, err := p.Unversioned().Glob(u.pattern())
 		for _, name := range names {
 			if !slices.Contains(u.existing, name) || !onServer && !p.batch.hasRead(name) {
-				return changedFileError(name, "created") // a server can pass this error on to its client
+				return changedFileError(name, "created") // a server can forward this error to its client
 			}
 		}
 		return err

@@ -18,38 +18,40 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// Versions are the contents of the store's files that a query reads. Planning
-// makes them: a file stays as it was when it was opened first. A graph carries
-// them to servers, which read no other file. nil are those of a query that takes
-// files as they are. Safe for concurrent use.
+// Versions records which version of each file a query reads. Planning pins each file at the version
+// that it first opens. A graph carries the versions to the servers, which read no other files. A
+// nil *Versions means that the query reads the latest version of every file. It is safe for
+// concurrent use.
 type Versions struct {
-	closed bool // no file is added any more
-	cached bool // files may be opened as a cache has them, for the cluster to validate before the graph runs
+	closed bool // no more files can be added
+	cached bool // files may be opened from the cache; the cluster validates them later
 
-	mu    sync.Mutex
-	paths map[string][]string // the files behind a pattern; of a graph also that behind a name
-	files map[string]connector.InputFile
-	looks map[string][]*multi.FileMetadata // by pattern, in the order of its files; empty: two scans saw them otherwise
+	mu       sync.Mutex
+	paths    map[string][]string // files matched by each glob; for a graph, also by each plain path
+	files    map[string]connector.InputFile
+	metadata map[string][]*multi.FileMetadata // file metadata by glob, in file order; empty if two scans disagree
 
-	notices map[string]string // warnings about the responses for external files
-	opened  map[string]bool   // external files whose content was read, unlike those that were only listed
+	notices map[string]string // warnings about the responses for remote files
+	opened  map[string]bool   // remote files that were read, not just listed
 
-	unvalidated []connector.InputFile // that a cache had
+	unvalidated []connector.InputFile // files that were opened from the cache
 }
 
-// NewVersions returns those of a query that has opened nothing yet.
+// NewVersions returns an empty set of versions.
 func NewVersions() *Versions {
-	return &Versions{paths: map[string][]string{}, files: map[string]connector.InputFile{}, looks: map[string][]*multi.FileMetadata{}}
+	return &Versions{paths: map[string][]string{}, files: map[string]connector.InputFile{}, metadata: map[string][]*multi.FileMetadata{}}
 }
 
-// NewCachedVersions returns those of a query whose runner has the files validated that planning took from a cache: see Unvalidated.
+// NewCachedVersions returns an empty set of versions that allows opening files from the cache. The
+// runner must validate those files; see [Versions.Unvalidated].
 func NewCachedVersions() *Versions {
 	v := NewVersions()
 	v.cached = true
 	return v
 }
 
-// Unvalidated returns the files that were opened as a cache had them. A plan made with them holds only if the cluster finds that they are the current versions.
+// Unvalidated returns the files that were opened from the cache. A plan that uses them is valid
+// only if the cluster confirms that they are current.
 func (v *Versions) Unvalidated() []connector.InputFile {
 	if v == nil {
 		return nil
@@ -59,7 +61,8 @@ func (v *Versions) Unvalidated() []connector.InputFile {
 	return slices.Clip(v.unvalidated)
 }
 
-// openCached opens a file as the store's cache has it; nil: it has to be opened as it is.
+// openCached opens a file from the store's cache. It returns nil if the file must be opened
+// normally.
 func (v *Versions) openCached(s *sdfs.Store, path string) *sdfs.File {
 	if v == nil || !v.cached {
 		return nil
@@ -75,12 +78,12 @@ func (v *Versions) openCached(s *sdfs.Store, path string) *sdfs.File {
 	return f
 }
 
-// versionsOf returns the versions in a graph.
+// versionsOf returns the versions recorded in a graph.
 func versionsOf(g Graph) *Versions {
 	v := NewVersions()
 	v.closed = true
 	for _, in := range g.InputFiles() {
-		v.looks[in.Path] = in.Looks
+		v.metadata[in.Path] = in.Looks
 		for _, f := range in.Files {
 			v.paths[in.Path] = append(v.paths[in.Path], f.Name)
 			v.files[f.Name] = f
@@ -89,24 +92,25 @@ func versionsOf(g Graph) *Versions {
 	return v
 }
 
-// Inputs returns the inputs that a graph needs to carry: the files behind each path that it scans.
+// Inputs returns the inputs for a graph that scans the given paths: the files that each path refers
+// to.
 func (v *Versions) Inputs(paths []string) ([]connector.Input, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	var list []connector.Input
 	for _, path := range paths {
 		if !registry.Lookup(path).Files {
-			continue // the scan has its splits
+			continue // the scan already lists its splits
 		}
 		names, many := v.paths[path]
 		if !many {
 			names = []string{path}
 		}
-		in := connector.Input{Path: path, Looks: v.looks[path]}
+		in := connector.Input{Path: path, Looks: v.metadata[path]}
 		for _, name := range names {
 			f, ok := v.files[name]
 			if !ok {
-				return nil, errkind.Internal.Errorf("internal: %s is read, and planning has not looked at %s", path, name)
+				return nil, errkind.Internal.Errorf("internal: scan of %s includes %s, which planning did not open", path, name)
 			}
 			in.Files = append(in.Files, f)
 		}
@@ -115,7 +119,7 @@ func (v *Versions) Inputs(paths []string) ([]connector.Input, error) {
 	return list, nil
 }
 
-// SetParts has a path read as the parts of files that an epoch reads.
+// SetParts makes path refer to the file ranges that an epoch reads.
 func (v *Versions) SetParts(path string, parts []connector.InputFile) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -126,11 +130,11 @@ func (v *Versions) SetParts(path string, parts []connector.InputFile) {
 	}
 }
 
-// SetFiles has a path read as some files, which are as the store has just listed them.
+// SetFiles makes path refer to the files of a recent store listing.
 func (v *Versions) SetFiles(path string, list []sdfs.FileInfo) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.paths[path], v.looks[path] = []string{}, nil
+	v.paths[path], v.metadata[path] = []string{}, nil
 	for _, info := range list {
 		f, known := v.files[info.Name]
 		if !known {
@@ -138,11 +142,12 @@ func (v *Versions) SetFiles(path string, list []sdfs.FileInfo) {
 			v.files[info.Name] = f
 		}
 		v.paths[path] = append(v.paths[path], info.Name)
-		v.looks[path] = append(v.looks[path], metadataOf(f))
+		v.metadata[path] = append(v.metadata[path], metadataOf(f))
 	}
 }
 
-// metadataOf returns the Look for a file of JSON lines that is one split, without opening it; nil: it is no such file.
+// metadataOf returns the metadata of a JSON Lines file that fits in one split, without opening it.
+// It returns nil for a larger file.
 func metadataOf(f connector.InputFile) *multi.FileMetadata {
 	if f.Size > scan.ChunkBytes {
 		return nil
@@ -150,7 +155,7 @@ func metadataOf(f connector.InputFile) *multi.FileMetadata {
 	return &multi.FileMetadata{Length: f.Size, HasTableColumns: true}
 }
 
-// RecordMetadata notes the findings of planning about the files behind a pattern.
+// RecordMetadata records the metadata that planning found for the files of a glob.
 func (v *Versions) RecordMetadata(pattern string, looks []*multi.FileMetadata) {
 	if v == nil || v.closed {
 		return
@@ -158,27 +163,28 @@ func (v *Versions) RecordMetadata(pattern string, looks []*multi.FileMetadata) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if len(v.paths[pattern]) != len(looks) {
-		return // it is no pattern of the store
+		return // not a glob in the store
 	}
 	same := func(a, b *multi.FileMetadata) bool { return a == b || a != nil && b != nil && *a == *b }
-	if before, ok := v.looks[pattern]; ok && !slices.EqualFunc(before, looks, same) {
-		looks = nil // with other options
+	if before, ok := v.metadata[pattern]; ok && !slices.EqualFunc(before, looks, same) {
+		looks = nil // another scan used different options
 	}
-	v.looks[pattern] = looks
+	v.metadata[pattern] = looks
 }
 
-// knownMetadata returns the findings of planning about the files behind a pattern; nil: planning was in this process, or found too little.
+// knownMetadata returns the metadata that the planner sent for the files of a glob. It returns nil
+// if planning ran in this process or recorded no metadata.
 func knownMetadata(p Place, pattern string) []*multi.FileMetadata {
 	in, ok := p.(StorePlace)
 	if !ok || in.seen == nil || !in.seen.closed {
 		return nil
 	}
-	return in.seen.looks[pattern]
+	return in.seen.metadata[pattern]
 }
 
-// filesBehind returns the files that a path is known to lead to. Of those that a
-// graph carries it knows all there are.
-func (v *Versions) filesBehind(path string) (names []string, ok bool) {
+// matchedFiles returns the recorded files for a path. If the versions come from a graph, the record
+// is complete and ok is always true.
+func (v *Versions) matchedFiles(path string) (names []string, ok bool) {
 	if v == nil {
 		return nil, false
 	}
@@ -188,7 +194,8 @@ func (v *Versions) filesBehind(path string) (names []string, ok bool) {
 	return names, ok || v.closed
 }
 
-// recordMatches notes the files that a pattern was found to match, and returns those that were found first.
+// recordMatches records the files that a glob matches. If the glob was already recorded, it returns
+// the earlier matches instead.
 func (v *Versions) recordMatches(pattern string, names []string) []string {
 	if v == nil {
 		return names
@@ -204,19 +211,19 @@ func (v *Versions) recordMatches(pattern string, names []string) []string {
 	return names
 }
 
-// checkAllowed reports that a file may be opened.
+// checkAllowed returns an error if the versions come from a graph that does not list the file.
 func (v *Versions) checkAllowed(name string) error {
 	if v == nil || !v.closed {
 		return nil
 	}
 	if _, ok := v.files[name]; !ok {
-		return &connect.Error{File: name, Msg: "is not among the files that the query was planned for"}
+		return &connect.Error{File: name, Msg: "is not one of the query's planned input files"}
 	}
 	return nil
 }
 
-// CheckUnchanged notes a file that was opened for the first time, and refuses it later if
-// it is another by then. It returns what of it is to be read.
+// CheckUnchanged records a file's version the first time the file is opened, and returns an error
+// on later calls if the file was replaced. It returns the range of the file to read.
 func (v *Versions) CheckUnchanged(info sdfs.FileInfo) (connector.InputFile, error) {
 	now := connector.InputFile{Name: info.Name, ID: info.ID, Generation: info.Generation, Size: info.Size}
 	if v == nil {
@@ -235,7 +242,8 @@ func (v *Versions) CheckUnchanged(info sdfs.FileInfo) (connector.InputFile, erro
 	return f, nil
 }
 
-// guardReplacement has the commit of a file refused if it takes the place of one that the graph reads, and that has changed since.
+// guardReplacement makes the commit of w fail if w replaces a file that the graph reads and that
+// file has changed since planning.
 func (v *Versions) guardReplacement(w *sdfs.Writer, mode connect.WriteMode) error {
 	if v == nil || !v.closed || mode != connect.Replace {
 		return nil
@@ -251,18 +259,19 @@ func (v *Versions) guardReplacement(w *sdfs.Writer, mode connect.WriteMode) erro
 	return nil
 }
 
-// versionOf returns the version of a file outside that is read; "": none was opened yet.
+// versionOf returns the pinned version of a remote file, or "" if no version is pinned yet.
 func (v *Versions) versionOf(address string) string {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return v.files[address].Version
 }
 
-// pin has a file outside read as this version from now on, or tells that it was another.
+// pin pins a remote file to a version. It returns external.ErrChanged if a different version is
+// already pinned.
 func (v *Versions) pin(address, version string, size int64) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	size = max(size, 0) // it may not be known
+	size = max(size, 0) // the size may be unknown
 	before, ok := v.files[address]
 	bothSizesKnown := before.Size > 0 && size > 0
 	if ok && (before.Version != version || before.Size != size && (version == "" || bothSizesKnown)) {
@@ -272,7 +281,7 @@ func (v *Versions) pin(address, version string, size int64) error {
 	return nil
 }
 
-// setOpened records whether what the query writes may depend on the content of an external file.
+// setOpened records whether the query's output may depend on the contents of a remote file.
 func (v *Versions) setOpened(address string, opened bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -297,14 +306,15 @@ func (v *Versions) noticeOf(address string) string {
 	return v.notices[address]
 }
 
-// openedVersion returns the version of an external file that the query has read.
+// openedVersion returns the version of a remote file that the query has read.
 func (v *Versions) openedVersion(address string) (version string, ok bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	return v.files[address].Version, v.opened[address]
 }
 
-// lastGeneration tells whether a file is to be read as it was before it was replaced or removed.
+// lastGeneration reports whether a file must be read as it was before it was replaced or removed,
+// and identifies that generation.
 func (v *Versions) lastGeneration(name string) (sdfs.LastGeneration, bool) {
 	if v == nil {
 		return sdfs.LastGeneration{}, false
@@ -315,7 +325,8 @@ func (v *Versions) lastGeneration(name string) (sdfs.LastGeneration, bool) {
 	return sdfs.LastGeneration{Name: name, ID: f.ID, Generation: f.Generation}, f.Left
 }
 
-// missingFileError tells why a file cannot be opened that could be before.
+// missingFileError converts a not-found error into a changed-file error if the file was opened
+// successfully earlier.
 func (v *Versions) missingFileError(name string, err error) error {
 	if v == nil || !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -328,7 +339,7 @@ func (v *Versions) missingFileError(name string, err error) error {
 	return err
 }
 
-// Equal tells whether both have the same contents of the same files.
+// Equal reports whether v and o have the same versions of the same files.
 func (v *Versions) Equal(o *Versions) bool {
 	if v == o {
 		return true
@@ -341,5 +352,5 @@ func (v *Versions) Equal(o *Versions) bool {
 }
 
 func changedFileError(name, change string) error {
-	return &connect.Error{File: name, Msg: "was " + change + " while the query began", Hint: "run it again", Err: connector.ErrChanged}
+	return &connect.Error{File: name, Msg: "was " + change + " while the query was starting", Hint: "run the query again", Err: connector.ErrChanged}
 }

@@ -20,7 +20,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestVersions opens a file twice while a query is planned: the second time it is what it was the first time, or another.
+// TestVersions opens a file twice during planning. The second open must return the same contents or
+// report a change.
 func TestVersions(t *testing.T) {
 	s, err := sdfs.Open(t.Context(), sdfs.Config{Dir: t.TempDir()})
 	if err != nil {
@@ -76,7 +77,8 @@ func TestVersions(t *testing.T) {
 	}
 }
 
-// TestGuardReplacement: a file that a planned query reads is replaced only if it still is what the query has read. Rows can be appended in any case.
+// An input file of a planned query can be replaced only if it is unchanged. Appending is always
+// allowed.
 func TestGuardReplacement(t *testing.T) {
 	s, err := sdfs.Open(t.Context(), sdfs.Config{Dir: t.TempDir()})
 	if err != nil {
@@ -113,7 +115,8 @@ func TestGuardReplacement(t *testing.T) {
 	}
 }
 
-// TestPinnedVersions: a file of another system is read in one version. Where the system tells none, its size does, as far as that is known.
+// A remote file is read at a single version. If the server reports no version, the size is used
+// instead, if known.
 func TestPinnedVersions(t *testing.T) {
 	for _, tc := range []struct {
 		version, laterVersion string
@@ -135,7 +138,7 @@ func TestPinnedVersions(t *testing.T) {
 	}
 }
 
-// TestWorkerStaysInStore: a part of a query on a server neither reads nor writes anything but the store, whatever its graph names.
+// A worker reads and writes only the store, regardless of the graph.
 func TestWorkerStaysInStore(t *testing.T) {
 	s, err := sdfs.Open(t.Context(), sdfs.Config{Dir: t.TempDir()})
 	if err != nil {
@@ -144,7 +147,7 @@ func TestWorkerStaysInStore(t *testing.T) {
 	defer s.Close()
 	o := NewWorkerOpener(s.Store, &dag.Graph{}, false)
 	schema, options := types.Schema{{Name: "n", Type: types.INT}}, connect.Options{Format: "csv"}
-	for path, want := range map[string]string{"./a.csv": "is on the disk of a machine", "/etc/hostname": "is on the disk of a machine", "s3://b/a.csv": "is outside of the cluster", "a.csv": "the query's plan does not say which files that is"} {
+	for path, want := range map[string]string{"./a.csv": "is on the disk of a machine", "/etc/hostname": "is on the disk of a machine", "s3://b/a.csv": "is outside of the cluster", "a.csv": "the query plan lists no files for this path"} {
 		_, reading := o.OpenSource(t.Context(), path, options)
 		_, writing := o.NewSink(t.Context(), path, schema, options)
 		_, together := o.NewJoint(t.Context(), path, schema, options, connect.BySplit, []int{0, 1})
@@ -166,7 +169,8 @@ func TestWorkerStaysInStore(t *testing.T) {
 	}
 }
 
-// TestMemoryTables: an epoch reads what the one before has written, up to the limit of all tables together, until its context ends.
+// An epoch reads the tables of the previous epoch, subject to the total size limit and to
+// cancellation.
 func TestMemoryTables(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)
@@ -227,7 +231,7 @@ func TestMemoryTables(t *testing.T) {
 	}
 }
 
-// TestMetadataOfTwoScans: a graph carries what planning has found in the files of a pattern only if all scans have found the same.
+// A graph carries the file metadata of a glob only if all scans agree on it.
 func TestMetadataOfTwoScans(t *testing.T) {
 	of := func(length int64) []*multi.FileMetadata { return []*multi.FileMetadata{{Length: length}} }
 	for name, tc := range map[string]struct {
@@ -244,13 +248,14 @@ func TestMetadataOfTwoScans(t *testing.T) {
 		}
 		sent := versionsOf(&dag.Graph{Inputs: in})
 		sent.RecordMetadata("*", of(9))
-		if got := sent.looks["*"]; !slices.Equal(got, in[0].Looks) {
+		if got := sent.metadata["*"]; !slices.Equal(got, in[0].Looks) {
 			t.Errorf("%s: a server has changed the findings to %v", name, got)
 		}
 	}
 }
 
-// TestMatchesOfVersions: versions differ where a pattern matches other files, and a graph needs all of these.
+// Versions differ if a glob matches different files, and a graph requires a version for every
+// match.
 func TestMatchesOfVersions(t *testing.T) {
 	one, other := NewVersions(), NewVersions()
 	one.recordMatches("*", []string{"a"})

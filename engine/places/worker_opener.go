@@ -13,10 +13,10 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// WorkerOpener opens the files that another process's graph names, for a process that runs a part of
-// it. It reads the files of the graph's Inputs, in the store and in systems outside, as they were when it was
-// planned, writes files of the store, and touches nothing else: not the disk of
-// its machine, nor, unless they are allowed, programs. It implements task.Opener.
+// A WorkerOpener opens files for a process that runs part of a graph planned by another process. It
+// reads the stored and remote files in the graph's Inputs at their planned versions, and writes
+// files to the store. It never accesses the local disk, and runs programs only if they are allowed.
+// It implements task.Opener.
 type WorkerOpener struct {
 	store    *Store
 	seen     *Versions
@@ -27,26 +27,27 @@ type WorkerOpener struct {
 // Graph is the part of a stage graph that a WorkerOpener needs.
 type Graph interface{ InputFiles() []connector.Input }
 
-// NewWorkerOpener returns an opener for a graph that passes Check, over a store that stays the caller's.
+// NewWorkerOpener returns an opener for a graph that has passed Check. The caller retains ownership
+// of files.
 func NewWorkerOpener(files *sdfs.Store, g Graph, programs bool) *WorkerOpener {
 	return &WorkerOpener{store: &Store{given: files, Remote: true}, seen: versionsOf(g), programs: programs}
 }
 
-// RememberRanges has the sources remember the ranges of columns in r, for all graphs of a server.
+// RememberRanges makes sources cache column value ranges in r, which all graphs on a server share.
 func (o *WorkerOpener) RememberRanges(r *connect.SplitRanges) *WorkerOpener {
 	o.store.ranges = r
 	return o
 }
 
-// Reach has the graph read from systems outside by way of clients that all graphs of a server share. Without it there are none.
+// Reach makes the graph read remote storage through clients, which all graphs on a server share.
+// Without this call, remote storage is not accessible.
 func (o *WorkerOpener) Reach(clients *ExternalClients) *WorkerOpener {
 	o.store.clients = clients
 	return o
 }
 
-// OpenSource implements task.Opener. A file that is not the one any more for
-// which the graph was made is an error that matches connector.ErrChanged. The end of ctx
-// ends what waits for bytes of the source.
+// OpenSource implements task.Opener. If a file has changed since the graph was planned, the error
+// matches connector.ErrChanged. Canceling ctx interrupts blocked reads of the source.
 func (o *WorkerOpener) OpenSource(ctx context.Context, path string, options connect.Options) (connect.Source, error) {
 	if !registry.Lookup(path).Files && o.store.clients != nil {
 		c, err := o.store.clients.connector(path)
@@ -59,8 +60,8 @@ func (o *WorkerOpener) OpenSource(ctx context.Context, path string, options conn
 	if err != nil {
 		return nil, err
 	}
-	if names, _ := o.seen.filesBehind(path); len(names) == 0 {
-		return nil, &connect.Error{File: path, Msg: "the query's plan does not say which files that is"}
+	if names, _ := o.seen.matchedFiles(path); len(names) == 0 {
+		return nil, &connect.Error{File: path, Msg: "the query plan lists no files for this path"}
 	}
 	_, src, err := Open(ctx, p, path, options)
 	return src, err
@@ -86,11 +87,11 @@ func (o *WorkerOpener) NewJoint(ctx context.Context, path string, schema types.S
 
 func (o *WorkerOpener) place(ctx context.Context, path string) (Place, error) {
 	if connect.IsLocal(path) {
-		return nil, &connect.Error{File: path, Msg: "is on the disk of a machine, which a query of a cluster does not touch", Hint: "name a file of SDFS"}
+		return nil, &connect.Error{File: path, Msg: "a query on a cluster cannot access local files", Hint: "use a file in the file store instead"}
 	}
 	if connect.IsExternal(path) {
 		if o.store.clients == nil {
-			return nil, &connect.Error{File: secrets.Mask(path), Msg: "is outside of the cluster, and its servers read nothing there", Hint: "restart the servers: they are of an earlier version"}
+			return nil, &connect.Error{File: secrets.Mask(path), Msg: "these servers cannot read from outside the cluster", Hint: "the servers are from an earlier release; restart them"}
 		}
 		return newExternalPlace(ctx, o.store.clients, path, o.seen, nil)
 	}
@@ -102,14 +103,14 @@ func (o *WorkerOpener) StartProgram(ctx context.Context, p *connect.Program, mem
 	return startProgram(ctx, p, mem, o.programs)
 }
 
-// Commit implements task.Opener. It makes nothing visible: the files of the sinks
-// wait for the other parts of the query, and for the caller, which takes them by Writers.
+// Commit implements task.Opener. It publishes nothing. The caller takes the files with TakeWriters
+// and commits them once all parts of the query have finished.
 func (o *WorkerOpener) Commit(context.Context) error { return nil }
 
-// TakeWriters hands over the files whose sinks have committed, in that order. They
-// are the caller's from then on, to commit or to abort.
+// TakeWriters returns the files whose sinks have committed, in commit order. The caller takes
+// ownership and must commit or abort them.
 func (o *WorkerOpener) TakeWriters() []*sdfs.Writer { return o.batch.takeWriters() }
 
-// Abort gives up the files whose sinks have committed and that Writers has not
-// handed over. It may come at any time, and more than once.
+// Abort discards the committed sinks' files that TakeWriters has not returned. It may be called at
+// any time and more than once.
 func (o *WorkerOpener) Abort() error { return o.batch.abort() }

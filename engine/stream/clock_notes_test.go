@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// TestClockNotesOfEarlierVersions: what an earlier version has kept of a stream's clock may lack columns.
+// Clock statistics written by earlier releases may lack columns.
 func TestClockNotesOfEarlierVersions(t *testing.T) {
 	names := array.NewStringBuilder(memory.DefaultAllocator)
 	names.Append("a.log")
@@ -38,7 +38,6 @@ func TestClockNotesOfEarlierVersions(t *testing.T) {
 	}
 }
 
-// noticeCounter is a handler that counts notices.
 type noticeCounter struct {
 	Output
 	notices int
@@ -46,7 +45,7 @@ type noticeCounter struct {
 
 func (h *noticeCounter) Notice(string) { h.notices++ }
 
-// TestNoticeOfLateRows: a session is told of late rows once. A job counts them in its status instead.
+// A session gets one notice about late rows. A job counts them in its status instead.
 func TestNoticeOfLateRows(t *testing.T) {
 	for want, cfg := range []streamConfig{{report: func(*continuousQuery) {}}, {}} {
 		h := &noticeCounter{}

@@ -19,35 +19,39 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// FirstEpoch returns the epoch with which statements are bound before any has run.
+// FirstEpoch returns the epoch used to bind statements before any epoch has run.
 func FirstEpoch(isJob bool) analyze.Epoch {
 	return analyze.Epoch{Watermark: analyze.NoWatermark, First: true, Counts: isJob}
 }
 
-// newStreamConfig returns where a statement keeps its state between epochs. A statement that writes into the store goes on, when it is run again, from where it was
-// stopped. It is recognised by its text without the options of its files, which may have to be changed before it can go on.
-// A query over a pipe keeps no state and begins anew, as the bytes that it has read are gone.
+// newStreamConfig determines where a statement keeps its state between epochs.
+//
+// A statement that writes to the store resumes where it stopped when it is run again. It is
+// identified by its text without file options, because the user may have to change those options
+// before it can continue. A query over a pipe has no checkpoint and always restarts, because the
+// bytes that it read are gone.
 func newStreamConfig(env Env, q *analyze.Query, piped bool) streamConfig {
 	if j := env.Job; j != nil {
-		return streamConfig{folder: j.Folder, isStored: true, drain: j.Drain, report: func(st *continuousQuery) { j.Report(st.status(time.Now())) }}
+		return streamConfig{dir: j.Folder, isStored: true, drain: j.Drain, report: func(st *continuousQuery) { j.Report(st.status(time.Now())) }}
 	}
 	goesOn := q.Stream.Limit < 0 && !piped
 	if t := q.Plan.Target; t != nil && t.Options.Roll != "" && !goesOn {
-		return streamConfig{folder: places.StreamFolder + "session-" + strconv.FormatUint(rand.Uint64(), 36) + "/", isStored: true, isTemporary: true}
+		return streamConfig{dir: places.StreamFolder + "session-" + strconv.FormatUint(rand.Uint64(), 36) + "/", isStored: true, isTemporary: true}
 	} else if t != nil && (registry.Lookup(t.Path).Checkpointed || t.Options.Roll != "") && goesOn {
 		return streamConfig{
-			folder:  streamFolder(withoutOptions(env.Text), env.Params, slices.Sorted(slices.Values(q.Stream.Paths))),
-			earlier: streamFolder(env.Text, env.Params, q.Stream.Paths), isStored: true, startOver: q.Stream.Anew,
+			dir:     streamDir(withoutOptions(env.Text), env.Params, slices.Sorted(slices.Values(q.Stream.Paths))),
+			earlier: streamDir(env.Text, env.Params, q.Stream.Paths), isStored: true, startOver: q.Stream.Anew,
 		}
 	}
-	if env.Remote && q.Stream.Keeps { // others run its epochs
-		return streamConfig{folder: places.StreamFolder + "session-" + strconv.FormatUint(rand.Uint64(), 36) + "/"}
+	if env.Remote && q.Stream.Keeps { // the epochs run on other machines
+		return streamConfig{dir: places.StreamFolder + "session-" + strconv.FormatUint(rand.Uint64(), 36) + "/"}
 	}
 	return streamConfig{}
 }
 
-// streamFolder returns the folder for a text, with the session's parameters and the paths that it follows.
-func streamFolder(text string, params map[string]string, paths []string) string {
+// streamDir returns the state directory for a query, derived from its text, its parameters and the
+// paths that it follows.
+func streamDir(text string, params map[string]string, paths []string) string {
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%q", text)
 	for _, name := range slices.Sorted(maps.Keys(params)) {
@@ -61,13 +65,13 @@ func streamFolder(text string, params map[string]string, paths []string) string 
 	return places.StreamFolder + hex.EncodeToString(sum.Sum(nil)[:8]) + "/"
 }
 
-// withoutOptions returns the words of a statement without the options of its files: these are the parentheses behind a path, and nothing else
-// has such.
+// withoutOptions returns the tokens of a statement without its file options. Only file options
+// appear in parentheses directly after a path.
 func withoutOptions(text string) string {
 	toks, _ := lex.Tokens("", text)
 	toks = slices.DeleteFunc(toks, func(t lexer.Token) bool { return t.Type == lex.Comment || t.EOF() })
 	var words []string
-	depth := 0 // of parentheses in options
+	depth := 0 // parenthesis depth within options
 	for i, t := range toks {
 		opens := t.Value == "(" && (depth > 0 || i > 0 && (toks[i-1].Type == lex.String || toks[i-1].Type == lex.Param))
 		switch {

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// TestPlaceOfStreamState: only a query without LIMIT and without a pipe keeps a state by which it goes on. Others need a folder if servers run their epochs.
+// Only a query without a LIMIT or a pipe has resumable state. Other queries need a state directory
+// only if servers run their epochs.
 func TestPlaceOfStreamState(t *testing.T) {
 	file, rolled := &logical.Target{Path: "out.csv"}, &logical.Target{Path: "out/", Options: connect.Options{Roll: "1h"}}
 	type place struct{ hasFolder, isStored, isTemporary bool }
@@ -30,13 +31,14 @@ func TestPlaceOfStreamState(t *testing.T) {
 	} {
 		q := &analyze.Query{Plan: &logical.Sink{Target: tc.target}, Stream: &tc.stream}
 		cfg := newStreamConfig(Env{Remote: tc.remote}, q, tc.piped)
-		if got := (place{cfg.folder != "", cfg.isStored, cfg.isTemporary}); got != tc.want {
+		if got := (place{cfg.dir != "", cfg.isStored, cfg.isTemporary}); got != tc.want {
 			t.Errorf("%s: %+v, not %+v", name, got, tc.want)
 		}
 	}
 }
 
-// TestWithoutOptions: only the parentheses directly behind a path or a parameter are left out of the text by which a query is recognised.
+// Only parentheses directly after a path or a parameter are omitted from the text that identifies a
+// query.
 func TestWithoutOptions(t *testing.T) {
 	for _, tc := range []struct {
 		one, other string
@@ -53,7 +55,7 @@ func TestWithoutOptions(t *testing.T) {
 	}
 }
 
-// TestStreamName: a query that follows its sources is known by its words without the options of its files.
+// A continuous query is identified by its tokens, excluding file options.
 func TestStreamName(t *testing.T) {
 	for text, want := range map[string]string{
 		"FROM 'a.csv' (on_error = 'skip', columns = (n INT)) FOLLOW -- new rows\nINTO 'b.csv' (mode = 'append')": "FROM 'a.csv' FOLLOW INTO 'b.csv'",

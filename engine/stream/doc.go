@@ -1,49 +1,60 @@
-// Package stream runs continuous queries: epochs, checkpoints, watermarks and the outbox.
+// Package stream runs continuous queries. It implements epochs, checkpoints, watermarks and the
+// outbox.
 //
-// A statement with FOLLOW runs in epochs. Each is a bounded query, which a [Host] plans and runs, over
-// the splits that the sources' connectors have found since the previous one (connector.Follower).
+// A statement with FOLLOW runs in epochs. Each epoch is a bounded query over the splits that the
+// sources' connectors have found since the previous epoch (see connector.Follower). A [Host] plans
+// and runs that query.
 //
-//   - Flow (planner/analyze/flow.go) says for each table which rows an epoch brings: all, new ones, those of closed windows,
-//     or all as they are now. It decides which verbs fit.
-//   - logical.Resume marks an aggregate that goes on from epoch to epoch: it merges kept and new states, yields closed
-//     windows or all groups, and writes what the next epoch needs (planner/dag/build_continuous.go). States of DISTINCT,
-//     mode and quantiles have each value once. Where the order of rows matters, one task merges the states in their order.
-//   - logical.Clock notes the latest event time and the number of rows for each file, separates late rows, and counts those
-//     without a time and those dated after the machine's clock. It runs at the position of EVENT TIME.
-//   - Files of jobs are read from their texts (planner/jobfiles), so that no two jobs write one file.
-//   - The frontier (frontier.go) is how far the query has read. resume.go goes on from it. Without a
-//     file of the store to write, all this stays in memory (engine/places/memory_tables.go).
+//   - Flow (planner/analyze/flow.go) specifies which rows each relation yields in an epoch: all
+//     rows, new rows, the rows of closed windows, or the current version of an updating result. It
+//     determines which verbs are allowed.
+//   - logical.Resume marks an aggregate that continues across epochs. It merges saved and new
+//     states, emits closed windows or all groups, and writes the state for the next epoch
+//     (planner/dag/build_continuous.go). The states of DISTINCT, mode and quantiles store each
+//     value once. If row order matters, a single task merges the states in order.
+//   - logical.Clock records the latest event time and the row count of each file, separates late
+//     rows, and counts rows that have no event time or are dated in the future. It runs where EVENT
+//     TIME appears in the pipeline.
+//   - The files of a job are derived from its text (planner/jobfiles), so that no two jobs write
+//     the same file.
+//   - The frontier (frontier.go) records how far the query has read, and resume.go resumes from it.
+//     If the query does not write to the store, its state stays in memory
+//     (engine/places/memory_tables.go).
 //
-// docs/CLUSTER.md has how a cluster keeps such queries running.
+// docs/CLUSTER.md describes how a cluster keeps continuous queries running.
 //
-// # Which rows are late
+// # Late rows
 //
-//   - The watermark of a file is the latest time in it less the duration of WATERMARK (default 0). The query's watermark is
-//     the lowest of its files' watermarks. It never goes back.
-//   - A window is closed when the watermark has passed its end.
-//   - A row is late if it belongs to closed windows only. A row without a time is in no window. Both are counted, a notice
-//     reports them, and they go to LATE INTO with all columns, the time as it was read.
-//   - A file without new rows for the duration of IDLE (default one minute) no longer holds the watermark back. Nor does one
-//     that was rotated away.
-//   - A time that is later than the machine's clock by more than AHEAD (default one hour) does not move the watermark: one
-//     row with a wrong date would close the windows of all others. It is counted, and a notice reports it. For generated
-//     data from the future write AHEAD 3650d, or its windows stay open until the source ends or the job is drained. The
-//     clock is UTC, or local time if that is later.
+//   - A file's watermark is its latest event time minus the WATERMARK duration (default 0). The
+//     query's watermark is the minimum over its files, and never decreases.
+//   - A window closes when the watermark passes its end.
+//   - A row is late if all of its windows are closed. A row without an event time belongs to no
+//     window. Both kinds are counted, reported in a notice, and written to LATE INTO with all
+//     columns and the original time value.
+//   - A file stops holding back the watermark when it has been rotated or has had no new rows for
+//     the IDLE duration (default one minute).
+//   - An event time that is ahead of the machine's clock by more than the AHEAD duration (default
+//     one hour) does not advance the watermark. Otherwise one row with a wrong date would close all
+//     windows. Such rows are counted and reported in a notice. For generated data with future
+//     dates, use AHEAD 3650d, or the windows stay open until the source ends or the job is drained.
+//     The machine's clock is UTC or local time, whichever is later.
 //
-// # Exactly once
+// # Exactly-once processing
 //
-// A query runs in epochs. Each reads the rows added since the last one, and saves its output in the file store together with
-// its reading position.
+// Each epoch reads the rows added since the previous epoch, and commits its output to the file
+// store together with its read position.
 //
-// After a stop, the same text
+// When a stopped query is run again with the same text:
 //
-//   - continues if it writes INTO a file of the store, also with changed options of its source files; with (mode =
-//     'replace') it restarts. The folder of the source files may have another name or disk by then
-//   - restarts if it writes to a terminal, a pipe or a local file, or has a LIMIT. It appends to the file unless (mode =
-//     'replace') is given, and a notice names the file if that has rows
+//   - It resumes if it writes INTO a file in the store, even if the options of its source files
+//     have changed or their directory was renamed or moved to another disk. With (mode = 'replace')
+//     it restarts instead.
+//   - It restarts if it writes to a terminal, a pipe or a local file, or has a LIMIT. It appends to
+//     the file unless (mode = 'replace') is given, and emits a notice if the file already has rows.
 //
 // An edited query also restarts from the beginning.
 //
-// Without a cluster, a query that writes into the store holds it: no other process can read it there. The state of such a
-// query is below system/streams/ in the store, that of a job below system/jobs/.
+// Without a cluster, a query that writes to the store locks it, so other processes cannot read the
+// store. The state of such a query is stored under system/streams/, and the state of a job under
+// system/jobs/.
 package stream

@@ -19,7 +19,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// runEpoch runs an epoch.
+// runEpoch binds, runs and commits one epoch.
 func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 	next := st.epoch
 	next.Time, next.Watermark = now, st.watermark(now)
@@ -29,14 +29,14 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 	}
 	q, ok := meaning.(*analyze.Query)
 	if !ok || q.Stream == nil {
-		return errkind.Internal.New("internal: a query that follows its sources has become another")
+		return errkind.Internal.New("internal: a continuous query was rebound as a different kind of statement")
 	}
 	var at frontier
 	if st.cfg.isStored {
-		st.advanceSources() // as the frontier has it; if the epoch fails the query ends
-		path := st.cfg.folder + frontierName
+		st.advanceSources() // the frontier records the new positions; a failed epoch ends the query
+		path := st.cfg.dir + frontierName
 		if st.outbox != nil {
-			q.Plan.Target = st.outbox.fileOfEpoch(st.cfg.folder, st.total.Epochs+1, now)
+			q.Plan.Target = st.outbox.fileOfEpoch(st.cfg.dir, st.total.Epochs+1, now)
 		}
 		if at, err = st.currentFrontier(next.Watermark); err != nil {
 			return err
@@ -61,7 +61,7 @@ func (st *continuousQuery) runEpoch(ctx context.Context, now time.Time) error {
 	next.First, next.Rows, next.Given = false, false, next.Given+countResultRows(done, q.Plan.Target)
 	st.epoch = next
 	st.addCounts(done)
-	if st.env.Job != nil && done.Skipped+done.Nulled > 0 { // otherwise these are reported only at the end
+	if st.env.Job != nil && done.Skipped+done.Nulled > 0 { // otherwise these counts are reported only at the end
 		at.Total.Read += done.Skipped
 		at.Total.Skipped += done.Skipped
 		at.Total.Nulled += done.Nulled
@@ -109,7 +109,7 @@ func (st *continuousQuery) runEpochQuery(ctx context.Context, q *analyze.Query) 
 	return done, err
 }
 
-// bytesToRead returns how much the current epoch reads.
+// bytesToRead returns the input size of the current epoch.
 func (st *continuousQuery) bytesToRead() (sum int64) {
 	for _, path := range st.info.Paths {
 		sum += connect.SizeOf(st.sources.follows[path].splits)
@@ -117,7 +117,8 @@ func (st *continuousQuery) bytesToRead() (sum int64) {
 	return sum
 }
 
-// countResultRows counts the rows that an epoch gave, or wrote into the file of INTO: not into others beside it.
+// countResultRows counts the rows that an epoch returned or wrote to its INTO target, excluding any
+// other files.
 func countResultRows(done Outcome, target *logical.Target) int64 {
 	rows := done.RowsOut
 	for _, w := range done.Written {
@@ -139,7 +140,7 @@ func (st *continuousQuery) addCounts(done Outcome) {
 	t.Nulled += done.Nulled
 }
 
-// reportCounts says in the end what became of the rows.
+// reportCounts emits the final notice with the query's row counts.
 func (st *continuousQuery) reportCounts() {
 	t := st.total
 	text := "read " + human.Count(t.Read, "row")
@@ -147,7 +148,7 @@ func (st *continuousQuery) reportCounts() {
 		text += fmt.Sprintf(", %s late", human.Thousands(t.Late))
 	}
 	if t.Untimed > 0 {
-		text += fmt.Sprintf(", %s without a time", human.Thousands(t.Untimed))
+		text += fmt.Sprintf(", %s without an event time", human.Thousands(t.Untimed))
 	}
 	if t.Skipped > 0 {
 		text += fmt.Sprintf(", %s skipped (on_error = 'skip')", human.Thousands(t.Skipped))
@@ -160,7 +161,8 @@ func (st *continuousQuery) reportCounts() {
 	}
 }
 
-// isFileChange tells whether an epoch failed since a file was changed while it was read. The next one finds it as it is.
+// isFileChange reports whether an epoch failed because a file changed while it was being read. The
+// next epoch sees the new version.
 func isFileChange(err error) bool {
 	for _, kind := range []error{dag.ErrChanged, sdfs.ErrConflict, follow.ErrTruncated, io.ErrUnexpectedEOF} {
 		if errors.Is(err, kind) {
@@ -170,26 +172,28 @@ func isFileChange(err error) bool {
 	return false
 }
 
-// maxRetryTime is how long a joined table may be unreadable: some programs write a file in place.
+// maxRetryTime is how long a joined table may be unreadable before the query fails. Some programs
+// rewrite files in place.
 const maxRetryTime = 3 * time.Second
 
-// recordFailure notes since when epochs fail, and reports whether this one may be tried again: files changed under it and no rows were shown yet, or a table
-// could not be read for a moment.
+// recordFailure tracks how long epochs have been failing and reports whether the epoch can be
+// retried. It can be retried if a table was briefly unreadable, or if a file changed before any
+// rows were emitted.
 func (st *continuousQuery) recordFailure(err error, now time.Time) bool {
 	if err == nil {
-		st.trouble = time.Time{}
+		st.failingSince = time.Time{}
 		return false
 	}
 	if !errors.As(err, new(*epochPlanError)) && (st.cfg.isStored || st.out.open || !isFileChange(err)) {
 		return false
 	}
-	if st.trouble.IsZero() {
-		st.trouble = now
+	if st.failingSince.IsZero() {
+		st.failingSince = now
 	}
-	return !st.epoch.First && now.Sub(st.trouble) < maxRetryTime
+	return !st.epoch.First && now.Sub(st.failingSince) < maxRetryTime
 }
 
-// epochPlanError is an error of planning an epoch.
+// An epochPlanError is an error that occurred while planning an epoch.
 type epochPlanError struct{ error }
 
 func (u *epochPlanError) Unwrap() error { return u.error }

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// screen is a sink that counts the rows that it shows.
+// screen is a sink that counts rows.
 type screen struct {
 	connect.Sink
 	rows int
@@ -24,7 +24,8 @@ func (s *screen) Write(_ []arrow.Array, rows int) error {
 	return nil
 }
 
-// TestRepeatedEpochs: an epoch is tried again while a file that it reads changes, but not for long, and not after rows of it were shown, which would come twice.
+// An epoch is retried for a limited time while an input file is changing. It is not retried after
+// it has emitted rows, which would duplicate them.
 func TestRepeatedEpochs(t *testing.T) {
 	const most = maxRetryTime
 	now := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC)
@@ -33,7 +34,7 @@ func TestRepeatedEpochs(t *testing.T) {
 		err           error
 		bytes         int64
 		first, stored bool
-		after         time.Duration // since the first trouble
+		after         time.Duration // time since the first failure
 		want          bool
 	}{
 		"a file has changed":                       {err: change, bytes: maxHeldEpochBytes, want: true},
@@ -65,13 +66,12 @@ func TestRepeatedEpochs(t *testing.T) {
 		if got := st.recordFailure(tc.err, now.Add(tc.after)); got != tc.want {
 			t.Errorf("%s: %v, not %v", name, got, tc.want)
 		}
-		if st.recordFailure(nil, now) || !st.trouble.IsZero() {
+		if st.recordFailure(nil, now) || !st.failingSince.IsZero() {
 			t.Errorf("%s: the trouble is over", name)
 		}
 	}
 }
 
-// TestBytesOfEpoch: an epoch reads the new bytes of all files of all its sources.
 func TestBytesOfEpoch(t *testing.T) {
 	st := &continuousQuery{info: &analyze.Stream{Paths: []string{"a*", "b"}}, sources: &Sources{follows: map[string]*followedPath{
 		"a*": {splits: []connect.TableSplit{{Bytes: 1}, {Bytes: 20}}}, "b": {splits: []connect.TableSplit{{Bytes: 300}}},

@@ -14,25 +14,26 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// eventClock is the progress of event time in a source. Each file has its own: one that is read ahead must not make the rows of others late.
+// An eventClock tracks the progress of event time in a source. It tracks each file separately, so
+// that a file that is further ahead does not make the rows of other files late.
 type eventClock struct {
 	analyze.Clock
 	files  map[string]*fileEventClock
-	latest int64 // of all files, µs
+	latest int64 // latest event time across all files, in µs
 }
 
 type fileEventClock struct {
-	latest int64     // NoWatermark: no row with a time has been read
-	active time.Time // when something was found in it last
+	latest int64     // NoWatermark until a row with an event time is read
+	active time.Time // when new data was last found
 	ended  bool
-	unread bool // an epoch still has to read what was found
+	unread bool // new data has been found but not read yet
 }
 
 func newClock(c analyze.Clock) *eventClock {
 	return &eventClock{Clock: c, files: map[string]*fileEventClock{}, latest: analyze.NoWatermark}
 }
 
-// markActiveFiles notes in which files something was found.
+// markActiveFiles records which files have new data.
 func (c *eventClock) markActiveFiles(found []connect.TableSplit, now time.Time) {
 	if !c.Event {
 		return
@@ -50,7 +51,7 @@ func (c *eventClock) markActiveFiles(found []connect.TableSplit, now time.Time) 
 	}
 }
 
-// advance takes down the latest time of a file's rows.
+// advance records the latest event time of a file's rows.
 func (c *eventClock) advance(file string, latest int64) {
 	c.latest = max(c.latest, latest)
 	if f := c.files[file]; f != nil {
@@ -58,7 +59,8 @@ func (c *eventClock) advance(file string, latest int64) {
 	}
 }
 
-// untilNextIdle returns the time until the next file without news does not hold up the watermark any more.
+// untilNextIdle returns the time until the next file becomes idle and stops holding back the
+// watermark.
 func (c *eventClock) untilNextIdle(now time.Time) (d time.Duration, ok bool) {
 	for _, f := range c.files {
 		if left := c.Idle - now.Sub(f.active); left > 0 && !f.ended && (!ok || left < d) {
@@ -68,7 +70,8 @@ func (c *eventClock) untilNextIdle(now time.Time) (d time.Duration, ok bool) {
 	return d, ok
 }
 
-// watermark is the time before which no row is waited for, and whether any file is waited for: not for those without news, nor for those that have ended.
+// watermark returns the source's watermark, and reports whether any file is holding it back. Idle
+// and ended files do not hold it back.
 func (c *eventClock) watermark(now time.Time) (at int64, waits bool) {
 	least := c.latest
 	for name, f := range c.files {
@@ -87,10 +90,11 @@ func (c *eventClock) watermark(now time.Time) (at int64, waits bool) {
 	return least - c.Delay.Microseconds(), waits
 }
 
-// readClockNotes reads the notes that the epoch has made of its rows.
+// readClockNotes reads the per-file event time statistics that the epoch wrote, and updates the
+// clocks and counters.
 func (st *continuousQuery) readClockNotes(ctx context.Context) error {
-	var now clockNote     // the sums over all clocks
-	var aheadBefore int64 // rows dated ahead of which another clock follows: most are the same
+	var now clockNote     // totals over all clocks
+	var aheadBefore int64 // future-dated rows seen by superseded clocks; mostly the same rows
 	before := st.total.Read
 	for _, c := range st.clocks {
 		src, err := st.state.open(ctx, c.Notes)
@@ -132,45 +136,47 @@ func (st *continuousQuery) readClockNotes(ctx context.Context) error {
 	return nil
 }
 
-// RecentRows counts the last rows of a job, and how many of them were late.
+// RecentRows counts a job's most recent rows and how many of them were late.
 type RecentRows struct{ Read, Late int64 }
 
-// maxRecentRows bounds the rows that count as recent.
+// maxRecentRows is the number of rows that count as recent.
 const maxRecentRows = 1000
 
 func (r *RecentRows) add(read, late int64) {
-	if sum := r.Read + read; sum > maxRecentRows { // earlier rows count less with each that comes
+	if sum := r.Read + read; sum > maxRecentRows { // decay the weight of older rows
 		share := float64(maxRecentRows) / float64(sum)
 		r.Read, r.Late, read, late = int64(float64(r.Read)*share), int64(float64(r.Late)*share), int64(float64(read)*share), int64(float64(late)*share)
 	}
 	r.Read, r.Late = r.Read+read, r.Late+late
 }
 
-// reportedRowKinds are the kinds of rows that the user has been told of: once is enough.
+// reportedRowKinds records which notices have been emitted, so that each appears only once.
 type reportedRowKinds struct{ late, untimed, ahead bool }
 
-// reportUnusedRows tells of rows that are in no result, or do not move the watermark. A job counts them.
+// reportUnusedRows emits notices about rows that are not in any result or do not advance the
+// watermark. Jobs only count such rows.
 func (st *continuousQuery) reportUnusedRows(n clockNote) {
-	tell := func(rows int64, told *bool, format string, args ...any) {
-		if rows > 0 && !*told && st.cfg.report == nil {
-			*told = true
+	notify := func(rows int64, reported *bool, format string, args ...any) {
+		if rows > 0 && !*reported && st.cfg.report == nil {
+			*reported = true
 			st.h.Notice(human.Count(rows, "row") + " " + fmt.Sprintf(format, args...))
 		}
 	}
-	tell(n.late, &st.told.late, "late: the windows had closed; LATE INTO keeps such rows, a longer WATERMARK waits for them")
-	tell(n.untimed, &st.told.untimed, "without a time: in no window; LATE INTO keeps such rows")
+	notify(n.late, &st.reported.late, "arrived after the window closed; use LATE INTO to keep late rows, or a longer WATERMARK to wait for them")
+	notify(n.untimed, &st.reported.untimed, "had no event time and went into no window; use LATE INTO to keep such rows")
 	ahead := time.Until(time.UnixMicro(n.furthest))
-	tell(n.ahead, &st.told.ahead, "dated after this machine's clock, up to %s: no window closes by them, unless EVENT TIME … AHEAD %dd says that such times are right",
+	notify(n.ahead, &st.reported.ahead, "had a timestamp in the future, up to %s, and did not advance the watermark; use EVENT TIME … AHEAD %dd if such timestamps are correct",
 		time.UnixMicro(n.furthest).UTC().Format("2006-01-02T15:04:05Z"), int64(ahead.Hours()/24)+1)
 }
 
-// clockNote is a row of a clock's notes: see logical.ClockSchema. Earlier versions wrote the first four columns.
+// A clockNote is one row of a clock's statistics; see logical.ClockSchema. Earlier releases wrote
+// only the first four columns.
 type clockNote struct {
 	file                                         string
 	latest, rows, late, untimed, ahead, furthest int64
 }
 
-// forEachClockNote reads the rows of a clock's notes.
+// forEachClockNote calls f for each row of a clock's statistics, and closes src.
 func forEachClockNote(src connect.Source, f func(clockNote)) (err error) {
 	defer func() { err = errors.Join(err, src.Close()) }()
 	splits, err := src.Splits(0)

@@ -19,7 +19,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestWatermark: a watermark waits for each file that may still have rows before it, and for no other.
+// The watermark is held back only by files that may still have earlier rows.
 func TestWatermark(t *testing.T) {
 	now := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC)
 	a := newClock(analyze.Clock{Path: "a", Event: true, Delay: 5 * time.Microsecond, Idle: time.Minute})
@@ -65,7 +65,8 @@ func TestWatermark(t *testing.T) {
 	want("it never goes back", 200)
 }
 
-// TestClockNotes: what became of the rows of an epoch is the sum over all notes of all its clocks. Rows dated ahead count once where several clocks note the same ones.
+// An epoch's counters are summed over the statistics of all clocks. Future-dated rows count once
+// even if several clocks see them.
 func TestClockNotes(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)
@@ -128,7 +129,7 @@ func TestClockNotes(t *testing.T) {
 	}
 }
 
-// notices keeps what a handler is told.
+// notices is an Output that records notices.
 type notices struct {
 	Output
 	list []string
@@ -136,7 +137,8 @@ type notices struct {
 
 func (n *notices) Notice(text string) { n.list = append(n.list, text) }
 
-// TestIdleFiles: a query wakes when the first file that has not ended is idle. An idle file keeps its time, and holds the watermark back once it grows.
+// A query wakes up when the first unfinished file becomes idle. An idle file keeps its event time
+// and holds back the watermark again when it grows.
 func TestIdleFiles(t *testing.T) {
 	now := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC)
 	c := newClock(analyze.Clock{Event: true, Idle: time.Minute})
@@ -145,7 +147,7 @@ func TestIdleFiles(t *testing.T) {
 		c.markActiveFiles([]connect.TableSplit{{Partition: name, Bytes: 1, Last: i == 0}}, now.Add(time.Duration(i)*time.Second))
 		c.advance(name, int64(100+i))
 	}
-	for range 10 { // the files come in any order
+	for range 10 { // map iteration order is random
 		if d, ok := c.untilNextIdle(now.Add(50 * time.Second)); !ok || d != 11*time.Second {
 			t.Fatalf("the next file is idle in %v, %v", d, ok)
 		}
@@ -160,7 +162,7 @@ func TestIdleFiles(t *testing.T) {
 	}
 }
 
-// TestEpochsOfProcessingTime: without new rows an epoch runs only when the machine's clock has closed a window.
+// Without new rows, an epoch runs only when processing time closes a window.
 func TestEpochsOfProcessingTime(t *testing.T) {
 	last := time.Date(2026, 1, 1, 10, 0, 20, 0, time.UTC)
 	st := &continuousQuery{held: true, info: &analyze.Stream{Step: time.Minute.Microseconds()}, epoch: analyze.Epoch{Time: last, Watermark: analyze.NoWatermark}}

@@ -13,12 +13,13 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// scriptedSource has two splits, each of one batch of clock notes. One of its calls may fail.
+// scriptedSource has two splits, each with one batch of clock statistics. It can fail one of its
+// calls.
 type scriptedSource struct {
 	connect.Source
-	rows  []int // of each split
+	rows  []int // row count of each split
 	calls int
-	fails int // the number of the call, from 1; 0: none does
+	fails int // 1-based index of the failing call, or 0
 }
 
 var errSource = errors.New("the source is broken")
@@ -66,7 +67,8 @@ func (r *scriptedReader) Next() (*connect.Batch, error) {
 	return &connect.Batch{Rows: r.rows, Columns: []arrow.Array{array.NewNull(r.rows)}}, nil
 }
 
-// TestFailedCallsOfSource has each call of a source fail, in turn, while a stream reads its own files. The error comes out.
+// TestFailedCallsOfSource fails each source call in turn while a stream reads its state files. The
+// error must be returned.
 func TestFailedCallsOfSource(t *testing.T) {
 	for name, tc := range map[string]struct {
 		read func(connect.Source) error

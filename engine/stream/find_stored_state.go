@@ -10,8 +10,9 @@ import (
 	"github.com/rainsql/rainsql/engine/places"
 )
 
-// streamState returns the state of a query that follows its sources, which is empty where the query begins. A query is known by its text and the
-// folder of its files; if that was renamed or mounted elsewhere, by the files.
+// streamState returns the stored state of a continuous query, which is empty for a new query. A
+// query is identified by its text and the directory of its files. If that directory was renamed or
+// remounted, the query is identified by the files themselves.
 func streamState(ctx context.Context, h *places.SessionOpener, folder, text string, paths []string) (*storedState, error) {
 	k, err := newStoredState(ctx, h, folder)
 	if err != nil || len(k.infos) > 0 || !slices.ContainsFunc(paths, registry.IsRelative) || strings.Contains(text, "$") {
@@ -28,11 +29,11 @@ func streamState(ctx context.Context, h *places.SessionOpener, folder, text stri
 		}
 		frontier, err := moved.readFile(ctx, frontierName)
 		if err != nil {
-			return nil, err // it may be this query's, which would restart and write its rows twice
+			return nil, err // the state may be this query's; restarting would duplicate rows
 		}
 		f, err := moved.parseFrontier(frontier)
 		if err != nil || withoutOptions(f.Query) != text {
-			continue // what has another format belongs to another query
+			continue // unreadable format or a different query
 		}
 		same, err := f.LeadToSameFiles(ctx, f.Dir, paths)
 		if same || err != nil {
@@ -42,8 +43,8 @@ func streamState(ctx context.Context, h *places.SessionOpener, folder, text stri
 	return k, nil
 }
 
-// workingFolder is the folder from which relative paths lead; "" if it is not known.
-func workingFolder() string {
+// workingDir returns the working directory, or "" if it is unknown.
+func workingDir() string {
 	dir, err := os.Getwd()
 	if err != nil {
 		return ""

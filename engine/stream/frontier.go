@@ -16,29 +16,30 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// frontier is the progress of a continuous query. An epoch writes it in the step that makes its results visible, so the query can go on from there. The notes of
-// the epoch's clocks have the event times of its rows.
+// A frontier is the checkpoint of a continuous query. An epoch commits it atomically with its
+// results, so that the query can resume from it. The event times of the epoch's own rows are stored
+// separately, in the clocks' statistics files.
 type frontier struct {
-	Format    int    // 1
-	Query     string // the text that it belongs to
-	Dir       string `json:",omitempty"` // the working folder, from which relative paths lead; a job has none
+	Format    int    // always 1
+	Query     string // text of the query
+	Dir       string `json:",omitempty"` // working directory for relative paths; empty for a job
 	Epoch     int64
-	Watermark int64 // by which its windows were closed, µs
-	Given     int64 // rows before it
+	Watermark int64 // watermark that closed the epoch's windows, in µs
+	Given     int64 // rows emitted before this epoch
 	Total     Counts
-	Columns   map[string]types.Schema     `json:",omitempty"` // by path: those that a source had when the query began
-	Reading   map[string]*connect.Reading `json:",omitempty"` // by path: how the text of a source is read
-	Groups    []analyze.Groups            `json:",omitempty"` // that are kept beside it
-	States    bool                        `json:",omitempty"` // aggregates keep states of all groups; earlier versions kept the rows of some
+	Columns   map[string]types.Schema     `json:",omitempty"` // each source's columns when the query first started, by path
+	Reading   map[string]*connect.Reading `json:",omitempty"` // each source's parsing settings, by path
+	Groups    []analyze.Groups            `json:",omitempty"` // the aggregates whose state is saved with the frontier
+	States    bool                        `json:",omitempty"` // aggregates save states; earlier releases saved raw rows
 	Clocks    []clockState                `json:",omitempty"`
-	Outbox    *outboxState                `json:",omitempty"` // of rows that are on their way to another system
+	Outbox    *outboxState                `json:",omitempty"` // state of the rows awaiting delivery
 	tails.SavedPositions
 }
 
 type clockState struct {
-	Name   string `json:",omitempty"` // of its notes
+	Name   string `json:",omitempty"` // name of the clock's statistics file
 	Used   bool   `json:",omitempty"`
-	Read   *int   `json:",omitempty"` // analyze.Clock.Read; nil in frontiers of earlier versions
+	Read   *int   `json:",omitempty"` // analyze.Clock.Read; nil in frontiers from earlier releases
 	Latest int64
 	Files  map[string]fileState
 }
@@ -53,14 +54,15 @@ const (
 	frontierFormat = 1
 )
 
-// currentFrontier returns the frontier that the current epoch writes. Its sources count as read.
+// currentFrontier returns the frontier for the current epoch to write. It treats the epoch's input
+// as already read.
 func (st *continuousQuery) currentFrontier(watermark int64) (frontier, error) {
 	f := frontier{
 		Format: frontierFormat, Query: st.env.Text, Epoch: st.total.Epochs + 1, Watermark: watermark, Given: st.epoch.Given, Total: st.total, Groups: st.keptGroups(), States: true,
 		Columns: map[string]types.Schema{}, Reading: map[string]*connect.Reading{},
 	}
 	if st.env.Job == nil {
-		f.Dir = workingFolder()
+		f.Dir = workingDir()
 	}
 	if st.outbox != nil {
 		state := st.outbox.state
@@ -88,7 +90,8 @@ func (st *continuousQuery) currentFrontier(watermark int64) (frontier, error) {
 	return f, nil
 }
 
-// writePlan writes the frontier beside the results of its epoch, in place of the version that the epoch goes on from: another session may run the same query.
+// writePlan returns a plan that writes the frontier along with the epoch's results. The write is
+// conditional on version over, because another session may be running the same query.
 func (f frontier) writePlan(path string, over uint64) (*logical.Sink, error) {
 	text, err := json.Marshal(f)
 	if err != nil {
@@ -102,7 +105,7 @@ func (f frontier) writePlan(path string, over uint64) (*logical.Sink, error) {
 	}, nil
 }
 
-// readFrontier reads the frontier of the last epoch; nil: there was none.
+// readFrontier returns the frontier of the last epoch, or nil if no epoch has run.
 func (k *storedState) readFrontier(ctx context.Context) (*frontier, error) {
 	text, err := k.readFile(ctx, frontierName)
 	if err != nil || text == nil {
@@ -114,15 +117,15 @@ func (k *storedState) readFrontier(ctx context.Context) (*frontier, error) {
 func (k *storedState) parseFrontier(text []byte) (*frontier, error) {
 	f := &frontier{}
 	if err := json.Unmarshal(text, f); err != nil {
-		return nil, fmt.Errorf("what is kept of the query, %s, cannot be read: %w", k.folder+frontierName, err)
+		return nil, fmt.Errorf("cannot read the query's checkpoint %s: %w", k.dir+frontierName, err)
 	}
 	if f.Format != frontierFormat {
-		return nil, fmt.Errorf("%s was written by a later rainsql, in format %d", k.folder+frontierName, f.Format)
+		return nil, fmt.Errorf("%s was written by a newer version of rainsql (format %d)", k.dir+frontierName, f.Format)
 	}
 	return f, nil
 }
 
-// replaceFrontier puts a frontier in the place of the last.
+// replaceFrontier overwrites the stored frontier.
 func (k *storedState) replaceFrontier(ctx context.Context, f frontier) error {
 	text, err := json.Marshal(f)
 	if err != nil {
@@ -132,7 +135,7 @@ func (k *storedState) replaceFrontier(ctx context.Context, f frontier) error {
 	if err != nil {
 		return err
 	}
-	path := k.folder + frontierName
+	path := k.dir + frontierName
 	w, err := open.Create(ctx, path, sdfs.Replace)
 	if err != nil {
 		return places.ExplainError(err, path)

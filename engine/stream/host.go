@@ -16,43 +16,44 @@ import (
 
 // Host plans and runs the bounded queries that a stream consists of.
 type Host interface {
-	// Bind binds the statement for an epoch, to the splits that Sources has now.
+	// Bind binds the statement for an epoch, using the current splits of Sources.
 	Bind(analyze.Epoch) (analyze.Statement, error)
 	Plan(ctx context.Context, plan *logical.Sink) (*dag.Graph, error)
-	// Run runs a graph and commits its files. out receives the rows of its result, if it has one.
+	// Run runs a graph and commits its files. out receives the result rows, if any.
 	Run(ctx context.Context, g *dag.Graph, out connect.Sink) (Outcome, error)
-	// Copy writes the rows of the store's files that match a glob to a target.
+	// Copy copies the rows of the stored files that match a glob to a target.
 	Copy(ctx context.Context, glob string, target logical.Target) error
 }
 
-// Outcome has the counts of a graph that has run.
+// Outcome holds the counters of a completed graph.
 type Outcome struct {
 	RowsRead, RowsOut, Skipped, Nulled int64
 	Written                            []task.WrittenFile
 }
 
-// Output receives a stream's notices, and its rows unless it has a target. See engine.StreamHandler.
+// Output receives a stream's notices, and also its rows if the stream has no target. See
+// engine.StreamHandler.
 type Output interface {
 	Notice(text string)
 	Stream(schema types.Schema) (connect.Sink, error)
 	Table(schema types.Schema) (connect.Sink, error)
 }
 
-// Env is what a stream needs to know about its session.
+// Env holds the session information that a stream needs.
 type Env struct {
-	Text        string // the statement, or the script of a job; with Params it identifies the checkpoint
+	Text        string // statement or job script; identifies the checkpoint, along with Params
 	Params      map[string]string
 	Job         *Job          // nil unless the stream is a job
 	Remote      bool          // the epochs run on a cluster
 	Interval    time.Duration // the minimum time between the starts of epochs
 	Alloc       memory.Allocator
-	MemoryLimit int64 // for state that is held in memory; 0 means none
+	MemoryLimit int64 // limit for in-memory state; 0 means no limit
 }
 
-// Job is a stream that a server drives.
+// A Job is a stream that is run by a server.
 type Job struct {
-	Folder string          // in the store, for the checkpoint and the state
-	Drain  <-chan struct{} // when it is closed, the stream emits its open windows and ends
+	Folder string          // store directory for the checkpoint and the state
+	Drain  <-chan struct{} // closed to make the stream emit its open windows and stop
 	Report func(Status)    // called after each epoch
 }
 
@@ -70,5 +71,5 @@ type Status struct {
 type Result struct {
 	Elapsed           time.Duration
 	RowsRead, RowsOut int64
-	Interrupted       error // the cause of the context, if that has ended the stream
+	Interrupted       error // the context's cause, if cancellation ended the stream
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// TestMovedProgress: the progress of a job names the files of the store that it was copied to. A file that had been replaced, or is not there, is not taken for read.
+// A moved checkpoint refers to the files of the new store. A replaced or missing file is not
+// treated as read.
 func TestMovedProgress(t *testing.T) {
 	for text, want := range map[string]string{"{": "unexpected end of JSON input", `{"format":9}`: "written by a later rainsql, in format 9"} {
 		if _, err := MoveCheckpoint([]byte(text), nil, nil); err == nil || !strings.Contains(err.Error(), want) {
@@ -19,7 +20,7 @@ func TestMovedProgress(t *testing.T) {
 	position := func(name string, id, generation uint64) tails.StoreFilePosition {
 		return tails.StoreFilePosition{Name: name, ID: id, Generation: generation}
 	}
-	type frontier struct { // as released versions have it
+	type frontier struct { // the format of released versions
 		Format int
 		tails.Positions
 	}

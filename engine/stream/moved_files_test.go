@@ -12,13 +12,14 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// TestMovedFiles: files in another working folder are those of a query if they have its rows, and the first ones are gone.
+// Files in a different working directory are recognized as a query's inputs if they contain the
+// same rows and the originals are gone.
 func TestMovedFiles(t *testing.T) {
 	const path, rows = "./x.csv", "id\n1\n2\n"
 	for name, tc := range map[string]struct {
-		first string // the folder in which the query ran
+		first string // the directory in which the query first ran
 		stays bool
-		now   string // the rows in the working folder
+		now   string // contents of the file in the new directory
 		want  bool
 	}{
 		"moved":      {"a", false, rows + "3\n", true},
@@ -52,7 +53,7 @@ func TestMovedFiles(t *testing.T) {
 			if !tc.stays {
 				must(os.RemoveAll(first))
 			}
-			paths := []string{"stored.csv", filepath.Join(second, "absolute.csv"), path} // only the last depends on the working folder
+			paths := []string{"stored.csv", filepath.Join(second, "absolute.csv"), path} // only the last path is relative
 			if got, err := f.LeadToSameFiles(t.Context(), f.Dir, paths); got != tc.want || err != nil {
 				t.Errorf("%t, %v", got, err)
 			}

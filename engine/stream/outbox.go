@@ -21,32 +21,36 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// outbox has the rows of a continuous query on their way to a target that cannot take them in the step in which the query notes how far it has read: files of another system, and files that
-// roll. An epoch writes its rows into a file of the store, in that step. When the time or the size of a file of the target is reached, a group of such files becomes that file. Its name follows
-// from the group, so it is the same file if it is written a second time, after a crash.
+// An outbox stages the rows of a continuous query for a target that cannot be committed atomically
+// with the checkpoint, such as remote storage or rolling files.
+//
+// Each epoch writes its rows to a file in the store, atomically with the checkpoint. When the roll
+// time or size is reached, a group of these files is delivered as one target file. The target
+// file's name is derived from the group, so redelivery after a crash writes the same file.
 type outbox struct {
 	target logical.Target
-	kept   bool          // each epoch gives a whole table, which takes the place of the one before
-	every  time.Duration // how long rows are gathered, unless size says it
+	kept   bool          // each epoch produces a full result that replaces the previous one
+	every  time.Duration // roll interval, unless size is set
 	size   int64
 	state  outboxState
 }
 
-// outboxState is what a frontier has of an outbox.
+// outboxState is the part of an outbox that is saved in the frontier.
 type outboxState struct {
-	ID    string    // a part of the names of files: another run of the query has other names
-	Group int64     // that epochs write now; those before it are complete
-	Done  int64     `json:",omitempty"` // the last group that was delivered: what is left of it and those before is only to be removed
-	Began time.Time // when it got its first file; zero: it has none
+	ID    string    // included in file names, to distinguish runs of the query
+	Group int64     // the group being written; earlier groups are complete
+	Done  int64     `json:",omitempty"` // last delivered group; its files and earlier ones can be removed
+	Began time.Time // when the current group got its first file; zero if it is empty
 }
 
-// outboxFolder is where the files lie, in the folder of the query's state: outbox/GROUP/EPOCH.arrow.
-const outboxFolder = "outbox/"
+// outboxDir is the outbox's directory within the query's state directory. Files are named
+// outbox/GROUP/EPOCH.arrow.
+const outboxDir = "outbox/"
 
-// newOutbox returns the outbox for a target; nil: it needs none.
+// newOutbox returns the outbox for a target, or nil if the target does not need one.
 func newOutbox(target *logical.Target, kept bool, from *frontier) (*outbox, error) {
 	if target == nil || target.Options.Roll == "" {
-		return nil, nil //nolint:nilnil // most targets need none
+		return nil, nil //nolint:nilnil // most targets need no outbox
 	}
 	b := &outbox{target: *target, kept: kept, state: outboxState{ID: strings.ToLower(rand.Text()[:8]), Group: 1}}
 	if from != nil && from.Outbox != nil {
@@ -57,7 +61,7 @@ func newOutbox(target *logical.Target, kept bool, from *frontier) (*outbox, erro
 	return b, err
 }
 
-// fileOfEpoch returns the target in place of the outbox's own, for one epoch.
+// fileOfEpoch returns the staging file that an epoch writes instead of the real target.
 func (b *outbox) fileOfEpoch(folder string, epoch int64, now time.Time) *logical.Target {
 	if b.state.Began.IsZero() {
 		b.state.Began = now
@@ -66,10 +70,11 @@ func (b *outbox) fileOfEpoch(folder string, epoch int64, now time.Time) *logical
 	if b.kept {
 		name = "table.arrow"
 	}
-	return &logical.Target{Path: folder + outboxFolder + fmt.Sprintf("%012d/", b.state.Group) + name, Options: connect.Options{Format: "arrow"}}
+	return &logical.Target{Path: folder + outboxDir + fmt.Sprintf("%012d/", b.state.Group) + name, Options: connect.Options{Format: "arrow"}}
 }
 
-// untilDue returns how long the group that epochs write now may still grow. ok is false if it is empty, or grows by size.
+// untilDue returns the time until the current group must be delivered. ok is false if the group is
+// empty or rolls by size.
 func (b *outbox) untilDue(now time.Time) (d time.Duration, ok bool) {
 	if b == nil || b.state.Began.IsZero() || b.size > 0 {
 		return 0, false
@@ -77,7 +82,7 @@ func (b *outbox) untilDue(now time.Time) (d time.Duration, ok bool) {
 	return max(0, b.state.Began.Add(b.every).Sub(now)), true
 }
 
-// deliver hands over the groups that are complete. With all, that is also the one which epochs write now.
+// deliver delivers the complete groups. If all is set, it also delivers the current group.
 func (st *continuousQuery) deliver(ctx context.Context, now time.Time, all bool) error {
 	b := st.outbox
 	if b == nil {
@@ -86,7 +91,7 @@ func (st *continuousQuery) deliver(ctx context.Context, now time.Time, all bool)
 	groups := map[int64][]sdfs.FileInfo{}
 	written := int64(0)
 	for _, name := range slices.Sorted(maps.Keys(st.stored.infos)) {
-		rest, ok := strings.CutPrefix(name, st.cfg.folder+outboxFolder)
+		rest, ok := strings.CutPrefix(name, st.cfg.dir+outboxDir)
 		group, err := strconv.ParseInt(path.Dir(rest), 10, 64)
 		if !ok || err != nil {
 			continue
@@ -99,7 +104,7 @@ func (st *continuousQuery) deliver(ctx context.Context, now time.Time, all bool)
 	left, timed := b.untilDue(now)
 	if due := all || timed && left == 0 || b.size > 0 && written >= b.size; due && len(groups[b.state.Group]) > 0 {
 		b.state.Group, b.state.Began = b.state.Group+1, time.Time{}
-		if err := st.storeOutboxState(ctx); err != nil { // from now on no epoch writes that group
+		if err := st.storeOutboxState(ctx); err != nil { // seals the group against further writes
 			return err
 		}
 	}
@@ -114,14 +119,14 @@ func (st *continuousQuery) deliver(ctx context.Context, now time.Time, all bool)
 	return nil
 }
 
-// storeOutboxState replaces the frontier of the last epoch by one that differs in the outbox.
+// storeOutboxState rewrites the last epoch's frontier with the current outbox state.
 func (st *continuousQuery) storeOutboxState(ctx context.Context) error {
 	state := st.outbox.state
 	st.last.Outbox = &state
 	return st.stored.replaceFrontier(ctx, st.last)
 }
 
-// deliverGroup writes a file of the target, and then removes those that it was made of.
+// deliverGroup writes a group to the target and then removes its staging files.
 func (st *continuousQuery) deliverGroup(ctx context.Context, group int64, files []sdfs.FileInfo) error {
 	if group > st.outbox.state.Done {
 		found, err := st.haveRows(ctx, files)
@@ -132,7 +137,7 @@ func (st *continuousQuery) deliverGroup(ctx context.Context, group int64, files 
 			return err
 		}
 		st.outbox.state.Done = group
-		if err := st.storeOutboxState(ctx); err != nil { // before the first file goes, or the group would be delivered again without it
+		if err := st.storeOutboxState(ctx); err != nil { // must precede removal, or a partial group could be redelivered
 			return err
 		}
 	}
@@ -149,10 +154,11 @@ func (st *continuousQuery) deliverGroup(ctx context.Context, group int64, files 
 	return nil
 }
 
-// haveRows tells whether one of the outbox's files has rows: windows may have closed without any.
+// haveRows reports whether any of the outbox files has rows. An epoch can close windows without
+// producing rows.
 func (st *continuousQuery) haveRows(ctx context.Context, files []sdfs.FileInfo) (bool, error) {
 	for _, f := range files {
-		src, err := st.stored.open(ctx, strings.TrimPrefix(f.Name, st.cfg.folder))
+		src, err := st.stored.open(ctx, strings.TrimPrefix(f.Name, st.cfg.dir))
 		if err != nil {
 			return false, err
 		}
@@ -167,8 +173,8 @@ func (st *continuousQuery) haveRows(ctx context.Context, files []sdfs.FileInfo) 
 	return false, nil
 }
 
-// writeGroup copies the rows of a group to the target. Repeating it is harmless: it writes the same
-// file again, or passes the same Delivery.
+// writeGroup copies the rows of a group to the target. It is idempotent: a retry writes the same
+// file or passes the same Delivery.
 func (st *continuousQuery) writeGroup(ctx context.Context, group int64) error {
 	b := st.outbox
 	target := b.target
@@ -181,13 +187,14 @@ func (st *continuousQuery) writeGroup(ctx context.Context, group int64) error {
 	} else if !b.kept {
 		target.Path += fmt.Sprintf("%s-%012d.%s", b.state.ID, group, strings.Replace(target.Options.Format, "text", "txt", 1))
 	}
-	return st.host.Copy(ctx, fmt.Sprintf("%s%s%012d/*.arrow", st.cfg.folder, outboxFolder, group), target)
+	return st.host.Copy(ctx, fmt.Sprintf("%s%s%012d/*.arrow", st.cfg.dir, outboxDir, group), target)
 }
 
-// lastDeliveryTime is how long the target is waited for when a query was stopped.
+// lastDeliveryTime is the timeout for the final delivery after a query stops.
 const lastDeliveryTime = 30 * time.Second
 
-// deliverAtEnd hands over all rows of a query that has ended or was stopped. If the target does not take them, they stay, and the query delivers them when it is run again.
+// deliverAtEnd delivers all remaining rows of a query that has ended or was stopped. If delivery
+// fails, the rows stay in the outbox until the query is run again.
 func (st *continuousQuery) deliverAtEnd(ctx context.Context) error {
 	if st.outbox == nil {
 		return nil
@@ -196,7 +203,7 @@ func (st *continuousQuery) deliverAtEnd(ctx context.Context) error {
 	defer cancel()
 	err := st.deliver(ctx, time.Now(), true)
 	if err != nil {
-		return fmt.Errorf("the last rows have not reached %s, and wait in %s of the store: %w", secrets.Mask(st.outbox.target.Path), st.cfg.folder+outboxFolder, err)
+		return fmt.Errorf("cannot deliver the last rows to %s; they remain in %s in the file store: %w", secrets.Mask(st.outbox.target.Path), st.cfg.dir+outboxDir, err)
 	}
 	if st.cfg.isTemporary {
 		return st.stored.removeAll(ctx)

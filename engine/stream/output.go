@@ -13,22 +13,23 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// streamOutput takes the rows of a continuous query that it does not write into a file.
+// A streamOutput receives the rows of a continuous query that has no INTO target.
 type streamOutput struct {
 	h      Output
-	kept   bool // each epoch gives a whole table
+	kept   bool // each epoch produces a full result
 	schema types.Schema
-	sink   connect.Sink     // nil: none is open
-	table  bool             // it is one table of many
-	diff   *changedRowsSink // nil: all rows go to the sink
-	open   bool             // rows of the epoch at hand have been handed on
-	held   []connect.Batch  // those that wait for its end
+	sink   connect.Sink     // nil if no sink is open
+	table  bool             // sink came from Output.Table
+	diff   *changedRowsSink // nil if all rows go to the sink
+	open   bool             // rows of the current epoch have been emitted
+	held   []connect.Batch  // rows buffered until the epoch ends
 }
 
-// maxHeldEpochBytes bounds the bytes read by an epoch whose rows are held until all of it has succeeded. A larger one would take too much memory.
+// maxHeldEpochBytes is the largest epoch input whose result rows are buffered until the epoch
+// succeeds. Buffering larger epochs would use too much memory.
 const maxHeldEpochBytes = 4 << 20
 
-// bufferingSink keeps the rows of an epoch until it has succeeded.
+// A bufferingSink buffers the rows of an epoch until the epoch has succeeded.
 type bufferingSink struct {
 	connect.Sink
 	o     *streamOutput
@@ -43,7 +44,7 @@ func (h *bufferingSink) Write(cols []arrow.Array, rows int) error {
 	return err
 }
 
-// passThroughSink hands the rows of an epoch on as they come.
+// A passThroughSink forwards the rows of an epoch as they arrive.
 type passThroughSink struct {
 	connect.Sink
 	o *streamOutput
@@ -54,7 +55,7 @@ func (p *passThroughSink) Write(cols []arrow.Array, rows int) error {
 	return p.Sink.Write(cols, rows)
 }
 
-// newEpochSink gives the sink for the rows of an epoch that reads so many bytes.
+// newEpochSink returns the sink for an epoch that reads the given number of bytes.
 func (o *streamOutput) newEpochSink(schema types.Schema, alloc memory.Allocator, bytes int64) (connect.Sink, error) {
 	o.open = false
 	o.dropHeldRows()
@@ -68,7 +69,7 @@ func (o *streamOutput) newEpochSink(schema types.Schema, alloc memory.Allocator,
 	return &bufferingSink{to, o, alloc}, nil
 }
 
-// dropHeldRows forgets the rows that wait.
+// dropHeldRows releases the buffered rows.
 func (o *streamOutput) dropHeldRows() {
 	for i := range o.held {
 		o.held[i].Release()
@@ -79,7 +80,7 @@ func (o *streamOutput) dropHeldRows() {
 // nextSink returns the sink for the rows of the next epoch.
 func (o *streamOutput) nextSink(schema types.Schema) (connect.Sink, error) {
 	if o.schema != nil && !o.schema.Equal(schema) {
-		return nil, errkind.Internal.New("internal: the columns of a continuous query have changed")
+		return nil, errkind.Internal.New("internal: the columns of a continuous query changed")
 	}
 	o.schema = schema
 	if o.kept && o.diff == nil {
@@ -106,7 +107,7 @@ func (o *streamOutput) nextSink(schema types.Schema) (connect.Sink, error) {
 	return o.diff, nil
 }
 
-// flush shows all rows of an epoch.
+// flush emits all rows of an epoch.
 func (o *streamOutput) flush() error {
 	if o.table {
 		t := o.sink
@@ -132,7 +133,7 @@ func (o *streamOutput) flush() error {
 	return nil
 }
 
-// end is called after the last epoch. The rows of an interrupted epoch are not a whole table.
+// end is called after the last epoch. It discards the partial result of an interrupted epoch.
 func (o *streamOutput) end() error {
 	o.dropHeldRows()
 	if o.table {
@@ -156,10 +157,10 @@ func (o *streamOutput) abort() error {
 	return t.Abort()
 }
 
-// changedRowsSink lets through the rows of a table that the one before did not have.
+// A changedRowsSink forwards only the rows that were not in the previous version of the result.
 type changedRowsSink struct {
 	connect.Sink
-	before, next map[string]int // how many rows there are of each text
+	before, next map[string]int // row counts, keyed by the row's text
 }
 
 func (c *changedRowsSink) Write(cols []arrow.Array, rows int) error {

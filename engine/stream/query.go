@@ -17,7 +17,8 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// continuousQuery is a continuous query that runs: a loop of epochs, each of them a bounded query over the rows that have come since the one before.
+// A continuousQuery is a running stream. It executes a loop of epochs, each of which is a bounded
+// query over the rows that arrived since the previous epoch.
 type continuousQuery struct {
 	env     Env
 	sources *Sources
@@ -26,51 +27,52 @@ type continuousQuery struct {
 	h       Output
 	cfg     streamConfig
 
-	state   stateStore
-	stored  *storedState      // set if the state is in the store: files are then committed with a frontier
-	names   map[string]string // by the name of an aggregate's groups: that under which they are kept, if it is another
-	clocks  []*eventClock
-	out     streamOutput
-	target  *logical.Target // of INTO; nil: there is none
-	outbox  *outbox         // nil: the target takes the rows in the step in which an epoch commits
-	last    frontier        // of the last epoch
-	altered bool            // the query goes on from where another text was stopped
-	epoch   analyze.Epoch   // the last
-	held    bool            // groups wait for their windows to close
-	skipped bool            // rows were skipped, which the checkpoint does not record yet
-	total   Counts
-	told    reportedRowKinds
-	recent  RecentRows
-	trouble time.Time // since when epochs have failed by errors that may pass
-	behind  time.Time // since when bytes wait to be read; zero: none does
+	state        stateStore
+	stored       *storedState      // non-nil if the state is in the store
+	names        map[string]string // maps an aggregate's state name to its stored name, if they differ
+	clocks       []*eventClock
+	out          streamOutput
+	target       *logical.Target // the INTO target, or nil
+	outbox       *outbox         // nil if the target commits atomically with each epoch
+	last         frontier        // frontier of the last epoch
+	altered      bool            // resumed from the checkpoint of a different query text
+	epoch        analyze.Epoch   // the last epoch
+	held         bool            // some groups are waiting for their windows to close
+	skipped      bool            // rows were skipped, and the checkpoint does not record that yet
+	total        Counts
+	reported     reportedRowKinds
+	recent       RecentRows
+	failingSince time.Time // when epochs started failing with transient errors
+	laggingSince time.Time // when the query started lagging; zero if it is caught up
 }
 
-// streamConfig has the differences between kinds of continuous queries.
+// streamConfig holds the settings that differ between kinds of continuous queries.
 type streamConfig struct {
-	folder   string // of the store, for the query's state; "": the state is in this process, and as long
-	earlier  string // where an earlier version kept it; "": nowhere else
-	isStored bool   // the folder stays when the query ends, so that it can go on from there
-	// isTemporary says that the folder is removed all the same once the outbox is empty: the query cannot go on.
+	dir      string // store directory for the state; "" to keep the state in memory
+	earlier  string // state directory used by earlier releases, or ""
+	isStored bool   // the state outlives the query, so that it can resume
+	// isTemporary indicates that the query cannot resume, so its directory is removed once the
+	// outbox is empty, even though isStored is set.
 	isTemporary bool
-	startOver   bool                   // the query begins at the beginning all the same
-	drain       <-chan struct{}        // closed: the query is to write its open windows, and end; nil: it never is
-	report      func(*continuousQuery) // comes after each epoch; nil: nothing wants to know
+	startOver   bool                   // discard any saved state and start from the beginning
+	drain       <-chan struct{}        // closed to make the query emit its open windows and stop; may be nil
+	report      func(*continuousQuery) // called after each epoch; may be nil
 }
 
 // Counts are the statistics of a continuous query.
 type Counts struct {
 	Epochs              int64
-	Read                int64 // rows, those that were skipped among them
+	Read                int64 // rows read, including skipped rows
 	Used, Late, Skipped int64
-	Untimed             int64 // rows without a time, which are in no window
-	Ahead               int64 // rows with times too far after the machine's clock to move the watermark: most are among those that were used
-	Furthest            int64 // the latest of these times, µs since 1970
-	Nulled              int64 // rows with values that were replaced
+	Untimed             int64 // rows without an event time, which belong to no window
+	Ahead               int64 // rows dated too far in the future to advance the watermark; mostly also in Used
+	Furthest            int64 // latest future timestamp, in µs since the Unix epoch
+	Nulled              int64 // rows with values replaced by NULL
 }
 
-// Run runs a query until ctx ends, its sources end, or LIMIT has its rows.
+// Run runs a query until ctx is canceled, its sources end, or its LIMIT is reached.
 func Run(ctx context.Context, q *analyze.Query, sources *Sources, env Env, host Host, h Output) (Result, error) {
-	if opener := sources.opener; opener.Seen == nil { // the store's files are read as an epoch has found them
+	if opener := sources.opener; opener.Seen == nil { // each epoch reads stored files at the versions it found
 		opener.Seen = places.NewVersions()
 		defer func() { opener.Seen = nil }()
 	}
@@ -87,7 +89,7 @@ func Run(ctx context.Context, q *analyze.Query, sources *Sources, env Env, host 
 		err := st.open(ctx)
 		if err == nil {
 			if st.epoch.First && try == 1 {
-				if text := AppendsNotice(ctx, sources.opener.Store, "", q.Stream.Appends); text != "" {
+				if text := AppendsNotice(ctx, sources.opener.Store, "the query ", q.Stream.Appends); text != "" {
 					h.Notice(text)
 				}
 			}
@@ -105,7 +107,7 @@ func Run(ctx context.Context, q *analyze.Query, sources *Sources, env Env, host 
 		err = errors.Join(err, st.close(ctx))
 		if !again {
 			if cfg.isStored && env.Job == nil && st.stored.isSuperseded(ctx, err) {
-				err = fmt.Errorf("another session runs the same query: that one goes on, and this one ends (%w)", err)
+				err = fmt.Errorf("stopped because another session is running the same query (%w)", err)
 			}
 			return st.finishResult(ctx, err, time.Since(begin))
 		}
@@ -115,17 +117,18 @@ func Run(ctx context.Context, q *analyze.Query, sources *Sources, env Env, host 
 	}
 }
 
-// maxRestarts is how often a query goes on at once from its frontier where a file was changed under it.
+// maxRestarts limits how many times in a row a query restarts from its frontier because a file
+// changed while it was being read.
 const maxRestarts = 5
 
-// finishResult ends the result, and reports the counts of the rows.
+// finishResult ends the result and reports the row counts.
 func (st *continuousQuery) finishResult(ctx context.Context, err error, took time.Duration) (Result, error) {
 	r := Result{Elapsed: took, RowsRead: st.total.Read, RowsOut: st.epoch.Given}
 	switch {
 	case errors.Is(err, connect.ErrEnough):
 		err = nil
 	case err != nil && ctx.Err() != nil:
-		r.Interrupted, err = context.Cause(ctx), nil // and not the error of an interrupted epoch
+		r.Interrupted, err = context.Cause(ctx), nil // ignore the error of the interrupted epoch
 	}
 	if err == nil {
 		err = st.out.end()
@@ -136,14 +139,14 @@ func (st *continuousQuery) finishResult(ctx context.Context, err error, took tim
 	return r, err
 }
 
-// open finds the sources, and where the query has come to before.
+// open loads any saved state and starts following the sources.
 func (st *continuousQuery) open(ctx context.Context) (err error) {
 	var from *frontier
 	for _, c := range st.info.Clocks {
 		st.clocks = append(st.clocks, newClock(c))
 	}
 	st.epoch, st.names = FirstEpoch(st.env.Job != nil), map[string]string{}
-	if st.cfg.folder == "" {
+	if st.cfg.dir == "" {
 		tables := places.NewMemoryTables(st.env.Alloc, st.env.MemoryLimit)
 		st.state, st.sources.opener.Memory = memoryState{tables}, tables
 	} else {
@@ -155,7 +158,7 @@ func (st *continuousQuery) open(ctx context.Context) (err error) {
 			if err := st.stored.removeAll(ctx); err != nil {
 				return err
 			}
-			st.cfg.startOver = false // after a fault it goes on
+			st.cfg.startOver = false // a restart after an error resumes instead
 		}
 		if from, err = st.resume(ctx, st.stored); err != nil {
 			return err
@@ -181,7 +184,7 @@ func (st *continuousQuery) open(ctx context.Context) (err error) {
 	return nil
 }
 
-// close stops following the sources, and forgets the state if the query cannot go on from there.
+// close stops following the sources, and removes the state if the query cannot resume from it.
 func (st *continuousQuery) close(ctx context.Context) error {
 	st.sources.opener.Memory = nil
 	var err error
@@ -196,13 +199,13 @@ func (st *continuousQuery) close(ctx context.Context) error {
 	return errors.Join(err, st.sources.closeFollowers())
 }
 
-// forgetTimeout bounds how long the store is waited for at the end of a query.
+// forgetTimeout limits the time spent removing state when a query ends.
 const forgetTimeout = 5 * time.Second
 
-// retryPause is the wait before a failed epoch is tried again.
+// retryPause is the delay before a failed epoch is retried.
 const retryPause = 50 * time.Millisecond
 
-// runEpochs runs epochs as there is something for them to do.
+// runEpochs runs an epoch whenever there are new rows or windows to close.
 func (st *continuousQuery) runEpochs(ctx context.Context) error {
 	for {
 		began := time.Now()
@@ -214,7 +217,7 @@ func (st *continuousQuery) runEpochs(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if st.skipped && st.cfg.isStored { // an epoch without rows notes where the query begins, for a restart
+		if st.skipped && st.cfg.isStored { // run an empty epoch to checkpoint the start position
 			news = true
 		}
 		st.skipped = false
@@ -252,7 +255,7 @@ func (st *continuousQuery) runEpochs(ctx context.Context) error {
 	}
 }
 
-// isDraining reports whether the query is to end once it has read the present rows.
+// isDraining reports whether the query should stop after reading the available rows.
 func (st *continuousQuery) isDraining() bool {
 	select {
 	case <-st.cfg.drain:
@@ -262,7 +265,8 @@ func (st *continuousQuery) isDraining() bool {
 	}
 }
 
-// drainSources releases the rows that sources hold back, and reports whether there may be new ones.
+// drainSources releases the rows that sources are holding back, and reports whether there may be
+// new rows.
 func (st *continuousQuery) drainSources() (first bool) {
 	for _, path := range st.info.Paths {
 		if t, ok := st.sources.follows[path].follower.(connector.Drainer); ok && t.Drain() {
@@ -272,7 +276,7 @@ func (st *continuousQuery) drainSources() (first bool) {
 	return first
 }
 
-// runLastEpoch closes the windows that are open.
+// runLastEpoch closes the remaining open windows.
 func (st *continuousQuery) runLastEpoch(ctx context.Context, now time.Time) error {
 	if !st.held {
 		return nil
@@ -281,7 +285,7 @@ func (st *continuousQuery) runLastEpoch(ctx context.Context, now time.Time) erro
 	return st.runEpoch(ctx, now)
 }
 
-// findNewRows finds the splits for the next epoch. It returns io.EOF when no more will come.
+// findNewRows finds the splits for the next epoch. It returns io.EOF when all sources have ended.
 func (st *continuousQuery) findNewRows(ctx context.Context) (news bool, err error) {
 	ended := 0
 	for _, path := range st.info.Paths {
@@ -307,7 +311,7 @@ func (st *continuousQuery) findNewRows(ctx context.Context) (news bool, err erro
 	return news, nil
 }
 
-// isEpochDue reports whether windows have closed, so that an epoch must run without new rows.
+// isEpochDue reports whether windows have closed, which requires an epoch even without new rows.
 func (st *continuousQuery) isEpochDue(now time.Time) bool {
 	if !st.held {
 		return false
@@ -318,7 +322,7 @@ func (st *continuousQuery) isEpochDue(now time.Time) bool {
 	return st.watermark(now) > st.epoch.Watermark
 }
 
-// watermark is the time before which no row is waited for, in µs.
+// watermark returns the query's watermark in µs.
 func (st *continuousQuery) watermark(now time.Time) int64 {
 	least, latest, any := int64(analyze.NoWatermark), int64(analyze.NoWatermark), false
 	for _, c := range st.clocks {
@@ -331,13 +335,13 @@ func (st *continuousQuery) watermark(now time.Time) int64 {
 			least, any = w, true
 		}
 	}
-	if !any { // no source has news
+	if !any { // all sources are idle
 		least = latest
 	}
-	return max(least, st.epoch.Watermark) // it never goes back: windows have closed by it
+	return max(least, st.epoch.Watermark) // the watermark never decreases
 }
 
-// waitForChange returns when something may have changed.
+// waitForChange blocks until a source may have new data, a timer is due, or the query is drained.
 func (st *continuousQuery) waitForChange(outer context.Context, now time.Time) error {
 	ctx, cancel := context.WithCancel(outer)
 	defer cancel()
@@ -367,7 +371,7 @@ func (st *continuousQuery) waitForChange(outer context.Context, now time.Time) e
 	errs := make([]error, len(st.info.Paths))
 	for i, path := range st.info.Paths {
 		work.Go(func() {
-			defer cancel() // one that has news is enough
+			defer cancel() // one source with new data ends the wait
 			errs[i] = st.sources.follows[path].follower.Wait(ctx)
 		})
 	}
@@ -391,12 +395,12 @@ func (st *continuousQuery) status(now time.Time) Status {
 		s.Lag, s.Files = s.Lag+bytes, s.Files+files
 	}
 	if s.Lag == 0 {
-		st.behind = time.Time{}
-	} else if st.behind.IsZero() {
-		st.behind = now
+		st.laggingSince = time.Time{}
+	} else if st.laggingSince.IsZero() {
+		st.laggingSince = now
 	}
-	if !st.behind.IsZero() {
-		s.LagTime = now.Sub(st.behind)
+	if !st.laggingSince.IsZero() {
+		s.LagTime = now.Sub(st.laggingSince)
 	}
 	if w := st.watermark(now); w != analyze.NoWatermark {
 		s.Watermark = time.UnixMicro(w).UTC()

@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/planner/logical"
 )
 
-// TestCountResultRows: of the rows that an epoch has written, those in the file or folder of INTO count.
+// Only rows written to the INTO file or directory are counted.
 func TestCountResultRows(t *testing.T) {
 	written := []task.WrittenFile{{Path: "out/1.csv", Rows: 5}, {Path: "out", Rows: 7}, {Path: "tee.csv", Rows: 11}}
 	for _, tt := range []struct {
@@ -26,14 +26,14 @@ func TestCountResultRows(t *testing.T) {
 	}
 }
 
-// TestCanResume: a query goes on where its groups are those that were kept.
+// A query can resume if its aggregates match the saved ones.
 func TestCanResume(t *testing.T) {
 	sums, counts := analyze.Groups{What: "sum(n) BY k", Types: "INT"}, analyze.Groups{What: "count(*) BY k", Types: "INT"}
 	for _, tt := range []struct {
 		name   string
 		kept   *frontier
 		groups []analyze.Groups
-		why    string // "": it goes on
+		why    string // expected error, or "" for success
 	}{
 		{"it is new", nil, []analyze.Groups{sums}, ""},
 		{"no groups", &frontier{}, nil, ""},

@@ -15,8 +15,9 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// resume goes on from the frontier in the store; it returns nil if there is none. The text may be another than before, as long
-// as it groups alike: the kept groups have to fit.
+// resume restores the query from the stored frontier and returns that frontier, or nil if there is
+// no checkpoint. The query text may have changed, as long as its aggregates are compatible with the
+// saved state.
 func (st *continuousQuery) resume(ctx context.Context, k *storedState) (*frontier, error) {
 	f, err := k.readFrontier(ctx)
 	if f == nil || err != nil {
@@ -41,17 +42,17 @@ func (st *continuousQuery) resume(ctx context.Context, k *storedState) (*frontie
 			return nil, err
 		}
 	}
-	for i, g := range f.Groups { // the names depend on the rest of the text
+	for i, g := range f.Groups { // state names depend on the rest of the query text
 		if i < len(st.info.Groups) {
 			st.names[st.info.Groups[i].Name] = g.Name
 		}
 	}
 	clocks := st.clocks
-	st.clocks = f.restoreClocks(clocks, time.Now()) // as the epoch had them that is to be read up on
+	st.clocks = f.restoreClocks(clocks, time.Now()) // replay the last epoch's statistics with its own clocks
 	before := st.total
-	st.told = reportedRowKinds{true, true, true} // it was told of them then
+	st.reported = reportedRowKinds{true, true, true} // these rows were already reported
 	err = st.readClockNotes(ctx)
-	if st.told = (reportedRowKinds{}); st.env.Job == nil { // a job counts for its whole life, a session for itself
+	if st.reported = (reportedRowKinds{}); st.env.Job == nil { // jobs count over their lifetime, sessions only per run
 		st.total = Counts{Epochs: before.Epochs}
 	}
 	for _, c := range clocks {
@@ -63,11 +64,12 @@ func (st *continuousQuery) resume(ctx context.Context, k *storedState) (*frontie
 	return f, err
 }
 
-// restoreClocks returns the clocks of the last epoch. now are those of the current text.
+// restoreClocks returns the clocks of the last epoch. now holds the clocks of the current query
+// text.
 func (f *frontier) restoreClocks(now []*eventClock, at time.Time) (list []*eventClock) {
 	for i, s := range f.Clocks {
 		c := newClock(analyze.Clock{Notes: s.Name, Used: s.Used, Read: 1})
-		if s.Name == "" { // an earlier version wrote no names, and its text is the same
+		if s.Name == "" { // earlier releases saved no names and required the same text
 			if i >= len(now) {
 				break
 			}
@@ -85,57 +87,57 @@ func (f *frontier) restoreClocks(now []*eventClock, at time.Time) (list []*event
 	return list
 }
 
-// openStoredState finds the state of the query in the store.
+// openStoredState locates the query's state in the store.
 func (st *continuousQuery) openStoredState(ctx context.Context) (err error) {
 	if st.env.Job != nil || !st.cfg.isStored {
-		st.stored, err = newStoredState(ctx, st.sources.opener, st.cfg.folder)
+		st.stored, err = newStoredState(ctx, st.sources.opener, st.cfg.dir)
 	} else {
-		st.stored, err = streamState(ctx, st.sources.opener, st.cfg.folder, withoutOptions(st.env.Text), st.info.Paths)
+		st.stored, err = streamState(ctx, st.sources.opener, st.cfg.dir, withoutOptions(st.env.Text), st.info.Paths)
 	}
 	if err != nil {
 		return err
 	}
-	if st.cfg.folder = st.stored.folder; len(st.stored.infos) > 0 || st.cfg.earlier == "" {
+	if st.cfg.dir = st.stored.dir; len(st.stored.infos) > 0 || st.cfg.earlier == "" {
 		return nil
 	}
 	before, err := newStoredState(ctx, st.sources.opener, st.cfg.earlier)
 	if err == nil && len(before.infos) > 0 {
-		st.stored, st.cfg.folder = before, st.cfg.earlier
+		st.stored, st.cfg.dir = before, st.cfg.earlier
 	}
 	return err
 }
 
-// isFromQuery reports whether the frontier is from a query with this text.
+// isFromQuery reports whether the frontier was written by a query with this text.
 func (f *frontier) isFromQuery(text string) bool {
-	if len(f.Clocks) > 0 && f.Clocks[0].Name == "" { // an earlier version wrote the last statement only
+	if len(f.Clocks) > 0 && f.Clocks[0].Name == "" { // earlier releases saved only the last statement
 		return strings.HasSuffix(strings.TrimSpace(text), f.Query)
 	}
 	return f.Query == text
 }
 
-// checkKeptGroups checks that another text can go on with the groups that are kept.
+// checkKeptGroups checks that an edited query can resume with the saved aggregate state.
 func (st *continuousQuery) checkKeptGroups(f *frontier) error {
-	meaning, err := st.host.Bind(st.epoch) // with the columns that the sources have now
+	meaning, err := st.host.Bind(st.epoch) // bind with the sources' current columns
 	if err != nil {
 		return err
 	}
 	q, ok := meaning.(*analyze.Query)
 	if !ok || q.Stream == nil {
-		return errkind.Internal.New("internal: a query that follows its sources has become another")
+		return errkind.Internal.New("internal: a continuous query was rebound as a different kind of statement")
 	}
 	if err := f.checkCanResume(q.Stream.Groups, st.env.Text); err != nil {
-		return cannotGoOn(err)
+		return cannotResumeError(err)
 	}
 	st.info.Groups = q.Stream.Groups
 	return nil
 }
 
-func cannotGoOn(reason error) error {
-	return fmt.Errorf("this text cannot go on from where the last one was stopped: %w; DROP and CREATE a job, or write (mode = 'replace') behind INTO, to begin anew", reason)
+func cannotResumeError(reason error) error {
+	return fmt.Errorf("cannot resume from the checkpoint with the edited query: %w; to start over, add (mode = 'replace') after the INTO target, or DROP and CREATE the job", reason)
 }
 
-// checkKeptColumns explains why the epoch of an edited query has failed, if its graph reads other
-// aggregates from the state than the earlier query stored. It returns nil otherwise.
+// checkKeptColumns explains the failure of an edited query's epoch if its graph reads different
+// aggregates from the state than the earlier query saved. It returns nil otherwise.
 func (st *continuousQuery) checkKeptColumns(ctx context.Context, g *dag.Graph) error {
 	for _, stage := range g.Stages {
 		for _, op := range stage.Ops {
@@ -143,20 +145,20 @@ func (st *continuousQuery) checkKeptColumns(ctx context.Context, g *dag.Graph) e
 			if !ok || !scan.Kept || !st.altered {
 				continue
 			}
-			src, err := st.stored.open(ctx, strings.TrimPrefix(scan.Path, st.cfg.folder))
+			src, err := st.stored.open(ctx, strings.TrimPrefix(scan.Path, st.cfg.dir))
 			if err != nil {
-				continue // the epoch's own error is the better one
+				continue // prefer the epoch's own error
 			}
 			same := src.Schema().WithTimestamps().Equal(scan.Stored.WithTimestamps())
 			if _ = src.Close(); !same {
-				return cannotGoOn(errors.New("it shows other figures of the groups, and only those that were shown are kept"))
+				return cannotResumeError(errors.New("it uses different aggregates, and only those in the earlier result were saved"))
 			}
 		}
 	}
 	return nil
 }
 
-// statePlace is Epoch.Place.
+// statePlace implements Epoch.Place.
 func (st *continuousQuery) statePlace(name string) (path string, found bool) {
 	if kept := st.names[name]; kept != "" {
 		name = kept
@@ -164,7 +166,7 @@ func (st *continuousQuery) statePlace(name string) (path string, found bool) {
 	return st.state.statePlace(name)
 }
 
-// keptGroups returns the groups that are kept, with the names that they have there.
+// keptGroups returns the query's aggregates with the names under which their state is stored.
 func (st *continuousQuery) keptGroups() []analyze.Groups {
 	list := slices.Clone(st.info.Groups)
 	for i, g := range list {
@@ -175,29 +177,30 @@ func (st *continuousQuery) keptGroups() []analyze.Groups {
 	return list
 }
 
-// checkCanResume tells why a query with this text, that groups so, cannot go on from the frontier, or nil. Without one it begins.
+// checkCanResume returns an error if a query with the given aggregates and text cannot resume from
+// the frontier. A nil frontier is always acceptable, because the query then starts from scratch.
 func (f *frontier) checkCanResume(groups []analyze.Groups, text string) error {
 	if f == nil {
 		return nil
 	}
 	kept := f.Groups
 	if kept == nil && len(groups) > 0 && len(f.Clocks) > 0 && f.Clocks[0].Name == "" {
-		return errors.New("an earlier rainsql has kept its groups without a note of what they are; it has to run with its old text once")
+		return errors.New("the checkpoint is from an earlier version of rainsql and does not describe its aggregates; run the original query once first")
 	}
 	for i := range max(len(kept), len(groups)) {
 		switch {
 		case i >= len(kept):
-			return fmt.Errorf("the rows that were read before are not in %s, which is new", groups[i].What)
+			return fmt.Errorf("%s is new and would miss the rows that were already read", groups[i].What)
 		case i >= len(groups):
-			return fmt.Errorf("%s is kept, and the pipeline has no place for it", kept[i].What)
+			return fmt.Errorf("the checkpoint has %s, but the query does not", kept[i].What)
 		case kept[i].What != groups[i].What:
-			return fmt.Errorf("%s is kept, and the pipeline has %s", kept[i].What, groups[i].What)
+			return fmt.Errorf("the checkpoint has %s, but the query has %s", kept[i].What, groups[i].What)
 		case kept[i].Window == "" && groups[i].Window != "" && !sameWindows(f.Query, text):
-			return errors.New("an earlier rainsql has kept its windows without a note of their size, and the text has others; it has to run with its old text once")
+			return errors.New("the checkpoint is from an earlier version of rainsql and does not record its window size, and the query's windows have changed; run the original query once first")
 		case kept[i].Window != "" && kept[i].Window != groups[i].Window:
-			return fmt.Errorf("%s is kept for windows of %s, and the pipeline has %s", kept[i].What, kept[i].Window, cmp.Or(groups[i].Window, "none"))
+			return fmt.Errorf("the checkpoint has %s with windows of %s, but the query has %s", kept[i].What, kept[i].Window, cmp.Or(groups[i].Window, "none"))
 		case kept[i].Types != groups[i].Types:
-			return fmt.Errorf("%s is kept with the types %s, and the pipeline has %s", kept[i].What, kept[i].Types, groups[i].Types)
+			return fmt.Errorf("the checkpoint has %s with types %s, but the query has %s", kept[i].What, kept[i].Types, groups[i].Types)
 		}
 	}
 	return nil

@@ -14,31 +14,32 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// Sources are the tables that the statements of one script follow, from planning to the last epoch.
+// Sources tracks the tables that a script's statements follow, from planning until the last epoch.
 type Sources struct {
 	Files *tails.Files
 
 	opener   *places.SessionOpener
-	follows  map[string]*followedPath // of the current statement, by path
-	resumed  frontier                 // the checkpoint that it continues from, or zero
-	edited   bool                     // that checkpoint belongs to another version of the query
-	readOnce bool                     // a source cannot be replayed
+	follows  map[string]*followedPath // sources of the current statement, by path
+	resumed  frontier                 // the checkpoint being resumed, or the zero value
+	edited   bool                     // resumed was written by a different version of the query
+	readOnce bool                     // some source cannot be replayed
 }
 
 // followedPath is a path that a statement follows.
 type followedPath struct {
 	connector connector.Followable
-	table     connector.Table      // as first described: its columns never change
+	table     connector.Table      // the first description; its columns never change
 	follower  connector.Follower   // nil unless the statement is running
-	splits    []connect.TableSplit // of the current epoch
+	splits    []connect.TableSplit // splits of the current epoch
 }
 
-// NewSources returns the sources of a script. The caller closes Files.
+// NewSources returns the sources of a script. The caller must close the Files field.
 func NewSources(opener *places.SessionOpener) *Sources {
 	return &Sources{Files: tails.Attach(opener), opener: opener, follows: map[string]*followedPath{}}
 }
 
-// Describe returns a followed table. While the statement runs, the table has the rows of the current epoch.
+// Describe returns a followed table. While the statement is running, the table contains the rows of
+// the current epoch.
 func (s *Sources) Describe(ctx context.Context, path string, o connect.Options) (*connector.Table, error) {
 	if fl := s.follows[path]; fl != nil {
 		t := fl.table
@@ -58,7 +59,7 @@ func (s *Sources) Describe(ctx context.Context, path string, o connect.Options) 
 	}
 	followable, ok := c.(connector.Followable)
 	if !ok {
-		return nil, &connect.Error{File: path, Msg: "cannot be followed", Hint: "read it without FOLLOW"}
+		return nil, &connect.Error{File: path, Msg: "does not support FOLLOW", Hint: "read it without FOLLOW"}
 	}
 	var t *connector.Table
 	if d, ok := c.(connector.StreamDescriber); ok {
@@ -91,30 +92,31 @@ func (s *Sources) closeFollowers() (err error) {
 	return err
 }
 
-// jobFrontier returns the checkpoint in a job's directory, or nil if there is none or folder is "".
+// jobFrontier returns the checkpoint in a job's directory, or nil if there is no checkpoint or the
+// directory is "".
 func (s *Sources) jobFrontier(ctx context.Context, folder string) (*frontier, error) {
 	if folder == "" {
 		return nil, nil
 	}
-	return (&storedState{here: s.opener, folder: folder}).readFrontier(ctx)
+	return (&storedState{here: s.opener, dir: folder}).readFrontier(ctx)
 }
 
-// ResumeJob makes Describe return the columns of the job with this directory, until done is called.
-// text is the job's script now, or "" if it is about to be replaced.
+// ResumeJob makes Describe return the checkpointed columns of the job in the given directory, until
+// done is called. text is the job's current script, or "" if the script is about to be replaced.
 func (s *Sources) ResumeJob(ctx context.Context, folder, text string) (done func(), err error) {
 	f, err := s.jobFrontier(ctx, folder)
 	if err != nil {
 		return nil, err
 	}
 	resumed, edited, follows := s.resumed, s.edited, s.follows
-	s.resumed, s.follows = frontier{}, map[string]*followedPath{} // another statement may need other columns
+	s.resumed, s.follows = frontier{}, map[string]*followedPath{} // another statement may need different columns
 	if f != nil {
 		s.resumed, s.edited = *f, text == "" || !f.isFromQuery(text)
 	}
 	return func() { s.resumed, s.edited, s.follows = resumed, edited, follows }, nil
 }
 
-// CheckReplacement checks that the job with this directory can continue with another script. It
+// CheckReplacement checks that the job in the given directory can resume with a new script. It
 // reports whether the job has a checkpoint.
 func (s *Sources) CheckReplacement(ctx context.Context, folder string, m *analyze.CreateJob) (resumes bool, err error) {
 	f, err := s.jobFrontier(ctx, folder)
@@ -122,19 +124,19 @@ func (s *Sources) CheckReplacement(ctx context.Context, folder string, m *analyz
 		return false, err
 	}
 	if err := f.checkCanResume(m.Keeps, m.Text); err != nil {
-		return false, fmt.Errorf("job %s cannot go on with this text: %w; DROP JOB %[1]s, and CREATE JOB begins anew", m.Name, err)
+		return false, fmt.Errorf("job %s cannot resume with the new query: %w; to start over, run DROP JOB %[1]s and then CREATE JOB", m.Name, err)
 	}
 	return f != nil, nil
 }
 
-// ResumeStatement looks for the checkpoint of a statement that has just been bound. If it finds one,
-// the statement must be bound again, to the columns that its sources had then.
+// ResumeStatement looks for the checkpoint of a statement that has just been bound. If it finds
+// one, the statement must be rebound against the source columns in the checkpoint.
 func (s *Sources) ResumeStatement(ctx context.Context, statement string, params map[string]string) (found bool, err error) {
 	if s.resumed.Format != 0 || len(s.follows) == 0 {
 		return false, nil
 	}
 	text, paths := withoutOptions(statement), slices.Sorted(maps.Keys(s.follows))
-	k, err := streamState(ctx, s.opener, streamFolder(text, params, paths), text, paths)
+	k, err := streamState(ctx, s.opener, streamDir(text, params, paths), text, paths)
 	if err != nil {
 		return false, err
 	}

@@ -15,20 +15,21 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// stateStore keeps the state of a continuous query from epoch to epoch: in this process, or in the store, where it outlives that.
+// A stateStore holds the state of a continuous query between epochs, either in memory or durably in
+// the file store.
 type stateStore interface {
-	// statePlace is for Epoch.Place.
+	// statePlace implements Epoch.Place.
 	statePlace(name string) (path string, found bool)
-	// open reads the last epoch's output of a name.
+	// open reads the named state that the last epoch wrote.
 	open(ctx context.Context, name string) (connect.Source, error)
-	// commit notes that an epoch has succeeded, abort that it has not.
+	// commit is called after an epoch succeeds, and abort after it fails.
 	commit(ctx context.Context) error
 	abort()
 	close()
-	size() int64 // bytes
+	size() int64 // in bytes
 }
 
-// memoryState keeps tables in this process.
+// memoryState is a stateStore that keeps its tables in memory.
 type memoryState struct{ tables *places.MemoryTables }
 
 func (k memoryState) statePlace(name string) (path string, found bool) {
@@ -49,39 +50,41 @@ func (k memoryState) abort()      { k.tables.Abort() }
 func (k memoryState) close()      { k.tables.Close() }
 func (k memoryState) size() int64 { return k.tables.Size() }
 
-// storedState keeps files in a folder of the store. An epoch replaces them in the same step in which it writes its results.
+// storedState is a stateStore that keeps its files in a store directory. An epoch replaces them
+// atomically with writing its results.
 type storedState struct {
-	here   *places.SessionOpener
-	folder string                   // ends with a slash
-	infos  map[string]sdfs.FileInfo // by path, as the last epoch has left them
+	here  *places.SessionOpener
+	dir   string                   // ends with a slash
+	infos map[string]sdfs.FileInfo // state files after the last epoch, by path
 
-	superseded bool // commit has found the checkpoint of another session
+	superseded bool // commit found another session's checkpoint
 }
 
-// newStoredState finds the state that is there.
+// newStoredState lists the existing state files in a directory.
 func newStoredState(ctx context.Context, h *places.SessionOpener, folder string) (*storedState, error) {
-	k := &storedState{here: h, folder: folder, infos: map[string]sdfs.FileInfo{}}
+	k := &storedState{here: h, dir: folder, infos: map[string]sdfs.FileInfo{}}
 	return k, k.listFiles(ctx)
 }
 
 func (k *storedState) statePlace(name string) (path string, found bool) {
-	path = k.folder + name
+	path = k.dir + name
 	info, found := k.infos[path]
-	if found && k.here.Seen != nil { // servers read the files that the graph names
+	if found && k.here.Seen != nil { // servers read only the files listed in the graph
 		if _, err := k.here.Seen.CheckUnchanged(info); err != nil {
-			return path, found // reading it reports the error
+			return path, found // the read will report the error
 		}
 	}
 	return path, found
 }
 
 func (k *storedState) open(ctx context.Context, name string) (connect.Source, error) {
-	return formats.OpenSource(ctx, k.here.Store.Place(ctx), k.folder+name, k.folder+name, connect.Options{Format: "arrow"})
+	return formats.OpenSource(ctx, k.here.Store.Place(ctx), k.dir+name, k.dir+name, connect.Options{Format: "arrow"})
 }
 
-// commit finds the files that the epoch has written. If another session has written over them since, the query has to go on from there.
+// commit lists the files that the epoch wrote. It returns a conflict if another session has
+// overwritten the checkpoint since, in which case the query must resume from that checkpoint.
 func (k *storedState) commit(ctx context.Context) error {
-	path := k.folder + frontierName
+	path := k.dir + frontierName
 	before := k.infos[path].Generation
 	if err := k.listFiles(ctx); err != nil {
 		return err
@@ -98,13 +101,13 @@ func (k *storedState) isSuperseded(ctx context.Context, err error) bool {
 	if k == nil || !isFileChange(err) && errkind.Of(err) != errkind.Conflict {
 		return false
 	}
-	path := k.folder + frontierName
+	path := k.dir + frontierName
 	now, err := k.here.Store.List(ctx, path)
 	return k.superseded || err == nil && len(now) == 1 && now[0].Version != k.infos[path].Version
 }
 
 func (k *storedState) listFiles(ctx context.Context) error {
-	found, err := k.here.Store.List(ctx, k.folder+"**")
+	found, err := k.here.Store.List(ctx, k.dir+"**")
 	if err != nil {
 		return err
 	}
@@ -125,9 +128,9 @@ func (k *storedState) size() (sum int64) {
 	return sum
 }
 
-// readFile returns a small file whole; nil if there is none.
+// readFile returns the contents of a small file, or nil if it does not exist.
 func (k *storedState) readFile(ctx context.Context, name string) ([]byte, error) {
-	f, err := k.here.Store.Place(ctx).Open(k.folder+name, k.folder+name)
+	f, err := k.here.Store.Place(ctx).Open(k.dir+name, k.dir+name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -139,7 +142,7 @@ func (k *storedState) readFile(ctx context.Context, name string) ([]byte, error)
 	return text, errors.Join(err, f.Close())
 }
 
-// removeAll removes all that is kept.
+// removeAll removes all state files.
 func (k *storedState) removeAll(ctx context.Context) error {
 	open, err := k.here.Store.Open(ctx)
 	if err != nil {

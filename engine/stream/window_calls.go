@@ -9,22 +9,23 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// sameWindows reports whether two texts call the functions that make windows alike, over the same event times, as far as their words tell that.
+// sameWindows reports whether two query texts have the same window function calls and event time
+// clauses, comparing them token by token.
 func sameWindows(a, b string) bool {
 	of, known := windowWords(a)
 	others, known2 := windowWords(b)
 	return known && known2 && slices.Equal(of, others)
 }
 
-// windowWords returns the calls of window functions in a text and its event times, word by word. known is false if a parameter is among them: its value is
-// not in the text.
+// windowWords returns the tokens of the window function calls and EVENT TIME clauses in text. known
+// is false if they include a parameter, whose value is not part of the text.
 func windowWords(text string) (words []string, known bool) {
 	toks, _ := lex.Tokens("", text)
 	toks = slices.DeleteFunc(toks, func(t lexer.Token) bool { return t.Type == lex.Comment || t.EOF() })
 	is := func(i int, value string) bool { return i < len(toks) && strings.EqualFold(toks[i].Value, value) }
 	known = true
 	for i := 0; i < len(toks); i++ {
-		end := i // of the words that count
+		end := i // end of the relevant tokens
 		switch {
 		case is(i, "EVENT") && is(i+1, "TIME"):
 			end = min(i+3, len(toks))

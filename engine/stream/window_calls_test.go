@@ -7,7 +7,8 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// TestSameWindows: versions that kept no note of a window's size kept the text of the query, which has it.
+// Checkpoints from releases that did not record the window size still contain the query text, which
+// specifies it.
 func TestSameWindows(t *testing.T) {
 	const before = "FROM 'a' FOLLOW EVENT TIME at AGGREGATE count(*) BY tumble(at, 1m) INTO 'b'"
 	for text, want := range map[string]bool{
@@ -36,7 +37,8 @@ func TestSameWindows(t *testing.T) {
 	}
 }
 
-// TestKeptGroups: a query goes on with another text only if that groups as before. Earlier versions have kept less about their groups, and the old text tells the rest.
+// An edited query can resume only if its aggregates are unchanged. For checkpoints from earlier
+// releases, missing details are taken from the old query text.
 func TestKeptGroups(t *testing.T) {
 	const text, wider = "FROM 'a' FOLLOW EVENT TIME at AGGREGATE count(*) BY tumble(at, 1m) INTO 'b'", "FROM 'a' FOLLOW EVENT TIME at AGGREGATE count(*) BY tumble(at, 10m) INTO 'b'"
 	count := analyze.Groups{Name: "g", What: "count(*) BY k", Types: "INT"}
@@ -60,8 +62,8 @@ func TestKeptGroups(t *testing.T) {
 		"no window any more":     {&frontier{Query: text, Groups: []analyze.Groups{minutes}}, []analyze.Groups{count}, text, "count(*) BY k is kept for windows of tumble(at, 1m), and the pipeline has none"},
 		"no note of a window":    {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{minutes}, text, ""},
 		"groups without windows": {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{count}, wider, ""},
-		"and the text has wider": {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{minutes}, wider, "an earlier rainsql has kept its windows without a note of their size, and the text has others; it has to run with its old text once"},
-		"no note of groups":      {&frontier{Query: text, Clocks: unnamed}, []analyze.Groups{count}, text, "an earlier rainsql has kept its groups without a note of what they are; it has to run with its old text once"},
+		"and the text has wider": {&frontier{Query: text, Groups: []analyze.Groups{count}}, []analyze.Groups{minutes}, wider, "the checkpoint is from an earlier version of rainsql and does not record its window size, and the query's windows have changed; run the original query once first"},
+		"no note of groups":      {&frontier{Query: text, Clocks: unnamed}, []analyze.Groups{count}, text, "the checkpoint is from an earlier version of rainsql and does not describe its aggregates; run the original query once first"},
 		"no clocks":              {&frontier{Query: text}, []analyze.Groups{count}, text, "the rows that were read before are not in count(*) BY k, which is new"},
 		"no groups before":       {&frontier{Query: text, Clocks: []clockState{{Name: "c"}}}, []analyze.Groups{count}, text, "the rows that were read before are not in count(*) BY k, which is new"},
 	} {
@@ -75,7 +77,8 @@ func TestKeptGroups(t *testing.T) {
 	}
 }
 
-// TestRestoredClocks: the clocks of a frontier have the names, times and files that it tells. Without names they are those of the text, in order.
+// Clocks are restored with their saved names, times and files. Unnamed clocks are matched to the
+// query's clocks by position.
 func TestRestoredClocks(t *testing.T) {
 	at, none := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC), 0
 	now := []*eventClock{newClock(analyze.Clock{Notes: "own", Event: true, Read: -1})}

@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// endingContext ends when it has been asked so many times.
+// endingContext is canceled after a given number of calls to Err.
 type endingContext struct {
 	context.Context
 	left int
@@ -30,13 +30,13 @@ func (c *endingContext) Err() error {
 	return nil
 }
 
-// remembering is a store of one file that remembers its earlier contents, as clusters do.
+// remembering is a backend with one file that retains earlier generations, as a cluster does.
 type remembering struct {
 	sdfs.Backend
-	contents []string // by generation, from 1
+	contents []string // contents by generation, starting at 1
 	calls    int
-	fails    int  // the call that fails, from 1; 0: none does
-	forgets  bool // only the last content is there
+	fails    int  // 1-based index of the failing call, or 0
+	forgets  bool // retain only the latest generation
 }
 
 var errBroken = errors.New("it is broken")
@@ -78,7 +78,8 @@ func (b *remembering) Read(_ context.Context, of namespace.Block, off int64, p [
 
 func (*remembering) Close() error { return nil }
 
-// TestCancelledLook: a look that is cancelled, at whatever place, returns that error. The next one finds the rows by which a file was extended meanwhile.
+// A poll that is canceled at any point returns the cancellation error, and the next poll finds the
+// new rows.
 func TestCancelledLook(t *testing.T) {
 	of := analyze.Table{Options: connect.Options{Format: "csv"}, Schema: types.Schema{{Name: "id", Type: types.INT}}}
 	for n := 0; !t.Failed(); n++ {
@@ -113,8 +114,8 @@ func TestCancelledLook(t *testing.T) {
 	}
 }
 
-// TestBrokenLook: a look that meets an error of the store, at whatever call, returns it. Those that follow find each row once, also of contents that were replaced meanwhile and that
-// the store remembers.
+// A poll returns the error of any failed store call. Later polls find each row once, including the
+// rows of replaced generations that the store retains.
 func TestBrokenLook(t *testing.T) {
 	of := analyze.Table{Options: connect.Options{Format: "csv"}, Schema: types.Schema{{Name: "id", Type: types.INT}}}
 	const lost = "a.csv was replaced or removed while nothing looked at it: rows that it had got since are lost"
@@ -159,7 +160,8 @@ func TestBrokenLook(t *testing.T) {
 	}
 }
 
-// TestLargeReplacedFiles: a large file that was replaced goes on behind its old rows if the new content has the same bytes at the beginning and at the end of the old one.
+// When a large file is replaced, reading continues after the old rows if the new file matches the
+// first and last bytes of the old one.
 func TestLargeReplacedFiles(t *testing.T) {
 	of := analyze.Table{Options: connect.Options{Format: "csv"}, Schema: types.Schema{{Name: "id", Type: types.INT}}}
 	const row = "1234567\n"
@@ -168,8 +170,8 @@ func TestLargeReplacedFiles(t *testing.T) {
 	change := func(at int) string { return old[:at] + "9" + old[at+1:] + row }
 	for name, tc := range map[string]struct {
 		now   string
-		want  string // the first stretch
-		early bool   // the bytes that differ are not among the last
+		want  string // the first range
+		early bool   // the difference is before the last compared bytes
 	}{
 		"more rows":                     {old + row, fmt.Sprintf("%d-%d", size, size+len(row)), false},
 		"the first row is another":      {change(3), fmt.Sprintf("0-%d", size+len(row)), true},
@@ -192,7 +194,7 @@ func TestLargeReplacedFiles(t *testing.T) {
 			for _, r := range list {
 				got += fmt.Sprintf("%d-%d", r.From, r.To)
 			}
-			if forgets && tc.early { // of a content that is forgotten only the last bytes are known
+			if forgets && tc.early { // only the last bytes of an expired generation are known
 				tc.want = fmt.Sprintf("%d-%d", size, size+len(row))
 			}
 			if got != tc.want || err != nil {

@@ -15,8 +15,8 @@ import (
 	"github.com/rainsql/rainsql/internal/shippedlogs"
 )
 
-// DescribeStream implements connector.StreamDescriber. The columns come from the checkpoint, or from
-// the first rows.
+// DescribeStream implements connector.StreamDescriber. It takes the columns from the checkpoint or
+// infers them from the first rows.
 func (f *Files) DescribeStream(ctx context.Context, path string, o connect.Options, earlier connector.Resumed) (*connector.Table, error) {
 	p, err := f.opener.SourcePlace(ctx, path)
 	if err != nil {
@@ -43,11 +43,12 @@ func (f *Files) DescribeStream(ctx context.Context, path string, o connect.Optio
 	if f.opener.Store.HasLogs(path) {
 		return &connector.Table{Options: o, Schema: connector.ResumeColumns(before, shippedlogs.Schema, nil)}, nil
 	}
-	o.Growing = driver.Appendable // other files appear whole
+	o.Growing = driver.Appendable // other files appear atomically
 	return f.tableFromFirstRows(ctx, p, path, o, before, reading)
 }
 
-// pipeTable looks at the first rows of a pipe. It waits for more if they do not determine the columns.
+// pipeTable infers a table from the first rows of a pipe. It waits for more rows if they do not
+// determine the columns.
 func (f *Files) pipeTable(ctx context.Context, path string, o connect.Options) (_ *connector.Table, err error) {
 	pipe := f.pipes[path]
 	if pipe == nil {
@@ -57,8 +58,8 @@ func (f *Files) pipeTable(ctx context.Context, path string, o connect.Options) (
 		f.pipes[path] = pipe
 	}
 	defer func(waits bool) { f.CanWait = waits }(f.CanWait)
-	f.CanWait = false             // the pipe is waited for here
-	resume := f.SuspendPlanning() // waiting is not planning time
+	f.CanWait = false             // this function does its own waiting
+	resume := f.SuspendPlanning() // waiting does not count as planning time
 	defer resume()
 	for seen := int64(0); ; {
 		first, err := pipe.WaitForFirstRows(ctx, o, seen)
@@ -76,25 +77,25 @@ func (f *Files) pipeTable(ctx context.Context, path string, o connect.Options) (
 	}
 }
 
-// tableFromFirstRows finds the columns of a source that is followed, and how it is written, by the rows that are there. earlier and reading are what an
-// earlier run of the query found, or nil.
+// tableFromFirstRows infers the columns and text layout of a followed source from its existing
+// rows. earlier and reading come from an earlier run of the query, and may be nil.
 func (f *Files) tableFromFirstRows(ctx context.Context, p places.Place, path string, o connect.Options, earlier types.Schema, reading *connect.Reading) (*connector.Table, error) {
 	resolved, src, err := places.Open(ctx, p, path, o)
 	resolved.Growing = false
-	if err == nil && (earlier == nil || reading != nil) { // an earlier version did not look how the text is written
+	if err == nil && (earlier == nil || reading != nil) { // earlier releases did not detect the text layout
 		if resolved, err = withLayoutOf(resolved, src); err != nil {
 			err = errors.Join(connect.WithFile(err, path), src.Close())
 		}
 	}
 	if err == nil && f.CanWait && earlier == nil {
-		if err := checkTypesKnown(ctx, src, resolved); err != nil { // the header has more columns than the options
+		if err := checkTypesKnown(ctx, src, resolved); err != nil { // the options do not declare all columns
 			return nil, f.awaitSource(ctx, p, path, o, errors.Join(connect.WithFile(err, path), src.Close()))
 		}
 	}
 	if err == nil {
 		t := &connector.Table{Options: resolved, Schema: connector.ResumeColumns(earlier, src.Schema(), o.Columns)}
 		if r := resolved.Reading; r != nil && r.Written != nil && r.Written.Foreign {
-			t.Notices = []string{path + ": is not written in UTF-8: FOLLOW reads the columns that are"}
+			t.Notices = []string{path + ": the file is not valid UTF-8; FOLLOW can read only the columns that are valid"}
 		} else {
 			t.Notices = places.SourceNotices(p, path, src)
 		}

@@ -16,16 +16,16 @@ import (
 	"github.com/rainsql/rainsql/internal/backoff"
 )
 
-// awaitedSource is a source that is followed and has no rows yet, so that its columns are not known.
+// An awaitedSource is a followed source whose columns are unknown because it has no rows yet.
 type awaitedSource struct {
 	place   places.Place
 	path    string
 	options connect.Options
-	missing bool // there is no file
+	missing bool // the file does not exist
 }
 
-// tableWithoutRows returns the table of a source that has no rows yet, if its columns are known all the same. Otherwise the script may wait for the
-// source, and cause is the error until then.
+// tableWithoutRows returns the table of an empty source if its columns can be determined without
+// rows. Otherwise it returns cause and registers the source so that the script can wait for it.
 func (f *Files) tableWithoutRows(ctx context.Context, p places.Place, path string, o connect.Options, earlier types.Schema, cause error) (*connector.Table, error) {
 	resolved, err := formats.ResolveOptions(path, path, o)
 	resolved.Growing = false
@@ -50,7 +50,8 @@ func (f *Files) tableWithoutRows(ctx context.Context, p places.Place, path strin
 	return t, nil
 }
 
-// awaitSource notes a source for whose first rows the script may wait. It returns the error until then.
+// awaitSource registers a source whose first rows the script may wait for. It returns the error to
+// report if the script does not wait.
 func (f *Files) awaitSource(ctx context.Context, p places.Place, path string, o connect.Options, cause error) error {
 	if f.CanWait {
 		there := p.WithContext(ctx)
@@ -59,24 +60,26 @@ func (f *Files) awaitSource(ctx context.Context, p places.Place, path string, o 
 		}
 		f.awaited = append(f.awaited, awaitedSource{place: there, path: path, options: o, missing: errors.Is(cause, fs.ErrNotExist)})
 	}
-	if told, ok := errors.AsType[*connect.Error](cause); ok {
-		more := *told
-		more.Hint = "to wait for it, tell its columns: (columns = (name TYPE, …))"
+	if connErr, ok := errors.AsType[*connect.Error](cause); ok {
+		more := *connErr
+		more.Hint = "to wait for rows, declare the columns: (columns = (name TYPE, …))"
 		cause = &more
 	}
 	return cause
 }
 
-// missingFileNotice is the notice about a file that is waited for, with the name of one that may be meant.
+// missingFileNotice returns the notice for a missing file that FOLLOW is waiting for, including any
+// suggestion of a similar name.
 func missingFileNotice(path string, cause error) string {
-	text := path + " is not there yet: FOLLOW waits for it"
-	if told, ok := errors.AsType[*connect.Error](cause); ok && told.Hint != "" {
-		text += " (" + told.Hint + ")"
+	text := path + " does not exist yet; waiting for it"
+	if connErr, ok := errors.AsType[*connect.Error](cause); ok && connErr.Hint != "" {
+		text += " (" + connErr.Hint + ")"
 	}
 	return text
 }
 
-// checkTypesKnown returns connect.ErrEmpty if the types of a source's columns can only be told by rows that it does not have yet.
+// checkTypesKnown returns connect.ErrEmpty if the column types must be inferred from rows and the
+// source has no rows yet.
 func checkTypesKnown(ctx context.Context, src connect.Source, o connect.Options) error {
 	if format := formats.WithoutCompression(o.Format); format != "csv" && format != "tsv" || len(o.Columns) >= len(src.Schema()) {
 		return nil
@@ -84,11 +87,11 @@ func checkTypesKnown(ctx context.Context, src connect.Source, o connect.Options)
 	if err := connect.CheckHasRows(ctx, src); errors.Is(err, connect.ErrEmpty) {
 		return err
 	}
-	return nil // the query that reads the rows reports other errors
+	return nil // other errors are reported when the rows are read
 }
 
-// TakeAwaited returns how many sources have failed to be described for lack of rows since the last
-// call, and a function that blocks until they have rows.
+// TakeAwaited returns the number of sources that could not be described since the last call because
+// they had no rows, and a function that blocks until they all have rows.
 func (f *Files) TakeAwaited() (count int, wait func(ctx context.Context, notice func(string)) error) {
 	list := f.awaited
 	f.awaited = nil
@@ -98,7 +101,7 @@ func (f *Files) TakeAwaited() (count int, wait func(ctx context.Context, notice 
 			if a.missing {
 				notice(missingFileNotice(a.path, a.place.MissingFileError(a.path)))
 			} else {
-				notice(a.path + " has no rows yet: FOLLOW waits for them")
+				notice(a.path + " has no rows yet; waiting for rows")
 			}
 			for retry := 0; !a.hasRows(ctx); retry++ {
 				if err := Sleep(ctx, backoff.Exponential(retry, 10*time.Millisecond, 500*time.Millisecond)); err != nil {
@@ -110,10 +113,12 @@ func (f *Files) TakeAwaited() (count int, wait func(ctx context.Context, notice 
 	}
 }
 
-// HasAwaited reports whether a source got its first rows while the script waited, so all of them are new.
+// HasAwaited reports whether a source received its first rows while the script was waiting, in
+// which case all of its rows are new.
 func (f *Files) HasAwaited(path string) bool { return slices.Contains(f.begun, path) }
 
-// hasRows reports whether the first rows are there. Compressed data that is cut short is being written.
+// hasRows reports whether the first rows have arrived. Truncated compressed data is assumed to be
+// still in progress.
 func (a awaitedSource) hasRows(ctx context.Context) bool {
 	o, src, err := places.Open(ctx, a.place, a.path, a.options)
 	if err == nil {

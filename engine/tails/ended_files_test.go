@@ -24,7 +24,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-// wantRanges checks what a look finds, and marks it as read.
+// wantRanges checks the ranges that a poll finds and marks them as read.
 func wantRanges(t *testing.T, tail tails.Tail, want ...string) {
 	t.Helper()
 	list, err := tail.FindNewRanges(t.Context())
@@ -45,7 +45,7 @@ func wantRanges(t *testing.T, tail tails.Tail, want ...string) {
 	tail.MarkRead()
 }
 
-// followLocal follows a path in a new working folder. The ends of its ranges need not be exact.
+// followLocal follows a path in a new working directory, without exact range ends.
 func followLocal(t *testing.T, path, format string) *tails.LocalTail {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -55,9 +55,10 @@ func followLocal(t *testing.T, path, format string) *tails.LocalTail {
 	return tail
 }
 
-// TestRemovedFile: all of a file that was removed is read, with a last row that has no line end, before the next file of its name.
+// A removed file is read completely, including a last row without a newline, before the next file
+// with the same name.
 func TestRemovedFile(t *testing.T) {
-	for _, lines := range []int{1, 5 << 10} { // the ends of large files that still grow are not looked for
+	for _, lines := range []int{1, 5 << 10} { // large growing files skip the scan for the last row
 		synctest.Test(t, func(t *testing.T) {
 			tail := followLocal(t, "./a.log", "text")
 			text := strings.Repeat(strings.Repeat("x", 1023)+"\n", lines) + "y"
@@ -71,7 +72,7 @@ func TestRemovedFile(t *testing.T) {
 	}
 }
 
-// look finds ranges that no epoch reads, and lets a minute pass.
+// look polls without reading the ranges, then advances the clock by a minute.
 func look(t *testing.T, tail tails.Tail) {
 	t.Helper()
 	_, err := tail.FindNewRanges(t.Context())
@@ -79,14 +80,15 @@ func look(t *testing.T, tail tails.Tail) {
 	time.Sleep(time.Minute)
 }
 
-// TestWholeLocalFile: a file that cannot be read in parts is one range, once it is still. A query that passes over such files ends with its context.
+// A file that cannot be read incrementally becomes a single range once it stops changing. Skipping
+// such files respects cancellation.
 func TestWholeLocalFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		tail := followLocal(t, "./*.txt.gz", "")
 		must(t, os.WriteFile("a.txt.gz", []byte("12345"), 0o600))
 		look(t, tail)
 		wantRanges(t, tail, "./a.txt.gz 0-5 last")
-		ctx, cancel := context.WithTimeout(t.Context(), 3*follow.Still) // within its second wait
+		ctx, cancel := context.WithTimeout(t.Context(), 3*follow.Still) // expires during the second wait
 		defer cancel()
 		if err := tail.SkipPresent(ctx); !errors.Is(err, context.DeadlineExceeded) {
 			t.Error(err)
@@ -94,7 +96,8 @@ func TestWholeLocalFile(t *testing.T) {
 	})
 }
 
-// TestHugeLocalFile: an epoch takes a bounded part of a huge file. Only the last part of an ended file is marked as its end.
+// An epoch reads a bounded part of a huge file. Only the final part of an ended file is marked as
+// last.
 func TestHugeLocalFile(t *testing.T) {
 	const part = 256 << 20
 	for _, tc := range []struct {
@@ -103,7 +106,7 @@ func TestHugeLocalFile(t *testing.T) {
 	}{{5 * part, false}, {part + 2, true}} {
 		synctest.Test(t, func(t *testing.T) {
 			tail := followLocal(t, "./a.log", "text")
-			f, err := os.Create("a.log") // with holes, which take no room
+			f, err := os.Create("a.log") // a sparse file
 			must(t, err)
 			for _, at := range []int64{0, part - 2, tc.size - 2} {
 				_, err = f.WriteAt([]byte("x\n"), at)

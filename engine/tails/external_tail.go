@@ -13,7 +13,9 @@ import (
 	"github.com/rainsql/rainsql/engine/places"
 )
 
-// ExternalTail follows the files of a system outside, such as the objects of a bucket. They appear whole, so each is read once; one with another content is another file. It implements Tail.
+// An ExternalTail follows remote files, such as the objects in a bucket. These files appear
+// atomically, so each is read once. A new version of a file counts as a new file. It implements
+// Tail.
 type ExternalTail struct {
 	store   *places.Store
 	path    string
@@ -22,32 +24,34 @@ type ExternalTail struct {
 
 	position ExternalPosition
 	taken    []external.FileInfo
-	unread   []external.FileInfo // that were found, and wait for a later epoch
-	pause    time.Duration       // until the next look
+	unread   []external.FileInfo // files that were listed but not read yet
+	pause    time.Duration       // delay before the next listing
 }
 
-// ExternalPosition tells which files were read: all that were modified before a time, and those listed here.
+// An ExternalPosition identifies the files that have been read: all files modified before Before,
+// plus those in Files.
 type ExternalPosition struct {
 	Before time.Time
-	Files  map[string]ExternalFile `json:",omitempty"` // by address
+	Files  map[string]ExternalFile `json:",omitempty"` // by URL
 }
 
-// ExternalFile is a file that was read.
+// An ExternalFile identifies the version of a file that was read.
 type ExternalFile struct {
 	Version  string
 	Modified time.Time
 }
 
-// lateFileTime is how much later than its time a file may appear: that of a large object is when its upload began.
+// lateFileTime is how long after its modification time a file may first appear. A large object's
+// modification time is the start of its upload.
 const lateFileTime = 7 * 24 * time.Hour
 
-// How many files and bytes an epoch reads at most, if one file has not more.
+// Limits on the input of one epoch. An epoch always reads at least one file, however large.
 const (
 	maxEpochFiles = 1000
 	maxEpochBytes = 1 << 30
 )
 
-// NewExternalTail follows the files of a path from a position on.
+// NewExternalTail returns a tail that follows the files of path, starting at the given position.
 func NewExternalTail(s *places.Store, path string, of connector.Table, from Positions, notice func(string)) *ExternalTail {
 	t := &ExternalTail{store: s, path: path, options: of.Options, later: newFileChecker{columns: of.Schema, notice: notice}, position: from.External[path]}
 	if t.position.Files == nil {
@@ -80,12 +84,12 @@ func (t *ExternalTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {
 		ranges = append(ranges, r)
 	}
 	if len(ranges) == 0 {
-		t.MarkRead() // of files without bytes there is nothing to read
+		t.MarkRead() // empty files have nothing to read
 	}
 	return ranges, end()
 }
 
-// countEpochFiles returns how many of some files an epoch reads.
+// countEpochFiles returns how many of the leading files one epoch reads.
 func countEpochFiles(files []external.FileInfo) int {
 	bytes := int64(0)
 	for i, f := range files {
@@ -96,7 +100,7 @@ func countEpochFiles(files []external.FileInfo) int {
 	return len(files)
 }
 
-// list finds the files that were not read.
+// list finds the unread files.
 func (t *ExternalTail) list(ctx context.Context) error {
 	found, err := t.store.ListExternal(ctx, t.path)
 	if err != nil {
@@ -114,7 +118,8 @@ func (t *ExternalTail) list(ctx context.Context) error {
 	return nil
 }
 
-// forgetOld has the position remember a time in place of the files before it. All of those were read.
+// forgetOld compacts the position by replacing old files with a cutoff time. All files before the
+// cutoff must have been read.
 func (t *ExternalTail) forgetOld() {
 	latest := time.Time{}
 	for _, f := range t.position.Files {
@@ -134,7 +139,7 @@ func (t *ExternalTail) forgetOld() {
 	}
 }
 
-// check looks at a file before it is read: it must have some of the columns of the first ones.
+// check verifies that a new file shares some columns with the earlier files.
 func (t *ExternalTail) check(ctx context.Context, r FileRange, open func(address string) (scan.Input, error)) error {
 	o, err := formats.ResolveOptions(r.Name, r.Name, t.options)
 	if err != nil {
@@ -144,7 +149,7 @@ func (t *ExternalTail) check(ctx context.Context, r FileRange, open func(address
 	if err != nil {
 		return err
 	}
-	defer in.Close() //nolint:errcheck // only read
+	defer in.Close() //nolint:errcheck // read-only
 	return t.later.check(ctx, in, r, o)
 }
 
@@ -168,7 +173,7 @@ func (t *ExternalTail) SkipPresent(ctx context.Context) error {
 	return err
 }
 
-// The wait between two listings, which grows while nothing comes: each costs money.
+// The interval between listings grows while no new files appear, because each listing costs money.
 const (
 	minListInterval = time.Second
 	maxListInterval = 10 * time.Second

@@ -17,7 +17,8 @@ import (
 	"github.com/rainsql/rainsql/test/objectstore"
 )
 
-// TestExternalTail: each look finds the objects that have come, or have another content, and a later process goes on from the position.
+// Each poll finds the new and modified objects, and a later process resumes from the saved
+// position.
 func TestExternalTail(t *testing.T) {
 	objects := objectstore.Start(t)
 	at := places.NewStore(sdfs.Config{FS: disks.New()}, nil, false).Reach(places.NewExternalClients(external.Access{Getenv: objects.Getenv}))
@@ -71,7 +72,8 @@ func TestExternalTail(t *testing.T) {
 	}
 }
 
-// TestExternalTailFails: a listing that fails, an object that is another by the time it is read, and one of no known format are errors, and nothing is passed over.
+// A failed listing, an object that changes before it is read, and an unknown format are all errors,
+// and no object is skipped.
 func TestExternalTailFails(t *testing.T) {
 	objects := objectstore.Start(t)
 	at := places.NewStore(sdfs.Config{FS: disks.New()}, nil, false).Reach(places.NewExternalClients(external.Access{Getenv: objects.Getenv}))

@@ -14,8 +14,9 @@ import (
 	"github.com/rainsql/rainsql/test/syscalls"
 )
 
-// TestLocalTailOnFailingDisk has each system call of looks at followed files fail, in turn, once or from then on. A call that keeps failing leads to an error or
-// a notice. Once the disk works again, a look finds all files.
+// TestLocalTailOnFailingDisk fails each system call of a poll in turn, either once or persistently.
+// A persistent failure must produce an error or a notice. Once the disk recovers, a poll must find
+// all files.
 func TestLocalTailOnFailingDisk(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{"a.csv": "id\n1\n2\n", "b.csv": "id\n3\n"} {
@@ -36,7 +37,7 @@ func TestLocalTailOnFailingDisk(t *testing.T) {
 				list, err := tail.FindNewRanges(t.Context())
 				for _, r := range list {
 					if r.From == r.To {
-						continue // a file that could not be compared with what it was counts as another one
+						continue // a file that could not be identified is treated as new
 					}
 					found = append(found, fmt.Sprintf("%s %d-%d", r.Name, r.From, r.To))
 				}

@@ -14,14 +14,15 @@ import (
 	"github.com/rainsql/rainsql/test/stores"
 )
 
-// TestStoreTailOnFailingStore has each call of the store fail, in turn, during a look at files that have changed. The look fails, or finds what it
-// would have found. After a failure the next look does.
+// TestStoreTailOnFailingStore fails each store call in turn while polling changed files. The poll
+// must either fail or return the normal result. After a failure, the next poll must return that
+// result.
 func TestStoreTailOnFailingStore(t *testing.T) {
 	errBroken := errors.New("the store is broken")
 	for name, tc := range map[string]struct {
 		change func(s *sdfs.Store) error
 		ends   bool
-		ranges int // the last has the new row
+		ranges int // expected number of ranges; the last one has the new row
 	}{
 		"renamed away with more rows": {ranges: 2, change: func(s *sdfs.Store) error {
 			return errors.Join(s.Append(t.Context(), "a.csv", []byte("2\n")), s.Rename(t.Context(), "a.csv", "away.txt"))
@@ -60,7 +61,7 @@ func TestStoreTailOnFailingStore(t *testing.T) {
 	}
 }
 
-// followGated follows a path of a new store whose calls may fail.
+// followGated follows a path in a new store with fault injection.
 func followGated(t *testing.T, path, format string) (*sdfs.Store, *stores.Gated, *tails.StoreTail) {
 	t.Helper()
 	own, err := sdfs.Open(t.Context(), sdfs.Config{FS: disks.New(), ReserveBytes: 8 << 10})
@@ -72,7 +73,7 @@ func followGated(t *testing.T, path, format string) (*sdfs.Store, *stores.Gated,
 	return store, gate, tail
 }
 
-// TestHalfRowIsNotReadAgain: a file that has not changed since its last row was incomplete costs no more than a listing.
+// Polling an unchanged file with an incomplete last row costs only a listing.
 func TestHalfRowIsNotReadAgain(t *testing.T) {
 	store, gate, tail := followGated(t, "*.csv", "csv")
 	must(t, store.Append(t.Context(), "a.csv", []byte("id\n1\n2")))
@@ -85,7 +86,7 @@ func TestHalfRowIsNotReadAgain(t *testing.T) {
 	}
 }
 
-// TestNewFileWithoutFormat: a file that appears has to tell its format if the query does not.
+// If the query specifies no format, a new file's extension must determine it.
 func TestNewFileWithoutFormat(t *testing.T) {
 	store, _, tail := followGated(t, "*", "")
 	must(t, store.Append(t.Context(), "a.odd", []byte("x\n")))
@@ -94,7 +95,7 @@ func TestNewFileWithoutFormat(t *testing.T) {
 	}
 }
 
-// TestUnreadRangeIsFoundAgain: rows that no epoch has read are found by the next look, though the file has not changed.
+// Unread rows are found again by the next poll, even if the file has not changed.
 func TestUnreadRangeIsFoundAgain(t *testing.T) {
 	store, _, tail := followGated(t, "*.csv", "csv")
 	must(t, store.Append(t.Context(), "a.csv", []byte("id\n1\n")))

@@ -15,11 +15,11 @@ import (
 type Files struct {
 	// CanWait lets DescribeStream record sources without rows for TakeAwaited.
 	CanWait bool
-	// SuspendPlanning stops the planning clock while a pipe is waited for.
+	// SuspendPlanning stops the planning timer while waiting for a pipe.
 	SuspendPlanning func() (resume func())
-	// Watch is as engine.Job has it, or nil.
+	// Watch corresponds to engine.Job.Watch and may be nil.
 	Watch func() func(context.Context) error
-	// NewTail, in tests, replaces the tails of local files.
+	// NewTail overrides the tails of local files, for tests.
 	NewTail func(path string, o connect.Options, from Positions) Tail
 
 	opener   *places.SessionOpener
@@ -29,7 +29,7 @@ type Files struct {
 	replaced replacedFiles
 }
 
-// Attach makes the file connectors of an opener followable. The caller closes the result.
+// Attach adds FOLLOW support to the file connectors of an opener. The caller must close the result.
 func Attach(opener *places.SessionOpener) *Files {
 	f := &Files{opener: opener, pipes: map[string]*PipeTail{}}
 	opener.Streams = f
@@ -39,7 +39,7 @@ func Attach(opener *places.SessionOpener) *Files {
 // Close stops reading pipes.
 func (f *Files) Close() {
 	for _, p := range f.pipes {
-		_ = p.Close() // it was only read
+		_ = p.Close() // the pipe was only read
 	}
 }
 
@@ -78,14 +78,14 @@ func (f *Files) Follow(ctx context.Context, r connector.FollowRequest) (connecto
 	return fl, nil
 }
 
-// follower is a Tail as a connector.Follower. Its splits have no data: Pin records in the opener which
-// file ranges they are.
+// A follower adapts a Tail to connector.Follower. Its splits carry no data. Instead, Pin records
+// their file ranges in the opener.
 type follower struct {
 	tail   Tail
 	files  *Files
 	path   string
 	notice func(string)
-	ranges []FileRange // the non-empty ones of the latest Next
+	ranges []FileRange // non-empty ranges from the latest call to Next
 }
 
 func (f *follower) Next(ctx context.Context) ([]connect.TableSplit, error) {

@@ -14,33 +14,35 @@ import (
 	"github.com/rainsql/rainsql/connect/formats"
 )
 
-// maxEpochBytesOfFile is how many bytes of a file an epoch reads at most, but for a longer row: an epoch is to end before long, and to be worth its cost.
+// maxEpochBytesOfFile limits how much of one file an epoch reads, unless a single row is longer. It
+// keeps epochs short while amortizing their fixed cost.
 const maxEpochBytesOfFile = 256 << 20
 
-// minBytesReadUnchecked is how many bytes of a file are not looked through before an epoch reads them, if it may tell afterwards how far it came.
+// minBytesReadUnchecked is the amount of new data above which an epoch skips the preliminary scan
+// for the last complete row, provided that it can report its end position afterward.
 const minBytesReadUnchecked = 4 << 20
 
-// LocalTail follows files of this machine. It implements tail.
+// A LocalTail follows local files. It implements Tail.
 type LocalTail struct {
 	path      string
 	follower  *follow.Follower
 	options   connect.Options
-	exactEnds bool // how far an epoch reads must be known before it runs
+	exactEnds bool // an epoch's end offsets must be known before it runs
 	notice    func(string)
 	keys      newKeyWatcher
 	later     newFileChecker
-	news      []*unreadContent // contents that may have whole rows, in the order in which they are to be read
-	taken     []*unreadContent // those with stretches from look
+	unread    []*unreadContent // files that may have complete unread rows, in read order
+	taken     []*unreadContent // files with ranges from the last FindNewRanges
 }
 
-// unreadContent is a content with bytes that no epoch has read.
+// An unreadContent is a file with bytes that no epoch has read yet.
 type unreadContent struct {
 	file follow.File
-	at   int64 // where the next stretch begins
-	to   int64 // where the stretch ends that look gave
+	at   int64 // start of the next range
+	to   int64 // end of the range from the last FindNewRanges
 
 	mu   sync.Mutex
-	rest int64 // where its last row begins, if that is not whole yet
+	rest int64 // start of the last row, if that row is incomplete
 }
 
 // Rest implements scan.GrowingInput.
@@ -50,7 +52,8 @@ func (n *unreadContent) Rest(off int64) {
 	n.rest = min(n.rest, off)
 }
 
-// NewLocalTail follows the files of a path from a position on. With exactEnds, it is known how far an epoch reads before it runs.
+// NewLocalTail returns a tail that follows the files of path, starting at the given position. If
+// exactEnds is set, an epoch's end offsets are determined before it runs.
 func NewLocalTail(path string, of connector.Table, exactEnds bool, from Positions, notice func(string)) (*LocalTail, error) {
 	local, err := connect.LocalPath(path)
 	if err != nil {
@@ -69,7 +72,7 @@ func NewLocalTail(path string, of connector.Table, exactEnds bool, from Position
 	return t, err
 }
 
-// optionsOf are the options of one of the files: each name tells its own compression.
+// optionsOf returns the options for one file, whose extension determines its compression.
 func (t *LocalTail) optionsOf(name string) connect.Options {
 	o, err := formats.ResolveOptions(name, name, t.options)
 	if err != nil {
@@ -84,18 +87,18 @@ func (t *LocalTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {
 		return nil, err
 	}
 	for _, x := range found {
-		if i := slices.IndexFunc(t.news, func(n *unreadContent) bool { return n.file.ID == x.ID }); i >= 0 {
-			t.news[i].file = x
+		if i := slices.IndexFunc(t.unread, func(n *unreadContent) bool { return n.file.ID == x.ID }); i >= 0 {
+			t.unread[i].file = x
 			continue
 		}
-		t.news = append(t.news, &unreadContent{file: x, at: x.From})
+		t.unread = append(t.unread, &unreadContent{file: x, at: x.From})
 	}
-	var ended, stretches []FileRange
+	var ended, ranges []FileRange
 	t.taken = nil
 	names := map[string]bool{}
-	t.news = slices.DeleteFunc(t.news, func(n *unreadContent) bool {
+	t.unread = slices.DeleteFunc(t.unread, func(n *unreadContent) bool {
 		if err != nil || names[n.file.Name] {
-			return false // rows of a name come in the order in which they were written
+			return false // preserve the write order of files with the same name
 		}
 		p, bad := t.readableRange(ctx, n)
 		switch {
@@ -103,7 +106,7 @@ func (t *LocalTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {
 			err = context.Cause(ctx)
 			return false
 		case errors.Is(bad, follow.ErrTruncated):
-			return true // the lost rows are found again in a copy, if there is one
+			return true // the lost rows are picked up from a copy, if one exists
 		case errors.Is(bad, fs.ErrNotExist), errors.Is(bad, fs.ErrPermission):
 			t.notice(bad.Error())
 			return true
@@ -116,16 +119,17 @@ func (t *LocalTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {
 			if p.Last {
 				ended = append(ended, p)
 			}
-			return true // it is found again once it has grown
+			return true // the file is found again when it grows
 		}
 		names[p.Name] = true
-		stretches, t.taken = append(stretches, p), append(t.taken, n)
+		ranges, t.taken = append(ranges, p), append(t.taken, n)
 		return false
 	})
-	return append(ended, stretches...), err
+	return append(ended, ranges...), err
 }
 
-// readableRange returns the readable stretch of a content: whole rows, and all of a content that has ended.
+// readableRange returns the range of a file that is ready to read: its complete rows, or everything
+// if the file has ended.
 func (t *LocalTail) readableRange(ctx context.Context, n *unreadContent) (FileRange, error) {
 	x := n.file
 	p := FileRange{Name: x.Name, From: n.at, To: x.Size, Open: x.Open, Last: x.Ended}
@@ -147,7 +151,7 @@ func (t *LocalTail) readableRange(ctx context.Context, n *unreadContent) (FileRa
 	if err != nil {
 		return p, err
 	}
-	defer in.Close() //nolint:errcheck // only read
+	defer in.Close() //nolint:errcheck // read-only
 	if !x.Ended || x.Size-n.at > maxEpochBytesOfFile {
 		p.To, err = formats.WholeRowsEnd(ctx, in, n.at, maxEpochBytesOfFile, x.Name, o)
 		if p.To == n.at && x.Ended && err == nil {
@@ -161,7 +165,7 @@ func (t *LocalTail) readableRange(ctx context.Context, n *unreadContent) (FileRa
 	return p, err
 }
 
-// checkNewFile checks how a file is written that was not there before.
+// checkNewFile checks the columns and layout of a newly found file.
 func (t *LocalTail) checkNewFile(ctx context.Context, p FileRange, o connect.Options) error {
 	in, err := p.Open()
 	if err != nil {
@@ -174,19 +178,20 @@ func (t *LocalTail) MarkRead() {
 	for _, n := range t.taken {
 		to := min(n.to, n.rest)
 		if to == n.at {
-			n.file.Size = n.at // a row that is not whole: it is found again once it has grown
+			n.file.Size = n.at // incomplete row; the file is found again when it grows
 		}
 		n.at = to
 		t.follower.Read(n.file.ID, to)
 	}
-	t.news = slices.DeleteFunc(t.news, func(n *unreadContent) bool { return n.at >= n.file.Size })
+	t.unread = slices.DeleteFunc(t.unread, func(n *unreadContent) bool { return n.at >= n.file.Size })
 	t.taken = nil
 }
 
-// SkipPresent implements Tail. Files that are read whole are listed once they have been still for a moment.
+// SkipPresent implements Tail. Files in formats that must be read whole are listed only after they
+// have been unchanged for a short time.
 func (t *LocalTail) SkipPresent(ctx context.Context) error {
 	known := t.exactEnds
-	t.exactEnds = true // the last row of a large file may not be whole
+	t.exactEnds = true // the last row of a large file may be incomplete
 	defer func() { t.exactEnds = known }()
 	for range 2 {
 		if err := skipPresentRows(ctx, t); err != nil || formats.CanFollow(t.path, t.optionsOf(t.path)) {
@@ -204,13 +209,13 @@ func (t *LocalTail) SavePosition(path string, to Positions) {
 }
 
 func (t *LocalTail) Lag() (bytes int64, files int) {
-	for _, n := range t.news {
+	for _, n := range t.unread {
 		bytes += n.file.Size - n.at
 	}
 	return bytes, len(t.follower.State().Files)
 }
 
-// pollInterval is the longest time between two looks while nothing happens.
+// pollInterval is the maximum time between polls when no change is reported.
 const pollInterval = time.Minute
 
 func (t *LocalTail) WaitForChange(ctx context.Context) error {

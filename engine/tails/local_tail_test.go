@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/planner/analyze"
 )
 
-// TestLocalTail: each look finds the whole rows that no epoch has read, also those that came since a look whose rows were not read, and the last row of a file that has ended.
+// Each poll finds all complete unread rows, including those from earlier polls that were not
+// consumed, and the last row of an ended file.
 func TestLocalTail(t *testing.T) {
 	t.Chdir(t.TempDir())
 	add := func(name, text string) {
@@ -97,7 +98,8 @@ func TestLocalTail(t *testing.T) {
 	}
 }
 
-// TestNewLocalFiles: a file that appears must have some of the columns, and one that cannot be extended is read once it is whole.
+// A new file must have some of the expected columns. A file in a non-appendable format is read once
+// it is complete.
 func TestNewLocalFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	written := &connect.Reading{Written: &connect.TextLayout{Header: true, Delimiter: ",", Quote: `"`}}
@@ -129,7 +131,7 @@ func TestNewLocalFiles(t *testing.T) {
 	}
 }
 
-// TestLocalTailFails: a home that is not known is an error, and after a look that was broken off the next finds all.
+// An unknown home directory is an error. After a canceled poll, the next poll finds all rows.
 func TestLocalTailFails(t *testing.T) {
 	t.Chdir(t.TempDir())
 	of := analyze.Table{Options: connect.Options{Format: "csv"}, Schema: types.Schema{{Name: "id", Type: types.INT}}}

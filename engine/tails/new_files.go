@@ -13,14 +13,15 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// newFileChecker checks each file that appears while a query runs: it must have some of the columns of the first ones, and a csv must be written as they were.
+// A newFileChecker checks each file that appears while a query runs. The file must share some
+// columns with the earlier files, and a CSV file must use the same dialect.
 type newFileChecker struct {
 	columns types.Schema
 	notice  func(string)
-	known   map[string]bool // columns that were reported
+	known   map[string]bool // columns that were already reported
 }
 
-// check looks at the head of a stretch that begins a file.
+// check inspects the first rows of a range, if the range starts a file.
 func (l *newFileChecker) check(ctx context.Context, in scan.Input, p FileRange, o connect.Options) error {
 	var settled *connect.TextLayout
 	switch formats.WithoutCompression(o.Format) {
@@ -38,7 +39,7 @@ func (l *newFileChecker) check(ctx context.Context, in scan.Input, p FileRange, 
 	o.FixedColumns, o.Growing, o.Reading, o.Columns, o.KnownColumns = false, true, nil, nil, l.columns
 	src, err := formats.Open(ctx, unclosedInput{in}, p.Name, p.Name, o)
 	if err != nil {
-		return nil //nolint:nilerr // the code that reads the rows reports it
+		return nil //nolint:nilerr // the row reader reports the error
 	}
 	var how *connect.TextLayout
 	if text, ok := src.(interface {
@@ -51,7 +52,7 @@ func (l *newFileChecker) check(ctx context.Context, in scan.Input, p FileRange, 
 		return connect.WithFile(err, p.Name)
 	}
 	if how != nil {
-		if err := settled.CheckSame("the files before have", p.Name, how); err != nil {
+		if err := settled.CheckSame("earlier files have", p.Name, how); err != nil {
 			return err
 		}
 	}
@@ -61,8 +62,8 @@ func (l *newFileChecker) check(ctx context.Context, in scan.Input, p FileRange, 
 	extra := slices.DeleteFunc(slices.Clone(names), func(name string) bool { _, ok, _ := l.columns.Index(name); return ok })
 	if len(extra) == len(names) {
 		return &connect.Error{
-			File: p.Name, Msg: fmt.Sprintf("has none of the columns %s: its own are %s", strings.Join(l.columns.Names(), ", "), strings.Join(names, ", ")),
-			Hint: "make the pattern narrower; a csv needs a header, as the others have",
+			File: p.Name, Msg: fmt.Sprintf("has none of the expected columns %s; its columns are %s", strings.Join(l.columns.Names(), ", "), strings.Join(names, ", ")),
+			Hint: "narrow the glob, or give the CSV file the same header as the other files",
 		}
 	}
 	extra = slices.DeleteFunc(extra, func(name string) bool { return l.known[name] })
@@ -75,11 +76,11 @@ func (l *newFileChecker) check(ctx context.Context, in scan.Input, p FileRange, 
 	for _, name := range extra {
 		l.known[name] = true
 	}
-	l.notice(fmt.Sprintf("%s has new columns, which are left out: %s", p.Name, strings.Join(extra, ", ")))
+	l.notice(fmt.Sprintf("%s has new columns, which are ignored: %s", p.Name, strings.Join(extra, ", ")))
 	return nil
 }
 
-// unclosedInput is an input that stays open: another closes it.
+// An unclosedInput wraps an input that someone else owns. Its Close does nothing.
 type unclosedInput struct{ scan.Input }
 
 // Close implements scan.Input.

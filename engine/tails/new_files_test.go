@@ -16,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// textInput is a file in memory.
+// textInput is an in-memory file.
 type textInput struct{ *bytes.Reader }
 
 func (textInput) Forget(int64) {}
@@ -24,7 +24,7 @@ func (textInput) Close() error { return nil }
 
 func inputOf(text string) scan.Input { return textInput{bytes.NewReader([]byte(text))} }
 
-// TestEpochFiles: an epoch reads at most a thousand files, and a gigabyte if one file has not more.
+// An epoch reads at most a thousand files and one gigabyte, unless a single file is larger.
 func TestEpochFiles(t *testing.T) {
 	for _, tc := range []struct {
 		files int
@@ -37,7 +37,8 @@ func TestEpochFiles(t *testing.T) {
 	}
 }
 
-// TestNewKeyNotices: keys that rows have got are reported once, at most a look a second and about a hundred keys.
+// New keys are reported once. Checks run at most once per second and stop after about a hundred
+// keys.
 func TestNewKeyNotices(t *testing.T) {
 	now := time.Date(2026, 1, 1, 10, 0, 0, 0, time.UTC)
 	var told []string
@@ -53,7 +54,7 @@ func TestNewKeyNotices(t *testing.T) {
 	for _, step := range []struct {
 		after        time.Duration
 		format, text string
-		want         string // the beginning
+		want         string // expected prefix of the notice
 	}{
 		{0, "csv", "n,m\n1,2\n", ""},
 		{0, "jsonl", "", ""},
@@ -74,7 +75,8 @@ func TestNewKeyNotices(t *testing.T) {
 	}
 }
 
-// TestNewFiles: a file that appears while a query runs needs a column of the first ones, and the same separators. Other columns are reported once.
+// A new file must share a column and the delimiters with the earlier files. Extra columns are
+// reported once.
 func TestNewFiles(t *testing.T) {
 	var told []string
 	l := newFileChecker{columns: types.Schema{{Name: "n", Type: types.INT}, {Name: "s", Type: types.STRING}}, notice: func(text string) { told = append(told, text) }}
@@ -113,7 +115,7 @@ func TestNewFiles(t *testing.T) {
 	}
 }
 
-// TestFileRanges: an epoch opens the stretches that were found, and nothing else.
+// An epoch can open only the ranges that were found.
 func TestFileRanges(t *testing.T) {
 	broken := errors.New("it is broken")
 	list := []FileRange{

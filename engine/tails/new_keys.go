@@ -17,29 +17,31 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// newKeyWatcher reports keys that JSON rows have got since a query began to follow them: the columns stay, so their values are left out.
+// A newKeyWatcher reports JSON keys that first appear after a query has started. The query's
+// columns are fixed, so the values of these keys are ignored.
 type newKeyWatcher struct {
 	columns types.Schema
 	notice  func(string)
-	known   map[string]bool // keys that were reported
-	next    time.Time       // when rows are looked at again
+	known   map[string]bool // keys that were already reported
+	next    time.Time       // time of the next check
 }
 
-// Bounds of the search for new keys: it must cost next to nothing, and a key that stays comes by again.
+// Limits on the search for new keys. Sampling keeps it cheap, and a key that persists will be seen
+// eventually.
 const (
 	keyCheckInterval = time.Second
 	maxKeyCheckBytes = 16 << 10
 	maxKnownKeys     = 100
 )
 
-// checkFirstRows looks at the first rows of a stretch.
+// checkFirstRows checks the first rows of a range for new keys.
 func (k *newKeyWatcher) checkFirstRows(in scan.Input, p FileRange, o connect.Options, now time.Time) {
 	if !slices.Contains([]string{"json", "jsonl", "logfmt"}, formats.WithoutCompression(o.Format)) || now.Before(k.next) || len(k.known) >= maxKnownKeys || p.Empty() {
 		return
 	}
 	k.next = now.Add(keyCheckInterval)
 	rows := make([]byte, min(p.To-p.From, maxKeyCheckBytes))
-	n, _ := in.ReadAt(rows, p.From) // reading the rows reports the error
+	n, _ := in.ReadAt(rows, p.From) // the row reader reports any error
 	found := map[string]bool{}
 	for row := range jsonObjects(rows[:n], formats.WithoutCompression(o.Format)) {
 		for key := range row {
@@ -56,10 +58,11 @@ func (k *newKeyWatcher) checkFirstRows(in scan.Input, p FileRange, o connect.Opt
 	}
 	maps.Copy(k.known, found)
 	keys := slices.Sorted(maps.Keys(found))
-	k.notice(fmt.Sprintf("%s has new keys, which are left out: %s; columns = (%s TYPE) has them read from then on", p.Name, strings.Join(keys, ", "), keys[0]))
+	k.notice(fmt.Sprintf("%s has new keys, which are ignored: %s; add columns = (%s TYPE) to start reading them", p.Name, strings.Join(keys, ", "), keys[0]))
 }
 
-// jsonObjects yields the rows of a text as far as they are objects: lines, or the elements of a JSON document.
+// jsonObjects yields the rows in text that are objects. The rows are lines, or the elements of a
+// JSON document.
 func jsonObjects(text []byte, format string) iter.Seq[map[string]json.RawMessage] {
 	return func(yield func(map[string]json.RawMessage) bool) {
 		if format == "json" {

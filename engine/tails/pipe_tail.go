@@ -18,12 +18,12 @@ import (
 )
 
 const (
-	keptHeadBytes   = 64 << 10 // bytes from the beginning of a pipe that stay: a header may be there
-	maxWaitingBytes = 16 << 20 // bytes that wait for an epoch, after which the program behind the pipe waits, too; a longer row has room
+	keptHeadBytes   = 64 << 10 // leading bytes that are retained, because they may hold a header
+	maxWaitingBytes = 16 << 20 // unread bytes at which the writer is blocked; one long row may exceed it
 )
 
-// PipeTail follows what a program writes into a pipe, or a person at a terminal. It reads ahead of the query, and keeps only the bytes that no
-// epoch has read. It implements Tail, once Follow has told the columns.
+// A PipeTail follows a pipe or terminal. It reads ahead of the query and buffers only the bytes
+// that no epoch has read. It implements Tail once SetReading has been called.
 type PipeTail struct {
 	path    string
 	file    *os.File
@@ -31,20 +31,20 @@ type PipeTail struct {
 	keys    newKeyWatcher
 
 	mu            sync.Mutex
-	head          []byte // the first bytes
-	window        []byte // the bytes from off on
-	off           int64  // all before was read by epochs
-	lines         int64  // that end before off
-	err           error  // what ended the pipe, io.EOF in the good case
+	head          []byte // the first keptHeadBytes bytes
+	window        []byte // buffered bytes, starting at off
+	off           int64  // number of bytes consumed by epochs
+	lines         int64  // number of newlines before off
+	err           error  // the read error; io.EOF after a normal end
 	closed        bool
-	more          chan struct{} // closed when there are more bytes, or the end
-	room          chan struct{} // has a value when there may be room again
-	looked        int64         // how far the last look has seen
-	taken         int64         // where its stretch ends
-	rowIncomplete bool          // the window holds only part of a row, and may exceed maxWaitingBytes
+	more          chan struct{} // closed when more bytes arrive or the pipe ends
+	space         chan struct{} // signaled when the buffer may have space again
+	looked        int64         // size seen by the last FindNewRanges
+	taken         int64         // end of the range from the last FindNewRanges
+	rowIncomplete bool          // window holds only part of a row and may exceed maxWaitingBytes
 }
 
-// NewPipeTail begins to read a pipe. The caller closes it.
+// NewPipeTail starts reading a pipe. The caller must close the result.
 func NewPipeTail(path string) (*PipeTail, error) {
 	name, err := connect.LocalPath(path)
 	if err != nil {
@@ -54,14 +54,14 @@ func NewPipeTail(path string) (*PipeTail, error) {
 	if err != nil {
 		return nil, &connect.Error{File: path, Msg: "cannot be read: " + err.Error(), Err: err}
 	}
-	p := &PipeTail{path: path, file: file, more: make(chan struct{}), room: make(chan struct{}, 1)}
+	p := &PipeTail{path: path, file: file, more: make(chan struct{}), space: make(chan struct{}, 1)}
 	go p.readToEnd()
 	return p, nil
 }
 
-// readToEnd reads the pipe to its end, as fast as there is room.
+// readToEnd reads the pipe until it ends, blocking while the buffer is full.
 func (p *PipeTail) readToEnd() {
-	defer p.file.Close() //nolint:errcheck // it was only read
+	defer p.file.Close() //nolint:errcheck // read-only
 	buf := make([]byte, 64<<10)
 	for {
 		n, err := p.file.Read(buf)
@@ -75,7 +75,7 @@ func (p *PipeTail) readToEnd() {
 		p.more = make(chan struct{})
 		for err == nil && !p.closed && len(p.window) >= maxWaitingBytes && !(p.rowIncomplete && len(p.window) <= scan.MaxRow) {
 			p.mu.Unlock()
-			<-p.room
+			<-p.space
 			p.mu.Lock()
 		}
 		p.mu.Unlock()
@@ -85,22 +85,23 @@ func (p *PipeTail) readToEnd() {
 	}
 }
 
-// signalRoom has fill look again whether there is room.
-func (p *PipeTail) signalRoom() {
+// signalSpace wakes readToEnd to check whether the buffer has space.
+func (p *PipeTail) signalSpace() {
 	select {
-	case p.room <- struct{}{}:
+	case p.space <- struct{}{}:
 	default:
 	}
 }
 
-// state is how far the pipe has been read, and whether it has ended. The channel is closed when either changes.
+// state returns the number of bytes received and whether the pipe has ended. The channel is closed
+// when either changes.
 func (p *PipeTail) state() (size int64, ended bool, change chan struct{}) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.off + int64(len(p.window)), p.err != nil, p.more
 }
 
-// readError is the error that has ended the pipe too early, or nil.
+// readError returns the error that ended the pipe prematurely, or nil.
 func (p *PipeTail) readError() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -110,9 +111,10 @@ func (p *PipeTail) readError() error {
 	return scan.ReadError(p.err, p.path)
 }
 
-// WaitForFirstRows waits for the first rows, by which the columns are told, and returns the place where planning finds them: those that come within a moment of the
-// first one. If they did not tell enough, it is called again and waits for more than the bytes seen by then. The options get the format, if the query does
-// not say it.
+// WaitForFirstRows waits for the rows from which the columns are inferred: the first row and any
+// that arrive shortly after it. If they are not enough, the caller calls it again with seen set to
+// the previous PipeHead.Seen, to wait for more. The returned options include the detected format if
+// o does not specify one.
 func (p *PipeTail) WaitForFirstRows(ctx context.Context, o connect.Options, seen int64) (PipeHead, error) {
 	if p.closed {
 		return PipeHead{}, places.ReadTwiceError(p.path)
@@ -143,18 +145,19 @@ func (p *PipeTail) WaitForFirstRows(ctx context.Context, o connect.Options, seen
 	}
 }
 
-// maxGatherTime is for how long rows are gathered by which the columns are told.
+// maxGatherTime is how long rows are collected for schema inference.
 const maxGatherTime = 100 * time.Millisecond
 
-// PipeHead is the beginning of a pipe, for planning.
+// A PipeHead holds the first bytes of a pipe, for planning.
 type PipeHead struct {
 	Place   places.Place
-	Options connect.Options // with the format
-	Seen    int64           // bytes
-	Whole   bool            // the pipe has ended, so its last row needs no line end
+	Options connect.Options // includes the format
+	Seen    int64           // bytes received so far
+	Whole   bool            // the pipe has ended, so its last row needs no newline
 }
 
-// hasRows reports whether there is a whole row, and chooses the format by the first lines if nothing says it.
+// hasRows reports whether a complete row has arrived. If the format is unspecified, it detects the
+// format from the first lines.
 func (p *PipeTail) hasRows(ctx context.Context, in *pipeInput, o *connect.Options, ended bool) (bool, error) {
 	if _, known := formats.DetectByName(p.path); o.Format == "" && !known {
 		head, _, err := scan.ReadHead(in, 0, keptHeadBytes)
@@ -172,13 +175,13 @@ func (p *PipeTail) hasRows(ctx context.Context, in *pipeInput, o *connect.Option
 		return false, err
 	}
 	if !formats.CanFollow(p.path, resolved) {
-		return false, &connect.Error{File: p.path, Msg: "format " + resolved.Format + " is read whole, and a pipe that is followed has no end", Hint: "leave FOLLOW out"}
+		return false, &connect.Error{File: p.path, Msg: "format " + resolved.Format + " must be read in full, so it cannot be followed from a pipe", Hint: "remove FOLLOW"}
 	}
 	end, err := formats.WholeRowsEnd(ctx, in, 0, 1, p.path, resolved)
 	return end > 0, err
 }
 
-// SetReading tells the columns and options with which the rows are read.
+// SetReading sets the columns and options with which rows are read.
 func (p *PipeTail) SetReading(o connect.Options, columns types.Schema, notice func(string)) {
 	p.options, p.keys = o, newKeyWatcher{columns: columns, notice: notice}
 }
@@ -199,7 +202,7 @@ func (p *PipeTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {
 		p.mu.Lock()
 		p.rowIncomplete = s.To == s.From
 		p.mu.Unlock()
-		p.signalRoom()
+		p.signalSpace()
 	}
 	p.taken = s.To
 	if s.Empty() {
@@ -220,10 +223,10 @@ func (p *PipeTail) MarkRead() {
 	p.lines += int64(bytes.Count(p.window[:n], []byte{'\n'}))
 	p.window = append(make([]byte, 0, len(p.window)-n+64<<10), p.window[n:]...)
 	p.off = p.taken
-	p.signalRoom()
+	p.signalSpace()
 }
 
-// SkipPresent implements Tail: what comes out of a pipe is new.
+// SkipPresent implements Tail. It does nothing, because all data from a pipe is new.
 func (p *PipeTail) SkipPresent(context.Context) error { return nil }
 
 // WaitForChange implements Tail.
@@ -233,7 +236,7 @@ func (p *PipeTail) WaitForChange(ctx context.Context) error {
 		return nil
 	}
 	if ended {
-		more = nil // other sources of the query go on
+		more = nil // block, because the query's other sources may continue
 	}
 	select {
 	case <-more:
@@ -243,7 +246,7 @@ func (p *PipeTail) WaitForChange(ctx context.Context) error {
 	}
 }
 
-// SavePosition implements Tail: what was read of a pipe cannot be read again.
+// SavePosition implements Tail. It does nothing, because a pipe cannot be replayed.
 func (p *PipeTail) SavePosition(string, Positions) {}
 
 // Lag implements Tail.
@@ -257,12 +260,12 @@ func (p *PipeTail) Close() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.closed = true
-	p.signalRoom()
-	_ = p.file.SetReadDeadline(time.Unix(1, 0)) // ends a read under way, where the system can
+	p.signalSpace()
+	_ = p.file.SetReadDeadline(time.Unix(1, 0)) // interrupts a pending read, if the OS supports it
 	return nil
 }
 
-// pipePlace is where planning finds the first rows of a pipe.
+// pipePlace is the Place from which planning reads the first rows of a pipe.
 type pipePlace struct {
 	places.Place
 	input scan.Input
@@ -272,7 +275,8 @@ func (p pipePlace) WithContext(context.Context) places.Place { return p }
 func (p pipePlace) Exists(string) bool                       { return true }
 func (p pipePlace) Open(string, string) (scan.Input, error)  { return p.input, nil }
 
-// pipeInput is a pipe up to a place. ReadAt gives blanks in place of the bytes that epochs have read, except for the first ones, which the pipe keeps.
+// A pipeInput exposes a pipe up to a fixed offset. ReadAt returns whitespace in place of the bytes
+// that epochs have consumed, except for the retained head.
 type pipeInput struct {
 	p    *PipeTail
 	size int64

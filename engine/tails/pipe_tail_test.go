@@ -19,7 +19,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestPipeIsLetGo: a pipe that is closed while it waits for room lets its writer go on.
+// Closing a PipeTail whose buffer is full unblocks the writer.
 func TestPipeIsLetGo(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "p")
 	if err := syscall.Mkfifo(path, 0o600); err != nil {
@@ -28,7 +28,7 @@ func TestPipeIsLetGo(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() {
 		f, err := os.OpenFile(path, os.O_WRONLY, 0)
-		for range 64 { // MB: more than is read ahead
+		for range 64 { // 64 MB, more than the read-ahead limit
 			if err == nil {
 				_, err = f.Write(make([]byte, 1<<20))
 			}
@@ -43,7 +43,7 @@ func TestPipeIsLetGo(t *testing.T) {
 	for before := int64(-1); ; time.Sleep(50 * time.Millisecond) {
 		waiting, _ := p.Lag()
 		if waiting > 0 && waiting == before {
-			break // it reads no further
+			break // the tail has stopped reading
 		}
 		before = waiting
 	}
@@ -60,7 +60,8 @@ func TestPipeIsLetGo(t *testing.T) {
 	}
 }
 
-// TestRowsOfPipe: a row has room however long it is, waits until it is whole, and what was read is counted.
+// A row may exceed the buffer limit and is returned only when it is complete. Consumed data is
+// counted.
 func TestRowsOfPipe(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "p")
 	if err := syscall.Mkfifo(path, 0o600); err != nil {
@@ -69,7 +70,7 @@ func TestRowsOfPipe(t *testing.T) {
 	if _, err := tails.NewPipeTail(path + "none"); err == nil || !strings.Contains(err.Error(), "cannot be read") {
 		t.Errorf("no pipe is there: %v", err)
 	}
-	long := strings.Repeat("x", 17<<20) // more than is read ahead
+	long := strings.Repeat("x", 17<<20) // more than the read-ahead limit
 	parts := make(chan string)
 	go func() {
 		f, err := os.OpenFile(path, os.O_WRONLY, 0)
@@ -150,12 +151,13 @@ func TestRowsOfPipe(t *testing.T) {
 	}
 }
 
-// TestFirstRowsOfPipe: planning gets the first whole rows of a pipe, with the format that they have if nothing says it, and all that comes if it waits for more.
+// Planning gets the first complete rows of a pipe, with the detected format if none is specified,
+// and can wait for more rows.
 func TestFirstRowsOfPipe(t *testing.T) {
 	for _, tc := range []struct {
 		name, format, text string
 		ends               bool
-		want               string // format, bytes and whether the pipe has ended
+		want               string // format, byte count, and whether the pipe has ended
 		wrong              string
 	}{
 		{name: "p", text: "{\"a\":1}\n", want: "jsonl 8 false"},
@@ -193,7 +195,7 @@ func TestFirstRowsOfPipe(t *testing.T) {
 			cancel()
 			ctx, cancel = context.WithTimeoutCause(t.Context(), 50*time.Millisecond, errors.New("enough"))
 		}
-		for size := int64(-1); size < int64(len(tc.text)); size, _ = p.Lag() { // so that all of it is there
+		for size := int64(-1); size < int64(len(tc.text)); size, _ = p.Lag() { // wait until all data has arrived
 			time.Sleep(time.Millisecond)
 		}
 		first, err := p.WaitForFirstRows(ctx, connect.Options{Format: tc.format}, 0)
@@ -201,7 +203,7 @@ func TestFirstRowsOfPipe(t *testing.T) {
 			t.Errorf("%+v: %s, %v", tc, got, err)
 		}
 		cancel()
-		if err == nil && !tc.ends && tc.format == "" { // planning has found that these rows do not tell enough
+		if err == nil && !tc.ends && tc.format == "" { // simulate planning that needs more rows
 			ctx, cancel := context.WithTimeoutCause(t.Context(), 130*time.Millisecond, errors.New("no more comes"))
 			if more, err := p.WaitForFirstRows(ctx, connect.Options{}, first.Seen); err == nil || err.Error() != "no more comes" {
 				t.Errorf("%+v: %d bytes are more than %d: %v", tc, more.Seen, first.Seen, err)
@@ -219,13 +221,13 @@ func TestFirstRowsOfPipe(t *testing.T) {
 	}
 }
 
-// TestUnreadablePipe: an error of reading is not taken for the end of the rows.
+// A read error is not mistaken for the end of the input.
 func TestUnreadablePipe(t *testing.T) {
 	t.Setenv("HOME", "")
 	if _, err := tails.NewPipeTail("~/p"); err == nil || !strings.Contains(err.Error(), "the home directory is not known") {
 		t.Error(err)
 	}
-	p, err := tails.NewPipeTail(t.TempDir()) // a folder can be opened, and not read
+	p, err := tails.NewPipeTail(t.TempDir()) // a directory can be opened but not read
 	must(t, err)
 	_, err = p.WaitForFirstRows(t.Context(), connect.Options{Format: "csv"}, 0)
 	must(t, err)
@@ -235,7 +237,7 @@ func TestUnreadablePipe(t *testing.T) {
 	must(t, p.Close())
 }
 
-// TestPipeWithoutRowEnds: a look fails if it cannot tell where the rows of a pipe end.
+// A poll fails if the format has no detectable row boundaries.
 func TestPipeWithoutRowEnds(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "p")
 	if err := syscall.Mkfifo(path, 0o600); err != nil {

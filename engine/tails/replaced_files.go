@@ -11,10 +11,12 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// unreadReplaced returns the unread stretch of a content that was replaced or removed; then the file's generation is another, or 0. Once all of it is read
-// the file goes on with the content that came next: behind the rows that both have, or else from its beginning.
+// unreadReplaced returns the unread range of a generation that was replaced or removed.
+// info.Generation is then a later generation, or 0 after a removal. Once the old generation is
+// fully read, r advances to the next one. Reading continues after the rows that both generations
+// share, or from the start if they share none.
 func (t *StoreTail) unreadReplaced(ctx context.Context, r *StoreFilePosition, info sdfs.FileInfo) (p FileRange, err error) {
-	told, now := false, info.Generation
+	reported, now := false, info.Generation
 	for first := true; r.Generation != now; first = false {
 		f, err := t.openLastGeneration(ctx, r)
 		if err != nil && !errors.Is(err, sdfs.ErrNotFound) {
@@ -30,14 +32,14 @@ func (t *StoreTail) unreadReplaced(ctx context.Context, r *StoreFilePosition, in
 				break
 			}
 		}
-		if err != nil && !told && (first || now != 0) {
-			told = t.reportLostRows(r)
+		if err != nil && !reported && (first || now != 0) {
+			reported = t.reportLostRows(r)
 		}
 		if err != nil && now == 0 {
-			break // there was none, or it is forgotten
+			break // the old generation never existed or has expired
 		}
 		if f != nil {
-			t.held = append(t.held, f) // its blocks stay until the epoch has read them
+			t.held = append(t.held, f) // pins the file's blocks until the epoch has read them
 			if more, err := t.isExtendedBy(ctx, r, f, info); err != nil {
 				return p, err
 			} else if more {
@@ -54,7 +56,8 @@ func (t *StoreTail) unreadReplaced(ctx context.Context, r *StoreFilePosition, in
 	return p, nil
 }
 
-// isExtendedBy reports whether the content that came behind f begins with all of it, as when a log that grows elsewhere is put in its place again.
+// isExtendedBy reports whether the generation after f starts with all of f's contents, as when a
+// growing log is uploaded repeatedly.
 func (t *StoreTail) isExtendedBy(ctx context.Context, r *StoreFilePosition, f *sdfs.File, now sdfs.FileInfo) (bool, error) {
 	if now.Generation == 0 {
 		return false, nil
@@ -79,7 +82,8 @@ func (t *StoreTail) isExtendedBy(ctx context.Context, r *StoreFilePosition, f *s
 	return same, next.Close()
 }
 
-// hasReadRows reports whether the content of now has the last rows that were read of another, in their place.
+// hasReadRows reports whether the current file contains, at the same offset, the last rows that
+// were read from an earlier generation.
 func (t *StoreTail) hasReadRows(ctx context.Context, r *StoreFilePosition, now sdfs.FileInfo) (bool, error) {
 	if now.Generation == 0 || r.Tail == nil || now.Size < r.From {
 		return false, nil
@@ -98,13 +102,13 @@ func (t *StoreTail) hasReadRows(ctx context.Context, r *StoreFilePosition, now s
 	return f.Info().Generation == now.Generation && r.Tail.Matches(f), f.Close()
 }
 
-// beginsWith reports whether a content begins with all of another, by the first and last bytes of that.
+// beginsWith reports whether f is a prefix of next. It compares only the first and last bytes of f.
 func beginsWith(next, f *sdfs.File) bool {
 	size := f.Size()
 	return next.Size() >= size && equalBytes(f, next, 0, min(comparedBytes, size)) && equalBytes(f, next, max(size-comparedBytes, 0), size)
 }
 
-// comparedBytes is how many of the first and last bytes of a content are compared with those that another has in their place.
+// comparedBytes is the number of bytes that beginsWith compares at each end.
 const comparedBytes = 16 << 10
 
 func equalBytes(a, b io.ReaderAt, from, to int64) bool {
@@ -114,7 +118,8 @@ func equalBytes(a, b io.ReaderAt, from, to int64) bool {
 	return n == len(one) && m == len(two) && bytes.Equal(one, two)
 }
 
-// maxReplacedContents is how many replaced contents of a file are looked for between two looks: more are not remembered.
+// maxReplacedContents limits how many replaced generations of a file one poll looks for. Older
+// generations are not retained.
 const maxReplacedContents = 100
 
 func (t *StoreTail) openLastGeneration(ctx context.Context, r *StoreFilePosition) (*sdfs.File, error) {
@@ -125,14 +130,14 @@ func (t *StoreTail) openLastGeneration(ctx context.Context, r *StoreFilePosition
 	return open.OpenLastGeneration(ctx, sdfs.LastGeneration{Name: cmp.Or(r.Name, t.path), ID: r.ID, Generation: r.Generation, Version: r.Version})
 }
 
-// reportLostRows reports rows that cannot be read any more, or may have been there, and returns whether there are any.
+// reportLostRows emits a notice if rows were or may have been lost, and reports whether it did.
 func (t *StoreTail) reportLostRows(r *StoreFilePosition) bool {
 	name := cmp.Or(r.Name, t.path)
 	switch {
 	case r.size == 0:
-		t.notice(name + " was replaced or removed while nothing looked at it: rows that it had got since are lost")
+		t.notice(name + " was replaced or removed while it was not being followed; any rows added in that time are lost")
 	case r.size > r.From:
-		t.notice(fmt.Sprintf("%s was replaced or removed before its last %d bytes were read: they are lost", name, r.size-r.From))
+		t.notice(fmt.Sprintf("%s was replaced or removed before it was fully read; its last %d bytes are lost", name, r.size-r.From))
 	default:
 		return false
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// followBackend follows a.csv in the store of a backend, from some positions on.
+// followBackend follows a.csv in the given backend, starting at the given positions.
 func followBackend(t *testing.T, b sdfs.Backend, from ...tails.StoreFilePosition) *tails.StoreTail {
 	t.Helper()
 	store := sdfs.NewStore(b, sdfs.BlockSizes{Block: 1 << 20, Small: 1 << 10})
@@ -23,7 +23,8 @@ func followBackend(t *testing.T, b sdfs.Backend, from ...tails.StoreFilePosition
 	return tail
 }
 
-// TestReplacedBySameRows: a file that is put in its place again gives no row twice, even if the store has forgotten the old content.
+// Replacing a file with the same rows produces no duplicates, even if the old generation has
+// expired.
 func TestReplacedBySameRows(t *testing.T) {
 	b := &remembering{contents: []string{"id\n1\n"}, forgets: true}
 	tail := followBackend(t, b)
@@ -35,7 +36,7 @@ func TestReplacedBySameRows(t *testing.T) {
 	wantRanges(t, tail, "a.csv 5-7")
 }
 
-// rememberingByName has the earlier contents of its file under one name only.
+// rememberingByName serves earlier generations under only one name.
 type rememberingByName struct {
 	remembering
 	name string
@@ -48,7 +49,8 @@ func (b *rememberingByName) OpenLastGeneration(ctx context.Context, l sdfs.LastG
 	return b.remembering.OpenLastGeneration(ctx, l)
 }
 
-// TestNameOfReplacedContent: the rest of a replaced content is read by the name that it had, or by the path if the position has no name.
+// The rest of a replaced generation is read under its saved name, or under the path if no name was
+// saved.
 func TestNameOfReplacedContent(t *testing.T) {
 	for noted, name := range map[string]string{"old.csv": "old.csv", "": "a.csv"} {
 		b := &rememberingByName{remembering{contents: []string{"id\n1\n2\n", "id\n9\n"}}, name}

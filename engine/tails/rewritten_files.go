@@ -9,20 +9,21 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// replacedFiles finds out whether a program writes a followed file anew as a whole, such as another query that keeps a table up to date: all rows of each
-// version count as new. A file that is rotated still exists under another name.
+// replacedFiles detects a followed file that is repeatedly rewritten in full, such as another
+// query's updating result. All rows of every version would count as new. Rotation is not counted,
+// because a rotated file still exists under another name.
 type replacedFiles struct {
-	last  map[string]fs.FileInfo // by name, as it was when it was read from its beginning last
-	times map[string]int
-	told  bool
+	last     map[string]fs.FileInfo // each file's identity when it was last read from the start, by name
+	times    map[string]int
+	reported bool
 }
 
-// maxReplacedFiles is how often a file may be replaced before the user is told.
+// maxReplacedFiles is the number of replacements of one file that triggers a warning.
 const maxReplacedFiles = 2
 
-// recordRead takes down that a file was read from its beginning, and returns what the user should know.
+// recordRead records that a file was read from the start. It returns a warning for the user, or "".
 func (r *replacedFiles) recordRead(name string) string {
-	if r.told || !connect.IsLocal(name) {
+	if r.reported || !connect.IsLocal(name) {
 		return ""
 	}
 	path, err := connect.LocalPath(name)
@@ -38,21 +39,21 @@ func (r *replacedFiles) recordRead(name string) string {
 	}
 	before := r.last[name]
 	r.last[name] = now
-	if before == nil || os.SameFile(before, now) || isInFolder(before, filepath.Dir(path)) {
+	if before == nil || os.SameFile(before, now) || isInDir(before, filepath.Dir(path)) {
 		return ""
 	}
 	if r.times[name]++; r.times[name] < maxReplacedFiles {
 		return ""
 	}
-	r.told = true
-	return fmt.Sprintf("%s is replaced again and again, and all its rows count as new each time: read a table that is written anew without FOLLOW, or JOIN it", name)
+	r.reported = true
+	return fmt.Sprintf("%s is replaced repeatedly, and all of its rows count as new each time; read it without FOLLOW, or JOIN it", name)
 }
 
-// isInFolder reports whether a folder has a file, whatever its name is now.
-func isInFolder(file fs.FileInfo, folder string) bool {
+// isInDir reports whether a directory contains the file under any name.
+func isInDir(file fs.FileInfo, folder string) bool {
 	entries, err := os.ReadDir(folder)
 	if err != nil {
-		return true // not known
+		return true // unknown; assume rotation
 	}
 	for _, e := range entries {
 		if info, err := e.Info(); err == nil && os.SameFile(info, file) {

@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// TestReplacedFiles: the user is told once of a file that is written anew again and again, and not of one that is rotated.
+// A repeatedly rewritten file triggers one warning, and a rotated file triggers none.
 func TestReplacedFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write := func(name string) {
@@ -38,7 +38,7 @@ func TestReplacedFiles(t *testing.T) {
 	for range 4 {
 		write("next")
 		rename("next", "stored.csv")
-		read("stored.csv") // which is not the local file of that name
+		read("stored.csv") // refers to the store, not to the local file
 	}
 	if told != 0 {
 		t.Error("a rotated or stored file counts as replaced")
@@ -52,7 +52,7 @@ func TestReplacedFiles(t *testing.T) {
 	}
 }
 
-// TestMissingFileIsNotReplaced: a file that is away for a while is the same when it is back.
+// A file that disappears temporarily does not count as replaced.
 func TestMissingFileIsNotReplaced(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.Mkdir("d", 0o700); err != nil {
@@ -75,7 +75,7 @@ func TestMissingFileIsNotReplaced(t *testing.T) {
 	}
 }
 
-// TestMissingFileNotice: the notice about a file that is waited for has the hint of its error, if that has one.
+// The notice about a missing file includes the error's hint, if any.
 func TestMissingFileNotice(t *testing.T) {
 	for hint, want := range map[string]string{"": "a is not there yet: FOLLOW waits for it", "did you mean b?": "a is not there yet: FOLLOW waits for it (did you mean b?)"} {
 		if got := missingFileNotice("a", &connect.Error{Msg: "no file", Hint: hint}); got != want {

@@ -18,8 +18,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// SavedPositions are the positions of a stream's sources, by path, as a checkpoint stores them. The
-// file connectors have their own sections, where released versions look for them.
+// SavedPositions holds the positions of a stream's sources, by path, in checkpoint format. Each
+// file connector has a separate section, for compatibility with released versions.
 type SavedPositions struct {
 	Local, Store, External, Sources map[string]connector.Position `json:",omitempty"`
 }
@@ -71,13 +71,14 @@ func decodePosition(path string, p connector.Position) (from Positions, _ error)
 		err = json.Unmarshal(text, &from)
 	}
 	if err != nil {
-		return from, fmt.Errorf("the checkpoint's position in %s cannot be read: %w", secrets.Mask(path), err)
+		return from, fmt.Errorf("cannot read the checkpointed position in %s: %w", secrets.Mask(path), err)
 	}
 	return from, nil
 }
 
-// MoveToStore translates the positions for another store, to which the files were copied. before and
-// now are the files of the two stores by name. A file with other content counts as replaced.
+// MoveToStore rewrites the positions after the files were copied to another store. before and now
+// map names to files in the old and the new store. A file from a different generation counts as
+// replaced.
 func (s *SavedPositions) MoveToStore(before, now map[string]sdfs.FileInfo) error {
 	for path, p := range s.Store {
 		var list, moved []StoreFilePosition
@@ -89,13 +90,13 @@ func (s *SavedPositions) MoveToStore(before, now map[string]sdfs.FileInfo) error
 			was, there := before[r.Name]
 			is, copied := now[r.Name]
 			if !there || !copied || was.ID != r.ID {
-				continue // it was removed, or renamed, before the copy was made
+				continue // removed or renamed before the copy was made
 			}
 			r.ID, r.Version = is.ID, is.Version
 			if r.Generation == was.Generation {
 				r.Generation = is.Generation
 			} else {
-				r.Generation = 0 // rows of a content that was replaced may be missing, which the job reports
+				r.Generation = 0 // rows of the replaced generation may be lost; the job reports this
 			}
 			moved = append(moved, r)
 		}
@@ -106,8 +107,8 @@ func (s *SavedPositions) MoveToStore(before, now map[string]sdfs.FileInfo) error
 	return nil
 }
 
-// LeadToSameFiles reports whether the relative paths lead, from the current working directory, to the
-// files that were followed from dir.
+// LeadToSameFiles reports whether the relative paths, resolved in the current working directory,
+// refer to the same files that were followed from dir.
 func (s *SavedPositions) LeadToSameFiles(ctx context.Context, dir string, paths []string) (bool, error) {
 	for _, path := range paths {
 		if !registry.IsRelative(path) {
@@ -118,12 +119,12 @@ func (s *SavedPositions) LeadToSameFiles(ctx context.Context, dir string, paths 
 		if !ok || err != nil {
 			return false, err
 		}
-		local, _ := connect.LocalPath(path) // IsRelative has checked it
+		local, _ := connect.LocalPath(path) // already validated by IsRelative
 		same, sure, err := follow.Recognize(ctx, local, at.Follow)
 		if err != nil || !same {
 			return false, err
 		}
-		// They may be copies. The query continues with them only if the originals are gone.
+		// The files may be copies. Resume with them only if the originals are gone.
 		if !sure && (dir == "" || canHaveMatches(dir, local)) {
 			return false, nil
 		}
@@ -131,7 +132,8 @@ func (s *SavedPositions) LeadToSameFiles(ctx context.Context, dir string, paths 
 	return true, nil
 }
 
-// canHaveMatches reports whether a relative pattern matches files from a folder, or that cannot be read. The folder's own name is no pattern.
+// canHaveMatches reports whether a relative glob matches any files in a directory. It also returns
+// true if the directory cannot be read. The directory's own name is not treated as a glob.
 func canHaveMatches(folder, pattern string) bool {
 	base, rest := doublestar.SplitPattern(filepath.ToSlash(filepath.Clean(pattern)))
 	found, err := doublestar.Glob(os.DirFS(filepath.Join(folder, base)), rest, doublestar.WithFilesOnly(), doublestar.WithNoHidden(), doublestar.WithFailOnIOErrors())

@@ -15,41 +15,44 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// StoreTail follows files of the store. A file is its id, whatever its name is. The content before a replacement is read to the end, then the new
-// content from the beginning; so is the content before a removal, or before a rename to a name outside the path. It implements tail.
+// A StoreTail follows stored files. It identifies files by ID rather than by name. When a file is
+// replaced, it reads the old contents to the end and then the new contents from the start. It also
+// finishes reading a file that is removed or renamed to a name outside the path. It implements
+// Tail.
 type StoreTail struct {
 	store   *places.Store
 	path    string
 	options connect.Options
-	changed func(ctx context.Context) error // returns once the names of the store may have changed; nil: nothing tells
+	changed func(ctx context.Context) error // blocks until the namespace may have changed; nil if unsupported
 	notice  func(string)
 	keys    newKeyWatcher
 	later   newFileChecker
 
-	known map[uint64]*StoreFilePosition // by id
+	known map[uint64]*StoreFilePosition // by file ID
 	taken []*StoreFilePosition
-	held  []*sdfs.File  // contents that no name leads to any more, while an epoch reads them
-	pause time.Duration // until the next look
-	ends  bool          // nothing more is waited for: a last row without a line end counts
+	held  []*sdfs.File  // replaced or removed generations that the epoch is reading
+	pause time.Duration // delay before the next poll
+	ends  bool          // draining, so a final row without a newline counts
 }
 
-// StoreFilePosition is the read position in a file of the store.
+// A StoreFilePosition is the read position in a stored file.
 type StoreFilePosition struct {
 	ID, Generation uint64
-	Name           string                  `json:",omitempty"` // as last seen, as are version and size
+	Name           string                  `json:",omitempty"` // Name, Version and size are the last values seen
 	Version        uint64                  `json:",omitempty"`
-	From           int64                   // where the next stretch begins
-	Lines          int64                   // that end before; 0: not counted
-	Tail           *follow.FileFingerprint `json:",omitempty"` // of the last bytes before From: they tell whether a file that was replaced has the same rows
-	Away           bool                    `json:",omitempty"` // the path does not name it any more, and all of it was read: it is remembered in case that it comes back
+	From           int64                   // start of the next range
+	Lines          int64                   // newlines before From; 0 if not counted
+	Tail           *follow.FileFingerprint `json:",omitempty"` // fingerprint of the bytes before From, to compare with a replacement
+	Away           bool                    `json:",omitempty"` // fully read and renamed away; retained in case it returns
 
-	size   int64                   // 0: not seen yet
-	halted uint64                  // the version without further whole rows
-	to     int64                   // where the stretch ends that look gave
-	toTail *follow.FileFingerprint // as Tail, of that place
+	size   int64                   // 0 if not seen yet
+	halted uint64                  // version known to have no more complete rows
+	to     int64                   // end of the range from the last FindNewRanges
+	toTail *follow.FileFingerprint // fingerprint of the bytes before to
 }
 
-// NewStoreTail follows the files of a path from a position on. watch is as engine.Job has it.
+// NewStoreTail returns a tail that follows the files of path, starting at the given position. watch
+// corresponds to engine.Job.Watch.
 func NewStoreTail(s *places.Store, path string, of connector.Table, from Positions, watch func() func(context.Context) error, notice func(string)) *StoreTail {
 	t := &StoreTail{store: s, path: path, options: of.Options, notice: notice, keys: newKeyWatcher{columns: of.Schema, notice: notice}, later: newFileChecker{columns: of.Schema, notice: notice}, known: map[uint64]*StoreFilePosition{}}
 	if watch != nil {
@@ -61,10 +64,10 @@ func NewStoreTail(s *places.Store, path string, of connector.Table, from Positio
 	return t
 }
 
-// storePoll is the result of a look.
+// A storePoll is the result of one poll.
 type storePoll struct {
-	ended, stretches []FileRange
-	names            map[string]bool // of the stretches: another file may have had the name before, and then one of them waits for the next look
+	ended, ranges []FileRange
+	names         map[string]bool // names in ranges; a second file with the same name waits for the next poll
 }
 
 func (t *StoreTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {
@@ -96,7 +99,7 @@ func (t *StoreTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {
 			return nil, err
 		case more:
 		case info.Generation == 0:
-			delete(t.known, r.ID) // an id is never used again
+			delete(t.known, r.ID) // IDs are never reused
 			l.ended = append(l.ended, FileRange{Name: r.Name, Last: true})
 		default:
 			r.Away = true
@@ -107,10 +110,11 @@ func (t *StoreTail) FindNewRanges(ctx context.Context) ([]FileRange, error) {
 			return nil, err
 		}
 	}
-	return append(l.ended, l.stretches...), nil
+	return append(l.ended, l.ranges...), nil
 }
 
-// pollFile finds the next readable stretch of a file, and reports whether there is one. With last, no more rows are expected of the file.
+// pollFile finds the next readable range of a file and reports whether there is one. If last is
+// set, no more rows are expected in the file.
 func (t *StoreTail) pollFile(ctx context.Context, l *storePoll, r *StoreFilePosition, info sdfs.FileInfo, last bool) (more bool, err error) {
 	p, err := t.unreadReplaced(ctx, r, info)
 	if err == nil && p.Empty() && info.Generation != 0 {
@@ -125,12 +129,13 @@ func (t *StoreTail) pollFile(ctx context.Context, l *storePoll, r *StoreFilePosi
 	if !l.names[p.Name] {
 		l.names[p.Name] = true
 		r.to = p.To
-		l.stretches, t.taken = append(l.stretches, p), append(t.taken, r)
+		l.ranges, t.taken = append(l.ranges, p), append(t.taken, r)
 	}
 	return true, nil
 }
 
-// missingFiles finds the files that the path does not name any more and that may have unread rows. Those that were removed have no generation.
+// missingFiles returns the files that no longer match the path and may have unread rows. Removed
+// files have generation 0.
 func (t *StoreTail) missingFiles(ctx context.Context, seen map[uint64]bool) (list []sdfs.FileInfo, err error) {
 	var left, away []uint64
 	for id, r := range t.known {
@@ -160,10 +165,10 @@ func (t *StoreTail) missingFiles(ctx context.Context, seen map[uint64]bool) (lis
 	return list, err
 }
 
-// maxRenamedFiles is how many files are remembered that were renamed away.
+// maxRenamedFiles limits how many renamed files are tracked.
 const maxRenamedFiles = 1000
 
-// nextRange returns the readable stretch of a file as it is.
+// nextRange returns the readable range of a file's current generation.
 func (t *StoreTail) nextRange(ctx context.Context, r *StoreFilePosition, info sdfs.FileInfo, last bool) (FileRange, error) {
 	r.Name, r.Version, r.size = info.Name, info.Version, info.Size
 	if r.From >= info.Size || r.halted == info.Version && !last {
@@ -171,7 +176,7 @@ func (t *StoreTail) nextRange(ctx context.Context, r *StoreFilePosition, info sd
 	}
 	p, err := t.readableRange(ctx, r, info, last)
 	if errors.Is(err, fs.ErrNotExist) {
-		return FileRange{}, nil // it was removed just now
+		return FileRange{}, nil // the file was just removed
 	}
 	if err == nil && p.Empty() {
 		r.halted = info.Version
@@ -179,7 +184,7 @@ func (t *StoreTail) nextRange(ctx context.Context, r *StoreFilePosition, info sd
 	return p, err
 }
 
-// listFiles lists the files that there are now.
+// listFiles lists the files that currently match the path.
 func (t *StoreTail) listFiles(ctx context.Context) ([]sdfs.FileInfo, error) {
 	if connect.HasPattern(t.path) {
 		return t.store.List(ctx, t.path)
@@ -205,7 +210,7 @@ func (t *StoreTail) readableRange(ctx context.Context, r *StoreFilePosition, inf
 	if err != nil {
 		return p, err
 	}
-	defer in.Close() //nolint:errcheck // only read
+	defer in.Close() //nolint:errcheck // read-only
 	if !formats.CanFollow(info.Name, o) {
 		p.Last = true
 		return p, t.later.check(ctx, in, p, o)
@@ -235,7 +240,8 @@ func (t *StoreTail) MarkRead() {
 // SkipPresent implements Tail.
 func (t *StoreTail) SkipPresent(ctx context.Context) error { return skipPresentRows(ctx, t) }
 
-// The wait between two looks if nothing reports changes. A look takes microseconds in this process, and a call if the store is elsewhere.
+// Poll intervals when there are no change notifications. A poll takes microseconds for an embedded
+// store, and an RPC for a remote one.
 const (
 	minPollInterval        = 2 * time.Millisecond
 	maxPollInterval        = 20 * time.Millisecond
@@ -251,7 +257,7 @@ func (t *StoreTail) WaitForChange(ctx context.Context) error {
 	if err := Sleep(ctx, t.pause); err != nil || t.changed == nil {
 		return err
 	}
-	return t.changed(ctx) // the pause was for a store that changes all the time
+	return t.changed(ctx) // the sleep above rate-limits polls of a busy store
 }
 
 func (t *StoreTail) SavePosition(path string, to Positions) {
@@ -269,7 +275,7 @@ func (t *StoreTail) Lag() (bytes int64, files int) {
 	return bytes, files
 }
 
-// EndFiles has the files end where they end now, and reports whether that is new.
+// EndFiles treats the current end of each file as final. It reports whether this is the first call.
 func (t *StoreTail) EndFiles() (first bool) {
 	first, t.ends = !t.ends, true
 	return first

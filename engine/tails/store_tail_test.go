@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// TestFilesOfStore: each look finds the whole rows that were added, whatever became of the names, and tells which names have ended.
+// Each poll finds the complete new rows despite renames, and reports which names have ended.
 func TestFilesOfStore(t *testing.T) {
 	at := places.NewStore(sdfs.Config{FS: disks.New()}, nil, false)
 	store, err := at.Open(t.Context())

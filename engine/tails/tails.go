@@ -1,4 +1,4 @@
-// Package tails implements FOLLOW for the file connectors of engine/places: it finds what was added to
+// Package tails implements FOLLOW for the file connectors in engine/places. It finds new data in
 // local files, pipes, the file store and object stores.
 package tails
 
@@ -15,46 +15,48 @@ import (
 	"github.com/rainsql/rainsql/engine/places"
 )
 
-// Tail finds the additions to the files of a path.
+// A Tail finds new data in the files that match a path.
 type Tail interface {
-	// FindNewRanges returns the stretches that an epoch can read: whole rows, at most one stretch of each name; before them, empty stretches of files that have ended. io.EOF means that no more will come.
+	// FindNewRanges returns the ranges that the next epoch can read. The ranges contain complete
+	// rows, and there is at most one per file name. They are preceded by an empty range for each
+	// file that has ended. It returns io.EOF when the source has ended.
 	FindNewRanges(ctx context.Context) ([]FileRange, error)
-	// MarkRead notes that an epoch has read the stretches of the last look for good.
+	// MarkRead advances past the ranges from the last call to FindNewRanges.
 	MarkRead()
-	// SkipPresent counts all whole rows that are there as read.
+	// SkipPresent marks all existing complete rows as read.
 	SkipPresent(ctx context.Context) error
-	// WaitForChange returns when another look may find something.
+	// WaitForChange blocks until FindNewRanges may find new data.
 	WaitForChange(ctx context.Context) error
-	// SavePosition notes how far the source was read.
+	// SavePosition stores the current read position in to.
 	SavePosition(path string, to Positions)
-	// Lag is how many bytes no epoch has read, and in how many files rows may still come.
+	// Lag returns the number of unread bytes and the number of files that may still have rows.
 	Lag() (bytes int64, files int)
 	Close() error
 }
 
-// FileRange is a slice of a file, or a whole new file.
+// A FileRange is a byte range of a file, or a whole new file.
 type FileRange struct {
 	Name     string
 	From, To int64
-	Lines    int64 // that end before from; 0: not known
+	Lines    int64 // newlines before From; 0 if unknown
 	Open     func() (scan.Input, error)
-	Last     bool              // nothing is expected behind it
-	Growing  scan.GrowingInput // its last row may not be whole; nil: it is
+	Last     bool              // no more data is expected after this range
+	Growing  scan.GrowingInput // non-nil if the last row may be incomplete
 
-	ID, Generation uint64 // of a file of the store, which has no open
-	Left           bool   // it was replaced or removed since
-	Version        string // of a file of a system outside, which has no ID
+	ID, Generation uint64 // identify a stored file; Open is nil in that case
+	Left           bool   // the file has since been replaced or removed
+	Version        string // version of a remote file, which has no ID
 }
 
-// Empty reports that a stretch only marks the end of a file.
+// Empty reports whether the range is empty, in which case it only marks the end of a file.
 func (p FileRange) Empty() bool { return p.From == p.To }
 
-// Input is the stretch of a file of the store as a graph has it.
+// Input converts the range to a graph input.
 func (p FileRange) Input() connector.InputFile {
 	return connector.InputFile{Name: p.Name, ID: p.ID, Generation: p.Generation, Size: p.To, From: p.From, Lines: p.Lines, Left: p.Left, Version: p.Version}
 }
 
-// Positions are how far the sources of a query were read, by path.
+// Positions holds the read positions of a query's sources, by path.
 type Positions struct {
 	Local map[string]Position            `json:",omitempty"`
 	Store map[string][]StoreFilePosition `json:",omitempty"`
@@ -65,10 +67,11 @@ type Positions struct {
 // Position is the read position in local files.
 type Position struct{ Follow follow.State }
 
-// FileRangePlace has the stretches of local files: by name, even if the file was renamed or removed since.
+// A FileRangePlace provides ranges of local files by name, even if a file has since been renamed or
+// removed.
 type FileRangePlace struct {
 	places.Local
-	List *[]FileRange // of the current epoch
+	List *[]FileRange // ranges of the current epoch
 }
 
 func (p FileRangePlace) WithContext(context.Context) places.Place { return p }
@@ -76,47 +79,47 @@ func (p FileRangePlace) Resolve(path string) (string, error)      { return path,
 
 func (p FileRangePlace) Glob(string) ([]string, error) {
 	names := make([]string, len(*p.List))
-	for i, stretch := range *p.List {
-		names[i] = stretch.Name
+	for i, r := range *p.List {
+		names[i] = r.Name
 	}
 	return names, nil
 }
 
 // Open implements formats.Place.
 func (p FileRangePlace) Open(path, display string) (scan.Input, error) {
-	for _, stretch := range *p.List {
-		if stretch.Name == path {
-			in, err := stretch.Open()
+	for _, r := range *p.List {
+		if r.Name == path {
+			in, err := r.Open()
 			if err != nil {
 				return nil, err
 			}
-			s := &sliceInput{Input: in, stretch: stretch}
-			if stretch.Growing != nil {
-				return &growingInput{s, stretch.Growing}, nil
+			s := &sliceInput{Input: in, fileRange: r}
+			if r.Growing != nil {
+				return &growingInput{s, r.Growing}, nil
 			}
 			return s, nil
 		}
 	}
-	return nil, &connect.Error{File: display, Msg: "is none of the files that the query reads now", Err: fs.ErrNotExist}
+	return nil, &connect.Error{File: display, Msg: "is not an input of the current epoch", Err: fs.ErrNotExist}
 }
 
-// sliceInput reads a stretch of a file. It implements scan.Slice and scan.NumberedSlice.
+// A sliceInput reads a range of a file. It implements scan.Slice and scan.NumberedSlice.
 type sliceInput struct {
 	scan.Input
-	stretch FileRange
+	fileRange FileRange
 }
 
-// growingInput is one whose last row may not be whole yet.
+// A growingInput is a sliceInput whose last row may be incomplete.
 type growingInput struct {
 	*sliceInput
 	scan.GrowingInput
 }
 
-func (in *sliceInput) From() int64        { return in.stretch.From }
-func (in *sliceInput) LinesBefore() int64 { return in.stretch.Lines }
-func (in *sliceInput) Size() int64        { return in.stretch.To }
+func (in *sliceInput) From() int64        { return in.fileRange.From }
+func (in *sliceInput) LinesBefore() int64 { return in.fileRange.Lines }
+func (in *sliceInput) Size() int64        { return in.fileRange.To }
 
-// skipPresentRows takes all that a source has now.
+// skipPresentRows marks all current data of t as read.
 func skipPresentRows(ctx context.Context, t Tail) error {
 	for {
 		found, err := t.FindNewRanges(ctx)
@@ -127,7 +130,7 @@ func skipPresentRows(ctx context.Context, t Tail) error {
 	}
 }
 
-// Sleep returns after a while, or with the cause once ctx has ended.
+// Sleep waits for d. If ctx is canceled first, it returns the cause.
 func Sleep(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
 		return ctx.Err()

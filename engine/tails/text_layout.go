@@ -5,7 +5,8 @@ import (
 	"github.com/rainsql/rainsql/engine/places"
 )
 
-// withLayoutOf completes the options of a followed source with the way in which its text is written, so that later rows are read in the same way.
+// withLayoutOf adds the detected text layout of a followed source to its options, so that later
+// rows are parsed the same way.
 func withLayoutOf(o connect.Options, src connect.Source) (connect.Options, error) {
 	o = places.WithDetectedReading(o, src)
 	text, ok := src.(interface {
@@ -27,7 +28,7 @@ func withLayoutOf(o connect.Options, src connect.Source) (connect.Options, error
 	return o, nil
 }
 
-// withLayout has a source read in the way in which it was written, except where its options differ.
+// withLayout fills in the options that o leaves unset from a saved text layout.
 func withLayout(o connect.Options, w *connect.TextLayout) connect.Options {
 	if o.Delimiter == nil && w.Delimiter != "" {
 		o.Delimiter = &w.Delimiter

@@ -15,12 +15,12 @@ import (
 	"github.com/rainsql/rainsql/internal/enginetest"
 )
 
-// writtenColumn makes values as people write them, and what they are: a number, or a moment.
+// A writtenColumn generates human-formatted values and the number or timestamp that they represent.
 type writtenColumn func(row int) (written string, value any)
 
 func oneOf[T any](r *rand.Rand, list ...T) T { return list[r.IntN(len(list))] }
 
-// numbersOf writes numbers with a decimal sign, and all that may stand in and around them.
+// numbersOf formats numbers with the given decimal separator and random grouping, signs and units.
 func numbersOf(r *rand.Rand, decimal string) writtenColumn {
 	group := oneOf(r, "", "", map[string]string{",": ".", ".": ","}[decimal], "'", " ", "\u00a0")
 	before := oneOf(r, "", "", "", "$", "€ ", "USD ")
@@ -29,7 +29,7 @@ func numbersOf(r *rand.Rand, decimal string) writtenColumn {
 		behind = oneOf(r, "", "", "", " €", "%", " kg", " EUR", "‰", " km/h")
 	}
 	minus := oneOf(r, "-%s", "-%s", "−%s", "(%s)", "%s-")
-	wide := r.IntN(6) == 0 // as in text of East Asia
+	wide := r.IntN(6) == 0 // full-width digits, as in East Asian text
 	return func(int) (string, any) {
 		cents := r.IntN(oneOf(r, 100, 10_000, 1_000_000_000))
 		whole := strconv.Itoa(cents / 100)
@@ -52,8 +52,8 @@ func numbersOf(r *rand.Rand, decimal string) writtenColumn {
 	}
 }
 
-// momentsOf writes dates, with times or without. The first is of a day that is no month.
-func momentsOf(r *rand.Rand) writtenColumn {
+// timestampsOf formats dates, with or without a time. The first date has a day greater than 12.
+func timestampsOf(r *rand.Rand) writtenColumn {
 	layout := oneOf(r, "02.01.2006", "2.1.2006", "02/01/2006", "01/02/2006", "1/2/2006", "02-01-2006", "2006/01/02", "02.01.06", "01/02/06",
 		"Jan 2, 2006", "2 January 2006", "02-Jan-06", "January 2, 2006", "Mon, 02 Jan 2006", "Monday, 2 January 2006", "2006-01-02", "2006-Jan-02") +
 		oneOf(r, "", "", " 15:04", " 15:04:05", " 3:04 PM", " 03:04:05 PM", " 15:04:05.000", " 15:04:05,000")
@@ -64,7 +64,7 @@ func momentsOf(r *rand.Rand) writtenColumn {
 		}
 		at := time.Date(1990+r.IntN(45), time.Month(1+r.IntN(12)), day, r.IntN(24), r.IntN(60), r.IntN(60), r.IntN(1000)*1_000_000, time.UTC)
 		written := at.Format(layout)
-		back, err := time.Parse(layout, written) // without what the layout leaves out
+		back, err := time.Parse(layout, written) // drops the fields that the layout omits
 		if err != nil {
 			panic(err)
 		}
@@ -72,9 +72,10 @@ func momentsOf(r *rand.Rand) writtenColumn {
 	}
 }
 
-var columnCure = regexp.MustCompile(`column "(c\d+)" holds .*, so it is text: (.*) reads it`)
+var columnHint = regexp.MustCompile(`column "(c\d+)" holds .*, so it is text: (.*) reads it`)
 
-// TestRandomCures writes numbers and dates in any of the ways that people do, and reads them as the notices about their columns say.
+// TestRandomCures writes numbers and dates in random human formats and parses them with the
+// expressions that the notices suggest.
 func TestRandomCures(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const columns, rows = 30, 9
@@ -89,7 +90,7 @@ func TestRandomCures(t *testing.T) {
 		for c := range columns {
 			make := numbersOf(r, decimal)
 			if r.IntN(2) == 0 {
-				make = momentsOf(r)
+				make = timestampsOf(r)
 			}
 			table[0][c] = fmt.Sprint("c", c)
 			for i := range rows {
@@ -111,7 +112,7 @@ func TestRandomCures(t *testing.T) {
 			t.Fatal(err)
 		}
 		cures := map[string]string{}
-		for _, m := range columnCure.FindAllStringSubmatch(strings.Join(h.list, "\n"), -1) {
+		for _, m := range columnHint.FindAllStringSubmatch(strings.Join(h.list, "\n"), -1) {
 			cures[m[1]] = m[2]
 		}
 		var list []string
@@ -140,7 +141,7 @@ func TestRandomCures(t *testing.T) {
 	}
 }
 
-// isValue reports whether a value that was printed is that number or moment.
+// isValue reports whether a printed value equals the given number or timestamp.
 func isValue(printed string, want any) bool {
 	if want, ok := want.(float64); ok {
 		got, err := strconv.ParseFloat(printed, 64)
