@@ -9,31 +9,31 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// Capacities of the channels, in batches. Where one producer's rows must wait
-// for another's, it may work ahead by producerQueueBatches.
+// Channel capacities, in batches. When a consumer reads its producers in a specific order, each
+// producer can run ahead by producerQueueBatches.
 const (
 	sharedQueueBatches   = 4
 	producerQueueBatches = 8
 )
 
-// Edge is an exchange between two stages, as far as its tasks run in this process.
+// An Edge is the part of an exchange between two stages whose tasks run in this process.
 type Edge struct {
 	spec      dag.Edge
 	mem       memory.Allocator
 	producers int
 	consumers int
-	apart     RemoteEdges
-	common    []*pipe  // one a consumer that is here, for all producers
-	spools    []*spool // one a consumer, in place of common
-	given     returnedInlets
-	separate  [][]*pipe // [consumer][producer], where streams must be told apart
+	remote    RemoteEdges
+	common    []*pipe  // one per local consumer, shared by all producers
+	spools    []*spool // one per consumer; replaces common
+	inlets    returnedInlets
+	separate  [][]*pipe // [consumer][producer], if producers must be kept separate
 }
 
-// New makes the links of an edge from producers tasks to consumers tasks, all
-// in this process unless apart says otherwise. What waits in spools is held on
-// account of budget.
-func New(spec dag.Edge, producers, consumers int, apart RemoteEdges, mem memory.Allocator, budget *op.Memory) *Edge {
-	e := &Edge{spec: spec, mem: mem, producers: producers, consumers: consumers, apart: apart}
+// New creates the queues of an edge with the given numbers of producer and consumer tasks. All
+// tasks are local unless remote specifies otherwise. Batches buffered in spools count against
+// budget.
+func New(spec dag.Edge, producers, consumers int, remote RemoteEdges, mem memory.Allocator, budget *op.Memory) *Edge {
+	e := &Edge{spec: spec, mem: mem, producers: producers, consumers: consumers, remote: remote}
 	if spec.Spool {
 		for range consumers {
 			e.spools = append(e.spools, newSpool(mem, budget))
@@ -42,16 +42,16 @@ func New(spec dag.Edge, producers, consumers int, apart RemoteEdges, mem memory.
 	}
 	for c := range consumers {
 		switch {
-		case !apart.isLocalConsumer(c) && e.separatesProducers():
+		case !remote.isLocalConsumer(c) && e.separatesProducers():
 			e.separate = append(e.separate, make([]*pipe, producers))
-		case !apart.isLocalConsumer(c):
+		case !remote.isLocalConsumer(c):
 			e.common = append(e.common, nil)
 		case e.separatesProducers():
 			var from []*pipe
 			for p := range producers {
 				q := newPipe(1, producerQueueBatches)
-				if !apart.isLocalProducer(p) {
-					q.far = make(chan Message, producerQueueBatches)
+				if !remote.isLocalProducer(p) {
+					q.remote = make(chan Message, producerQueueBatches)
 				}
 				from = append(from, q)
 			}
@@ -63,33 +63,33 @@ func New(spec dag.Edge, producers, consumers int, apart RemoteEdges, mem memory.
 	return e
 }
 
-// separatesProducers reports that a consumer must tell the streams of its producers apart.
+// separatesProducers reports whether a consumer needs a separate queue for each producer.
 func (e *Edge) separatesProducers() bool { return separatesProducers(e.spec.Kind) }
 
 func separatesProducers(kind dag.Kind) bool { return kind == dag.BySplit || kind == dag.Merge }
 
-// newSharedQueue makes the queue of a consumer for all its producers.
+// newSharedQueue creates a consumer's queue that is shared by all of its producers.
 func (e *Edge) newSharedQueue() *pipe {
 	if e.spec.Kind == dag.Forward {
 		return newPipe(1, sharedQueueBatches)
 	}
 	elsewhere := 0
 	for p := range e.producers {
-		if !e.apart.isLocalProducer(p) {
+		if !e.remote.isLocalProducer(p) {
 			elsewhere++
 		}
 	}
 	q := newPipe(e.producers, sharedQueueBatches+e.producers)
 	if elsewhere > 0 {
-		q.far = make(chan Message, sharedCredit*elsewhere)
+		q.remote = make(chan Message, sharedCredit*elsewhere)
 	}
 	return q
 }
 
-// Kind is how the edge moves rows.
+// Kind returns the kind of the exchange.
 func (e *Edge) Kind() dag.Kind { return e.spec.Kind }
 
-// Sender returns the end of a producing task.
+// Sender returns the sending end for a producer task.
 func (e *Edge) Sender(task int) Sender {
 	switch e.spec.Kind {
 	case dag.Forward:
@@ -110,23 +110,23 @@ func (e *Edge) Sender(task int) Sender {
 	case dag.Rebalance:
 		return &rebalanceSender{multiSender: e.outletsToAll(task), mem: e.mem, next: task}
 	}
-	panic(fmt.Sprintf("exchange %q passed the check of its graph", e.spec.Kind))
+	panic(fmt.Sprintf("unknown exchange kind %q in a checked graph", e.spec.Kind))
 }
 
-// outlet is the way of a producer to a consumer.
+// outlet returns the path from a producer to a consumer.
 func (e *Edge) outlet(producer, consumer int) outlet {
 	switch {
 	case e.spools != nil:
 		return e.spools[consumer]
-	case !e.apart.isLocalConsumer(consumer):
-		return remoteOutlet{e.apart.Output(producer, consumer)}
+	case !e.remote.isLocalConsumer(consumer):
+		return remoteOutlet{e.remote.Output(producer, consumer)}
 	case e.separate != nil:
 		return e.separate[consumer][producer]
 	}
 	return e.common[consumer]
 }
 
-// outletsToAll is the ways of a producer to all consumers.
+// outletsToAll returns the paths from a producer to all consumers.
 func (e *Edge) outletsToAll(producer int) multiSender {
 	var to []outlet
 	for c := range e.consumers {
@@ -135,7 +135,7 @@ func (e *Edge) outletsToAll(producer int) multiSender {
 	return multiSender{to: to}
 }
 
-// Receiver returns the end of a consuming task.
+// Receiver returns the receiving end for a consumer task.
 func (e *Edge) Receiver(task int) Receiver {
 	switch e.spec.Kind {
 	case dag.BySplit:
@@ -149,7 +149,8 @@ func (e *Edge) Receiver(task int) Receiver {
 	return &arrivalReceiver{from: e.common[task]}
 }
 
-// ReleaseUntaken releases batches that were not taken, after all tasks have ended.
+// ReleaseUntaken releases the batches that were never received. It must be called after all tasks
+// have ended.
 func (e *Edge) ReleaseUntaken() {
 	for _, s := range e.spools {
 		s.stop()
@@ -161,7 +162,7 @@ func (e *Edge) ReleaseUntaken() {
 	}
 }
 
-// pipes are the queues of the consumers that are here.
+// pipes returns the queues of the local consumers.
 func (e *Edge) pipes() []*pipe {
 	var list []*pipe
 	for _, from := range append([][]*pipe{e.common}, e.separate...) {

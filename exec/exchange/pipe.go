@@ -8,61 +8,62 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 )
 
-// Message is a message over a link: a batch, which the receiver owns, or the
-// beginning or end of a split, where Batch is nil.
+// A Message is either a batch, which the receiver owns, or a marker for the start or end of a
+// split. Batch is nil in a marker.
 type Message struct {
 	Batch  *op.Batch
-	Split  int   // of the batch, or the one that begins or has ended; -1: none
-	Begins bool  // the split begins
-	Err    error // why there are no more rows of the split, nor any after it, for a receiver that comes to that
+	Split  int   // split of the batch or marker; -1 if there is no split
+	Begins bool  // marks the start of the split
+	Err    error // error that ends the stream at this split, if the receiver gets that far
 
-	taken func() // told when a receiver takes it out of its queue; may be nil
+	taken func() // called when a receiver dequeues the message; may be nil
 }
 
-// Sender is a task's end of an edge. It is used by the task's goroutine only.
+// A Sender is a producer task's end of an edge. It must be used only by the task's goroutine.
 type Sender interface {
-	// Send passes a batch on; it is borrowed. It waits while receivers are
-	// behind, and returns Enough when none of them wants more.
+	// Send sends a batch, which it borrows. It blocks while the receivers' queues are full, and
+	// returns Enough when no receiver wants more rows.
 	Send(ctx context.Context, b *op.Batch) (op.Flow, error)
-	// BeginSplit says that the next rows, if any come, are of a split: a receiver that puts splits in order then need not wait for rows.
+	// BeginSplit announces that any following rows belong to the given split. This lets a receiver
+	// that orders splits proceed without waiting for those rows.
 	BeginSplit(ctx context.Context, split int) error
-	// EndSplit notes that all rows of a split have been sent.
+	// EndSplit announces that all rows of a split have been sent.
 	EndSplit(ctx context.Context, split int) error
-	// Fail passes on the error that ends the rows of a split: a receiver that puts splits in order fails when it comes to the split, and not if it has enough before.
-	// It returns false if no receiver would get the error.
+	// Fail sends the error that ended a split. A receiver that orders splits fails only if it
+	// reaches that split. Fail returns false if no receiver would get the error.
 	Fail(ctx context.Context, split int, cause error) bool
-	// Close notes that no more comes. It is idempotent.
+	// Close signals the end of the stream. It is idempotent.
 	Close()
 }
 
-// Receiver is the other end. It is used by one goroutine at a time.
+// A Receiver is a consumer task's end of an edge. It is not safe for concurrent use.
 type Receiver interface {
-	// Next waits for the next message; io.EOF after the last.
+	// Next waits for the next message. It returns io.EOF after the last one.
 	Next(ctx context.Context) (Message, error)
-	// Stop tells the senders that no more is wanted, and drops what is on its
-	// way. It is idempotent.
+	// Stop signals the senders that no more rows are wanted, and discards the messages in flight.
+	// It is idempotent.
 	Stop()
 }
 
-// outlet is a sender's end of the way to a receiver.
+// An outlet is a sender's connection to one receiver.
 type outlet interface {
-	send(ctx context.Context, m Message) (op.Flow, error) // takes the batch over
+	send(ctx context.Context, m Message) (op.Flow, error) // takes ownership of the batch
 	isStopped() bool
 	done() // called once by each writer
 }
 
-// messageQueue is a way from senders to a receiver.
+// A messageQueue carries messages from senders to one receiver.
 type messageQueue interface {
 	outlet
 	receive(ctx context.Context) (m Message, ok bool, err error)
 	stop()
-	drain() // releases messages that were not taken
+	drain() // releases the unreceived messages
 }
 
-// pipe is a bounded channel with one or more writers, from which the reader can walk away.
+// A pipe is a bounded channel with one or more writers. The reader can stop it early.
 type pipe struct {
 	ch      chan Message
-	far     chan Message // from writers in other processes, for all that they may have on their way; nil: there are none
+	remote  chan Message // messages from remote writers, sized for their total credit; may be nil
 	writers atomic.Int32
 	stopped chan struct{}
 	once    sync.Once
@@ -74,7 +75,7 @@ func newPipe(writers, capacity int) *pipe {
 	return p
 }
 
-// send hands a message over, with its batch.
+// send enqueues a message and takes ownership of its batch.
 func (p *pipe) send(ctx context.Context, m Message) (op.Flow, error) {
 	select {
 	case <-p.stopped:
@@ -100,7 +101,7 @@ func (p *pipe) send(ctx context.Context, m Message) (op.Flow, error) {
 	}
 }
 
-// Release gives the batch back.
+// Release releases the message's batch, if any.
 func (m Message) Release() {
 	if m.Batch != nil {
 		m.Batch.Release()
@@ -128,7 +129,7 @@ func (p *pipe) receive(ctx context.Context) (m Message, ok bool, err error) {
 	case m, ok = <-p.ch:
 		m, ok = p.orRemote(m, ok)
 		return m.markTaken(), ok, nil
-	case m = <-p.far:
+	case m = <-p.remote:
 		return m.markTaken(), true, nil
 	default:
 	}
@@ -137,27 +138,28 @@ func (p *pipe) receive(ctx context.Context) (m Message, ok bool, err error) {
 	case m, ok = <-p.ch:
 		m, ok = p.orRemote(m, ok)
 		return m.markTaken(), ok, nil
-	case m = <-p.far:
+	case m = <-p.remote:
 		return m.markTaken(), true, nil
 	case <-ctx.Done():
 		return Message{}, false, context.Cause(ctx)
 	}
 }
 
-// orRemote returns a message that is left from another process, once all writers here are done.
+// orRemote returns m if ok is set. Otherwise all writers are done, and it returns any remaining
+// remote message.
 func (p *pipe) orRemote(m Message, ok bool) (Message, bool) {
 	if ok {
 		return m, true
 	}
 	select {
-	case m = <-p.far:
+	case m = <-p.remote:
 		return m, true
 	default:
 		return Message{}, false
 	}
 }
 
-// markTaken is a message that leaves its queue.
+// markTaken runs the message's dequeue callback and returns the message.
 func (m Message) markTaken() Message {
 	if m.taken != nil {
 		m.taken()
@@ -168,7 +170,7 @@ func (m Message) markTaken() Message {
 
 func (p *pipe) stop() { p.once.Do(func() { close(p.stopped) }) }
 
-// drain releases messages that were not taken. All writers are done, or will find the pipe stopped.
+// drain releases the unreceived messages. All writers must be done, or the pipe must be stopped.
 func (p *pipe) drain() {
 	for {
 		select {
@@ -177,7 +179,7 @@ func (p *pipe) drain() {
 				return
 			}
 			m.Release()
-		case m := <-p.far:
+		case m := <-p.remote:
 			m.Release()
 		default:
 			return

@@ -5,7 +5,7 @@ import (
 	"io"
 )
 
-// arrivalReceiver takes messages as they come.
+// An arrivalReceiver returns messages in arrival order.
 type arrivalReceiver struct{ from messageQueue }
 
 func (r *arrivalReceiver) Next(ctx context.Context) (Message, error) {
@@ -24,16 +24,16 @@ func (r *arrivalReceiver) Stop() {
 	r.from.drain()
 }
 
-// splitOrderReceiver puts the rows of many tasks into the order of the source's splits.
-// Each task reads splits in ascending order and each split is read by one task,
-// so the task whose next message has the lowest split holds what comes next.
-// A task that is ahead waits when its channel is full: that bounds the window.
-// Tasks say which split they begin before they have rows of it. If a filter drops
-// all of them, the others' rows need not wait for the end of the split, at which
-// its task may never arrive: it may wait for these others in another exchange.
+// A splitOrderReceiver merges the rows of many tasks in split order. Each split is read by one
+// task, and each task reads its splits in ascending order, so the next message is the one with the
+// lowest split. A task that runs ahead blocks when its channel is full, which bounds the buffering.
+//
+// Tasks announce each split before they have any rows for it. Otherwise, if a filter dropped all
+// rows of a split, the other tasks' rows would have to wait for the end of that split. That could
+// deadlock, because the task might be waiting for those other tasks in another exchange.
 type splitOrderReceiver struct {
 	from  []*pipe
-	heads []*Message // the next message of each producer, where known
+	heads []*Message // next message from each producer, or nil if not received yet
 	ended []bool
 }
 
@@ -63,7 +63,7 @@ func (r *splitOrderReceiver) Next(ctx context.Context) (Message, error) {
 	}
 }
 
-// waitForHeads waits until the next message of every producer that goes on is known.
+// waitForHeads waits for the next message from every unfinished producer.
 func (r *splitOrderReceiver) waitForHeads(ctx context.Context) error {
 	for i, p := range r.from {
 		if r.heads[i] != nil || r.ended[i] {

@@ -16,12 +16,13 @@ import (
 
 var errRefused = errors.New("there is no more memory")
 
-// nothing is a budget without memory.
+// nothing is a budget that rejects every reservation.
 type nothing struct{}
 
 func (nothing) Hold(string, int64, int64) error { return errRefused }
 
-// TestRefusedMemory: few rows of many that share a long text get copies of it, for which there may be no memory. Each sender returns that error.
+// Selecting a few of many rows that share a long string copies the string, which can exceed the
+// budget. Every sender returns that error.
 func TestRefusedMemory(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	texts := array.NewStringViewBuilder(mem)

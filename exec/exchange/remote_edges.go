@@ -9,28 +9,30 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// RemoteEdges tells which tasks of an edge run in this process, and how to reach the
-// others. The zero value is an edge that is here as a whole. The tasks of a
-// forward edge are together, each producer with its consumer.
+// RemoteEdges specifies which tasks of an edge run in this process and how to reach the others. The
+// zero value means that all tasks are local. On a forward edge, each producer always runs in the
+// same process as its consumer.
 type RemoteEdges struct {
-	Producers, Consumers []bool // by task: whether it is here; nil: all are
+	Producers, Consumers []bool // whether each task is local; nil means all are
 
-	// Output gives the way of a producer here to a consumer elsewhere. It is called once for each pair.
+	// Output returns the connection from a local producer to a remote consumer. It is called once
+	// for each pair.
 	Output func(producer, consumer int) RemoteOutput
 }
 
 func (a RemoteEdges) isLocalProducer(task int) bool { return a.Producers == nil || a.Producers[task] }
 func (a RemoteEdges) isLocalConsumer(task int) bool { return a.Consumers == nil || a.Consumers[task] }
 
-// RemoteOutput is the way of one producer to one consumer in another process. It is used
-// by the producer's goroutine only.
+// A RemoteOutput connects one producer to one consumer in another process. It must be used only by
+// the producer's goroutine.
 type RemoteOutput interface {
-	// Send passes a message on, and owns its batch from then on. It waits while the consumer
-	// has no room (see Inlet.Credit), and gives Enough once the consumer wants no more. If it cannot pass on the error of a message it gives that back.
+	// Send sends a message and takes ownership of its batch. It blocks while the producer has no
+	// credit (see [Credit]), and returns Enough once the consumer wants no more rows. If it cannot
+	// transmit the message's error, it returns that error.
 	Send(ctx context.Context, m Message) (op.Flow, error)
-	// Stopped reports whether the consumer has said that it wants no more.
+	// Stopped reports whether the consumer wants no more rows.
 	Stopped() bool
-	// Done notes that no more comes. It is called once, and does not wait.
+	// Done signals the end of the stream. It is called once and does not block.
 	Done()
 }
 
@@ -40,23 +42,25 @@ func (a remoteOutlet) send(ctx context.Context, m Message) (op.Flow, error) { re
 func (a remoteOutlet) isStopped() bool                                      { return a.Stopped() }
 func (a remoteOutlet) done()                                                { a.Done() }
 
-// sharedCredit is how many messages a producer elsewhere may have on their way to a consumer here with one queue for all producers.
+// sharedCredit is the number of messages that a remote producer may have in flight to a consumer
+// with a shared queue.
 const sharedCredit = 4
 
-// Inlet takes the messages of a producer elsewhere for a consumer here. It is
-// used by one goroutine, but Stopped.
+// An Inlet receives the messages of a remote producer for a local consumer. Except for Stopped, its
+// methods must be called from a single goroutine.
 type Inlet struct {
 	to    *pipe
 	taken func()
 	ended bool
 }
 
-// Inlet returns, once, the Inlet of a producer elsewhere and a consumer here; nil if this edge has no such pair, or has returned it. The consumer's goroutine
-// calls taken for each message that it takes: the producer may send another then. taken must not wait.
+// Inlet returns the Inlet for a remote producer and a local consumer. It returns nil if the edge
+// has no such pair or the Inlet was already returned. The consumer's goroutine calls taken for each
+// message that it dequeues, after which the producer may send another. taken must not block.
 func (e *Edge) Inlet(producer, consumer int, taken func()) *Inlet {
 	switch {
 	case producer < 0 || producer >= e.producers || consumer < 0 || consumer >= e.consumers,
-		e.apart.isLocalProducer(producer) || !e.apart.isLocalConsumer(consumer), e.spec.Kind == dag.Forward, !e.given.markReturned(producer, consumer):
+		e.remote.isLocalProducer(producer) || !e.remote.isLocalConsumer(consumer), e.spec.Kind == dag.Forward, !e.inlets.markReturned(producer, consumer):
 		return nil
 	case e.separate != nil:
 		return &Inlet{to: e.separate[consumer][producer], taken: taken}
@@ -64,7 +68,8 @@ func (e *Edge) Inlet(producer, consumer int, taken func()) *Inlet {
 	return &Inlet{to: e.common[consumer], taken: taken}
 }
 
-// returnedInlets records the inlets that were returned: two of one producer would end its queue twice.
+// returnedInlets records which inlets were returned. Two inlets for the same pair would end its
+// queue twice.
 type returnedInlets struct {
 	mu   sync.Mutex
 	ways map[[2]int]bool
@@ -84,10 +89,12 @@ func (g *returnedInlets) markReturned(producer, consumer int) bool {
 	return true
 }
 
-// Credit is how many messages may be on their way to a consumer at most, of each producer elsewhere.
+// Credit returns the maximum number of messages that each remote producer may have in flight to a
+// consumer.
 func (e *Edge) Credit() int { return Credit(e.spec.Kind) }
 
-// Credit is the credit of every edge of a kind, for code that makes the ways before there is an edge.
+// Credit returns the credit for edges of the given kind. It is for code that sets up connections
+// before the Edge exists.
 func Credit(kind dag.Kind) int {
 	if separatesProducers(kind) {
 		return producerQueueBatches
@@ -95,14 +102,15 @@ func Credit(kind dag.Kind) int {
 	return sharedCredit
 }
 
-// errCreditExceeded means that a peer breaks the protocol.
-var errCreditExceeded = errors.New("a producer sends more than there is room for")
+// errCreditExceeded indicates a protocol violation by a peer.
+var errCreditExceeded = errors.New("producer exceeded its flow control credit")
 
-// Put hands a message on, and owns its batch from then on. It never waits: if more than Credit messages were not taken, that is an error.
+// Put delivers a message and takes ownership of its batch. It never blocks. It returns an error if
+// the producer has exceeded its credit.
 func (i *Inlet) Put(m Message) error {
 	if i.ended {
 		m.Release()
-		return errors.New("a producer goes on after its end")
+		return errors.New("producer sent a message after the end of its stream")
 	}
 	if i.to.isStopped() {
 		m.Release()
@@ -110,7 +118,7 @@ func (i *Inlet) Put(m Message) error {
 	}
 	m.taken = i.taken
 	select {
-	case i.to.far <- m:
+	case i.to.remote <- m:
 		return nil
 	default:
 		m.Release()
@@ -118,7 +126,7 @@ func (i *Inlet) Put(m Message) error {
 	}
 }
 
-// End notes that the producer has sent all.
+// End records that the producer has finished.
 func (i *Inlet) End() {
 	if !i.ended {
 		i.ended = true
@@ -126,5 +134,5 @@ func (i *Inlet) End() {
 	}
 }
 
-// Stopped is closed once the consumer wants no more.
+// Stopped returns a channel that is closed once the consumer wants no more rows.
 func (i *Inlet) Stopped() <-chan struct{} { return i.to.stopped }

@@ -13,10 +13,10 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// wire is a way between two processes that holds its messages to the credit.
+// wire simulates a connection between two processes, with credit-based flow control.
 type wire struct {
 	credit chan struct{}
-	way    chan Message // nil in it: the end
+	way    chan Message // closed at the end of the stream
 	in     *Inlet
 }
 
@@ -30,14 +30,14 @@ func (w *wire) Send(ctx context.Context, m Message) (op.Flow, error) {
 		m.Release()
 		return op.Enough, context.Cause(ctx)
 	}
-	w.way <- m // has room for the credit and the end
+	w.way <- m // never blocks: the capacity covers the credit
 	return op.More, nil
 }
 
 func (w *wire) Stopped() bool { return w.in.to.isStopped() }
 func (w *wire) Done()         { close(w.way) }
 
-// carry hands on what comes over the wire.
+// carry delivers the wire's messages to the inlet.
 func (w *wire) carry(t *testing.T) {
 	for m := range w.way {
 		if err := w.in.Put(m); err != nil {
@@ -47,7 +47,8 @@ func (w *wire) carry(t *testing.T) {
 	w.in.End()
 }
 
-// cut makes an edge whose tasks are spread over processes: task i is in process at(i).
+// cut creates an edge whose tasks are spread over several simulated processes. Task i runs in
+// process at(i).
 func cut(t *testing.T, spec dag.Edge, producers, consumers, processes int, mem memory.Allocator) (edges []*Edge, carriers *sync.WaitGroup) {
 	at := func(task int) int { return task % processes }
 	carriers = &sync.WaitGroup{}
@@ -74,7 +75,8 @@ func cut(t *testing.T, spec dag.Edge, producers, consumers, processes int, mem m
 	return edges, carriers
 }
 
-// TestApart: an edge whose tasks run in three processes gives every consumer what one within a process does, in the same order where it has one.
+// An edge across three processes delivers the same rows as a local edge, and in the same order if
+// the edge is ordered.
 func TestApart(t *testing.T) {
 	exchangetest.CheckSameAcrossProcesses(t, []int{3}, func(t *testing.T, k exchangetest.Kind, processes, wants int) [][]string {
 		mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
@@ -101,7 +103,8 @@ func TestApart(t *testing.T) {
 	})
 }
 
-// TestCredit: a producer elsewhere that sends more than there is room for, or after its end, is an error and costs nothing.
+// A remote producer that exceeds its credit or sends after its end gets an error, and no memory
+// leaks.
 func TestCredit(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	for _, spec := range []dag.Edge{{Kind: dag.Gather}, {Kind: dag.BySplit}} {

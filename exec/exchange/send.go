@@ -14,7 +14,7 @@ import (
 type singleSender struct {
 	to     outlet
 	mem    memory.Allocator
-	splits bool // the receiver wants to know where splits begin and end
+	splits bool // the receiver needs split markers
 	closed bool
 }
 
@@ -60,13 +60,13 @@ func (s *singleSender) Close() {
 	}
 }
 
-// multiSender is the common part of the senders to several receivers.
+// multiSender is the shared base of the senders with several receivers.
 type multiSender struct {
 	to     []outlet
 	closed bool
 }
 
-// BeginSplit implements Sender: behind these exchanges rows have no order.
+// BeginSplit implements Sender. It does nothing, because these exchanges do not preserve order.
 func (*multiSender) BeginSplit(context.Context, int) error { return nil }
 
 // EndSplit implements Sender.
@@ -85,7 +85,7 @@ func (m *multiSender) Close() {
 	}
 }
 
-// flow is Enough once no receiver wants more.
+// flow returns Enough once no receiver wants more rows.
 func (m *multiSender) flow() op.Flow {
 	for _, p := range m.to {
 		if !p.isStopped() {
@@ -95,8 +95,8 @@ func (m *multiSender) flow() op.Flow {
 	return op.Enough
 }
 
-// hashSender sends each row to the receiver that its key's pinned hash chooses. The
-// upper bits choose, as the tables behind use the lower ones.
+// A hashSender routes each row to a receiver by the stable hash of its key. It uses the upper bits
+// of the hash, because the downstream hash tables use the lower bits.
 type hashSender struct {
 	multiSender
 	mem    memory.Allocator
@@ -151,7 +151,7 @@ func (h *hashSender) Send(ctx context.Context, b *op.Batch) (op.Flow, error) {
 	return h.flow(), nil
 }
 
-// broadcastSender sends everything to everyone.
+// A broadcastSender sends every batch to all receivers.
 type broadcastSender struct {
 	multiSender
 	mem memory.Allocator
@@ -171,7 +171,7 @@ func (s *broadcastSender) Send(ctx context.Context, b *op.Batch) (op.Flow, error
 	return s.flow(), nil
 }
 
-// rebalanceSender sends batches to the receivers in turn.
+// A rebalanceSender distributes batches round-robin.
 type rebalanceSender struct {
 	multiSender
 	mem  memory.Allocator

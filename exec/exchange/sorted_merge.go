@@ -27,7 +27,7 @@ func (o *sortedMerge) Next(ctx context.Context) (Message, error) {
 	return Message{Batch: b, Split: -1}, err
 }
 
-// nextBatch fetches the next batch of a task that has rows.
+// nextBatch returns the next non-empty batch from producer p.
 func (o *sortedMerge) nextBatch(ctx context.Context, p int) (*op.Batch, error) {
 	for {
 		msg, ok, err := o.from[p].receive(ctx)

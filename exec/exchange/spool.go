@@ -9,25 +9,24 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 )
 
-// maxSpoolMemory is how much a spool holds in memory before it writes to disk.
+// maxSpoolMemory is the number of bytes that a spool buffers in memory before it spills to disk.
 const maxSpoolMemory = 32 << 20
 
-// spool is a link that never makes its writer wait: what the reader has not
-// come to stays in memory, and beyond maxSpoolMemory, or where the query's budget
-// does not allow that, in a temporary file. Order is kept. It has one writer
-// and one reader.
+// A spool is a FIFO queue that never blocks its writer. Unread messages are buffered in memory, and
+// spill to a temporary file beyond maxSpoolMemory or when the query's budget is short. It has one
+// writer and one reader.
 type spool struct {
 	mem     memory.Allocator
 	budget  *op.Memory
-	account *op.Account // of it
+	account *op.Account // this spool's account in budget
 
 	mu      sync.Mutex
-	queue   []queuedMessage // in memory: what comes first
+	queue   []queuedMessage // the oldest messages, in memory
 	bytes   int64
-	file    *spoolFile // what comes after the queue; nil: nothing
+	file    *spoolFile // the messages after queue, or nil
 	ended   bool
 	stopped bool
-	changed chan struct{} // holds one token when there is news for the reader
+	changed chan struct{} // wakes the reader; has capacity 1
 	limit   int64
 }
 
@@ -74,13 +73,14 @@ func (s *spool) send(ctx context.Context, m Message) (op.Flow, error) {
 	return op.More, err
 }
 
-// reserveMemory takes the memory for so many bytes more, if it may. Three fourths of the query's are left to operators, which may have no disk to turn to.
+// reserveMemory tries to reserve more bytes for the queue. It leaves three quarters of the query's
+// budget to operators, which may be unable to spill.
 func (s *spool) reserveMemory(bytes int64) bool {
 	if all := s.budget.Limit(); all > 0 && s.budget.Used()+bytes > all/4 || s.budget.IsUnderPressure() {
 		return false
 	}
 	if s.bytes+bytes > s.limit || s.account.Set(s.bytes+bytes) != nil {
-		_ = s.account.Set(s.bytes) // less than before never fails
+		_ = s.account.Set(s.bytes) // shrinking cannot fail
 		return false
 	}
 	s.bytes += bytes
@@ -119,7 +119,7 @@ func (s *spool) receive(ctx context.Context) (Message, bool, error) {
 	}
 }
 
-// wait waits for news.
+// wait blocks until the spool changes.
 func (s *spool) wait(ctx context.Context) error {
 	defer StartWaitTimer(ctx)()
 	select {
@@ -130,7 +130,7 @@ func (s *spool) wait(ctx context.Context) error {
 	}
 }
 
-// takeNext gives the next message, if it is there.
+// takeNext returns the next message, if one is available.
 func (s *spool) takeNext() (m Message, ok, ended bool, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -144,7 +144,7 @@ func (s *spool) takeNext() (m Message, ok, ended bool, err error) {
 	}
 	if s.file != nil {
 		m, err := s.file.next(s.mem)
-		if err == nil && s.file.empty() { // what comes now goes to memory again
+		if err == nil && s.file.empty() { // buffer new messages in memory again
 			err = s.file.Close()
 			s.file = nil
 		}
@@ -168,7 +168,7 @@ func (s *spool) drain() {
 	}
 	s.queue, s.bytes = nil, 0
 	if s.file != nil {
-		_ = s.file.Close() // only messages without a reader are lost
+		_ = s.file.Close() // only discarded messages can be lost
 		s.file = nil
 	}
 	s.account.Close()

@@ -8,10 +8,10 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// spoolFile is a queue of messages on disk.
+// A spoolFile is an on-disk message queue.
 type spoolFile struct {
 	*spill.File
-	read int64 // where the next one to read is
+	read int64 // offset of the next message
 }
 
 func newSpoolFile() (*spoolFile, error) {
@@ -39,7 +39,7 @@ func (s *spoolFile) next(mem memory.Allocator) (m Message, err error) {
 
 func (s *spoolFile) empty() bool { return s.read == s.Size() }
 
-// batchMemory is the memory that a batch keeps.
+// batchMemory returns the number of bytes that a batch retains.
 func batchMemory(b *op.Batch) int64 {
 	var n int64
 	for _, c := range b.Cols {

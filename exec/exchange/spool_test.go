@@ -19,7 +19,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// wide is a batch with a column of each layout that tasks hold, of which row 0 says n.
+// wide returns a batch with one column of each layout. Its first value is n.
 func wide(t *testing.T, mem memory.Allocator, n int64) *op.Batch {
 	t.Helper()
 	ints := array.NewInt64Builder(mem)
@@ -47,7 +47,7 @@ func wide(t *testing.T, mem memory.Allocator, n int64) *op.Batch {
 	return b
 }
 
-// row is a row as text, NULL and all.
+// row formats a row as text, including NULLs.
 func row(b *op.Batch, i int) string {
 	var out []string
 	for _, c := range b.Cols {
@@ -56,8 +56,8 @@ func row(b *op.Batch, i int) string {
 	return strings.Join(out, "|")
 }
 
-// TestSpool writes far ahead of its reader, within memory and beyond it, and
-// where the query's budget allows none at all.
+// TestSpool writes far ahead of the reader, with the spool fitting in memory, partly spilling, and
+// having no memory budget at all.
 func TestSpool(t *testing.T) {
 	t.Setenv("TMPDIR", t.TempDir())
 	for name, budget := range map[string]int64{"in memory": 0, "on disk": 1} {
@@ -76,7 +76,7 @@ func TestSpool(t *testing.T) {
 				if err := errors.Join(err, s.EndSplit(ctx, n)); err != nil || flow != op.More {
 					t.Fatal(flow, err)
 				}
-				if n%20 == 0 { // the reader goes on now and then
+				if n%20 == 0 { // read occasionally
 					read(t, mem, r, n/20)
 				}
 			}
@@ -100,7 +100,7 @@ func TestSpool(t *testing.T) {
 	}
 }
 
-// read takes the batch n and the end of its split.
+// read receives batch n and the end marker of its split.
 func read(t *testing.T, mem memory.Allocator, r Receiver, n int) {
 	t.Helper()
 	m, err := r.Next(context.Background())
@@ -123,7 +123,7 @@ func read(t *testing.T, mem memory.Allocator, r Receiver, n int) {
 	}
 }
 
-// TestSpoolStops leaves a reader, and a writer, that go away half-way.
+// TestSpoolStops stops the reader and the writer partway through.
 func TestSpoolStops(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	e := New(dag.Edge{Kind: dag.Forward, Spool: true}, 1, 1, RemoteEdges{}, mem, op.NewMemory(1))
@@ -155,7 +155,7 @@ func TestSpoolStops(t *testing.T) {
 	mem.AssertSize(t, 0)
 }
 
-// TestSpoolWithoutDisk: rows for which there is neither memory nor disk are not passed over, whoever was to get them.
+// If a spool has neither memory nor disk, every kind of sender fails instead of dropping rows.
 func TestSpoolWithoutDisk(t *testing.T) {
 	t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "none"))
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
@@ -171,7 +171,7 @@ func TestSpoolWithoutDisk(t *testing.T) {
 	mem.AssertSize(t, 0)
 }
 
-// TestSharedDictionary hands one batch to several tasks, which all look into its dictionary.
+// TestSharedDictionary sends one batch to several tasks, which read its dictionary concurrently.
 func TestSharedDictionary(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	const tasks = 4

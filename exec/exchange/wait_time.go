@@ -8,25 +8,25 @@ import (
 	"github.com/rainsql/rainsql/exec/turns"
 )
 
-// WaitTime is how long a goroutine has waited for the other ends of its edges,
-// with the contexts that With has made.
+// WaitTime accumulates the time that a goroutine spends blocked on exchanges, under contexts
+// created by With.
 type WaitTime struct{ Spent time.Duration }
 
 type waitingKey struct{}
 
-// With returns a context whose waits count here. It is for one
-// goroutine at a time.
+// With returns a context whose waits are added to w. Only one goroutine may use the context at a
+// time.
 func (w *WaitTime) With(ctx context.Context) context.Context {
 	return context.WithValue(ctx, waitingKey{}, w)
 }
 
-// TaskWaitTime is how long a task has waited so far. It may be read while the task waits.
+// TaskWaitTime accumulates the time that a task spends waiting. It may be read during a wait.
 type TaskWaitTime struct {
-	sum   atomic.Int64 // ns
-	since atomic.Int64 // ns since 1970; 0: it does not wait now
+	sum   atomic.Int64 // completed waits, in ns
+	since atomic.Int64 // start of the current wait in Unix ns; 0 if not waiting
 }
 
-// Total returns how long the task had waited at a moment, which must be recent.
+// Total returns the total wait time up to now, including any current wait.
 func (w *TaskWaitTime) Total(now time.Time) time.Duration {
 	n := w.sum.Load()
 	if since := w.since.Load(); since != 0 {
@@ -37,13 +37,14 @@ func (w *TaskWaitTime) Total(now time.Time) time.Duration {
 
 type waitsKey struct{}
 
-// CountWaits returns a context whose waits count in w, too, beside With; with a nil w they count there only. Only one of the goroutines that use the context
-// may wait at a time.
+// CountWaits returns a context whose waits are also added to w, in addition to any WaitTime. w may
+// be nil. Only one goroutine that uses the context may wait at a time.
 func CountWaits(ctx context.Context, w *TaskWaitTime) context.Context {
 	return context.WithValue(ctx, waitsKey{}, w)
 }
 
-// StartWaitTimer counts the time until the returned function is called as waiting of the task in ctx. The task gives up its turn.
+// StartWaitTimer counts the time until the returned function is called as wait time of the task in
+// ctx. The task releases its CPU slot in the meantime.
 func StartWaitTimer(ctx context.Context) func() {
 	turn := turns.Of(ctx)
 	turn.Release()

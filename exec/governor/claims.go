@@ -7,14 +7,15 @@ import (
 )
 
 const (
-	// claimLifetime is how long a claim counts as usage. By then its memory has been allocated, so a
-	// measurement after a collection includes it.
+	// claimLifetime is how long a claim counts as usage. By then its memory has been allocated, so
+	// any measurement after a garbage collection includes it.
 	claimLifetime = 200 * time.Millisecond
-	// maxClaimWait is how long a claim waits for earlier ones to expire and for garbage to be collected.
+	// maxClaimWait is how long a claim waits for earlier claims to expire and for garbage to be
+	// collected.
 	maxClaimWait = 2 * time.Second
 )
 
-// claim is memory that is about to be allocated without an account.
+// A claim covers memory that is about to be allocated without an account.
 type claim struct {
 	bytes int64
 	made  time.Time
@@ -44,7 +45,7 @@ func (g *Governor) Hold(purpose string, bytes int64) (release func(), err error)
 		r.Release()
 		return nil, err
 	}
-	// What was allocated meanwhile may stay in use, and no measurement has seen it yet.
+	// Memory allocated during the hold may still be in use, and no measurement has seen it yet.
 	return func() {
 		g.mu.Lock()
 		defer g.mu.Unlock()
@@ -68,8 +69,8 @@ func (g *Governor) tryClaim(bytes int64) (ok bool, sampled <-chan struct{}) {
 	return true, nil
 }
 
-// claimedBytes drops the claims that an accurate measurement at a time includes, and returns the sum
-// of the others. The caller holds the mutex.
+// claimedBytes drops the claims that a measurement at accurateAt already includes, and returns the
+// sum of the rest. g.mu must be held.
 func (g *Governor) claimedBytes(accurateAt time.Time) (sum int64) {
 	for len(g.claims) > 0 && accurateAt.Sub(g.claims[0].made) >= claimLifetime {
 		g.claims = g.claims[1:]

@@ -1,19 +1,21 @@
 // Package governor keeps a server process within its memory limit.
 //
-// Operators, planning and the protocols charge what they hold to one shared budget (op.Memory).
-// Accounts cannot see everything: batches between tasks, network buffers, caches and the runtime
-// itself. So the governor also measures the process, and reports the difference to the budget as
-// overhead. As usage rises, the responses escalate:
+// Operators, planning and the protocols charge their memory to one shared budget (op.Memory). Some
+// memory is not accounted for, such as batches between tasks, network buffers, caches and the
+// runtime itself. The governor therefore also measures the process and reports the difference to
+// the budget as overhead. Its response escalates as usage rises:
 //
-//   - Above 3/4 of the limit, operators spill and idle results move to disk (op.Memory.IsUnderPressure).
+//   - Above 3/4 of the limit, operators spill and idle results move to disk
+//     (op.Memory.IsUnderPressure).
 //   - Above 7/8, new queries wait (Admit).
 //   - At the limit, accounts that grow get an *op.ExhaustedError.
 //   - Above 17/16, confirmed by a garbage collection, the largest queries are aborted (Track).
-//     Above 19/16 the governor does not wait until the next collection is due.
+//     Above 19/16, they are aborted without waiting for a collection.
 //
-// Code without an account asks before a large allocation (Claim, through package headroom).
+// Code without an account requests permission before a large allocation (Claim, through package
+// headroom).
 //
-// The Go runtime's soft limit follows the memory that is mapped outside its heap, so garbage cannot
+// The Go runtime's soft limit is adjusted for the memory mapped outside its heap, so garbage cannot
 // take the process past the limit either.
 package governor
 
@@ -46,14 +48,14 @@ type Governor struct {
 	queries         map[*query]struct{}
 	claims          []claim                       // oldest first
 	wantsCollection bool                          // a claim is waiting
-	warmingUp       map[*op.Reservation]time.Time // when the recent queries were admitted
+	warmingUp       map[*op.Reservation]time.Time // admission times of recent queries
 	changed         chan struct{}                 // closed and replaced after each measurement, and when a query ends
 
 	stop func()
 }
 
-// Start begins to enforce a limit in bytes. It changes process-wide settings, so a process has at
-// most one governor. It returns nil for a limit of 0. Close must follow.
+// Start starts enforcing a limit in bytes. It changes process-wide settings, so a process can have
+// at most one governor. It returns nil for a limit of 0. The caller must call Close.
 func Start(limit int64) *Governor {
 	if limit <= 0 {
 		return nil
@@ -90,7 +92,7 @@ func (g *Governor) Close() {
 	}
 }
 
-// Memory returns the budget of the process; nil for a nil Governor.
+// Memory returns the budget of the process, or nil for a nil Governor.
 func (g *Governor) Memory() *op.Memory {
 	if g == nil {
 		return nil
@@ -98,8 +100,8 @@ func (g *Governor) Memory() *op.Memory {
 	return g.memory
 }
 
-// CacheBytes returns the size for a cache that would like to have wanted bytes. A server has a
-// handful of caches, and each gets at most 1/64 of the limit.
+// CacheBytes returns the size for a cache whose preferred size is wanted. A server has a handful of
+// caches, and each gets at most 1/64 of the limit.
 func (g *Governor) CacheBytes(wanted int) int {
 	if g == nil {
 		return wanted
@@ -129,8 +131,8 @@ func (g *Governor) sample() {
 	g.wantsCollection = false
 	g.mu.Unlock()
 
-	// The live heap is known only as of the last collection: it may include finished queries and lack
-	// claimed memory. With plenty of room, that does not matter.
+	// The size of the live heap dates from the last collection, so it may include finished queries
+	// and miss claimed memory. That only matters when memory is tight.
 	var accurateAt time.Time
 	if !isTight {
 		accurateAt = began
@@ -154,7 +156,7 @@ func (g *Governor) abortAbove(usage, threshold int64) {
 	}
 }
 
-// notifyWaiters wakes the callers of Admit and Claim. The caller holds the mutex.
+// notifyWaiters wakes the callers of Admit and Claim. g.mu must be held.
 func (g *Governor) notifyWaiters() {
 	close(g.changed)
 	g.changed = make(chan struct{})

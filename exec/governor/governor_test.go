@@ -14,7 +14,7 @@ import (
 
 const mb = 1 << 20
 
-// fakeProcess uses what the test says, plus garbage until that is collected.
+// fakeProcess reports the usage set by the test, plus garbage until a collection.
 type fakeProcess struct{ used, garbage atomic.Int64 }
 
 func (p *fakeProcess) measure() int64 { return p.used.Load() + p.garbage.Load() }
@@ -73,7 +73,7 @@ func TestAdmit(t *testing.T) {
 			}
 		}
 		use(300*mb, 0)
-		admit(0, false) // nothing else runs
+		admit(0, false) // no other query is running
 		admit(maxAdmissionWait, true)
 		use(240*mb, 0)
 		admit(comfortWait, false)
@@ -99,7 +99,7 @@ func TestAbortsLargestQueries(t *testing.T) {
 				time.AfterFunc(2*sampleInterval, untrack)
 			})
 		}
-		g.Track(func() int64 { return 90 * mb }, func(error) { aborted <- 90 })() // it has finished
+		g.Track(func() int64 { return 90 * mb }, func(error) { aborted <- 90 })() // a query that has already finished
 		use(260*mb, 100*mb)
 		if len(aborted) != 0 {
 			t.Fatal("a query was aborted for garbage")
@@ -123,7 +123,8 @@ func TestClaims(t *testing.T) {
 		if err := g.Claim("first", 150*mb); err != nil || time.Since(began) != 0 {
 			t.Fatalf("%v after %v", err, time.Since(began))
 		}
-		// The second claim must wait until a measurement shows that the first one's memory is gone.
+		// The second claim must wait until a measurement shows that the first claim's memory has
+		// been freed.
 		if err := g.Claim("second", 150*mb); err != nil || time.Since(began) < claimLifetime {
 			t.Errorf("%v after %v", err, time.Since(began))
 		}
@@ -134,7 +135,7 @@ func TestClaims(t *testing.T) {
 	})
 }
 
-// Twenty uploads need twice the memory that there is. They take turns, and all succeed.
+// Twenty uploads need twice the available memory. They queue, and all succeed.
 func TestLargeReservationsQueue(t *testing.T) {
 	withGovernor(t, func(t *testing.T, g *Governor, _ func(bytes, garbage int64)) {
 		var uploads sync.WaitGroup
@@ -180,7 +181,7 @@ func TestBurstIsAdmittedGradually(t *testing.T) {
 				}
 			}()
 		}
-		// 124 MB are free below 7/8 of the limit, and each query counts with 16 MB.
+		// 124 MB are free below 7/8 of the limit, and each query counts as 16 MB.
 		if synctest.Wait(); admitted.Load() < 6 || admitted.Load() > 8 {
 			t.Errorf("%d queries were admitted at once", admitted.Load())
 		}
@@ -194,7 +195,7 @@ func TestSmallQueriesSurviveAnOvershoot(t *testing.T) {
 	withGovernor(t, func(t *testing.T, g *Governor, _ func(bytes, garbage int64)) {
 		large := g.Memory().Share(0, 0)
 		defer large.Close()
-		if large.Account("join").Set(400*mb) == nil { // it counts until the query has ended
+		if large.Account("join").Set(400*mb) == nil { // the failed request counts until the query ends
 			t.Error("400 MB were granted")
 		}
 		granted := 0

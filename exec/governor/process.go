@@ -10,20 +10,21 @@ import (
 	"github.com/rainsql/rainsql/expr/vec/offheap"
 )
 
-// process is what a governor watches. Only the governor's goroutine uses it.
+// A process is the subject of a governor's measurements. Only the governor's goroutine uses it.
 type process interface {
-	// measure returns the bytes in use, without garbage.
+	// measure returns the bytes in use, excluding garbage.
 	measure() int64
-	// collect runs a garbage collection and reports true, unless it is too soon for another or,
-	// without isUrgent, nothing has changed. accounted is what the accounts hold.
+	// collect runs a garbage collection and reports whether it did. It skips the collection if the
+	// last one was too recent, or if nothing has changed and isUrgent is false. accounted is the
+	// total of all accounts.
 	collect(accounted int64, isUrgent bool) bool
 }
 
-// executableBytes is about how much of the executable is resident in a server.
+// executableBytes is the approximate resident size of the executable in a server.
 const executableBytes = 28 << 20
 
-// minCollectionPause is the least time between two forced collections. The pause is longer where
-// they would take more than a tenth of the time.
+// minCollectionPause is the minimum time between forced collections. The interval is extended so
+// that they take at most a tenth of the time.
 const minCollectionPause = 100 * time.Millisecond
 
 // Indexes into goProcess.samples.
@@ -36,16 +37,17 @@ const (
 	metricCount
 )
 
-// goProcess is this process. Measuring it also adjusts the runtime's soft memory limit.
+// goProcess implements process for this process. Measuring it also adjusts the runtime's soft
+// memory limit.
 type goProcess struct {
 	limit   int64
 	samples [metricCount]metrics.Sample
 
-	setsSoftLimit bool // false if the operator has set GOMEMLIMIT
+	setsSoftLimit bool // false if the user has set GOMEMLIMIT
 	originalLimit int64
 	softLimit     int64
 
-	resident       int64 // as last measured, with garbage and free heap
+	resident       int64 // last measurement, including garbage and free heap
 	nextCollection time.Time
 	lastCollected  [2]int64 // accounted and resident bytes after the last forced collection
 }
@@ -74,8 +76,9 @@ func (p *goProcess) measure() int64 {
 	return needed + outside
 }
 
-// adjustSoftLimit gives the runtime what is not used outside of it. It always leaves room above
-// what the runtime needs, or the collector would run continuously.
+// adjustSoftLimit sets the runtime's soft limit to the process limit minus the memory used outside
+// the runtime. It always leaves headroom above the runtime's needs, so that the collector does not
+// run continuously.
 func (p *goProcess) adjustSoftLimit(needed, outside int64) {
 	const minRoom = 16 << 20
 	wanted := max(p.limit-outside, needed+max(minRoom, needed/8))

@@ -10,21 +10,24 @@ import (
 )
 
 const (
-	// A new query waits this long for comfortable room. After that, any room will do, so that large
-	// queries that stay near the limit do not block small ones.
+	// comfortWait is how long a new query waits for usage to fall below 7/8 of the limit. After
+	// that it is admitted if it fits at all, so that large queries near the limit do not block
+	// small ones.
 	comfortWait = 2 * time.Second
-	// maxAdmissionWait is how long a new query waits for any room before it fails.
+	// maxAdmissionWait is how long a new query waits for memory before it fails.
 	maxAdmissionWait = 20 * time.Second
-	// resultBufferBytes is about what the queues between a query and its client hold.
+	// resultBufferBytes is the approximate size of the queues between a query and its client.
 	resultBufferBytes = 4 << 20
-	// A query's batches and buffers take time to show in a measurement. For warmUpTime, admission assumes
-	// that it takes warmUpBytes, or else a burst of queries would all find the same room.
+	// A query's batches and buffers take time to show up in measurements. For warmUpTime, admission
+	// assumes that the query uses warmUpBytes. Otherwise a burst of queries would all be admitted
+	// into the same free memory.
 	warmUpTime  = 2 * time.Second
 	warmUpBytes = 16 << 20
 )
 
-// Admit waits until the process has room for another query, and reserves memory for the buffers of
-// its result. It returns an *op.ExhaustedError if no room appears. Otherwise release must follow.
+// Admit waits until the process has enough memory for another query, and reserves memory for its
+// result buffers. It returns an *op.ExhaustedError if the wait times out. Otherwise the caller must
+// call release.
 func (g *Governor) Admit(ctx context.Context) (release func(), err error) {
 	if g == nil {
 		return func() {}, nil
@@ -52,9 +55,9 @@ func (g *Governor) Admit(ctx context.Context) (release func(), err error) {
 	}
 }
 
-// tryAdmit admits a query if the process stays below ceiling. The first query is always admitted:
-// with no query running, waiting would free nothing. The estimate for queries that are warming up only
-// delays a query, so it is ignored at the last try.
+// tryAdmit admits a query if the process would stay below ceiling. A query is always admitted if no
+// others are running, because waiting would free nothing. The warm-up estimate is only meant to
+// delay queries, so the last try ignores it.
 func (g *Governor) tryAdmit(buffers *op.Reservation, size, ceiling int64, isLastTry bool) (ok bool, changed <-chan struct{}) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -84,7 +87,7 @@ func (g *Governor) release(buffers *op.Reservation) {
 	g.notifyWaiters()
 }
 
-// query is a running query that can be aborted to save the process.
+// A query is a running query that can be aborted to free memory.
 type query struct {
 	usage     func() int64
 	abort     func(error)
@@ -108,8 +111,8 @@ func (g *Governor) Track(usage func() int64, abort func(error)) (untrack func())
 	}
 }
 
-// abortLargest aborts the largest queries until they hold excess bytes together, including those that
-// were aborted earlier and are still ending. It spares small queries.
+// abortLargest aborts the largest queries until their combined usage reaches excess, counting
+// queries that were aborted earlier and are still stopping. It never aborts small queries.
 func (g *Governor) abortLargest(excess int64) {
 	type candidate struct {
 		*query

@@ -1,4 +1,4 @@
-// Package merge joins sorted streams of batches into one.
+// Package merge merges sorted streams of batches.
 package merge
 
 import (
@@ -14,23 +14,23 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// mergeRows is how many rows a merged batch has at most.
+// mergeRows is the maximum number of rows in a merged batch.
 const mergeRows = 8192
 
-// Merge joins sorted streams into one. Of rows that compare as equal, those of
-// the lower stream come first.
+// A Merge is a k-way merge of sorted streams. Ties go to the stream with the lower index.
 type Merge struct {
 	next    func(ctx context.Context, p int) (*op.Batch, error)
 	keys    []dag.SortKey
 	mem     memory.Allocator
 	batches []*op.Batch // the current batch of each stream; nil once it has ended
-	at      []int       // the next row of each
-	heap    []int       // the streams that go on: the one with the first row is on top
+	at      []int       // index of the next row in each batch
+	heap    []int       // min-heap of the unfinished streams, by next row
 	begun   bool
 	compare [][]func(i, j int) int // [p][q], for the current batches of p and q
 }
 
-// New merges n streams. next gives the next batch of one, without a selection and with rows, or nil at its end.
+// New returns a merge of n streams. next returns the next batch of stream p, or nil at its end.
+// Batches must be non-empty and have no selection.
 func New(n int, keys []dag.SortKey, mem memory.Allocator, next func(ctx context.Context, p int) (*op.Batch, error)) *Merge {
 	m := &Merge{next: next, keys: keys, mem: mem, batches: make([]*op.Batch, n), at: make([]int, n)}
 	m.compare = make([][]func(i, j int) int, n)
@@ -73,7 +73,8 @@ func (m *Merge) Next(ctx context.Context) (*op.Batch, error) {
 	return b, nil
 }
 
-// replaceTopBatch fetches the next batch of the stream on top, or takes it from there.
+// replaceTopBatch fetches the next batch of the stream at the top of the heap, or removes the
+// stream if it has ended.
 func (m *Merge) replaceTopBatch(ctx context.Context, p int) error {
 	if err := m.advance(ctx, p); err != nil {
 		return err
@@ -87,7 +88,8 @@ func (m *Merge) replaceTopBatch(ctx context.Context, p int) error {
 	return nil
 }
 
-// chooseRows chooses streams, row by row, until a batch is full or the one on top has no more rows in its own.
+// chooseRows picks the source stream of each output row, until the output batch is full or the top
+// stream's batch is exhausted.
 func (m *Merge) chooseRows() (order []int32) {
 	for len(order) < mergeRows {
 		p := m.heap[0]
@@ -101,7 +103,7 @@ func (m *Merge) chooseRows() (order []int32) {
 	return order
 }
 
-// siftDown moves a stream down to where the heap is in order.
+// siftDown restores the heap property below index i.
 func (m *Merge) siftDown(i int) {
 	for {
 		first := i
@@ -142,10 +144,10 @@ func (m *Merge) keysOf(p int) ([]arrow.Array, []vec.SortOrder) {
 	return cols, orders
 }
 
-// gatherRows joins the rows picked: of each producer they are a run, so the runs are
-// put one behind another and then taken in order.
+// gatherRows builds a batch from the chosen rows. Each stream contributes a contiguous range, so it
+// concatenates the ranges and then permutes the rows.
 func (m *Merge) gatherRows(starts []int, order []int32) (*op.Batch, error) {
-	next := make([]int32, len(m.batches)) // where the next row of each run stands
+	next := make([]int32, len(m.batches)) // position of each range's next row in the concatenation
 	base := int32(0)
 	var runs []int
 	for p := range m.batches {
@@ -203,7 +205,7 @@ func (m *Merge) advance(ctx context.Context, p int) (err error) {
 	return err
 }
 
-// Close gives back what has not been merged.
+// Close releases the unmerged batches.
 func (m *Merge) Close() {
 	for p, b := range m.batches {
 		if b != nil {

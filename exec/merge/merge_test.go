@@ -16,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// row has a key, and which row of which stream it is.
+// A row holds a key, and the stream and position that it came from.
 type row [3]int64
 
 func batchOf(mem memory.Allocator, rows []row) *op.Batch {
@@ -32,7 +32,7 @@ func batchOf(mem memory.Allocator, rows []row) *op.Batch {
 	return b
 }
 
-// mergeAll merges streams that come in batches of random sizes.
+// mergeAll merges streams that are delivered in batches of random sizes.
 func mergeAll(t *testing.T, r *rand.Rand, desc bool, streams [][]row) []row {
 	t.Helper()
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
@@ -67,7 +67,7 @@ func mergeAll(t *testing.T, r *rand.Rand, desc bool, streams [][]row) []row {
 	}
 }
 
-// TestMerge: rows of equal keys come in the order of their streams, and of one stream in its own.
+// Rows with equal keys are ordered by stream, then by their position in the stream.
 func TestMerge(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for try := range 60 {
@@ -99,7 +99,7 @@ func TestMerge(t *testing.T) {
 	}
 }
 
-// TestFailedStream: the error of a stream ends the merge, whenever it comes, and nothing is left.
+// A stream error at any point ends the merge without leaking memory.
 func TestFailedStream(t *testing.T) {
 	broken := errors.New("broken")
 	for at := 1; at <= 5; at++ {

@@ -12,20 +12,21 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Batch is some rows, column by column. A filter selects instead of copying:
-// Sel lists the rows that count. Batches are compacted where they cross an exchange.
+// A Batch holds rows in columnar form. A filter sets Sel instead of copying rows. Batches are
+// compacted when they cross an exchange.
 type Batch struct {
 	Cols  []arrow.Array
 	Rows  int     // length of the columns
-	Sel   []int32 // the rows that count, ascending; nil: all of them
-	Split int     // position of the source's split that the rows are of; -1: none
-	// Origin finds a row in its file, for errors; nil once rows are no longer
-	// source rows. Row i of the batch is row i of Origin, or OriginRows[i].
+	Sel   []int32 // indexes of the selected rows, ascending; nil selects all
+	Split int     // index of the source split that the rows came from, or -1
+	// Origin locates a row in its source file, for error messages. It is nil once the rows no
+	// longer correspond to source rows. Row i of the batch is row OriginRows[i] of Origin, or row i
+	// if OriginRows is nil.
 	Origin     connect.Origin
 	OriginRows []int32
 }
 
-// Len is the number of rows that count.
+// Len returns the number of selected rows.
 func (b *Batch) Len() int {
 	if b.Sel != nil {
 		return len(b.Sel)
@@ -60,11 +61,11 @@ func (b *Batch) DenseColumns(mem memory.Allocator, columns []int) ([]arrow.Array
 	return cols, nil
 }
 
-// Input is the batch as expressions see it.
+// Input returns the batch as input for an expression.
 func (b *Batch) Input() expr.Input { return expr.Input{Cols: b.Cols, Rows: b.Rows} }
 
-// Retain returns a batch of its own over the same columns, for any goroutine.
-// Its selection is shared: a selection must not change once it is in a batch.
+// Retain returns a new batch that shares b's columns and can be passed to another goroutine. The
+// selection is shared too, so it must not be modified once it is part of a batch.
 func (b *Batch) Retain() *Batch {
 	c := *b
 	c.Cols = append([]arrow.Array(nil), b.Cols...)
@@ -75,15 +76,15 @@ func (b *Batch) Retain() *Batch {
 	return &c
 }
 
-// Release gives the columns back.
+// Release releases the columns.
 func (b *Batch) Release() {
 	vec.ReleaseAll(b.Cols)
 	b.Cols = nil
 }
 
-// Compact returns the rows that count as a batch without selection, which the
-// caller releases. Where few rows are left their text is copied too, so that
-// they do not keep whole chunks of a file in memory while they wait.
+// Compact returns the selected rows as a batch without a selection. The caller must release it. If
+// only a few rows are selected, their strings are copied too, so that they do not keep whole chunks
+// of a file alive.
 func (b *Batch) Compact(mem memory.Allocator) (*Batch, error) {
 	if b.Sel == nil {
 		return b.Retain(), nil
@@ -104,7 +105,7 @@ func (b *Batch) Compact(mem memory.Allocator) (*Batch, error) {
 	return out, nil
 }
 
-// Take returns the given rows as a batch of its own.
+// Take returns a new batch with the given rows.
 func (b *Batch) Take(mem memory.Allocator, rows []int32) (*Batch, error) {
 	out := &Batch{Rows: len(rows), Split: b.Split, Origin: b.Origin, OriginRows: b.originOf(rows), Cols: make([]arrow.Array, 0, len(b.Cols))}
 	for _, c := range b.Cols {
@@ -118,7 +119,8 @@ func (b *Batch) Take(mem memory.Allocator, rows []int32) (*Batch, error) {
 	return out, nil
 }
 
-// Gather returns the rows that count as a batch without selection, which has the given columns only; in the place of the others is nil.
+// Gather returns the selected rows of the given columns as a batch without a selection. The other
+// columns are nil.
 func (b *Batch) Gather(mem memory.Allocator, cols []int) (*Batch, error) {
 	out := b.WithColumns(make([]arrow.Array, len(b.Cols)))
 	for _, c := range cols {
@@ -131,7 +133,7 @@ func (b *Batch) Gather(mem memory.Allocator, cols []int) (*Batch, error) {
 	return out, nil
 }
 
-// Slice is the rows from one to before another of those that count, over the same columns, which stay b's.
+// Slice returns the selected rows [from, to). The result borrows b's columns.
 func (b *Batch) Slice(from, to int) *Batch {
 	part := *b
 	if b.Sel != nil {
@@ -145,7 +147,7 @@ func (b *Batch) Slice(from, to int) *Batch {
 	return &part
 }
 
-// originOf composes a choice of rows with where they came from.
+// originOf maps row indexes of b to row indexes of b.Origin.
 func (b *Batch) originOf(rows []int32) []int32 {
 	if b.Origin == nil || b.OriginRows == nil {
 		return rows
@@ -157,8 +159,8 @@ func (b *Batch) originOf(rows []int32) []int32 {
 	return out
 }
 
-// WithColumns makes a batch of computed columns, one row for each that counts in b;
-// it takes the columns over.
+// WithColumns returns a batch of computed columns, which have one row for each selected row of b.
+// It takes ownership of the columns.
 func (b *Batch) WithColumns(cols []arrow.Array) *Batch {
 	out := &Batch{Cols: cols, Rows: b.Len(), Split: b.Split, Origin: b.Origin, OriginRows: b.OriginRows}
 	if b.Sel != nil {
@@ -167,8 +169,7 @@ func (b *Batch) WithColumns(cols []arrow.Array) *Batch {
 	return out
 }
 
-// Locate adds file and line to an error about a row of b, while its rows are
-// still rows of a source.
+// Locate adds the file and line to an error about a row of b, if the row's origin is known.
 func (b *Batch) Locate(err error) error {
 	var re *expr.RowError
 	if !errors.As(err, &re) {

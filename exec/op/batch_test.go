@@ -7,12 +7,12 @@ import (
 	"github.com/rainsql/rainsql/expr"
 )
 
-// tenthLines has row i in line 10 i.
+// tenthLines maps row i to line 10*i.
 type tenthLines struct{}
 
 func (tenthLines) Locate(row int) (string, int64) { return "a.csv", 10 * int64(row) }
 
-// TestLocate names the line of a row's error, and none for a row that the batch does not know.
+// Locate adds the line to a row error, but not for a row outside the batch.
 func TestLocate(t *testing.T) {
 	whole, chosen := &Batch{Origin: tenthLines{}}, &Batch{Origin: tenthLines{}, OriginRows: []int32{4, 7}}
 	for _, c := range []struct {

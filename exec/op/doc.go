@@ -1,30 +1,37 @@
-// Package op is the contract between operators and the tasks that run them.
+// Package op defines the contract between operators and the tasks that run them.
 //
-// A task pushes batches through a chain of operators on one goroutine; each
-// operator pushes its results on to the next through an Output. The end of an
-// input travels the same way, behind its last batch. A continuous query is a row
-// of bounded ones.
+// A task pushes batches through a chain of operators on one goroutine. Each operator pushes its
+// results to the next through an Output. The end of an input is signaled the same way, after its
+// last batch. A continuous query runs as a sequence of bounded queries.
 //
 // # Values and memory
 //
-//   - types.Type says what a value is, Arrow how it lies in memory. STRING columns are views into the chunk of the file they
-//     were read from, or dictionary codes. They are copied only where an operator keeps them (a sort, the key of a group),
-//     or where a few rows would keep a whole chunk alive at an exchange.
-//   - A batch has an optional selection: FILTER selects rows and copies nothing. A batch given to Push is borrowed; its
-//     maker releases it. Freed memory is used again by the next batches of a query (expr/vec/recycle). Tests of whole
-//     queries overwrite what is freed, and run on a checked allocator that must end at zero.
-//   - Each operator accounts for what it holds (op.Account), and those of a query share memory_limit. Once three fourths are
-//     in use, operators that can go to disk do. One that cannot, and asks for more than there is, ends the query with an
-//     error that names it. Batches on their way between tasks are not counted, so those with wide rows are cut to about 1 MB
-//     (operators.Project).
-//   - The body of a lambda is an expression as any other. It is computed for the elements of all lists of a batch, 8,192 at
-//     a time, and sees the columns of their rows (expr/listlambda.go).
-//   - A function whose result can be much larger than its input asks its allocator first (vec.MeteredAllocator).
-//     engine/limits/growth_test.go wants each new function in one of its two lists. One that may take very long for one row
-//     (regular expressions, sorts of long lists) checks Env.Stop as it goes.
-//   - Requests of 64 KB and more go to the system instead of the Go heap (expr/vec/offheap): they are given back as soon as
-//     they are freed, and grow without a copy. What is left of the heap is small, so its garbage is collected less often
-//     than Go would (cmd/rainsql/garbage_collection.go), unless GOGC is set.
-//   - The hash of a key (vec.Hash) is fixed: equal values hash alike in every layout and on every machine. Exchanges use its
-//     highest bits, hash tables those from the middle up, and what is divided on disk the lower half.
+//   - types.Type is a value's logical type, and the Arrow type is its memory layout. STRING columns
+//     are either dictionary codes or views into the file chunk that they were read from. Strings
+//     are copied only when an operator retains them (a sort or a group key), or when a few rows
+//     would keep a whole chunk alive at an exchange.
+//   - A batch has an optional selection, so FILTER copies nothing. A batch passed to Push is
+//     borrowed, and its creator releases it. Freed memory is reused by the query's later batches
+//     (expr/vec/recycle). End-to-end tests overwrite freed memory and use a checked allocator that
+//     must end at zero.
+//   - Each operator accounts for the memory that it holds (op.Account), and the operators of a
+//     query share memory_limit. Once three quarters of the limit are in use, operators that can
+//     spill do so. If an operator that cannot spill exceeds the limit, the query fails with an
+//     error that names the operator. Batches in transit between tasks are not counted, so batches
+//     of wide rows are split to about 1 MB (operators.Project).
+//   - The body of a lambda is an ordinary expression. It is evaluated over the elements of all
+//     lists in a batch, 8,192 at a time, and can refer to the columns of the enclosing rows
+//     (expr/listlambda.go).
+//   - A function whose result can be much larger than its input requests the memory from its
+//     allocator first (vec.MeteredAllocator). Every new function must be added to one of the two
+//     lists that engine/limits/growth_test.go checks. A function that can take very long for one
+//     row, such as a regular expression match or a sort of a long list, checks Env.Stop
+//     periodically.
+//   - Allocations of 64 KB or more bypass the Go heap (expr/vec/offheap). They are returned to the
+//     operating system as soon as they are freed, and can grow without copying. The remaining heap
+//     is small, so garbage is collected less often than by default
+//     (cmd/rainsql/garbage_collection.go), unless GOGC is set.
+//   - The hash of a key (vec.Hash) is stable: equal values have the same hash in every layout and
+//     on every machine. Exchanges use its highest bits, hash tables use the bits from the middle
+//     up, and spill partitions use the lower half.
 package op

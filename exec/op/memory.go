@@ -13,23 +13,23 @@ import (
 	"github.com/rainsql/rainsql/internal/human"
 )
 
-// Memory is a query's budget on a node, shared by all of its tasks. It is safe
-// for concurrent use.
+// Memory is a query's memory budget on one node, shared by all of its tasks. It is safe for
+// concurrent use.
 type Memory struct {
-	limit int64
-	most  bool      // the limit is the server's, which no setting raises
-	all   *Memory   // of all queries together; nil: they have no limit
-	here  memoryUse // by the accounts
-	away  memoryUse // on other nodes, as Report has it
+	limit       int64
+	isServerCap bool      // limit is the server's cap, which settings cannot raise
+	all         *Memory   // the budget shared by all queries, or nil
+	local       memoryUse // usage of the local accounts
+	remote      memoryUse // usage on other nodes, from SetRemoteUsage
 
 	reloadsOnce sync.Once
 	reloads     *semaphore.Weighted // see BeginReload
 
-	// Only the budget of a whole process has these.
-	processLimit int64               // 0: the process is not measured
-	overhead     atomic.Int64        // bytes that the process uses and no account covers
-	smallHeld    atomic.Int64        // by the shares for which IsSmall is true
-	queue        *semaphore.Weighted // the bytes that ReserveQueued may hold
+	// The remaining fields are used only by the budget of a whole process.
+	processLimit int64               // 0 if the process is not measured
+	overhead     atomic.Int64        // bytes used by the process outside of any account
+	smallHeld    atomic.Int64        // bytes held by shares for which IsSmall is true
+	queue        *semaphore.Weighted // limits the bytes held through ReserveQueued
 }
 
 type memoryUse struct{ used, peak, spill atomic.Int64 }
@@ -40,24 +40,25 @@ func (m *memoryUse) updatePeak(used int64) {
 	}
 }
 
-// NewMemory returns a budget of limit bytes; 0 is without limit.
+// NewMemory returns a budget of limit bytes. A limit of 0 means no limit.
 func NewMemory(limit int64) *Memory { return &Memory{limit: limit} }
 
-// NewProcessMemory returns the budget that all work of a process shares. Accounts may hold limit
-// bytes together. They also fail when, with the overhead, the process would exceed processLimit.
+// NewProcessMemory returns the budget shared by all work in a process. The accounts may hold limit
+// bytes in total. They also fail to grow if their total plus the overhead would exceed
+// processLimit.
 func NewProcessMemory(limit, processLimit int64) *Memory {
 	return &Memory{limit: limit, processLimit: processLimit, queue: semaphore.NewWeighted(limit / 2)}
 }
 
-// SetProcessUsage records how many bytes the process was measured to use. What the accounts do not
-// explain counts as overhead until the next call.
-func (m *Memory) SetProcessUsage(bytes int64) { m.overhead.Store(max(0, bytes-m.here.used.Load())) }
+// SetProcessUsage records the measured memory usage of the process. Any usage beyond the accounts
+// counts as overhead until the next call.
+func (m *Memory) SetProcessUsage(bytes int64) { m.overhead.Store(max(0, bytes-m.local.used.Load())) }
 
 // ProcessUsage estimates the current usage of the process: the accounts plus the last overhead.
-func (m *Memory) ProcessUsage() int64 { return m.here.used.Load() + m.overhead.Load() }
+func (m *Memory) ProcessUsage() int64 { return m.local.used.Load() + m.overhead.Load() }
 
-// IsUnderPressure reports whether the process has used three quarters of its memory, so that
-// whatever can move data to disk should. It is false for a nil budget.
+// IsUnderPressure reports whether the process has used three quarters of its memory, in which case
+// anything that can spill to disk should do so. It returns false for a nil budget.
 func (m *Memory) IsUnderPressure() bool {
 	if m != nil && m.all != nil {
 		m = m.all
@@ -65,57 +66,59 @@ func (m *Memory) IsUnderPressure() bool {
 	return m != nil && m.processLimit > 0 && m.ProcessUsage() > m.processLimit-m.processLimit/4
 }
 
-// Share returns the budget of one query of many: what it holds counts towards m, too. A query may request less than maxBytes; 0 is without limit. Close
-// must follow.
+// Share returns a budget for one query whose usage also counts against m. Its limit is the lower of
+// maxBytes and requested, where 0 means no limit. The caller must call Close.
 func (m *Memory) Share(maxBytes, requested int64) *Memory {
 	if requested > 0 && (maxBytes <= 0 || requested < maxBytes) {
 		return &Memory{limit: requested, all: m}
 	}
-	return &Memory{limit: maxBytes, most: true, all: m}
+	return &Memory{limit: maxBytes, isServerCap: true, all: m}
 }
 
-// Close gives back what the accounts of a share have not.
+// Close releases any bytes that the accounts of a share still hold.
 func (m *Memory) Close() {
 	if m.all != nil {
-		held := m.here.used.Swap(0) // its accounts are not used any more
-		m.all.here.used.Add(-held)
+		held := m.local.used.Swap(0) // the accounts are no longer in use
+		m.all.local.used.Add(-held)
 		m.all.trackSmall(held, 0)
 	}
 }
 
-// adjustHeld adds to the bytes that are held, or takes from them. The error names the limit that they exceed; they count all the same.
+// adjustHeld adds bytes, which may be negative, to the usage. It returns an error if a limit is
+// exceeded, but the bytes are counted either way.
 func (m *Memory) adjustHeld(bytes int64, operator string, holds int64) error {
-	used := m.here.used.Add(bytes)
-	m.here.updatePeak(used)
+	used := m.local.used.Add(bytes)
+	m.local.updatePeak(used)
 	var together int64
 	if m.all != nil {
-		together = m.all.here.used.Add(bytes)
-		m.all.here.updatePeak(together)
+		together = m.all.local.used.Add(bytes)
+		m.all.local.updatePeak(together)
 		m.all.trackSmall(used-bytes, used)
 	}
 	switch {
 	case bytes <= 0:
 	case m.limit > 0 && used > m.limit:
-		return &ExhaustedError{Operator: operator, Holds: holds, Limit: m.limit, Most: m.most}
+		return &ExhaustedError{Operator: operator, Holds: holds, Limit: m.limit, Most: m.isServerCap}
 	case m.all != nil && m.all.isExceeded(together, used):
 		return &ExhaustedError{Operator: operator, Holds: holds, Limit: m.all.limit, All: true}
 	}
 	return nil
 }
 
-// Large queries can take all memory and keep it while a client is slow. So that they do not stop all
-// others, a query that holds at most 1/maxLittleShare of the limit may exceed it by 1/spareMemoryShare,
-// and one that holds at most tinyBytes by as much again.
+// Large queries can take all memory and hold it while a client is slow. To keep them from blocking
+// all other queries, a query that holds at most 1/maxLittleShare of the limit may exceed the limit
+// by 1/spareMemoryShare. A query that holds at most tinyBytes may exceed it by twice that.
 const (
 	maxLittleShare   = 64
 	spareMemoryShare = 16
 	tinyBytes        = 128 << 10
 )
 
-// IsSmall reports whether a query that holds so many bytes is exempt from the strict limit.
+// IsSmall reports whether a query that holds the given number of bytes is exempt from the strict
+// limit.
 func (m *Memory) IsSmall(bytes int64) bool { return bytes <= m.limit/maxLittleShare }
 
-// trackSmall updates smallHeld for a share that held before bytes and now holds after.
+// trackSmall updates smallHeld when a share's usage changes from before to after.
 func (m *Memory) trackSmall(before, after int64) {
 	var change int64
 	if m.IsSmall(before) {
@@ -129,14 +132,16 @@ func (m *Memory) trackSmall(before, after int64) {
 	}
 }
 
-// isExceeded reports whether a query that holds used bytes must not grow while all hold together.
+// isExceeded reports whether a query must stop growing. used is the query's usage, and together is
+// the usage of all queries.
 func (m *Memory) isExceeded(together, used int64) bool {
 	if m.limit <= 0 {
 		return false
 	}
 	limit, processLimit, overhead := m.limit, m.processLimit, m.overhead.Load()
 	if m.IsSmall(used) {
-		// Large queries may be far past the limit until they have failed. That must not use up the spare memory.
+		// Large queries may be far past the limit until they fail. That must not consume the spare
+		// memory.
 		if m.smallHeld.Load() <= limit/spareMemoryShare {
 			return false
 		}
@@ -152,35 +157,36 @@ func (m *Memory) isExceeded(together, used int64) bool {
 	return together > limit || processLimit > 0 && together+overhead > processLimit
 }
 
-// Limit is the budget in bytes; 0 is without limit.
+// Limit returns the budget in bytes, or 0 if there is no limit.
 func (m *Memory) Limit() int64 { return m.limit }
 
-// Used is how many bytes accounts hold now, with those of Report.
-func (m *Memory) Used() int64 { return m.here.used.Load() + m.away.used.Load() }
+// Used returns the current usage in bytes, including remote usage.
+func (m *Memory) Used() int64 { return m.local.used.Load() + m.remote.used.Load() }
 
-// Peak is the most that they have held, with the peak of Report.
-func (m *Memory) Peak() int64 { return m.here.peak.Load() + m.away.peak.Load() }
+// Peak returns the peak usage in bytes, including the remote peak.
+func (m *Memory) Peak() int64 { return m.local.peak.Load() + m.remote.peak.Load() }
 
-// Spilled is how many bytes were written to disk for want of memory, with those of Report.
-func (m *Memory) Spilled() int64 { return m.here.spill.Load() + m.away.spill.Load() }
+// Spilled returns the number of bytes spilled to disk, including on other nodes.
+func (m *Memory) Spilled() int64 { return m.local.spill.Load() + m.remote.spill.Load() }
 
-// SetRemoteUsage replaces the sums measured on other nodes. They do not count towards the budget, which is of this node.
+// SetRemoteUsage sets the totals measured on other nodes. They do not count against the budget,
+// which is per node.
 func (m *Memory) SetRemoteUsage(used, peak, spilled int64) {
-	m.away.used.Store(used)
-	m.away.peak.Store(peak)
-	m.away.spill.Store(spilled)
+	m.remote.used.Store(used)
+	m.remote.peak.Store(peak)
+	m.remote.spill.Store(spilled)
 }
 
 // ExhaustedError means that a query needs more than its memory_limit.
 type ExhaustedError struct {
-	Operator string // or function
-	Holds    int64  // what the operator holds, in bytes
+	Operator string // name of the operator or function
+	Holds    int64  // bytes held by the operator
 	Limit    int64
-	Most     bool // the limit is that of the server for one query
-	All      bool // or that for all of them together
+	Most     bool // Limit is the server's per-query cap
+	All      bool // Limit is the server's limit for all queries
 }
 
-// Error has advice for the user.
+// Error returns a message that suggests a fix.
 func (e *ExhaustedError) Error() string {
 	limit, holds, reduce := human.Bytes(e.Limit), human.Bytes(e.Holds), "filter earlier"
 	if e.Operator == "parsing" || e.Operator == "planning" {
@@ -194,8 +200,7 @@ func (e *ExhaustedError) Error() string {
 		return fmt.Sprintf("the server is out of memory (--memory = %s), and this query's %s needs %s; retry when other queries have finished",
 			limit, e.Operator, holds)
 	case e.Most:
-		return fmt.Sprintf("the query needs more than memory_limit = %s, the most that a server gives one: its %s holds %s; "+
-			"%s, or have the server started with more --query-memory", limit, e.Operator, holds, reduce)
+		return fmt.Sprintf("the query needs more than memory_limit = %s, the server's maximum per query: its %s holds %s; %s, or start the server with more --query-memory", limit, e.Operator, holds, reduce)
 	}
 	return fmt.Sprintf("the query needs more than memory_limit = %s: its %s holds %s; raise it with SET memory_limit, or %s",
 		limit, e.Operator, holds, reduce)
@@ -218,27 +223,28 @@ func (m *Memory) Hold(function string, more, all int64) error {
 	return err
 }
 
-// Recycled is how many bytes of freed memory a query keeps for its next batches.
+// Recycled is the number of bytes of freed memory that a query keeps for reuse by later batches.
 const Recycled = 32 << 20
 
-// Allocator returns mem for the query's operators and expressions: those that make a row larger than their input ask the budget first.
+// Allocator wraps mem for use by the query's operators and expressions. Those whose output can be
+// larger than their input check the budget before allocating.
 func (m *Memory) Allocator(mem memory.Allocator) memory.Allocator {
 	return &vec.Limited{Allocator: mem, Budget: m, Function: "batch"}
 }
 
-// Account is the part of the budget that one operator holds. It is used by its task's
-// goroutine only.
+// An Account is the part of the budget that one operator holds. It must be used only by its task's
+// goroutine.
 type Account struct {
 	memory   *Memory
 	operator string
 	held     int64
 }
 
-// Account opens an account for an operator, named in errors.
+// Account opens an account. operator is the name used in errors.
 func (m *Memory) Account(operator string) *Account { return &Account{memory: m, operator: operator} }
 
-// Set sets how many bytes the operator now holds. It fails with an
-// *ExhaustedError when the query's budget does not allow it.
+// Set sets the number of bytes that the operator holds. It returns an *ExhaustedError if the
+// query's budget is exceeded.
 func (a *Account) Set(bytes int64) error {
 	if a == nil || a.memory == nil {
 		return nil
@@ -248,7 +254,7 @@ func (a *Account) Set(bytes int64) error {
 	return a.memory.adjustHeld(delta, a.operator, bytes)
 }
 
-// Add adds so many bytes (or takes them, if negative).
+// Add adjusts the bytes held by the given amount, which may be negative.
 func (a *Account) Add(bytes int64) error {
 	if a == nil {
 		return nil
@@ -256,14 +262,14 @@ func (a *Account) Add(bytes int64) error {
 	return a.Set(a.held + bytes)
 }
 
-// Spill notes that the operator has written so many bytes to disk.
+// Spill records that the operator has written the given number of bytes to disk.
 func (a *Account) Spill(bytes int64) {
 	if a != nil && a.memory != nil {
-		a.memory.here.spill.Add(bytes)
+		a.memory.local.spill.Add(bytes)
 	}
 }
 
-// Close gives everything back. It is idempotent, and safe on nil.
+// Close releases all bytes held. It is idempotent and safe to call on a nil Account.
 func (a *Account) Close() {
 	if a != nil {
 		_ = a.Set(0)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestMemoryReport adds what other nodes have measured to what is measured here, without a budget for it.
+// Remote usage is added to local usage, but does not count against the budget.
 func TestMemoryReport(t *testing.T) {
 	m := NewMemory(100)
 	a := m.Account("sort")
@@ -27,7 +27,8 @@ func TestMemoryReport(t *testing.T) {
 	}
 }
 
-// TestShares: a query may ask for less than the server gives, and what all hold together has a limit of its own.
+// A query may request less than the server's cap, and the total of all queries has a separate
+// limit.
 func TestShares(t *testing.T) {
 	server := NewMemory(150)
 	a, b, less := server.Share(100, 1000), server.Share(100, 0), server.Share(100, 10)
@@ -50,14 +51,14 @@ func TestShares(t *testing.T) {
 	}
 	x.Close()
 	for _, m := range []*Memory{a, b, less} {
-		m.Close() // whatever accounts are open
+		m.Close() // even with open accounts
 	}
 	if server.Used() != 0 {
 		t.Errorf("%d bytes are held by nobody", server.Used())
 	}
 }
 
-// TestLittleQueries: when large queries hold all that there is, little ones go on, up to a limit of their own.
+// When large queries hold all memory, small queries can still run, up to a separate limit.
 func TestLittleQueries(t *testing.T) {
 	all := NewMemory(6400)
 	large, little := all.Share(0, 0), all.Share(0, 0)

@@ -11,53 +11,53 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Flow is an operator's answer to a batch: whether it wants more.
+// Flow is an operator's response to a batch. It indicates whether the operator wants more input.
 type Flow uint8
 
-// The answers. Enough travels upstream until it stops the sources.
+// Flow values. Enough propagates upstream until it stops the sources.
 const (
 	More Flow = iota
 	Enough
 )
 
-// Operator is one step of a task. All calls come from the task's goroutine, in
-// the order Open, then Push for each batch, Finish once for each
-// input, Close. No call follows an error but Close.
+// An Operator is one step of a task. All calls come from the task's goroutine, in this order: Open,
+// Push for each batch, Finish once for each input, and Close. After an error, only Close is called.
 type Operator interface {
-	// Open readies the operator. env outlives it.
+	// Open initializes the operator. env remains valid until Close.
 	Open(ctx context.Context, env *Env) error
-	// Push takes a batch of an input. The batch is borrowed: Retain to keep it.
-	// After Enough the input brings no more, but Finish still comes.
+	// Push processes a batch from the given input. The batch is borrowed, so the operator must call
+	// Retain to keep it. After Push returns Enough, the input sends no more batches, but Finish is
+	// still called.
 	Push(ctx context.Context, input int, b *Batch, out Output) (Flow, error)
-	// Finish notes that an input has ended. After the last one the operator
-	// pushes what it holds back; the task then finishes what follows.
+	// Finish signals the end of an input. After the last input ends, the operator pushes any
+	// buffered rows, and the task then finishes the downstream operators.
 	Finish(ctx context.Context, input int, out Output) error
-	// Close frees everything. It is idempotent, and safe before Open.
+	// Close releases all resources. It is idempotent and safe to call before Open.
 	Close() error
 }
 
-// Output takes the batches of an operator. The callee borrows a batch:
-// its maker releases it after Push returns.
+// An Output receives the batches of an operator. Push borrows the batch, which its creator releases
+// after Push returns.
 type Output interface {
 	Push(ctx context.Context, b *Batch) (Flow, error)
 }
 
-// Env is the environment of a task's operators. It is shared by them and read only.
+// Env is the read-only environment shared by a task's operators.
 type Env struct {
 	Alloc   memory.Allocator
 	Memory  *Memory       // the query's budget on this node
-	Turns   *turns.Share  // the query's part in the processors; nil: it takes what it gets
-	Sorts   *SortProgress // what sorts tell of themselves; nil: nothing
-	Eval    *expr.Env     // what expressions see of the query: its time
-	SpillAt int64         // in tests: how many bytes an operator holds before it turns to disk, although there is memory; 0: it does where memory is short
+	Turns   *turns.Share  // the query's share of CPU slots; nil means no scheduling
+	Sorts   *SortProgress // receives sort progress; may be nil
+	Eval    *expr.Env     // environment for expressions, such as the query's start time
+	SpillAt int64         // forces spilling at this many bytes, for tests; 0 to disable
 
 	batchRows int // 0 means vec.MaxBatchRows
 }
 
-// BatchRows returns the most rows that the operator should put into a batch.
+// BatchRows returns the maximum number of rows that the operator should put in a batch.
 func (e *Env) BatchRows() int { return cmp.Or(e.batchRows, vec.MaxBatchRows) }
 
-// WithBatchRows returns the environment for an operator with the given BatchRows.
+// WithBatchRows returns an environment like e with the given BatchRows.
 func (e *Env) WithBatchRows(rows int) *Env {
 	if rows == e.BatchRows() {
 		return e
@@ -67,14 +67,14 @@ func (e *Env) WithBatchRows(rows int) *Env {
 	return &own
 }
 
-// Committer is an operator whose effect becomes visible only when the whole
-// query has succeeded. Commit comes after the last Finish and before Close; a
-// Close without it undoes everything.
+// A Committer is an operator whose effects become visible only when the whole query has succeeded.
+// Commit is called after the last Finish and before Close. Calling Close without Commit discards
+// the effects.
 type Committer interface {
 	Commit() error
 }
 
-// Base can be embedded by an operator that has nothing to do in some of Open, Finish and Close.
+// Base provides no-op Open, Finish and Close methods for embedding in operators.
 type Base struct{}
 
 // Open implements Operator.

@@ -7,11 +7,12 @@ import (
 	"golang.org/x/sync/semaphore"
 )
 
-// BeginReload is called before a task loads a spilled partition. A partition that cannot be divided
-// may need the whole budget, so its task is exclusive: it waits for the other reloads of the query and
-// keeps new ones out. Otherwise it would depend on timing whether the query fits.
+// BeginReload is called before a task loads a spilled partition. A partition that cannot be split
+// further may need the whole budget, so its reload is exclusive: it waits for the query's other
+// reloads and blocks new ones. Otherwise, whether the query fits in memory would depend on timing.
 //
-// Unless BeginReload fails, end must follow, and the task must not wait for other tasks before that.
+// If BeginReload succeeds, the caller must call end, and must not wait for other tasks before doing
+// so.
 func (m *Memory) BeginReload(ctx context.Context, exclusive bool) (end func(), err error) {
 	if m == nil {
 		return func() {}, nil

@@ -14,7 +14,8 @@ type Reservation struct {
 	account *Account
 }
 
-// Reserve returns an empty reservation. purpose names it in errors. Release must follow.
+// Reserve returns an empty reservation. purpose is the name used in errors. The caller must call
+// Release.
 func (m *Memory) Reserve(purpose string) *Reservation {
 	if m == nil {
 		return nil
@@ -25,9 +26,9 @@ func (m *Memory) Reserve(purpose string) *Reservation {
 // maxQueueWait bounds the wait in ReserveQueued, because the holders may be idle clients.
 const maxQueueWait = 10 * time.Second
 
-// ReserveQueued reserves a fixed number of bytes, such as the buffer of an upload. Large reservations
-// wait in line while they hold half of the budget together: if all were let in, none would find
-// memory for the rest of its work. Unless it fails, release must follow.
+// ReserveQueued reserves a fixed number of bytes, such as an upload buffer. Large reservations
+// queue once they hold half of the budget in total. If all were admitted, none would have memory
+// for the rest of its work. If ReserveQueued succeeds, the caller must call release.
 func (m *Memory) ReserveQueued(ctx context.Context, purpose string, bytes int64) (release func(), err error) {
 	r := m.Reserve(purpose)
 	release = r.Release
@@ -64,7 +65,7 @@ func (r *Reservation) Grow(bytes int64) error {
 	return err
 }
 
-// Shrink returns bytes to the budget, at most as many as are held.
+// Shrink returns up to the given number of bytes to the budget.
 func (r *Reservation) Shrink(bytes int64) {
 	if r == nil {
 		return

@@ -2,8 +2,8 @@ package op
 
 import "sync/atomic"
 
-// SortProgress is the progress of a query's sorts: of Rows, Done are done. A row counts when it is put in order, and
-// again when it goes on. Both only grow.
+// SortProgress tracks the progress of a query's sorts as Done out of Rows. Each row counts twice:
+// once when it is sorted and once when it is emitted. Both counters only increase.
 type SortProgress struct{ Rows, Done atomic.Int64 }
 
 // Start adds n rows to the total and returns a function that records how many of them are done.

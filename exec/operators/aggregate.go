@@ -16,10 +16,10 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// Aggregate groups rows by keys and computes aggregates: whole, or as the first
-// (partial) or last (final) of several steps, or one between them (combine). Groups come out in the order in
-// which they first appeared. When there is no memory for more groups, the rows of new groups are
-// spilled to disk; if the groups in the table keep growing, they are spilled too.
+// Aggregate groups rows by key and computes aggregates. It runs either as a complete aggregation or
+// as the partial, combine or final step of one. Groups are emitted in order of first appearance.
+// When there is no memory for more groups, the rows of new groups are spilled to disk. If the
+// groups in the table keep growing, they are spilled too.
 type Aggregate struct {
 	spec    *dag.Aggregate
 	env     *op.Env
@@ -29,21 +29,21 @@ type Aggregate struct {
 	table   *hashtable.Table
 	groups  []uint32
 	account *op.Account
-	rest    *rowstore.Partitions // rows of groups that are not in the table; nil: there are none
-	evicted *evictedGroups       // groups that were moved from the table to disk; nil: there are none
-	frozen  int64                // bytes held when the table took the last group
-	level   int                  // how often the rows were divided before they came here
-	rows    int                  // since the table was emptied, of a first step
-	passes  bool                 // a first step that finds hardly any rows with the same key, and passes each on by itself
-	counts  bool                 // nothing is asked of the rows but how many there are: a batch may have more than memory
+	rest    *rowstore.Partitions // spilled rows of groups that are not in the table, or nil
+	evicted *evictedGroups       // groups evicted from the table to disk, or nil
+	frozen  int64                // bytes held when the table was frozen
+	level   int                  // recursion depth of spilling
+	rows    int                  // partial step: rows seen since the last flush
+	passes  bool                 // partial step: keys are mostly unique, so skip grouping
+	counts  bool                 // only counts rows, so a batch may claim more rows than fit in memory
 }
 
-// aggregateState is one aggregate and what it needs of a batch.
+// An aggregateState holds the accumulator and input evaluators of one aggregate call.
 type aggregateState struct {
 	call   *expr.AggCall
-	at     []int // its inputs among the shared ones
+	at     []int // indexes of the call's arguments in sharedInputs
 	filter *expr.Evaluator
-	inputs evaluators // behind the filter, which others do not share
+	inputs evaluators // arguments evaluated after filter; not shared
 	acc    expr.Accumulator
 }
 
@@ -131,7 +131,7 @@ func (a *Aggregate) Push(ctx context.Context, _ int, b *op.Batch, out op.Output)
 	return op.More, a.spillIfShort()
 }
 
-// countRows adds rows to the one group that there is, at once: what a step before this one would have counted is a number, too.
+// countRows adds a row count to the only group in constant time, by merging it as a partial state.
 func (a *Aggregate) countRows(rows int) error {
 	group := []uint32{0}
 	if err := a.table.Insert(nil, 1, group); err != nil {
@@ -150,11 +150,11 @@ func (a *Aggregate) countRows(rows int) error {
 	return nil
 }
 
-// maxPartialGroups is how many groups a first step gathers before it passes them
-// on: more would not fit a core's cache, and the second step merges them anyway.
+// maxPartialGroups is the number of groups at which a partial aggregation flushes. More would not
+// fit in a core's cache, and the final step merges them anyway.
 const maxPartialGroups = 1 << 17
 
-// groupBytes is what the groups take.
+// groupBytes returns the memory used by the table and the accumulators.
 func (a *Aggregate) groupBytes() int64 {
 	n := a.table.Bytes()
 	for _, c := range a.calls {
@@ -163,7 +163,7 @@ func (a *Aggregate) groupBytes() int64 {
 	return n
 }
 
-// scratchBytes is the additional memory that producing the results will take.
+// scratchBytes returns the additional memory needed to produce the results.
 func (a *Aggregate) scratchBytes() (n int64) {
 	for _, c := range a.calls {
 		n += aggregates.ScratchBytes(c.acc)
@@ -187,7 +187,7 @@ func (a *Aggregate) updateGroups(b *op.Batch) error {
 	return nil
 }
 
-// AddRows adds rows to their groups, of which there are so many.
+// addRows adds rows to their groups. groups is the total number of groups.
 func (a *Aggregate) addRows(b *op.Batch, groups int) error {
 	defer a.inputs.releaseBatch()
 	if err := a.inputs.setBatch(b); err != nil {
@@ -202,7 +202,7 @@ func (a *Aggregate) addRows(b *op.Batch, groups int) error {
 	return nil
 }
 
-// mergeStates adds the states that a first step made.
+// mergeStates merges the states produced by an earlier step.
 func (a *Aggregate) mergeStates(c *aggregateState, b *op.Batch, at, n int) error {
 	columns := make([]int, n)
 	for i := range columns {
@@ -216,7 +216,8 @@ func (a *Aggregate) mergeStates(c *aggregateState, b *op.Batch, at, n int) error
 	return c.acc.Merge(a.groups, states)
 }
 
-// update adds rows. With a FILTER only those it lets through are evaluated further.
+// update adds rows to the accumulator. With a FILTER, the arguments are evaluated only for the rows
+// that pass.
 func (c *aggregateState) update(b *op.Batch, groups []uint32, inputs *sharedInputs) error {
 	if c.filter == nil {
 		args, err := inputs.columns(c.at)
@@ -241,7 +242,8 @@ func (c *aggregateState) update(b *op.Batch, groups []uint32, inputs *sharedInpu
 	return c.acc.Update(groupsOfRows(groups, b.Sel, sel), args)
 }
 
-// groupsOfRows picks the groups of the rows sel; groups covers the rows all (nil: every row).
+// groupsOfRows returns the groups of the rows in sel. groups is parallel to all, which is a
+// superset of sel. A nil all means every row.
 func groupsOfRows(groups []uint32, all, sel []int32) []uint32 {
 	out := make([]uint32, len(sel))
 	if all == nil {
@@ -263,7 +265,7 @@ func groupsOfRows(groups []uint32, all, sel []int32) []uint32 {
 // Finish implements op.Operator.
 func (a *Aggregate) Finish(ctx context.Context, _ int, out op.Output) error {
 	if len(a.spec.Keys) == 0 && a.table.Len() == 0 {
-		// Without keys there is one group, even of no rows.
+		// Without keys there is always one group, even if there are no rows.
 		if err := a.table.Insert(nil, 1, make([]uint32, 1)); err != nil {
 			return err
 		}
@@ -277,13 +279,13 @@ func (a *Aggregate) Finish(ctx context.Context, _ int, out op.Output) error {
 	return a.aggregateSpilled(ctx, out)
 }
 
-// flush yields all groups and forgets them.
+// flush emits all groups and clears the table.
 func (a *Aggregate) flush(ctx context.Context, out op.Output) error {
 	n := a.table.Len()
 	if n == 0 {
 		return nil
 	}
-	_ = a.account.Set(a.groupBytes()) // frees the scratch reservation, which the results now request
+	_ = a.account.Set(a.groupBytes()) // drop the scratch reservation; the results request it themselves
 	if err := a.table.PrepareKeys(); err != nil {
 		return err
 	}
@@ -308,7 +310,7 @@ func (a *Aggregate) flush(ctx context.Context, out op.Output) error {
 	})
 }
 
-// aggregateColumns are the states or results of the aggregates, for all groups.
+// aggregateColumns returns the states or results of the aggregates for all groups.
 func (a *Aggregate) aggregateColumns() (cols []arrow.Array, err error) {
 	for _, c := range a.calls {
 		var more []arrow.Array
@@ -329,7 +331,7 @@ func (a *Aggregate) aggregateColumns() (cols []arrow.Array, err error) {
 	return cols, nil
 }
 
-// emitInBatches pushes n rows in batches, whose columns part makes.
+// emitInBatches pushes n rows in batches, calling part to get each batch's columns.
 func (a *Aggregate) emitInBatches(ctx context.Context, n int, out op.Output, part func(from, to int) []arrow.Array) error {
 	for from := 0; from < n; from += a.env.BatchRows() {
 		to := min(from+a.env.BatchRows(), n)

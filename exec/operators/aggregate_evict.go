@@ -12,9 +12,9 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// evictedGroups are the groups of a hash table on disk, partitioned like the rows that arrive
-// later. A partition's groups are restored before its rows are read, so every aggregate still sees
-// the rows of a group in input order.
+// evictedGroups holds the groups of a hash table on disk, partitioned in the same way as the rows
+// that arrive later. A partition's groups are restored before its rows are read, so every aggregate
+// still sees the rows of a group in input order.
 type evictedGroups struct {
 	keys  *rowstore.Partitions // one row per group; its position in the partition is the group's new number
 	calls []evictedAggregate
@@ -23,13 +23,13 @@ type evictedGroups struct {
 // evictedAggregate is the content of one accumulator. The first column is the group's new number.
 type evictedAggregate struct {
 	data     *rowstore.Partitions
-	isStates bool // the other columns are states; otherwise they are input rows
+	isStates bool // the other columns are states rather than input rows
 }
 
-// groupPlacement says where each group of the table goes.
+// A groupPlacement maps each group of the table to its position on disk.
 type groupPlacement struct {
 	hashes  []uint64
-	numbers []uint32 // within the partition
+	numbers []uint32 // group numbers within the partition
 }
 
 // evictionStepBytes is roughly how much is copied at a time, since memory is short during eviction.
@@ -134,13 +134,13 @@ func (p *groupPlacement) write(mem memory.Allocator, to *rowstore.Partitions, ru
 	return nil
 }
 
-// evictionStep returns how many of the rows make up evictionStepBytes on average.
+// evictionStep returns the average number of rows that fit in evictionStepBytes.
 func evictionStep(rows int, bytes int64) int {
 	return int(max(1, min(vec.MaxBatchRows, int64(rows)*evictionStepBytes/max(1, bytes))))
 }
 
 // restoreGroups loads one partition into an empty table. It does not spill: the partition is a
-// subset of groups that were all in memory at once.
+// subset of groups that were all in memory together.
 func (a *Aggregate) restoreGroups(e *evictedGroups, partition int) error {
 	err := e.keys.EachBatch(partition, func(b *op.Batch) (op.Flow, error) {
 		a.groups = vec.Scratch(a.groups, b.Rows)
@@ -166,6 +166,6 @@ func (a *Aggregate) restoreGroups(e *evictedGroups, partition int) error {
 			return err
 		}
 	}
-	_ = a.account.Set(a.groupBytes()) // checked with the next batch of rows
+	_ = a.account.Set(a.groupBytes()) // the limit is checked with the next batch
 	return nil
 }

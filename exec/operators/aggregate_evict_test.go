@@ -14,8 +14,7 @@ import (
 	"github.com/rainsql/rainsql/expr"
 )
 
-// smallBatches pushes ten rows at a time, so that groups grow after their table has stopped
-// taking new ones.
+// smallBatches pushes ten rows at a time, so that groups keep growing after the table is frozen.
 type smallBatches struct{ op.Operator }
 
 func (s smallBatches) Push(ctx context.Context, input int, b *op.Batch, out op.Output) (op.Flow, error) {
@@ -57,7 +56,7 @@ func TestEvictedGroups(t *testing.T) {
 			env := &op.Env{Alloc: mem, Memory: op.NewMemory(0), Eval: &expr.Env{}, SpillAt: spillAt}
 			rows := &collect{}
 			err := runOperator(t.Context(), smallBatches{maker.make()}, env, []*op.Batch{b}, &chosenRows{rows})
-			// All groups begin in the first batch, so only eviction writes to disk.
+			// All groups are created in the first batch, so only eviction writes to disk.
 			if spilled := env.Memory.Spilled(); err == nil && (spilled > 0) != (spillAt > 0) {
 				t.Errorf("%s spilled %d bytes with SpillAt = %d", maker.name, spilled, spillAt)
 			}

@@ -10,19 +10,20 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// sharedInputs computes what several aggregates are over, each expression once for a batch.
+// sharedInputs evaluates the arguments of several aggregates, computing each distinct expression
+// once per batch.
 type sharedInputs struct {
 	env    *op.Env
 	exprs  []expr.Expr
-	index  expr.Index // of exprs
+	index  expr.Index // index over exprs
 	evals  evaluators
 	reads  columnReads
 	batch  *op.Batch
-	owned  bool          // batch is to be released
-	values []arrow.Array // nil: not computed yet
+	owned  bool          // batch must be released
+	values []arrow.Array // nil until computed
 }
 
-// add notes the inputs of an aggregate, and returns where they will be.
+// add registers the arguments of an aggregate and returns their indexes.
 func (s *sharedInputs) add(exprs []expr.Expr) []int {
 	at := make([]int, len(exprs))
 	for i, e := range exprs {
@@ -48,14 +49,14 @@ func (s *sharedInputs) open(env *op.Env) (err error) {
 	return err
 }
 
-// setBatch starts on a batch.
+// setBatch sets the batch to evaluate.
 func (s *sharedInputs) setBatch(b *op.Batch) (err error) {
 	s.batch, err = s.reads.gatherRepeated(s.env.Alloc, b)
 	s.owned = err == nil && s.batch != b
 	return err
 }
 
-// columns returns inputs, which stay its own.
+// columns returns the values of the given arguments. s retains ownership of them.
 func (s *sharedInputs) columns(at []int) ([]arrow.Array, error) {
 	out := make([]arrow.Array, len(at))
 	for i, k := range at {
@@ -71,7 +72,7 @@ func (s *sharedInputs) columns(at []int) ([]arrow.Array, error) {
 	return out, nil
 }
 
-// releaseBatch forgets the batch.
+// releaseBatch releases the batch and the computed values.
 func (s *sharedInputs) releaseBatch() {
 	vec.ReleaseAll(s.values)
 	clear(s.values)

@@ -10,11 +10,12 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// passedRowsBeforeRetry is after how many rows a first step looks again for rows with the same key.
+// passedRowsBeforeRetry is the number of rows after which a partial aggregation tries grouping
+// again.
 const passedRowsBeforeRetry = 16 * maxPartialGroups
 
-// emitRowsAsGroups gives out each row as a group of its own. The next step puts them together in any case; to look for rows with the same key here, too, would
-// double the work where there are few. It takes keys over.
+// emitRowsAsGroups emits each row as its own group. The next step merges groups anyway, so when few
+// rows share a key, grouping them here would only double the work. It takes ownership of keys.
 func (a *Aggregate) emitRowsAsGroups(ctx context.Context, b *op.Batch, keys []arrow.Array, out op.Output) (op.Flow, error) {
 	cols := keys
 	defer func() { vec.ReleaseAll(cols) }()

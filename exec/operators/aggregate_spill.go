@@ -20,7 +20,7 @@ func (a *Aggregate) spillIfShort() (err error) {
 	bytes := a.groupBytes()
 	divisible := a.canPartition() && a.table.Len() > 1
 	reserved := bytes
-	if divisible { // only then can spilling make room for the results
+	if divisible { // only then can spilling free memory for the results
 		reserved += a.scratchBytes()
 	}
 	switch {
@@ -38,19 +38,21 @@ func (a *Aggregate) spillIfShort() (err error) {
 		return nil
 	}
 	err = a.account.Set(bytes)
-	if bytes <= a.frozen+a.frozen/2+rowstore.MinBytesBeforeSpill(a.env) { // other operators have taken the memory
+	if bytes <= a.frozen+a.frozen/2+rowstore.MinBytesBeforeSpill(a.env) { // other operators are using the memory
 		return nil
 	}
 	return err
 }
 
-// canPartition tells whether rows can be divided by their keys, which are computed again when they come back.
+// canPartition reports whether rows can be partitioned by key. The keys are recomputed when the
+// rows are read back, so they must not be volatile.
 func (a *Aggregate) canPartition() bool {
 	volatile := func(k dag.Expr) bool { return expr.Volatile(k.Expr) }
 	return len(a.spec.Keys) > 0 && a.level <= rowstore.MaxLevel && !slices.ContainsFunc(a.spec.Keys, volatile)
 }
 
-// spillNewGroups writes the rows to disk whose group is missing, and returns the others, to which a.groups then belongs.
+// spillNewGroups spills the rows whose group is not in the table. It returns the remaining rows and
+// updates a.groups to match.
 func (a *Aggregate) spillNewGroups(b *op.Batch, keys []arrow.Array) (*op.Batch, error) {
 	known := *b
 	known.Sel = make([]int32, 0, b.Len())
@@ -70,7 +72,7 @@ func (a *Aggregate) spillNewGroups(b *op.Batch, keys []arrow.Array) (*op.Batch, 
 	return &known, err
 }
 
-// aggregateSpilled aggregates the rows on disk, part by part.
+// aggregateSpilled aggregates the spilled rows, one partition at a time.
 func (a *Aggregate) aggregateSpilled(ctx context.Context, out op.Output) error {
 	_ = a.account.Set(0) // the table is empty
 	to := &op.FlowTracker{Output: out}

@@ -13,15 +13,15 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// Assert passes all rows on, and ends the query if there is one for which a condition is not true.
+// Assert passes all rows through, and fails the query if a condition is not true for some row.
 type Assert struct {
 	op.Base
 	spec   *dag.Assert
 	eval   *expr.Evaluator
-	enough bool // no more rows are wanted behind it
+	enough bool // the output wants no more rows
 }
 
-// NewAssert returns the operator.
+// NewAssert returns the operator that spec describes.
 func NewAssert(spec *dag.Assert) *Assert { return &Assert{spec: spec} }
 
 // Open implements op.Operator.
@@ -47,10 +47,11 @@ func (a *Assert) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (o
 	return op.More, err
 }
 
-// maxShownRows is how many rows the error has, maxShownBytes how much of a value.
+// maxShownRows limits the rows in the error message, and maxShownBytes limits the length of each
+// value.
 const maxShownRows, maxShownBytes = 5, 100
 
-// assertionError describes the rows of b that are not among the passing ones, which are in order.
+// assertionError describes the selected rows of b that are not in passing, which must be sorted.
 func (a *Assert) assertionError(b *op.Batch, passing []int32) error {
 	var lines []string
 	first := -1

@@ -14,13 +14,13 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// linesFrom is the origin of rows in a file, from a line on.
+// linesFrom is an origin whose rows start at the given line.
 type linesFrom int
 
 // Locate implements connect.Origin.
 func (l linesFrom) Locate(row int) (file string, line int64) { return "f.csv", int64(l) + int64(row) }
 
-// TestAssertNamesRows has the error of ASSERT show the first rows that are wrong, and where the first of them came from.
+// The ASSERT error shows the first failing rows and the location of the first one.
 func TestAssertNamesRows(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)

@@ -7,11 +7,12 @@ import (
 	"github.com/rainsql/rainsql/expr"
 )
 
-// columnReads are the columns that several expressions read. Where rows are selected, each expression would gather its columns by itself.
+// columnReads tracks the columns that a set of expressions reads. For a batch with a selection,
+// each expression would otherwise gather the same columns separately.
 type columnReads struct {
-	columns []int // each once
+	columns []int // distinct columns
 	seen    map[int]bool
-	again   bool // several expressions read one of them
+	again   bool // some column is read by more than one expression
 }
 
 func (r *columnReads) add(e expr.Expr) {
@@ -27,7 +28,8 @@ func (r *columnReads) add(e expr.Expr) {
 	}
 }
 
-// gatherRepeated returns the batch as the expressions are best computed from it: b itself, or one of its own, which the caller releases.
+// gatherRepeated returns the best batch for evaluating the expressions. This is either b itself or
+// a new batch, which the caller must release.
 func (r *columnReads) gatherRepeated(mem memory.Allocator, b *op.Batch) (*op.Batch, error) {
 	if b.Sel == nil || !r.again {
 		return b, nil

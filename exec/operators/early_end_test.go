@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// firstBatchOnly answers Enough to each batch, and counts them.
+// firstBatchOnly counts batches and returns Enough for each.
 type firstBatchOnly struct{ batches int }
 
 func (o *firstBatchOnly) Push(context.Context, *op.Batch) (op.Flow, error) {
@@ -23,7 +23,8 @@ func (o *firstBatchOnly) Push(context.Context, *op.Batch) (op.Flow, error) {
 	return op.Enough, nil
 }
 
-// TestOperatorsStopAtEnough: an operator gives no batch after the answer Enough, from memory or from disk. A LIMIT would else wait for all of them.
+// An operator emits no batch after it gets Enough, whether from memory or from disk. Otherwise a
+// LIMIT would wait for all rows.
 func TestOperatorsStopAtEnough(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)
@@ -34,7 +35,7 @@ func TestOperatorsStopAtEnough(t *testing.T) {
 	check := func(name string, o op.Operator, spillAt int64, inputs ...*op.Batch) {
 		t.Helper()
 		out, most := &firstBatchOnly{}, 1
-		if strings.HasPrefix(name, "aggregate") { // of the groups in memory, and of those on disk
+		if strings.HasPrefix(name, "aggregate") { // one batch from memory and one from disk
 			most = 2
 		}
 		env := &op.Env{Alloc: mem, Memory: op.NewMemory(0), Eval: &expr.Env{}, SpillAt: spillAt}

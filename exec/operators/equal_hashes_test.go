@@ -19,14 +19,15 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// numberOfHash is the number that vec.HashInt gives a hash: the steps of splitmix64, which it uses, have inverses.
+// numberOfHash inverts vec.HashInt, whose splitmix64 steps are all invertible.
 func numberOfHash(h uint64) int64 {
 	h = (h ^ h>>31 ^ h>>62) * 0x319642b2d24d8ec3
 	h = (h ^ h>>27 ^ h>>54) * 0x96de1b173f119089
 	return int64((h ^ h>>30 ^ h>>60) - 0x9e3779b97f4a7c15)
 }
 
-// withEqualHashes puts a number beside each value of a column, so that the hash of both is the same in all rows.
+// withEqualHashes pairs each value of a column with a number chosen so that all rows have the same
+// combined hash.
 func withEqualHashes(t *testing.T, mem memory.Allocator, a arrow.Array) *op.Batch {
 	t.Helper()
 	hashes := make([]uint64, a.Len())
@@ -34,7 +35,7 @@ func withEqualHashes(t *testing.T, mem memory.Allocator, a arrow.Array) *op.Batc
 	zeros := array.NewInt64Builder(mem)
 	zeros.AppendValues(make([]int64, a.Len()), nil)
 	zero := zeros.NewArray()
-	vec.Hash(zero, hashes, true) // of the sum of a number that the value gives, and the hash of 0
+	vec.Hash(zero, hashes, true) // the hash of f(value) + hash(0)
 	zero.Release()
 	const all = 12345
 	for _, h := range hashes {
@@ -51,7 +52,7 @@ func withEqualHashes(t *testing.T, mem memory.Allocator, a arrow.Array) *op.Batc
 	return b
 }
 
-// TestKeysOfEqualHashes has operators tell keys apart whose hashes are the same.
+// Operators distinguish keys that have the same hash.
 func TestKeysOfEqualHashes(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)
@@ -91,7 +92,7 @@ func TestKeysOfEqualHashes(t *testing.T) {
 			op.Operator
 			inputs  []*op.Batch
 			rows    int
-			numbers int // in the last column, if it has a number of each row
+			numbers int // expected value of the last column, if it is a count
 		}{
 			{"aggregate", operators.NewAggregate(&dag.Aggregate{Mode: dag.Whole, Keys: []dag.Expr{{Expr: columns[0]}, {Expr: columns[1]}}, Aggs: []dag.Agg{{AggCall: count}}}), []*op.Batch{b}, keys, 2},
 			{"limit by", operators.NewLimitBy(both, 1, 0), []*op.Batch{b}, keys, 0},

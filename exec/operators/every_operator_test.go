@@ -21,15 +21,16 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// operatorMaker makes an operator over rows of joinSide.
+// An operatorMaker creates an operator over the rows of joinSide.
 type operatorMaker struct {
 	name        string
 	inputs      int
 	make        func() op.Operator
-	expressions int // up to here, of all that were changed
+	expressions int // cumulative number of expressions, including this operator's
 }
 
-// everyOperator has one of each kind over a type, with all that it can do. Each expression is as change returns it.
+// everyOperator returns every kind of operator, in every mode, over a type. Each expression is
+// passed through change.
 func everyOperator(t *testing.T, d domain, change func(expr.Expr) expr.Expr) (list []operatorMaker) {
 	t.Helper()
 	expressions := 0
@@ -166,7 +167,7 @@ func everyOperator(t *testing.T, d domain, change func(expr.Expr) expr.Expr) (li
 	return list
 }
 
-// echo is a program that writes the rows it reads.
+// echo is a fake program that outputs its input rows.
 type echo struct{}
 
 func (echo) Push(_ context.Context, cols []arrow.Array, rows int, emit func(*connect.Batch) error) (bool, error) {
@@ -176,16 +177,15 @@ func (echo) Push(_ context.Context, cols []arrow.Array, rows int, emit func(*con
 func (echo) Finish(context.Context, func(*connect.Batch) error) error { return nil }
 func (echo) Close() error                                             { return nil }
 
-// asItIs leaves an expression alone.
 func asItIs(e expr.Expr) expr.Expr { return e }
 
-// twoSteps passes the rows of an operator to another.
+// twoSteps chains two operators.
 type twoSteps struct {
 	op.Operator
 	last op.Operator
 }
 
-// nextStep gives rows to an operator whose rows go to an output.
+// nextStep adapts an operator and its output to op.Output.
 type nextStep struct {
 	op.Operator
 	out op.Output
@@ -212,7 +212,8 @@ func (s *twoSteps) Finish(ctx context.Context, input int, out op.Output) error {
 
 func (s *twoSteps) Close() error { return errors.Join(s.Operator.Close(), s.last.Close()) }
 
-// runOperator gives an operator its inputs, of which some rows count, in several batches. The last input comes first.
+// runOperator pushes the inputs to an operator in several batches with selections. The last input
+// is pushed first.
 func runOperator(ctx context.Context, o op.Operator, env *op.Env, inputs []*op.Batch, out op.Output) (err error) {
 	defer func() { err = errors.Join(err, o.Close()) }()
 	if err := o.Open(ctx, env); err != nil {

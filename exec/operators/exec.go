@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// Exec sends rows through an external program, one process for the task, and
-// yields what that writes as it comes.
+// Exec pipes rows through an external program and emits the program's output as it arrives. Each
+// task runs one process.
 type Exec struct {
 	spec    *dag.Exec
 	start   connect.StartProgram
@@ -19,7 +19,7 @@ type Exec struct {
 	process connect.Process
 }
 
-// NewExec returns the operator that spec describes; start starts programs.
+// NewExec returns the operator that spec describes. start launches the program.
 func NewExec(spec *dag.Exec, start connect.StartProgram) *Exec {
 	return &Exec{spec: spec, start: start}
 }
@@ -31,10 +31,10 @@ func (e *Exec) Open(ctx context.Context, env *op.Env) (err error) {
 	return err
 }
 
-// errEnoughRows ends the output of a process once it is not wanted any more.
+// errEnoughRows stops reading a process's output when no more rows are wanted.
 type errEnoughRows struct{}
 
-func (errEnoughRows) Error() string { return "no more rows are wanted" }
+func (errEnoughRows) Error() string { return "no more rows are needed" }
 
 func emitTo(ctx context.Context, out op.Output) func(*connect.Batch) error {
 	return func(b *connect.Batch) error {
@@ -63,7 +63,7 @@ func (e *Exec) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (op.
 	return op.More, nil
 }
 
-// stop ends a program whose rows are not wanted any more.
+// stop terminates the program.
 func (e *Exec) stop() error {
 	err := e.process.Close()
 	e.process = nil

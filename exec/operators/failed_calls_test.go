@@ -21,13 +21,14 @@ import (
 
 var errCall = errors.New("this call fails")
 
-// failingCalls has one call fail in each run of an operator: the first from a place in the code from which none has failed yet.
+// failingCalls fails one call per run: the first call from a call site that has not failed yet.
 type failingCalls struct {
 	places map[[callersOfCall]uintptr]bool
-	failed bool // in this run
+	failed bool // a call has failed in this run
 }
 
-// callersOfCall is how many functions above a call make its place: they reach up to its operator.
+// callersOfCall is the number of stack frames that identify a call site. It is enough to reach the
+// operator.
 const callersOfCall = 12
 
 func (f *failingCalls) next() error {
@@ -48,7 +49,7 @@ func (f *failingCalls) Hold(_ string, more, _ int64) error {
 	return f.next()
 }
 
-// failingOutput takes rows until a call fails.
+// failingOutput accepts rows until a call fails.
 type failingOutput struct {
 	to    chosenRows
 	calls *failingCalls
@@ -61,7 +62,7 @@ func (o *failingOutput) Push(ctx context.Context, b *op.Batch) (op.Flow, error) 
 	return o.to.Push(ctx, b)
 }
 
-// failingContext has ended at one look, and when context.Cause looks again.
+// failingContext reports cancellation on one check, and on the follow-up check by context.Cause.
 type failingContext struct {
 	context.Context
 	calls *failingCalls
@@ -76,8 +77,9 @@ func (c *failingContext) Err() error {
 	return nil
 }
 
-// TestFailedCallsOfOperators has a call fail from each place in the code where an operator asks for memory, uses the disk, gives rows or looks whether its query has
-// ended. The operator passes on that error. With less memory than it needs it fails, or does without.
+// TestFailedCallsOfOperators injects a failure at every call site where an operator requests
+// memory, uses the disk, emits rows or checks for cancellation. The operator must return that
+// error. With too little memory, it must either fail or still produce the right result.
 func TestFailedCallsOfOperators(t *testing.T) {
 	defer func(bytes int64) { vec.UnmeteredBytes, spill.Fault = bytes, nil }(vec.UnmeteredBytes)
 	vec.UnmeteredBytes = -1
@@ -103,9 +105,9 @@ func TestFailedCallsOfOperators(t *testing.T) {
 	for _, maker := range everyOperator(t, d, asItIs) {
 		inputs, places := sides[:maker.inputs], []int64{0, 1}
 		switch {
-		case strings.HasPrefix(maker.name, "window of"): // on disk all of them are as the others
+		case strings.HasPrefix(maker.name, "window of"): // spilling is the same for all window functions
 			inputs, places = []*op.Batch{long}, places[:1]
-		case strings.HasSuffix(maker.name, "in two steps"): // of many groups the first step passes on each row by itself
+		case strings.HasSuffix(maker.name, "in two steps"): // with many groups, the partial step passes rows through
 			inputs = []*op.Batch{different}
 		}
 		for _, spillAt := range places {
@@ -116,7 +118,7 @@ func TestFailedCallsOfOperators(t *testing.T) {
 				err := runOperator(&failingContext{Context: t.Context(), calls: calls}, maker.make(), env, inputs, &failingOutput{chosenRows{rows}, calls})
 				return inOrder(rows.rows), err
 			}
-			calls.failed = true // none does
+			calls.failed = true // disables failures
 			want, err := run()
 			if err != nil {
 				t.Fatalf("%s: %v", maker.name, err)
@@ -146,7 +148,8 @@ func TestFailedCallsOfOperators(t *testing.T) {
 	}
 }
 
-// TestOperatorsAreCancelled has operators notice the end of their query that may make many rows of one batch, or work long on what they hold.
+// Operators that expand a batch into many rows, or work for long on buffered rows, notice
+// cancellation.
 func TestOperatorsAreCancelled(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)
@@ -167,7 +170,8 @@ func TestOperatorsAreCancelled(t *testing.T) {
 	}
 }
 
-// TestOperatorsPassOnErrorsOfExpressions breaks each expression of each operator in turn: one that cannot be computed at all, and one that fails in a row.
+// TestOperatorsPassOnErrorsOfExpressions replaces each expression of each operator in turn, first
+// with one that cannot be compiled and then with one that fails on a row.
 func TestOperatorsPassOnErrorsOfExpressions(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)
@@ -187,7 +191,7 @@ func TestOperatorsPassOnErrorsOfExpressions(t *testing.T) {
 				if n++; n != i {
 					return e
 				}
-				if _, constant := e.(*expr.Literal); constant && e.Type().Kind == types.Float64 { // the part of a quantile
+				if _, constant := e.(*expr.Literal); constant && e.Type().Kind == types.Float64 { // the fraction argument of a quantile
 					want = "from 0 to 1"
 					return expr.Constant(7.0)
 				}

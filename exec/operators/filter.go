@@ -9,15 +9,15 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Filter keeps the rows for which a condition is true, by selecting them.
+// Filter selects the rows for which a condition is true, without copying them.
 type Filter struct {
 	op.Base
 	cond expr.Expr
 	eval *expr.Evaluator
-	rows []int32 // that were found last
+	rows []int32 // scratch buffer for the selection
 }
 
-// NewFilter returns an operator that keeps the rows for which cond, BOOL, is true.
+// NewFilter returns an operator that keeps the rows for which the BOOL expression cond is true.
 func NewFilter(cond expr.Expr) *Filter { return &Filter{cond: cond} }
 
 // Open implements op.Operator.
@@ -38,7 +38,7 @@ func (f *Filter) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (o
 	}
 	next := *b
 	if len(sel) < b.Rows {
-		next.Sel = slices.Clone(sel) // others may keep it
+		next.Sel = slices.Clone(sel) // downstream operators may retain the selection
 	}
 	return out.Push(ctx, &next)
 }

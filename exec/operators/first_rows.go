@@ -12,16 +12,18 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// FirstRowsSpec says that only the first rows of each key are wanted behind a sort or a window.
+// A FirstRowsSpec specifies that only the first rows of each key are needed after a sort or a
+// window.
 type FirstRowsSpec struct {
-	By    []int // the columns of the key
+	By    []int // key columns
 	Keys  []dag.SortKey
 	Most  int64
-	Added int // not 0: this holds only if the operator adds this column
+	Added int // if nonzero, the spec applies only if the operator adds this column
 }
 
-// KeepFirstRows has an operator leave out rows before it sorts them: those that come after as many others of their key as are wanted. It returns the operator as it is
-// where the sort keys say nothing about rows with the same key, or many are wanted.
+// KeepFirstRows wraps a sorting operator so that it drops rows that cannot be among the first
+// f.Most rows of their key before sorting. It returns the operator unchanged if the sort keys do
+// not order the rows within a key, or if f.Most is large.
 func KeepFirstRows(sort op.Operator, f FirstRowsSpec) op.Operator {
 	const worth = 100
 	for _, k := range f.Keys {
@@ -32,7 +34,8 @@ func KeepFirstRows(sort op.Operator, f FirstRowsSpec) op.Operator {
 	return sort
 }
 
-// firstRowsFilter chooses rows by the beginning of the first sort key that is no part of the key (see prefixer). So it keeps a few too many, and never too few.
+// A firstRowsFilter selects rows by the prefix of the first sort key that is not a key column (see
+// sorter.Prefixes). It may keep a few rows too many, but never too few.
 type firstRowsFilter struct {
 	FirstRowsSpec
 	sort    dag.SortKey
@@ -40,7 +43,7 @@ type firstRowsFilter struct {
 	env     *op.Env
 	account *op.Account
 	table   *hashtable.Table
-	best    vec.ZeroedSlice[uint64] // for each key a heap of its first rows so far, inverted, so that 0 is none; the last of them comes first
+	best    vec.ZeroedSlice[uint64] // per key, a min-heap of the best inverted prefixes; 0 is an empty entry
 	seen    int
 	passed  int
 	off     bool
@@ -76,10 +79,10 @@ func (f *firstRowsFilter) open(env *op.Env) {
 	f.env, f.account, f.table = env, env.Memory.Account("first rows"), hashtable.New(env.Alloc, nil)
 }
 
-// sampledRowsOfFilter is after how many rows there is a look at whether this is of use.
+// sampledRowsOfFilter is the number of rows between checks that the filter is still effective.
 const sampledRowsOfFilter = 1 << 20
 
-// filterBatch returns b with the rows that may be wanted.
+// filterBatch returns b restricted to the rows that may be needed.
 func (f *firstRowsFilter) filterBatch(b *op.Batch) (*op.Batch, error) {
 	f.off = f.off || f.Added > 0 && f.Added < len(b.Cols)
 	if f.off || b.Len() == 0 {
@@ -122,7 +125,7 @@ func (f *firstRowsFilter) filterBatch(b *op.Batch) (*op.Batch, error) {
 	return &some, nil
 }
 
-// replaceHeapMinimum puts a value in the place of the first of a heap, which is its least.
+// replaceHeapMinimum replaces the root of a min-heap with v.
 func replaceHeapMinimum(heap []uint64, v uint64) {
 	at := 0
 	for {

@@ -21,7 +21,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// domain is a type, and values of it that ranges are made of.
+// A domain is a type and the values from which test ranges are built.
 type domain struct {
 	t      types.Type
 	values []any
@@ -49,7 +49,7 @@ func domains() []domain {
 	return out
 }
 
-// joinSide makes rows of a key and three values. Text may be in a dictionary.
+// joinSide returns random rows with a key and three values. Strings may be dictionary-encoded.
 func joinSide(t *testing.T, r *rand.Rand, mem memory.Allocator, d domain, n int) *op.Batch {
 	t.Helper()
 	b := &op.Batch{Rows: n, Split: -1}
@@ -78,7 +78,7 @@ func joinSide(t *testing.T, r *rand.Rand, mem memory.Allocator, d domain, n int)
 	return b
 }
 
-// inDictionary puts the values of a column in a dictionary, in no order.
+// inDictionary dictionary-encodes a column, with an unsorted dictionary.
 func inDictionary(mem memory.Allocator, a arrow.Array) arrow.Array {
 	defer a.Release()
 	nulls, codes := vec.NewNulls(mem, a.Len()), make([]int32, a.Len())
@@ -91,7 +91,8 @@ func inDictionary(mem memory.Allocator, a arrow.Array) arrow.Array {
 	return vec.NewDictionary(mem, codes, a, &nulls)
 }
 
-// runJoin joins the sides, in batches of a few rows, and on disk if more than spillAt bytes are held; 0: in memory.
+// runJoin joins the sides in small batches. It spills above spillAt bytes, or never if spillAt is
+// 0.
 func runJoin(t *testing.T, mem memory.Allocator, spec *dag.Join, sides [2]*op.Batch, spillAt int64) [][]any {
 	t.Helper()
 	ctx, j, out := context.Background(), join.New(spec, spillAt > 0), &collect{}
@@ -115,7 +116,7 @@ func runJoin(t *testing.T, mem memory.Allocator, spec *dag.Join, sides [2]*op.Ba
 	return out.rows
 }
 
-// chosenRows collects the rows of a batch that count.
+// chosenRows collects the selected rows of each batch.
 type chosenRows struct{ to *collect }
 
 func (c *chosenRows) Push(ctx context.Context, b *op.Batch) (op.Flow, error) {
@@ -127,8 +128,8 @@ func (c *chosenRows) Push(ctx context.Context, b *op.Batch) (op.Flow, error) {
 	return c.to.Push(ctx, dense)
 }
 
-// TestRangeJoin holds joins by range against those that try each pair, as they
-// do where the condition is hidden in a double NOT.
+// TestRangeJoin compares range joins with nested loop joins, which it forces by wrapping the
+// condition in a double NOT.
 func TestRangeJoin(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	for _, d := range domains() {

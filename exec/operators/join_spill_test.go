@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestJoinOnDisk holds joins whose rows are divided on disk, early or late, against those in memory.
+// TestJoinOnDisk compares joins that spill, early or late, with in-memory joins.
 func TestJoinOnDisk(t *testing.T) {
 	r, rounds := rand.New(rand.NewPCG(7, 8)), 6
 	if testing.Short() {

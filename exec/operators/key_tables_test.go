@@ -19,7 +19,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// keyColumn has the values of some numbers, and NULL for those below 0. The values of a dictionary are in descending order.
+// keyColumn maps numbers to values, and negative numbers to NULL. A dictionary's values are in
+// descending order.
 func keyColumn(t *testing.T, mem memory.Allocator, kind types.Type, value func(int) any, numbers []int, inDictionary bool) arrow.Array {
 	t.Helper()
 	parts := make([]arrow.Array, len(numbers))
@@ -60,8 +61,8 @@ func keyColumn(t *testing.T, mem memory.Allocator, kind types.Type, value func(i
 	return col
 }
 
-// TestKeysOfEveryLayout compares groups and joins with the numbers behind their keys, for each way in which a table finds keys: by the codes of dictionaries, by
-// integers that lie close together or far apart, and by hashes.
+// TestKeysOfEveryLayout checks grouping and joins for every lookup method of the hash table:
+// dictionary codes, dense integers, sparse integers and hashing.
 func TestKeysOfEveryLayout(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)
@@ -84,7 +85,7 @@ func TestKeysOfEveryLayout(t *testing.T) {
 		r := rand.New(rand.NewPCG(19, 20))
 		var batches []*op.Batch
 		var numbers [][2][]int
-		for from := range 3 { // of the last batch some numbers are new
+		for from := range 3 { // later batches add new keys
 			b, of := &op.Batch{Rows: 90, Split: -1}, [2][]int{}
 			for i := range of {
 				for range b.Rows {
@@ -147,7 +148,7 @@ func TestKeysOfEveryLayout(t *testing.T) {
 				t.Errorf("%s: groups by %d keys are\n%s\nwant\n%s", c.name, keys, strings.Join(got, "\n"), strings.Join(inOrder(want), "\n"))
 			}
 
-			// The last batch has partners in the first, whose keys are not NULL.
+			// Join the last batch with the first. NULL keys never match.
 			all := []types.Type{c.t, c.t}
 			joinSpec := &dag.Join{Kind: dag.InnerJoin, ProbeTypes: all, BuildTypes: all, Probe: []int{0, 1}[:keys], Build: []int{0, 1}[:keys], NullSafe: make([]bool, keys), Out: []int{0, 1, 2, 3}}
 			probe, build := numbers[2], numbers[0]

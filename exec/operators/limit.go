@@ -6,14 +6,15 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 )
 
-// Limit passes a number of rows after an offset, then says Enough.
+// Limit skips an offset, passes a fixed number of rows, and then returns Enough.
 type Limit struct {
 	op.Base
-	count  int64 // left to pass; negative: all
-	offset int64 // left to skip
+	count  int64 // rows left to pass; negative means no limit
+	offset int64 // rows left to skip
 }
 
-// NewLimit returns an operator that passes count rows (all if negative) after offset.
+// NewLimit returns an operator that skips offset rows and passes the next count rows, or all of
+// them if count is negative.
 func NewLimit(count, offset int64) *Limit { return &Limit{count: count, offset: offset} }
 
 // Push implements op.Operator.

@@ -14,22 +14,24 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// LimitBy passes some of the rows that agree in its key columns, in the order in which they come. Where there is no memory for more
-// keys, the rows of others wait on disk; from then on rows go out at the end.
+// LimitBy applies a limit and an offset to the rows of each key, preserving their order. When there
+// is no memory for more keys, it spills the rows of new keys to disk and emits all further rows at
+// the end.
 type LimitBy struct {
 	keys       []int
 	most, skip int64
 
 	env     *op.Env
 	table   *hashtable.Table
-	groups  []int32 // of the rows at hand
-	seen    []int64 // rows of each key
+	groups  []int32 // groups of the current batch's rows
+	seen    []int64 // rows seen per key
 	account *op.Account
-	level   int           // how often the rows were divided before they came here
-	spilled *spilledLimit // nil: all keys are in the table
+	level   int           // recursion depth of spilling
+	spilled *spilledLimit // nil while all keys fit in the table
 }
 
-// NewLimitBy returns an operator that leaves out the first skip rows of each key, and passes the next most.
+// NewLimitBy returns an operator that skips the first skip rows of each key and passes the next
+// most rows.
 func NewLimitBy(keys []int, most, skip int64) *LimitBy {
 	return &LimitBy{keys: keys, most: most, skip: skip}
 }
@@ -65,7 +67,8 @@ func (l *LimitBy) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (
 	return out.Push(ctx, &next)
 }
 
-// rowsWithinLimit counts the rows of b whose keys are in the table, and returns those that pass.
+// rowsWithinLimit counts the rows of b whose keys are in the table, and returns the rows that are
+// within the limit.
 func (l *LimitBy) rowsWithinLimit(b *op.Batch) (rows []int32) {
 	for i, g := range l.groups[:b.Len()] {
 		if g == hashtable.NotFound {
@@ -80,10 +83,10 @@ func (l *LimitBy) rowsWithinLimit(b *op.Batch) (rows []int32) {
 	return rows
 }
 
-// spillIfShort is called after each batch. Where memory is short the table takes no more keys.
+// spillIfShort is called after each batch. If memory is short, it stops adding keys to the table.
 func (l *LimitBy) spillIfShort(columns int) (err error) {
 	bytes := l.table.Bytes() + 8*int64(cap(l.seen))
-	if len(l.keys) == 0 || l.level > rowstore.MaxLevel { // there is nothing left to divide the rows by
+	if len(l.keys) == 0 || l.level > rowstore.MaxLevel { // the rows cannot be partitioned further
 		return l.account.Set(bytes)
 	}
 	if !rowstore.AccountAndCheckSpill(l.env, l.account, bytes) {
@@ -94,7 +97,7 @@ func (l *LimitBy) spillIfShort(columns int) (err error) {
 		return err
 	}
 	if l.level > 0 {
-		columns-- // the rows have their position
+		columns-- // the rows already have a position column
 	}
 	l.spilled = &spilledLimit{waiting: waiting, position: columns}
 	l.spilled.passed = rowstore.NewBuffer(l.env.Alloc)
@@ -102,12 +105,13 @@ func (l *LimitBy) spillIfShort(columns int) (err error) {
 	return nil
 }
 
-// spilledLimit has the rows that came when the table was full. They have their position as a last column, by which the results are merged.
+// A spilledLimit holds the rows that arrived after the table became full. Their last column is
+// their input position, by which the results are merged.
 type spilledLimit struct {
 	waiting  *rowstore.Partitions // rows whose keys are not in the table
-	passed   rowstore.Buffer      // rows that pass, whose keys are
+	passed   rowstore.Buffer      // rows within the limit whose keys are in the table
 	results  sorter.Runs
-	position int // the column
+	position int // index of the position column
 	next     int64
 }
 
@@ -119,7 +123,7 @@ func (s *spilledLimit) close() error {
 	return errors.Join(s.waiting.Close(), s.results.Close())
 }
 
-// spill takes rows when the table is full.
+// spill processes a batch after the table has become full.
 func (l *LimitBy) spill(b *op.Batch, keys []arrow.Array) error {
 	s := l.spilled
 	if l.level == 0 {
@@ -144,7 +148,7 @@ func (l *LimitBy) spill(b *op.Batch, keys []arrow.Array) error {
 	return s.waiting.Add(b, keys, func(i int) bool { return l.groups[i] == hashtable.NotFound })
 }
 
-// flush writes the rows that pass to disk.
+// flush writes the buffered result rows to disk.
 func (s *spilledLimit) flush() error {
 	cols, err := s.passed.Merge()
 	if err != nil || cols == nil {
@@ -165,7 +169,7 @@ func (l *LimitBy) Finish(ctx context.Context, _ int, out op.Output) error {
 		return err
 	}
 	l.releaseTable()
-	_ = l.account.Set(0) // less than before never fails
+	_ = l.account.Set(0) // shrinking cannot fail
 	for i := range rowstore.PartitionCount {
 		if s.waiting.IsEmpty(i) {
 			continue
@@ -180,7 +184,8 @@ func (l *LimitBy) Finish(ctx context.Context, _ int, out op.Output) error {
 	return s.results.EmitMerged(ctx, out)
 }
 
-// finishPartition yields what passes of the waiting rows of a partition, in order.
+// finishPartition applies the limit to the spilled rows of a partition and passes the result to
+// put, in order.
 func (l *LimitBy) finishPartition(ctx context.Context, i int, put func(*op.Batch) error) (err error) {
 	part := NewLimitBy(l.keys, l.most, l.skip)
 	part.level = l.level + 1
@@ -214,7 +219,6 @@ func (l *LimitBy) Close() error {
 	return err
 }
 
-// releaseTable frees the table.
 func (l *LimitBy) releaseTable() {
 	if l.table != nil {
 		l.table.Release()

@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/expr"
 )
 
-// differentRows has a number and three texts in each row, all texts different, and so many numbers.
+// differentRows returns rows with one integer column and three columns of distinct strings. The
+// integers have the given number of distinct values.
 func differentRows(mem memory.Allocator, rows, numbers int) *op.Batch {
 	ints := array.NewInt64Builder(mem)
 	defer ints.Release()
@@ -33,8 +34,9 @@ func differentRows(mem memory.Allocator, rows, numbers int) *op.Batch {
 	return b
 }
 
-// TestOperatorsAccountForMemory compares what operators say they hold with what they have taken from the allocator, once all rows have come. Those that keep
-// the batches as they are count them, too. With half of the memory they write to disk, or refuse to go on.
+// TestOperatorsAccountForMemory compares the memory that operators account for with what they have
+// allocated after all input. Retained batches must be counted too. With half of that memory,
+// operators must spill or fail.
 func TestOperatorsAccountForMemory(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)
@@ -57,7 +59,7 @@ func TestOperatorsAccountForMemory(t *testing.T) {
 			if err != nil && !errors.As(err, &exhausted) {
 				t.Errorf("%s: %v", maker.name, err)
 			}
-			const little = 4096 // of buffers that do not grow
+			const little = 4096 // allowance for fixed-size buffers
 			held, says := int64(mem.CurrentAlloc()-before), env.Memory.Used()
 			if limit == enough && (says < held-little || says > 3*held+little) {
 				t.Errorf("%s holds %d bytes, and accounts for %d", maker.name, held, says)
@@ -78,40 +80,42 @@ func TestOperatorsAccountForMemory(t *testing.T) {
 			t.Errorf("%s gets no memory, and there is some", maker.name)
 		}
 		if says > 1<<20 {
-			if less, refused := push(says / 2); less > says*9/10 && !refused { // what is in a table may still grow
+			if less, refused := push(says / 2); less > says*9/10 && !refused { // groups in a frozen table may still grow
 				t.Errorf("%s holds %d bytes, and %d are the limit", maker.name, less, says/2)
 			}
 		}
 	}
 }
 
-// greedyNeighbour is another operator of a query, which takes all memory that is left at one call of the allocator, and has given it back at the next.
-type greedyNeighbour struct {
+// greedyNeighbor simulates another operator that takes all remaining memory at one allocator call
+// and releases it at the next.
+type greedyNeighbor struct {
 	memory.Allocator
 	budget *op.Memory
 	holds  *op.Account
-	call   int     // that takes the memory
-	used   []int64 // before each call, the first of which is 1
+	call   int     // the call at which the memory is taken
+	used   []int64 // usage before each call, indexed from 1
 }
 
-func (g *greedyNeighbour) Allocate(size int) []byte {
+func (g *greedyNeighbor) Allocate(size int) []byte {
 	g.beforeCall()
 	return g.Allocator.Allocate(size)
 }
 
-func (g *greedyNeighbour) Reallocate(size int, b []byte) []byte {
+func (g *greedyNeighbor) Reallocate(size int, b []byte) []byte {
 	g.beforeCall()
 	return g.Allocator.Reallocate(size, b)
 }
 
-func (g *greedyNeighbour) beforeCall() {
+func (g *greedyNeighbor) beforeCall() {
 	g.holds.Close()
 	if g.used = append(g.used, g.budget.Used()); len(g.used)-1 == g.call {
-		_ = g.holds.Set(g.budget.Limit() - g.budget.Used()) // that much is left
+		_ = g.holds.Set(g.budget.Limit() - g.budget.Used()) // cannot fail
 	}
 }
 
-// TestOperatorsHeedRefusals refuses memory to windows and to joins that keep the order, once wherever their account asks for more. They then fail, or write to disk.
+// TestOperatorsHeedRefusals denies each memory request of windows and order-preserving joins in
+// turn. They must fail or spill.
 func TestOperatorsHeedRefusals(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)
@@ -122,9 +126,9 @@ func TestOperatorsHeedRefusals(t *testing.T) {
 		if !strings.HasPrefix(maker.name, "window") && !strings.HasPrefix(maker.name, "ordered") {
 			continue
 		}
-		run := func(call int) (*greedyNeighbour, error) {
+		run := func(call int) (*greedyNeighbor, error) {
 			budget := op.NewMemory(limit)
-			other := &greedyNeighbour{Allocator: mem, budget: budget, holds: budget.Account("neighbour"), call: call, used: make([]int64, 1)}
+			other := &greedyNeighbor{Allocator: mem, budget: budget, holds: budget.Account("neighbour"), call: call, used: make([]int64, 1)}
 			defer other.holds.Close()
 			return other, runOperator(t.Context(), maker.make(), &op.Env{Alloc: other, Memory: budget, Eval: &expr.Env{}}, []*op.Batch{b, b}[:maker.inputs], &counter{new(int)})
 		}

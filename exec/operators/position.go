@@ -9,9 +9,9 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Position appends an INT column that numbers rows in the order of their
-// source: the split in the upper 24 bits, the row within it below. It makes a
-// sort in many tasks stable. A task reads the rows of a split one after another.
+// Position appends an INT column that numbers rows in source order, which makes a parallel sort
+// stable. The upper 24 bits are the split, and the lower bits are the row within the split. It
+// relies on a task reading the rows of a split consecutively.
 type Position struct {
 	op.Base
 	env   *op.Env
@@ -19,7 +19,7 @@ type Position struct {
 	row   int64
 }
 
-// NewPosition returns the operator.
+// NewPosition returns a new Position operator.
 func NewPosition() *Position { return &Position{split: -1} }
 
 const rowBits = 40

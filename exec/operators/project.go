@@ -11,18 +11,19 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Project computes its columns from each batch.
+// Project evaluates a list of expressions over each batch.
 type Project struct {
 	op.Base
 	exprs []expr.Expr
 	evals evaluators
 	reads columnReads
 	mem   memory.Allocator
-	rows  int // most of a batch; 0: as many as come
+	rows  int // maximum rows per output batch; 0 means no limit
 }
 
-// Rows that functions make wide are passed on in batches of about targetBatchBytes, and of vec.MaxBatchBytes at most unless it is one row. Batches on their way to
-// other tasks count towards no budget.
+// targetBatchBytes is the target batch size when functions produce wide rows. Only a single-row
+// batch may exceed vec.MaxBatchBytes. The size matters because batches in transit to other tasks do
+// not count against any budget.
 const targetBatchBytes = 1 << 20
 
 // NewProject returns an operator whose columns are the values of exprs.
@@ -40,7 +41,7 @@ func (p *Project) Open(_ context.Context, env *op.Env) (err error) {
 
 // Push implements op.Operator.
 func (p *Project) Push(ctx context.Context, _ int, b *op.Batch, out op.Output) (op.Flow, error) {
-	if p.isPassThrough() { // only columns chosen: the selection stays
+	if p.isPassThrough() { // only column references, so keep the selection
 		next := *b
 		next.Cols = make([]arrow.Array, len(p.exprs))
 		for i, e := range p.exprs {
@@ -84,7 +85,8 @@ func (p *Project) compute(b *op.Batch) ([]arrow.Array, error) {
 	return p.evals.eval(from)
 }
 
-// shrinkBatches checks the memory that so many rows took, and reports whether they are to be computed again, fewer at a time.
+// shrinkBatches adjusts the batch size according to the memory used by the last evaluation of the
+// given number of rows. It reports whether those rows must be recomputed in smaller batches.
 func (p *Project) shrinkBatches(rows int) bool {
 	made := p.evals.allocatedBytes()
 	if rows > 1 && made > vec.MaxBatchBytes {
@@ -128,7 +130,7 @@ func newEvaluators(exprs []expr.Expr, env *op.Env) (evaluators, error) {
 	return evs, nil
 }
 
-// eval returns a dense column for each expression, which the caller releases.
+// eval returns a dense column for each expression. The caller must release the columns.
 func (evs evaluators) eval(b *op.Batch) ([]arrow.Array, error) {
 	cols := make([]arrow.Array, 0, len(evs))
 	for _, ev := range evs {
@@ -142,7 +144,7 @@ func (evs evaluators) eval(b *op.Batch) ([]arrow.Array, error) {
 	return cols, nil
 }
 
-// allocatedBytes is how many bytes functions have asked for to compute the last batch.
+// allocatedBytes returns the number of bytes that functions requested for the last batch.
 func (evs evaluators) allocatedBytes() (bytes int64) {
 	for _, ev := range evs {
 		bytes += ev.AllocatedBytes()

@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestRandomKeysStayInMemory: keys that call random() cannot be computed a second time, so their rows are not written to disk.
+// Keys that call random() cannot be recomputed, so their rows are never spilled.
 func TestRandomKeysStayInMemory(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)

@@ -9,11 +9,11 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// RowReceiver takes the rows of a query. It borrows the columns, and may stop the
-// query by returning Enough. It may block: the query then waits.
+// A RowReceiver receives the result rows of a query. It borrows the columns and may stop the query
+// by returning Enough. If it blocks, the query waits.
 type RowReceiver func(ctx context.Context, cols []arrow.Array, rows int) (op.Flow, error)
 
-// ResultSink hands chosen columns to the caller of the query.
+// ResultSink passes selected columns to the caller of the query.
 type ResultSink struct {
 	op.Base
 	columns []int
@@ -21,7 +21,7 @@ type ResultSink struct {
 	env     *op.Env
 }
 
-// NewResultSink returns an operator that gives columns to to.
+// NewResultSink returns an operator that passes the given columns to a RowReceiver.
 func NewResultSink(columns []int, to RowReceiver) *ResultSink {
 	return &ResultSink{columns: columns, to: to}
 }

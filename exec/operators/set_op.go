@@ -11,23 +11,23 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// SetOp is INTERSECT or EXCEPT, with ALL or without: it reads its second input
-// first, then passes or drops the rows of the first. Rows are equal as they
-// group: NULL with NULL. Where there is no memory for more keys, the rows of
-// others wait on disk, those of both inputs.
+// SetOp implements INTERSECT and EXCEPT, with or without ALL. It reads its second input first, and
+// then passes or drops each row of the first input. Rows are compared as in grouping, so NULL
+// equals NULL. When there is no memory for more keys, the rows of new keys from both inputs are
+// spilled to disk.
 type SetOp struct {
 	except, all bool
 	env         *op.Env
 	table       *hashtable.Table
-	groups      []int32 // of the rows at hand
-	counts      []int64 // of each key of the second input; after use, what is left of them
+	groups      []int32 // groups of the current batch's rows
+	counts      []int64 // remaining occurrences of each key in the second input
 	account     *op.Account
-	aside       *rowstore.Sides // rows whose key is not in the table; nil: there are none
-	level       int             // how often the rows were divided before they came here
-	enough      bool            // no more rows are wanted
+	spilled     *rowstore.Sides // spilled rows whose key is not in the table, or nil
+	level       int             // recursion depth of spilling
+	enough      bool            // the output wants no more rows
 }
 
-// NewSetOp returns the operator.
+// NewSetOp returns an EXCEPT operator if except is set, and an INTERSECT operator otherwise.
 func NewSetOp(except, all bool) *SetOp { return &SetOp{except: except, all: all} }
 
 // Open implements op.Operator.
@@ -48,11 +48,11 @@ func (s *SetOp) Push(ctx context.Context, input int, b *op.Batch, out op.Output)
 		return op.Enough, err
 	}
 	defer func() { vec.ReleaseAll(keys) }()
-	add := s.aside == nil && (input == 1 || s.except && !s.all) // EXCEPT must know what it has given out
+	add := s.spilled == nil && (input == 1 || s.except && !s.all) // EXCEPT must remember the rows that it has emitted
 	if err := s.findGroups(keys, b.Len(), add); err != nil {
 		return op.Enough, err
 	}
-	if s.aside != nil {
+	if s.spilled != nil {
 		if err := s.spillUnknownKeys(input, b, keys); err != nil {
 			return op.Enough, err
 		}
@@ -82,7 +82,7 @@ func (s *SetOp) Push(ctx context.Context, input int, b *op.Batch, out op.Output)
 	return flow, err
 }
 
-// Find finds the groups of n rows. With add the table takes keys that it has not met.
+// findGroups looks up the groups of n rows. If add is set, it adds new keys to the table.
 func (s *SetOp) findGroups(keys []arrow.Array, n int, add bool) error {
 	s.groups = vec.Scratch(s.groups, n)
 	if !add {
@@ -96,10 +96,11 @@ func (s *SetOp) findGroups(keys []arrow.Array, n int, add bool) error {
 	return nil
 }
 
-// passesRow decides one row of the first input. A count of -1 marks a key given out.
+// passesRow reports whether to emit a row of the first input. A count of -1 marks a key that was
+// already emitted.
 func (s *SetOp) passesRow(g int32) bool {
-	if g == hashtable.NotFound { // the second input does not have it, or the row is on disk
-		return s.except && s.aside == nil
+	if g == hashtable.NotFound { // not in the second input, or spilled
+		return s.except && s.spilled == nil
 	}
 	n := s.counts[g]
 	switch {
@@ -117,7 +118,7 @@ func (s *SetOp) passesRow(g int32) bool {
 
 // Finish implements op.Operator.
 func (s *SetOp) Finish(ctx context.Context, input int, out op.Output) error {
-	if input == 1 || s.aside == nil || s.enough {
+	if input == 1 || s.spilled == nil || s.enough {
 		return nil
 	}
 	return s.finishSpilled(ctx, out)
@@ -127,12 +128,11 @@ func (s *SetOp) Finish(ctx context.Context, input int, out op.Output) error {
 func (s *SetOp) Close() error {
 	s.releaseTable()
 	s.account.Close()
-	err := s.aside.Close()
-	s.aside = nil
+	err := s.spilled.Close()
+	s.spilled = nil
 	return err
 }
 
-// releaseTable frees the table.
 func (s *SetOp) releaseTable() {
 	if s.table != nil {
 		s.table.Release()

@@ -13,7 +13,8 @@ import (
 	"github.com/rainsql/rainsql/exec/operators"
 )
 
-// TestSetOpOnDisk holds set operations, in memory and with their rows divided on disk early or late, against a count of equal rows.
+// TestSetOpOnDisk compares set operations, in memory and spilling early or late, with a reference
+// implementation.
 func TestSetOpOnDisk(t *testing.T) {
 	r := rand.New(rand.NewPCG(9, 10))
 	for _, d := range domains() {
@@ -37,7 +38,7 @@ func TestSetOpOnDisk(t *testing.T) {
 	}
 }
 
-// TestSetOpStops gives no more rows once there are enough, wherever they come from.
+// A set operation stops emitting rows after Enough, whether from memory or from disk.
 func TestSetOpStops(t *testing.T) {
 	r := rand.New(rand.NewPCG(11, 12))
 	d := domains()[3]
@@ -55,7 +56,7 @@ func TestSetOpStops(t *testing.T) {
 	}
 }
 
-// fewPushes wants so many batches.
+// fewPushes accepts a fixed number of batches.
 type fewPushes struct{ left int }
 
 func (f *fewPushes) Push(context.Context, *op.Batch) (op.Flow, error) {
@@ -65,7 +66,7 @@ func (f *fewPushes) Push(context.Context, *op.Batch) (op.Flow, error) {
 	return op.More, nil
 }
 
-// runSetOp gives an operator the first columns of the sides, in batches of a few rows.
+// runSetOp pushes the leading columns of both sides to an operator in small batches.
 func runSetOp(t *testing.T, mem memory.Allocator, s *operators.SetOp, sides [2]*op.Batch, columns int, spillAt int64, out op.Output) {
 	t.Helper()
 	ctx := context.Background()
@@ -90,13 +91,14 @@ func runSetOp(t *testing.T, mem memory.Allocator, s *operators.SetOp, sides [2]*
 	}
 }
 
-// countedSetOp is the definition: a row is passed by how many equal ones are on the other side, and how many came before it.
+// countedSetOp is the reference implementation. Whether a row passes depends on the number of equal
+// rows on the other side and before it.
 func countedSetOp(t *testing.T, except, all bool, sides [2]*op.Batch, columns int) (out [][]any) {
 	t.Helper()
 	key := func(row []any) (k string) {
 		for _, v := range row {
 			if v == 0.0 {
-				v = 0.0 // and not -0.0, which is equal
+				v = 0.0 // normalize -0.0
 			}
 			k += fmt.Sprintf("%#v,", v)
 		}

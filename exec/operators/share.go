@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// JointTargetSink writes chosen columns to a task's part of a target that several tasks write together. It does not commit that.
+// JointTargetSink writes selected columns to one task's part of a target that several tasks write
+// in parallel. It does not commit the target.
 type JointTargetSink struct {
 	columns []int
 	form    TextForm
@@ -18,7 +19,7 @@ type JointTargetSink struct {
 	rows    int64
 }
 
-// NewJointTargetSink returns an operator that writes columns to the part that open gives.
+// NewJointTargetSink returns an operator that writes columns to the part that open returns.
 func NewJointTargetSink(columns []int, form TextForm, open func() (connect.TaskTarget, error)) *JointTargetSink {
 	return &JointTargetSink{columns: columns, form: form, open: open}
 }
@@ -45,14 +46,15 @@ func (s *JointTargetSink) Push(_ context.Context, _ int, b *op.Batch, _ op.Outpu
 	return op.More, s.share.Write(cols, b.Len(), b.Split)
 }
 
-// EndSplit notes that all rows of a split have been pushed.
+// EndSplit signals that all rows of a split have been pushed.
 func (s *JointTargetSink) EndSplit(split int) error { return s.share.EndSplit(split) }
 
 // Finish implements op.Operator.
 func (s *JointTargetSink) Finish(context.Context, int, op.Output) error { return s.share.End() }
 
-// Rows is how many rows have been written.
+// Rows returns the number of rows written.
 func (s *JointTargetSink) Rows() int64 { return s.rows }
 
-// Close implements op.Operator. The owner of all shares commits or aborts them.
+// Close implements op.Operator. It does nothing, because the owner of the target commits or aborts
+// all parts.
 func (*JointTargetSink) Close() error { return nil }

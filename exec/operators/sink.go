@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Sink writes chosen columns to a file. Nothing is visible before Commit.
+// Sink writes selected columns to a file. Nothing is visible before Commit.
 type Sink struct {
 	op.Base
 	columns []int
@@ -22,13 +22,13 @@ type Sink struct {
 	rows    int64
 }
 
-// TextForm says how a sink writes values as text.
+// TextForm specifies how a sink formats values as text.
 type TextForm struct {
 	Schema   types.Schema
-	TimeZone string // of TIMESTAMPs; "": UTC
+	TimeZone string // time zone for TIMESTAMPs; "" means UTC
 }
 
-// setTimeZone puts the time zone into columns, which it takes over.
+// setTimeZone replaces each column with a version in the time zone, and releases the original.
 func (f TextForm) setTimeZone(cols []arrow.Array) {
 	if f.TimeZone == "" {
 		return
@@ -39,7 +39,7 @@ func (f TextForm) setTimeZone(cols []arrow.Array) {
 	}
 }
 
-// NewSink returns an operator that writes columns to the sink that open makes.
+// NewSink returns an operator that writes columns to the sink that open returns.
 func NewSink(columns []int, form TextForm, open func() (connect.Sink, error)) *Sink {
 	return &Sink{columns: columns, form: form, open: open}
 }
@@ -66,7 +66,7 @@ func (s *Sink) Push(_ context.Context, _ int, b *op.Batch, _ op.Output) (op.Flow
 // Commit implements op.Committer.
 func (s *Sink) Commit() error { return s.sink.Commit() }
 
-// Rows is how many rows have been written.
+// Rows returns the number of rows written.
 func (s *Sink) Rows() int64 { return s.rows }
 
 // Close implements op.Operator.
@@ -74,7 +74,7 @@ func (s *Sink) Close() error {
 	if s.sink == nil {
 		return nil
 	}
-	err := s.sink.Abort() // after a Commit it does nothing
+	err := s.sink.Abort() // a no-op after Commit
 	s.sink = nil
 	return err
 }

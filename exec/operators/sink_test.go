@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/exec/operators"
 )
 
-// sinkToOutput is an operator that writes to a file, whose rows go to the output instead.
+// sinkToOutput wraps a sink operator and redirects the rows that it writes to the output.
 type sinkToOutput struct {
 	op.Operator
 	ctx context.Context

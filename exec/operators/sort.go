@@ -11,9 +11,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// Sort takes all rows until its input ends, then yields them in order. Rows
-// that compare as equal keep their order. Those for which there is no memory
-// wait on disk, in runs that are in order.
+// Sort buffers all input rows and then emits them in order. The sort is stable. Rows that do not
+// fit in memory are spilled to disk as sorted runs.
 type Sort struct {
 	keys    []dag.SortKey
 	env     *op.Env
@@ -22,7 +21,7 @@ type Sort struct {
 	account *op.Account
 }
 
-// NewSort returns an operator that orders by keys.
+// NewSort returns an operator that sorts by keys.
 func NewSort(keys []dag.SortKey) *Sort { return &Sort{keys: keys} }
 
 // Open implements op.Operator.
@@ -32,7 +31,8 @@ func (s *Sort) Open(_ context.Context, env *op.Env) error {
 	return nil
 }
 
-// memoryNeeded is the memory that it takes to sort the rows: all columns twice, one at a time, and the order.
+// memoryNeeded returns the memory needed to sort the buffered rows: up to two copies of the
+// columns, plus the sort order.
 func (s *Sort) memoryNeeded() int64 {
 	const perRow = 16 + 4
 	return 2*s.buffer.Bytes() + int64(s.buffer.Len())*perRow
@@ -49,7 +49,7 @@ func (s *Sort) Push(ctx context.Context, _ int, b *op.Batch, _ op.Output) (op.Fl
 	return op.More, nil
 }
 
-// sortedRows returns the rows as columns, and their order.
+// sortedRows returns the buffered columns and the row indexes in sort order.
 func (s *Sort) sortedRows(ctx context.Context) ([]arrow.Array, []int32, error) {
 	cols, err := s.buffer.Merge()
 	if err != nil || cols == nil {
@@ -59,7 +59,7 @@ func (s *Sort) sortedRows(ctx context.Context) ([]arrow.Array, []int32, error) {
 	return cols, rows, err
 }
 
-// spill writes the rows in memory to disk.
+// spill writes the buffered rows to disk as a sorted run.
 func (s *Sort) spill(ctx context.Context) error {
 	cols, rows, err := s.sortedRows(ctx)
 	if err != nil || cols == nil {

@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// sortInRuns sorts by the first column, and writes a run to disk for every two rows. beforeFinish is called when all rows have come.
+// sortInRuns sorts by the first column, spilling a run for every two rows. beforeFinish is called
+// after the last row.
 func sortInRuns(t *testing.T, mem memory.Allocator, b *op.Batch, beforeFinish func()) (rows [][]any, err error) {
 	t.Helper()
 	s, out := operators.NewSort([]dag.SortKey{{}}), &collect{}
@@ -32,7 +33,8 @@ func sortInRuns(t *testing.T, mem memory.Allocator, b *op.Batch, beforeFinish fu
 	return out.rows, err
 }
 
-// TestSortOfManyRuns has more runs than are merged at once. Rows with equal keys keep their order, and a disk that fails between the merges ends the sort.
+// TestSortOfManyRuns sorts more runs than one merge can take. The sort must be stable, and must
+// fail if the disk fails between merge passes.
 func TestSortOfManyRuns(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)

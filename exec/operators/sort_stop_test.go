@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestSortTells: a sort tells how far it has come, and ends when the query is cancelled.
+// A sort reports its progress and stops when the query is canceled.
 func TestSortTells(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)
@@ -57,7 +57,7 @@ func TestSortTells(t *testing.T) {
 	}
 }
 
-// TestMergeStops: a query that is cancelled while the runs of a sort are merged gets all memory back.
+// Canceling a query while its sorted runs are being merged releases all memory.
 func TestMergeStops(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)
@@ -85,7 +85,7 @@ func TestMergeStops(t *testing.T) {
 	}
 }
 
-// canceller ends the query at its first rows.
+// canceller cancels the query when it receives the first rows.
 type canceller context.CancelFunc
 
 func (c canceller) Push(context.Context, *op.Batch) (op.Flow, error) {
@@ -93,7 +93,6 @@ func (c canceller) Push(context.Context, *op.Batch) (op.Flow, error) {
 	return op.More, nil
 }
 
-// counter counts rows.
 type counter struct{ rows *int }
 
 func (c *counter) Push(_ context.Context, b *op.Batch) (op.Flow, error) {

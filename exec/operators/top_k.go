@@ -13,19 +13,19 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TopK yields the first rows of a sort without holding the others: once it has
-// enough, a row must come before the worst that it holds.
+// TopK emits the first rows of a sort without buffering all input. Once it has enough rows, it
+// accepts only rows that sort before the worst one that it holds.
 type TopK struct {
 	keys    []dag.SortKey
 	count   int
 	env     *op.Env
 	buffer  rowstore.Buffer
-	bound   []arrow.Array // the keys held when last trimmed, the worst at their end; nil before
+	bound   []arrow.Array // key columns as of the last trim, worst row last; initially nil
 	account *op.Account
-	scan    *connect.Bound // tells the scan below which rows come too late; nil: it does not ask
+	scan    *connect.Bound // lets the upstream scan skip rows beyond the bound; may be nil
 }
 
-// NewTopK returns an operator that yields the first count rows in order of keys.
+// NewTopK returns an operator that emits the first count rows in the order given by keys.
 func NewTopK(keys []dag.SortKey, count int64, scan *connect.Bound) *TopK {
 	return &TopK{keys: keys, count: int(min(count, 1<<30)), scan: scan}
 }
@@ -56,7 +56,7 @@ func (t *TopK) Push(ctx context.Context, _ int, b *op.Batch, _ op.Output) (op.Fl
 	return op.More, t.account.Set(t.buffer.Bytes())
 }
 
-// candidates are the rows that come before the bound. Of equals the earlier wins.
+// candidates returns the rows that sort before the bound. Ties go to the earlier row.
 func (t *TopK) candidates(b *op.Batch) []int32 {
 	rows := b.Sel
 	if rows == nil {
@@ -78,7 +78,8 @@ func (t *TopK) candidates(b *op.Batch) []int32 {
 	return kept
 }
 
-// rowsWithinBound leaves out rows whose first key is beyond the bound that the tasks share: a source need not have looked at it.
+// rowsWithinBound drops the rows whose first key is beyond the bound shared by all tasks. The
+// source is not required to have applied that bound.
 func rowsWithinBound(rows []int32, a arrow.Array, scan *connect.Bound) []int32 {
 	if scan == nil || !scan.IsSet() {
 		return rows
@@ -120,7 +121,7 @@ func keepRows(rows []int32, keep func(row int) bool) []int32 {
 	return kept
 }
 
-// keepBestRows keeps the best rows only, in order.
+// keepBestRows sorts the buffer and trims it to the best count rows.
 func (t *TopK) keepBestRows(ctx context.Context) error {
 	cols, err := t.buffer.Merge()
 	if err != nil || cols == nil {
@@ -148,7 +149,8 @@ func (t *TopK) keepBestRows(ctx context.Context) error {
 	return nil
 }
 
-// conditionValueAt is a value as a condition has it, or nil: for NULL, NaN and types that a scan is not asked about.
+// conditionValueAt returns a value in the form that scan conditions use. It returns nil for NULL,
+// NaN and types that scans cannot filter on.
 func conditionValueAt(a arrow.Array, row int) any {
 	if vec.ValidityOf(a).Null(row) {
 		return nil

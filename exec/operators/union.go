@@ -6,10 +6,10 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 )
 
-// Union passes on the rows of all its inputs.
+// Union forwards the rows of all its inputs.
 type Union struct{ op.Base }
 
-// NewUnion returns the operator.
+// NewUnion returns a new Union operator.
 func NewUnion() *Union { return &Union{} }
 
 // Push implements op.Operator.

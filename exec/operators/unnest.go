@@ -13,7 +13,8 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// Unnest yields a row for each element of a list: some columns, then the element. NULL and empty lists have none.
+// Unnest emits one row per list element, consisting of selected input columns followed by the
+// element. NULL and empty lists produce no rows.
 type Unnest struct {
 	op.Base
 	list expr.Expr
@@ -22,7 +23,7 @@ type Unnest struct {
 	eval *expr.Evaluator
 }
 
-// NewUnnest returns an operator over the elements of list, which yields the columns cols beside them.
+// NewUnnest returns an operator that emits the columns cols alongside each element of list.
 func NewUnnest(list expr.Expr, cols []int) *Unnest { return &Unnest{list: list, cols: cols} }
 
 // Open implements op.Operator.
@@ -86,7 +87,7 @@ func (u *Unnest) emit(ctx context.Context, b *op.Batch, values arrow.Array, rows
 		return op.Enough, err
 	}
 	next.Cols = append(next.Cols, col)
-	if next.OriginRows != nil { // it may alias rows, which are written anew
+	if next.OriginRows != nil { // may alias rows, which is reused
 		next.OriginRows = append([]int32(nil), next.OriginRows...)
 	}
 	return out.Push(ctx, next)

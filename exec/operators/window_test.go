@@ -20,8 +20,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// The rows of these tests: a partition, a key to order by, and a value, of
-// which each may be NULL.
+// The test rows have a partition, an ordering key and a value, any of which may be NULL.
 const (
 	colPart = iota
 	colKey
@@ -58,7 +57,7 @@ func randomRows(r *rand.Rand, n int) []row {
 	return out
 }
 
-// collect keeps what an operator yields.
+// collect records the rows that an operator emits.
 type collect struct{ rows [][]any }
 
 func (c *collect) Push(_ context.Context, b *op.Batch) (op.Flow, error) {
@@ -118,7 +117,7 @@ func runWindow(ctx context.Context, t *testing.T, mem memory.Allocator, limit in
 
 func at(i int) *int { return &i }
 
-// testFrames are frames of every unit, short and long ones.
+// testFrames returns short and long frames of every unit.
 func testFrames() []dag.Frame {
 	bound := func(kind dag.BoundKind, n int64) dag.Bound { return dag.Bound{Kind: kind, Offset: n} }
 	first, last, here := bound(dag.UnboundedPreceding, 0), bound(dag.UnboundedFollowing, 0), bound(dag.CurrentRow, 0)
@@ -172,7 +171,7 @@ func testAggregates(t *testing.T) []*expr.AggCall {
 	return out
 }
 
-// Aggregates give, for each frame, what they give of the frame's rows alone.
+// A window aggregate equals the plain aggregate over the rows of each frame.
 func TestWindowAggregates(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for _, n := range []int{1, 30, 210} {
@@ -197,7 +196,7 @@ func TestWindowAggregates(t *testing.T) {
 	}
 }
 
-// Functions that need no frame, by their definitions.
+// TestWindowRanks checks the functions that need no frame against their definitions.
 func TestWindowRanks(t *testing.T) {
 	r := rand.New(rand.NewPCG(3, 4))
 	rows := randomRows(r, 200)
@@ -245,7 +244,7 @@ func TestWindowRanks(t *testing.T) {
 			return float64(before) / float64(n-1)
 		case 4:
 			return float64(before+peers) / float64(n)
-		case 5: // deal out: the first n%7 parts have one more
+		case 5: // ntile: the first n%7 buckets get one extra row
 			left, part := i, 1
 			for size := 0; ; part++ {
 				if size = n / 7; part <= n%7 {
@@ -270,8 +269,8 @@ func TestWindowRanks(t *testing.T) {
 	})
 }
 
-// checkWindow runs an operator and holds each result against want, of a row, the
-// rows of its partition in order, and the item.
+// checkWindow runs a window operator and compares each result with want, which takes the row, the
+// sorted rows of its partition, and the item index.
 func checkWindow(t *testing.T, spec *dag.Window, rows []row, want func(row int, part []int, item int) any) {
 	t.Helper()
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
@@ -320,17 +319,17 @@ func compareKeys(a, b any, k dag.SortKey) int {
 	return c
 }
 
-// naiveFrame is the rows of a partition that row i sees, by going over all of them.
+// naiveFrame computes the frame of row i by scanning the whole partition.
 func naiveFrame(rows []row, part []int, i int, k dag.SortKey, f dag.Frame) (lo, hi int) {
 	key := func(j int) any { return rows[part[j]][colKey] }
-	peers := make([]int, len(part)) // numbers those with equal keys alike
+	peers := make([]int, len(part)) // peer group number of each row
 	for j := range part[1:] {
 		peers[j+1] = peers[j]
 		if key(j+1) != key(j) {
 			peers[j+1]++
 		}
 	}
-	in := func(j int, b dag.Bound, start bool) bool { // j is not outside of this end
+	in := func(j int, b dag.Bound, start bool) bool { // reports whether j is within this bound
 		sign := 1
 		if !start {
 			sign = -1
@@ -367,10 +366,10 @@ func naiveFrame(rows []row, part []int, i int, k dag.SortKey, f dag.Frame) (lo, 
 	return max(lo, 0), hi
 }
 
-// oracle computes aggregates of some of the rows, apart from any window.
+// An oracle computes aggregates over subsets of the rows, without using the window operator.
 type oracle struct {
 	rows []row
-	args map[*expr.AggCall][]arrow.Array // of all rows
+	args map[*expr.AggCall][]arrow.Array // argument columns for all rows
 }
 
 func newOracle(t *testing.T, rows []row, calls []*expr.AggCall) *oracle {
@@ -428,7 +427,7 @@ func (o *oracle) aggregate(t *testing.T, call *expr.AggCall, inside []int) any {
 	return vec.ValueAt(col, 0)
 }
 
-// close64 compares values, FLOATs up to rounding.
+// close64 compares values, allowing for floating-point rounding.
 func close64(a, b any) bool {
 	x, ok1 := a.(float64)
 	y, ok2 := b.(float64)
@@ -438,7 +437,7 @@ func close64(a, b any) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-// What fails or is stopped frees all it holds.
+// A window operator that fails or is canceled frees all of its memory.
 func TestWindowFails(t *testing.T) {
 	rows := randomRows(rand.New(rand.NewPCG(5, 6)), 300)
 	frame := dag.Frame{Unit: "rows", Start: dag.Bound{Kind: dag.Preceding, Offset: 100}, End: dag.Bound{Kind: dag.CurrentRow}}
@@ -466,9 +465,10 @@ func TestWindowFails(t *testing.T) {
 	}
 }
 
-// endedAtLook has ended at one look at it and when context.Cause looks again, so who passes over that runs on.
+// endedAtLook reports cancellation on only one check, and on the follow-up check by context.Cause.
+// Code that ignores that check keeps running.
 type endedAtLook struct {
-	context.Context // ended
+	context.Context // already canceled
 	look, looks     int
 }
 
@@ -481,7 +481,7 @@ func (c *endedAtLook) Err() error {
 
 func (c *endedAtLook) Done() <-chan struct{} { return nil }
 
-// TestWindowHeedsEachLook: wherever a window looks whether the query has ended, it ends.
+// A window operator stops at every one of its cancellation checks.
 func TestWindowHeedsEachLook(t *testing.T) {
 	rows := randomRows(rand.New(rand.NewPCG(7, 8)), 100)
 	ended, end := context.WithCancel(t.Context())

@@ -1,4 +1,4 @@
-// Package spill keeps batches on disk for which a query has no memory.
+// Package spill stores batches on disk when a query runs out of memory.
 package spill
 
 import (
@@ -20,13 +20,15 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// File keeps batches in a temporary file, each behind a header. The file has no name, so that nothing stays behind. One goroutine uses it at a time.
+// A File stores batches in a temporary file, each preceded by a header. The file is unlinked, so it
+// is never left on disk. A File is not safe for concurrent use.
 type File struct {
 	f    *os.File
 	size int64
 }
 
-// Fault decides in tests whether a call of the disk fails: it does with the error. nil: none does.
+// Fault injects disk errors in tests. If it is not nil, it is called before each disk operation,
+// which fails with the returned error.
 var Fault func() error
 
 func checkFault() error {
@@ -36,27 +38,27 @@ func checkFault() error {
 	return Fault()
 }
 
-// BatchTag is what its user notes beside a batch.
+// A BatchTag is caller-defined data stored with a batch.
 type BatchTag [2]int64
 
-const header = 16 + 8 + 8 // tag, rows, length of what follows; -1: no batch
+const header = 16 + 8 + 8 // tag, row count, and payload length or -1 for no batch
 
-// New makes a file in the folder that TMPDIR names.
+// New creates a spill file in TMPDIR.
 func New() (*File, error) {
 	if err := checkFault(); err != nil {
 		return nil, err
 	}
 	f, err := vfs.CreateUnnamed("rainsql-spill-")
 	if err != nil {
-		return nil, diskError("the query needs a temporary file: %w; TMPDIR names the folder for it", err)
+		return nil, diskError("cannot create a temporary file for the query: %w; set TMPDIR to a writable directory", err)
 	}
 	return &File{f: f}, nil
 }
 
-// Size is where the next batch will be.
+// Size returns the size of the file, which is the offset of the next batch.
 func (f *File) Size() int64 { return f.size }
 
-// Append writes a batch without selection, or with nil the tag alone.
+// Append writes a batch, which must not have a selection. If b is nil, it writes only the tag.
 func (f *File) Append(mem memory.Allocator, tag BatchTag, b *op.Batch) error {
 	if err := checkFault(); err != nil {
 		return err
@@ -76,13 +78,13 @@ func (f *File) Append(mem memory.Allocator, tag BatchTag, b *op.Batch) error {
 		binary.LittleEndian.PutUint64(head[8*i:], uint64(v))
 	}
 	if _, err := f.f.WriteAt(buf.Bytes(), f.size); err != nil {
-		return diskError("writing a temporary file of the query: %w; TMPDIR names a folder with more room", err)
+		return diskError("cannot write the query's temporary file: %w; set TMPDIR to a directory with more space", err)
 	}
 	f.size += int64(buf.Len())
 	return nil
 }
 
-// Read returns the batch at a place, its tag, and the place of the next.
+// Read returns the tag and batch at an offset, and the offset of the next batch.
 func (f *File) Read(mem memory.Allocator, at int64) (tag BatchTag, b *op.Batch, next int64, err error) {
 	if err := checkFault(); err != nil {
 		return tag, nil, at, err
@@ -90,9 +92,9 @@ func (f *File) Read(mem memory.Allocator, at int64) (tag BatchTag, b *op.Batch, 
 	var head [header]byte
 	if _, err := f.f.ReadAt(head[:], at); err != nil {
 		if errors.Is(err, io.EOF) {
-			err = io.ErrUnexpectedEOF // only the file's user knows where its batches end
+			err = io.ErrUnexpectedEOF // the caller must know where the batches end
 		}
-		return tag, nil, at, diskError("reading a temporary file of the query: %w", err)
+		return tag, nil, at, diskError("cannot read the query's temporary file: %w", err)
 	}
 	at += header
 	word := func(i int) int64 { return int64(binary.LittleEndian.Uint64(head[8*i:])) }
@@ -103,7 +105,7 @@ func (f *File) Read(mem memory.Allocator, at int64) (tag BatchTag, b *op.Batch, 
 	}
 	cols, err := decode(mem, io.NewSectionReader(f.f, at, length))
 	if err != nil {
-		return tag, nil, at, diskError("reading a temporary file of the query: %w", err)
+		return tag, nil, at, diskError("cannot read the query's temporary file: %w", err)
 	}
 	return tag, &op.Batch{Cols: cols, Rows: int(word(2)), Split: -1}, at + length, nil
 }
@@ -166,7 +168,8 @@ func decode(mem memory.Allocator, from io.Reader) ([]arrow.Array, error) {
 	return cols, nil
 }
 
-// diskError formats an error of a temporary file, for which the server is at fault and not the query.
+// diskError formats a temporary file error and classifies it as a server failure rather than a
+// query error.
 func diskError(format string, err error) error {
 	kind := errkind.Of(err)
 	if kind == errkind.Unknown || kind == errkind.NotFound || kind == errkind.FileDenied {

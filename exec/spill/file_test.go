@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// fileOfOneBatch has three rows of the text "seven", with the tag 1, 2.
+// fileOfOneBatch returns a file with one batch of three "seven" rows and the tag {1, 2}.
 func fileOfOneBatch(t *testing.T) (*File, memory.Allocator) {
 	t.Helper()
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
@@ -29,14 +29,15 @@ func fileOfOneBatch(t *testing.T) (*File, memory.Allocator) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = f.Close() }) // a test may have closed it
+	t.Cleanup(func() { _ = f.Close() }) // the test may already have closed it
 	if err := f.Append(mem, BatchTag{1, 2}, &op.Batch{Cols: []arrow.Array{col}, Rows: 3}); err != nil {
 		t.Fatal(err)
 	}
 	return f, mem
 }
 
-// TestCutFile cuts the file behind each byte: a read gives the whole batch or an error, and never io.EOF, which its callers may take for the end.
+// TestCutFile truncates the file at every offset. A read must return the whole batch or an error,
+// but never io.EOF, which callers could mistake for the end.
 func TestCutFile(t *testing.T) {
 	f, mem := fileOfOneBatch(t)
 	failed := 0
@@ -62,7 +63,7 @@ func TestCutFile(t *testing.T) {
 	}
 }
 
-// TestFailedWrite: the error names the cure, and the file does not grow.
+// After a failed write, the error suggests a fix and the file's size is unchanged.
 func TestFailedWrite(t *testing.T) {
 	f, mem := fileOfOneBatch(t)
 	size := f.Size()

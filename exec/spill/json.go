@@ -6,10 +6,12 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// JSON lies in memory as a STRING with a mark, which Arrow's format does not know. So it is written as a STRING, and the name
-// of its column is the type by which the mark comes back.
+// In memory, JSON is a STRING with a marker that the Arrow IPC format cannot represent. It is
+// therefore written as a STRING, and the column's name records the original type so that the marker
+// can be restored.
 
-// layoutWithJSON is dt, a layout of t, with the parts that are JSON marked as such or, to be written, as STRING. has tells whether there are any.
+// layoutWithJSON returns dt, a layout of t, with its JSON parts marked as JSON if marked is set, or
+// as plain STRING otherwise. has reports whether t has any JSON parts.
 func layoutWithJSON(dt arrow.DataType, t types.Type, marked bool) (_ arrow.DataType, has bool) {
 	switch own := dt.(type) {
 	case *arrow.ListType:

@@ -8,10 +8,11 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// clockTypeSource is a source whose TIMESTAMPs were planned as DATETIMEs, or the reverse. Versions without DATETIME plan and keep these as TIMESTAMPs.
+// A clockTypeSource adapts a source whose TIMESTAMPs were planned as DATETIMEs, or vice versa.
+// Releases without DATETIME plan and store such columns as TIMESTAMPs.
 type clockTypeSource struct {
 	connect.Source
-	schema types.Schema // as planned
+	schema types.Schema // the planned schema
 }
 
 // Schema implements connect.Source.

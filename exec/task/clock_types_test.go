@@ -16,7 +16,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// wallClocks is a source of one row with a DATETIME, alone and in a LIST of a STRUCT.
+// wallClocks is a source with one row that has a DATETIME, both as a column and inside a LIST of
+// STRUCTs.
 type wallClocks struct {
 	shut
 	mem  memory.Allocator
@@ -49,7 +50,7 @@ func (w wallClocks) Next() (*connect.Batch, error) {
 	return &connect.Batch{Columns: []arrow.Array{t, l}, Rows: 1}, err
 }
 
-// TestPlannedClocks: versions without DATETIME plan one as a TIMESTAMP, and so it is read.
+// Releases without DATETIME plan such a column as a TIMESTAMP, so it must be read as one.
 func TestPlannedClocks(t *testing.T) {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	defer mem.AssertSize(t, 0)

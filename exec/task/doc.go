@@ -1,68 +1,87 @@
-// Package task runs a stage graph: it makes the operators of each task, joins
-// tasks by links, and makes sure that a query ends whole or not at all.
+// Package task runs a stage graph. It creates the operators of each task, connects the tasks with
+// exchanges, and ensures that a query takes effect completely or not at all.
 //
 // # The path of a batch
 //
-// This is the way of the rows of FROM './visits.csv' FILTER status >= 500 AGGREGATE count(*) AS n BY host INTO './out.csv'
-// in one process. The plan has three stages: scan, filter and first counts; final counts; writing. (A file of one split
-// needs only one.)
+// This section follows the rows of the query below through one process.
 //
-//   - 1: the session plans the statement, for which it opens the file, and runs the graph; engine/run_script.go, engine/run_query.go,
-//     engine/catalog.go
-//   - 2: Graph makes exchanges and operators, takes over the source that planning opened, starts the tasks, and commits in
-//     the end; exec/task/run_graph.go, exec/task/run_part.go, engine/places/session_opener.go
-//   - 3: a goroutine beside each scanning task takes the next split and reads ahead, three batches at most;
-//     exec/task/leaf.go, exec/task/splits.go, exec/task/split_queue.go
-//   - 4: its reader loads the bytes and finds rows and fields: regular rows many at a time, the others one by one;
-//     connect/scan/reader.go, connect/scan/chunks.go, connect/csv/masks.go, resolve_quotes.go, even_rows.go and walker.go
-//     beside it
-//   - 5: the reader has the fields made into Arrow columns, and these are a batch. It gets the number of its split, by which
-//     file order can be restored; connect/column/column_set.go, exec/task/splits.go
-//   - 6: the task pushes the batch through the filter, which selects rows, and into the first aggregate, which counts them;
-//     then it releases the batch; exec/task/task.go, exec/operators/filter.go, exec/operators/aggregate.go
-//   - 7: at the end of the input, or sooner if there are many, the groups travel on as batches. The hash of its key decides
-//     which task gets a group; exec/operators/aggregate.go (Finish), exec/exchange/send.go, exec/exchange/pipe.go,
-//     exec/exchange/receive.go
-//   - 8: there the counts of each group are added up. A second exchange brings the results to the one task that writes;
-//     exec/operators/aggregate.go
-//   - 9: the sink, made by the path's ending, encodes them into a temporary file in the folder of the target;
-//     exec/operators/sink.go, engine/places/sinks.go, connect/write/sink.go, connect/csv/encode.go, connect/local/create.go
-//   - 10: when all tasks have succeeded, what is left in memory is written, and the file gets its name;
-//     exec/task/run_part.go, connect/write/sink.go and connect/local/create.go (Commit)
+//	FROM './visits.csv' FILTER status >= 500
+//	AGGREGATE count(*) AS n BY host INTO './out.csv'
 //
-// Without INTO the last steps are exec/operators/result.go, engine/statement_result.go, and terminal/render, which prints.
+// The plan has three stages: scan, filter and partial counts; final counts; and writing. A file
+// with a single split needs only one stage.
 //
-// On a cluster, cluster/queryclient/run_query.go sends the graph to a server. The servers read only the store, so a local
-// source is refused. Batches travel between them as frames: cluster/link/pair_sender.go, exec/exchange/frame/encoder.go,
-// cluster/link/receiver.go. Files of the store are written through engine/places/store_place.go. In one process they appear
-// through engine/places/store_transaction.go, on a cluster by the gateway's JobCommit (cluster/queryjobs/finish_job.go).
+//   - The session plans the statement, which opens the file, and runs the graph
+//     (engine/run_script.go, engine/run_query.go, engine/catalog.go).
+//   - RunGraph creates the exchanges and operators, takes over the source that planning opened,
+//     starts the tasks, and finally commits (exec/task/run_graph.go, exec/task/run_part.go,
+//     engine/places/session_opener.go).
+//   - A goroutine for each scanning task claims the next split and reads up to three batches ahead
+//     (exec/task/leaf.go, exec/task/splits.go, exec/task/split_queue.go).
+//   - Its reader loads the bytes and finds the rows and fields. Regular rows are processed in bulk,
+//     and the others one at a time (connect/scan/reader.go, connect/scan/chunks.go, and masks.go,
+//     resolve_quotes.go, even_rows.go and walker.go in connect/csv).
+//   - The reader converts the fields to Arrow columns, which form a batch. The batch is tagged with
+//     its split number, so that file order can be restored (connect/column/column_set.go,
+//     exec/task/splits.go).
+//   - The task pushes the batch through the filter, which selects rows, and into the partial
+//     aggregate, which counts them. It then releases the batch (exec/task/task.go,
+//     exec/operators/filter.go, exec/operators/aggregate.go).
+//   - At the end of the input, or earlier if there are many groups, the groups are sent on as
+//     batches. The hash of a group's key determines which task receives it (Finish in
+//     exec/operators/aggregate.go, and send.go, pipe.go and receive.go in exec/exchange).
+//   - The receiving task adds up the counts of each group. A second exchange sends the results to
+//     the single writing task (exec/operators/aggregate.go).
+//   - The sink, chosen by the path's extension, encodes the rows into a temporary file in the
+//     target's directory (exec/operators/sink.go, engine/places/sinks.go, connect/write/sink.go,
+//     connect/csv/encode.go, connect/local/create.go).
+//   - When all tasks have succeeded, the buffered data is flushed and the file is renamed into
+//     place (exec/task/run_part.go, and Commit in connect/write/sink.go and
+//     connect/local/create.go).
 //
-// # The order of a file
+// Without INTO, the last steps are exec/operators/result.go, engine/statement_result.go and
+// terminal/render, which prints the rows.
 //
-// Only SORT defines an order, but a FILTER over a file is expected to keep the file's, as grep does. The plan notes for each
-// stream whether its rows still have file order; if so, the last exchange is gather by split. The splits of a scan are
-// handed out in order, each to the task that asks, and tasks mark where a split begins and ends. The gather waits until it
-// knows the next message of every task, and takes the one with the lowest split; tasks that are ahead wait on their bounded
-// channels. This cannot deadlock, since the task with the lowest split never waits; with several gathers behind one scan
-// (TEE INTO) neither, as each sees the marks even where a filter drops all rows.
+// On a cluster, cluster/queryclient/run_query.go sends the graph to a server. Servers do not read
+// local files, so a local source is rejected. Batches are sent between servers as frames
+// (cluster/link/pair_sender.go, exec/exchange/frame/encoder.go, cluster/link/receiver.go). Stored
+// files are written through engine/places/store_place.go. They are committed by
+// engine/places/store_transaction.go in a single process, and by the gateway's JobCommit on a
+// cluster (cluster/queryjobs/finish_job.go).
 //
-// Aggregates that depend on order (first, and string_agg and list without ORDER BY) get their rows the same way, in one
-// task: slower, but the answer is always the same.
+// # File order
 //
-// Stable sorts. Where rows still have file order, Position numbers them (split, row) before the sort, the merge compares
-// that number last, and a projection drops it.
+// Only SORT defines an order, but users expect a FILTER over a file to preserve the file's order,
+// as grep does. The plan records whether each stream is still in file order. If it is, the last
+// exchange is a gather by split.
 //
-// # All or nothing
+// Tasks claim the splits of a scan in order, and mark the start and end of each split. The gather
+// waits for the next message from every task and takes the one with the lowest split. Tasks that
+// are ahead block on their bounded channels. This cannot deadlock, because the task with the lowest
+// split never blocks. The same holds for several gathers after one scan (TEE INTO), because each
+// gather sees the markers even if a filter drops all rows.
 //
-// Sinks write beside their targets, and nothing is visible until every task has succeeded. An error or Ctrl-C anywhere drops
-// it all. places.SessionOpener then commits in this order:
+// Order-dependent aggregates (first, and string_agg and list without ORDER BY) receive their rows
+// the same way, in a single task. This is slower but deterministic.
 //
-//  1. Files of the disk are synced and locked, and those that the query has read must still be the same
-//     (connect/local/transaction.go). A load that was overtaken is planned and run again (engine/replan.go).
-//  2. Files of the store appear, all of a query in one log entry. They too must be what the query has read.
-//  3. Files of the disk get their names. Of several there is a journal in the folder that they have in common
-//     (connect/local/journal.go): if the process is killed, the next reader or writer below that folder goes on with it.
+// Sorts are stable. If the rows are still in file order, Position numbers them by split and row
+// before the sort, the merge uses that number as the last key, and a projection drops it.
 //
-// Readers open all files of a pattern as they are at one moment (connect/local/snapshot.go). Several tasks can write one
-// file of the store (connect.Joint).
+// # Atomicity
+//
+// Sinks write to temporary files next to their targets, and nothing is visible until every task has
+// succeeded. An error or Ctrl-C discards everything. On success, places.SessionOpener commits in
+// this order:
+//
+//   - Local files are synced and locked, and those that the query has read must be unchanged
+//     (connect/local/transaction.go). After a conflict with another writer, the query is replanned
+//     and run again (engine/replan.go).
+//   - All stored files of the query are committed in one log entry. Those that the query has read
+//     must be unchanged too.
+//   - Local files are renamed into place. If there are several, a journal is written to their
+//     common directory (connect/local/journal.go). If the process is killed, the next reader or
+//     writer under that directory completes the renames.
+//
+// Readers open all files of a glob as a consistent snapshot (connect/local/snapshot.go). Several
+// tasks can write one stored file in parallel (connect.JointTarget).
 package task

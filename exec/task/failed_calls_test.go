@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// failingOpener has a source of numbers whose calls may fail.
+// failingOpener opens a source of numbers with fault injection.
 type failingOpener struct {
 	opener
 	open, closeReader, newSink error
@@ -49,7 +49,7 @@ type failingReader struct {
 
 func (r failingReader) Close() error { return r.close }
 
-// TestFailedCallsOfOpener: a query ends with the error of its source or its sink.
+// A query returns the errors of its source and its sink.
 func TestFailedCallsOfOpener(t *testing.T) {
 	for name, o := range map[string]failingOpener{"a split": {open: errShut}, "the end of a reader": {closeReader: errShut}, "the sink": {newSink: errShut}} {
 		o.opener = opener{&numbers{splits: 2}, &memorySink{}}
@@ -61,7 +61,7 @@ func TestFailedCallsOfOpener(t *testing.T) {
 	}
 }
 
-// TestSplitCannotBeReadAgain: a split that cannot be opened for a second time is an error, also for parts of its columns.
+// A failure to reopen a split is an error, including when reading nested fields.
 func TestSplitCannotBeReadAgain(t *testing.T) {
 	for _, src := range []connect.Source{shut{}, partSource{shut{}}} {
 		l := &rereadLeaf{queue: &splitQueue{source: src, splits: splitsOf(1)}, splits: []int{0}, stats: &Stats{}}
@@ -71,7 +71,7 @@ func TestSplitCannotBeReadAgain(t *testing.T) {
 	}
 }
 
-// TestWrongGraphDoesNotStart: a graph is checked before anything of it is opened.
+// A graph is validated before anything is opened.
 func TestWrongGraphDoesNotStart(t *testing.T) {
 	g := pipeline(1, nil, &dag.Result{Columns: []int{7}})
 	if r, err := Start(t.Context(), g, Part{}, runtimeFor(t, opener{source: &numbers{}}, nil), &Stats{}); r != nil || err == nil {
@@ -79,7 +79,7 @@ func TestWrongGraphDoesNotStart(t *testing.T) {
 	}
 }
 
-// fixedSplits hands out the same splits each time.
+// fixedSplits always returns the same splits.
 type fixedSplits struct {
 	Splits
 	list []int
@@ -92,10 +92,10 @@ func (fixedSplits) End(int) {}
 
 func (s fixedSplits) UnclaimedBefore(context.Context, int) ([]int, error) { return s.list, nil }
 
-// TestSplitsOfAnotherSource: a server that has found more splits than this one is not believed.
+// An out-of-range split index from another server is rejected.
 func TestSplitsOfAnotherSource(t *testing.T) {
 	for _, split := range []int{-1, 3, 4} {
-		q := &splitQueue{splits: splitsOf(3), hand: fixedSplits{list: []int{split}}}
+		q := &splitQueue{splits: splitsOf(3), assigner: fixedSplits{list: []int{split}}}
 		want := fmt.Sprintf("split %d of a source of 3: it changed while it was read", split)
 		if _, err := q.claimNextSplit(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, without %q", err, want)
@@ -103,7 +103,7 @@ func TestSplitsOfAnotherSource(t *testing.T) {
 	}
 }
 
-// TestNothingIsReadAgain: the search for an earlier error reads no later split, and runs no program a second time.
+// The search for an earlier error reads no later splits and never reruns a program.
 func TestNothingIsReadAgain(t *testing.T) {
 	scan := pipeline(1, nil, toSink).Stages[0].Ops[0].Spec
 	for name, tc := range map[string]struct {
@@ -111,7 +111,7 @@ func TestNothingIsReadAgain(t *testing.T) {
 		left  []int
 	}{"other splits": {chain(scan), []int{-1, 1, 2}}, "a program": {chain(scan, &dag.Exec{}), []int{0}}} {
 		src := &numbers{splits: 3}
-		q := &splitQueue{source: src, splits: splitsOf(3), hand: fixedSplits{list: tc.left}}
+		q := &splitQueue{source: src, splits: splitsOf(3), assigner: fixedSplits{list: tc.left}}
 		r := &execution{rt: runtimeFor(t, opener{source: src}, nil), stats: &Stats{}, queues: []map[int]*splitQueue{{0: q}}}
 		r.env = r.rt.Env
 		if err := r.firstRowError(t.Context(), &rowError{stage: tc.stage, queue: q, split: 1, err: errShut}); !errors.Is(err, errShut) || src.opened.Load() > 0 {

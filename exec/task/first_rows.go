@@ -11,14 +11,16 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// downstreamOperator is an operator behind another one, whose columns it knows by their place.
+// A downstreamOperator is an operator reached by following the output of a starting operator. It
+// tracks how its input columns map to the columns of that starting operator.
 type downstreamOperator struct {
 	stage *dag.Stage
 	at    int
-	from  []int // for each column that of the first operator, or -1; nil: they are the same
+	from  []int // starting operator's column for each column, or -1; nil if unchanged
 }
 
-// nextOperator returns what follows an operator; ok is false if its rows go to several places, or lose their order.
+// nextOperator returns the operator that consumes a's output. ok is false if the rows go to several
+// consumers or lose their order.
 func (r *execution) nextOperator(a downstreamOperator) (next downstreamOperator, ok bool) {
 	for i, o := range a.stage.Ops {
 		if slices.Contains(o.Inputs, a.at) {
@@ -38,7 +40,7 @@ func (r *execution) nextOperator(a downstreamOperator) (next downstreamOperator,
 	return downstreamOperator{}, false
 }
 
-// nextButProjections returns what follows an operator, but for projections.
+// nextButProjections returns the next downstream operator, skipping projections.
 func (r *execution) nextButProjections(st *dag.Stage, at int) (downstreamOperator, bool) {
 	next, ok := r.nextOperator(downstreamOperator{stage: st, at: at})
 	for ok {
@@ -52,7 +54,7 @@ func (r *execution) nextButProjections(st *dag.Stage, at int) (downstreamOperato
 	return downstreamOperator{}, false
 }
 
-// columnOf returns which column of the first operator an expression is, or -1.
+// columnOf returns the column of the starting operator that e refers to, or -1.
 func (a downstreamOperator) columnOf(e expr.Expr) int {
 	c, ok := e.(*expr.Column)
 	if !ok {
@@ -65,13 +67,14 @@ func (a downstreamOperator) positionOf(column int) int {
 	if a.from == nil {
 		return column
 	}
-	if column >= len(a.from) { // Position has added it
+	if column >= len(a.from) { // added by Position
 		return -1
 	}
 	return a.from[column]
 }
 
-// passedColumns are the columns that a projection behind the first operator hands on.
+// passedColumns maps each output column of a projection to a column of the starting operator, or to
+// -1.
 func (a downstreamOperator) passedColumns(p *dag.Project) []int {
 	from := make([]int, len(p.Exprs))
 	for i, e := range p.Exprs {
@@ -80,7 +83,8 @@ func (a downstreamOperator) passedColumns(p *dag.Project) []int {
 	return from
 }
 
-// newSort makes the operator of a sort. Where LIMIT … BY or DISTINCT ON follows, it need not sort all rows.
+// newSort creates a sort operator. If LIMIT … BY or DISTINCT ON follows, the operator drops
+// unneeded rows before sorting.
 func (r *execution) newSort(st *dag.Stage, at int, s *dag.Sort) op.Operator {
 	sort := operators.NewSort(s.Keys)
 	next, ok := r.nextButProjections(st, at)
@@ -100,7 +104,8 @@ func (r *execution) newSort(st *dag.Stage, at int, s *dag.Sort) op.Operator {
 	return operators.KeepFirstRows(sort, operators.FirstRowsSpec{By: by, Keys: s.Keys, Most: max(d.Most, 1) + d.Skip})
 }
 
-// newWindow makes the operator of a window. Where only the first rows of each partition are wanted, by their number or rank, it need not hold the others.
+// newWindow creates a window operator. If a filter on row_number or rank keeps only the first rows
+// of each partition, the operator drops the other rows early.
 func (r *execution) newWindow(st *dag.Stage, at int, s *dag.Window) op.Operator {
 	w := window.New(s)
 	if slices.ContainsFunc(s.Items, func(it dag.WindowItem) bool { return it.Fn != "row_number" && it.Fn != "rank" }) {
@@ -122,7 +127,8 @@ func (r *execution) newWindow(st *dag.Stage, at int, s *dag.Window) op.Operator 
 	return w
 }
 
-// upperLimitOf returns the column that a condition compares with a whole number, and the most that it lets through; nil: it does something else.
+// upperLimitOf returns the column that a condition bounds from above by an integer constant, and
+// the greatest value that passes. column is nil for any other condition.
 func upperLimitOf(e expr.Expr) (column *expr.Column, limit int64) {
 	c, ok := e.(*expr.Call)
 	if !ok || len(c.Args) != 2 {

@@ -7,14 +7,13 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestUpperLimitOf finds how many first rows a condition on their number lets through.
 func TestUpperLimitOf(t *testing.T) {
 	column := &expr.Column{ID: 3, Name: "n", T: types.INT}
 	five, half := expr.Constant(int64(5)), expr.Constant(5.5)
 	for _, c := range []struct {
 		fn    string
 		args  []expr.Expr
-		limit int64 // 0: it sets none
+		limit int64 // 0 if the condition sets no limit
 	}{
 		{"<", []expr.Expr{column, five}, 4}, {"<=", []expr.Expr{column, five}, 5}, {"=", []expr.Expr{column, five}, 5},
 		{">", []expr.Expr{column, five}, 0}, {">=", []expr.Expr{column, five}, 0}, {"<>", []expr.Expr{column, five}, 0},

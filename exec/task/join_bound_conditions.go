@@ -10,9 +10,10 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// boundConditions returns conditions for a scan that are found as the query runs. Rows that go to a top-k must not come after all that it holds, and the keys
-// of those that go to a join must lie between the least and the greatest of its build side. The operators get the bounds from r. first is the bound of a
-// top-k; nil: there is none.
+// boundConditions returns the scan conditions whose values are determined at run time. Rows that
+// feed a top-k must not sort after its worst row, and the keys of rows that probe a join must be
+// within the range of its build side. The bounds are registered in r for the operators to update.
+// first is the top-k bound, or nil.
 func (r *execution) boundConditions(st *dag.Stage, at int, s *dag.Scan) (where []connect.Condition, first *topKBound) {
 	sole := s.Filter == nil
 	a, ok := r.nextOperator(downstreamOperator{stage: st, at: at})
@@ -60,7 +61,7 @@ func (r *execution) boundConditions(st *dag.Stage, at int, s *dag.Scan) (where [
 // joinKeyConditions returns the conditions for the integer keys of a join whose probe side is a scan.
 func (r *execution) joinKeyConditions(a downstreamOperator, j *dag.Join, s *dag.Scan) (where []connect.Condition) {
 	if j.Kind != dag.InnerJoin && j.Kind != dag.SemiJoin && j.Kind != dag.RightJoin {
-		return nil // it yields probe rows without a partner
+		return nil // the join emits unmatched probe rows
 	}
 	at := operatorID{a.stage.ID, a.at}
 	for i, k := range j.Probe {
@@ -79,7 +80,7 @@ func (r *execution) joinKeyConditions(a downstreamOperator, j *dag.Join, s *dag.
 	return where
 }
 
-// canBeBound tells whether TopK makes a bound of values of a type.
+// canBeBound reports whether TopK can publish a bound for values of type t.
 func canBeBound(t types.Type) bool {
 	return t.IsInt() || t.IsFloat() || t.IsTemporal() || t.Kind == types.String
 }

@@ -7,10 +7,11 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// operatorID is an operator of a stage.
+// An operatorID identifies an operator by its stage and index.
 type operatorID struct{ stage, op int }
 
-// newJoin makes the operator of a join. Where every task gets the whole build side, those of this process share it, in memory; a retry has its own.
+// newJoin creates a join operator. If the build side is broadcast, the tasks in this process share
+// one in-memory copy. A retry builds a separate copy.
 func (r *execution) newJoin(st *dag.Stage, op int, s *dag.Join, isRetry bool) *join.Join {
 	at := operatorID{st.ID, op}
 	together := !isRetry && !s.In && !s.Kind.KeepsBuild() && s.ParseRange() == nil && r.receivesBroadcast(st, st.Ops[op].Inputs[1])
@@ -29,12 +30,13 @@ func (r *execution) newJoin(st *dag.Stage, op int, s *dag.Join, isRetry bool) *j
 	return j
 }
 
-// receivesBroadcast reports whether an operator of a stage receives what all tasks of it get.
+// receivesBroadcast reports whether an operator is the receiver of a broadcast exchange.
 func (r *execution) receivesBroadcast(st *dag.Stage, at int) bool {
 	return r.isEndOfExchange(st, at, dag.Broadcast)
 }
 
-// isHashPartitioned reports whether the rows of an operator were divided among tasks by their hash, and have no order that the next stage relies on.
+// isHashPartitioned reports whether an operator's rows come from a hash exchange, and the next
+// stage does not rely on their order.
 func (r *execution) isHashPartitioned(st *dag.Stage, at int) bool {
 	if slices.ContainsFunc(st.Outputs, func(e dag.Edge) bool { return e.Kind == dag.Merge || e.Kind == dag.BySplit }) {
 		return false
@@ -45,7 +47,7 @@ func (r *execution) isHashPartitioned(st *dag.Stage, at int) bool {
 	return r.isEndOfExchange(st, at, dag.Hash)
 }
 
-// isEndOfExchange reports whether an operator is the end of an exchange of that kind.
+// isEndOfExchange reports whether an operator is the receiver of an exchange of the given kind.
 func (r *execution) isEndOfExchange(st *dag.Stage, at int, kind dag.Kind) bool {
 	from, ok := st.Ops[at].Spec.(*dag.Receive)
 	return ok && r.edges[from.Edge].Kind() == kind

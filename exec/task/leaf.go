@@ -23,7 +23,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// leaf is where a task's rows come from. next gives the next message, or io.EOF.
+// A leaf is a source of a task's rows. next returns the next message, or io.EOF.
 type leaf interface {
 	next(ctx context.Context) (exchange.Message, error)
 	close() error
@@ -32,7 +32,7 @@ type leaf interface {
 // rangeLeaf yields the numbers of range().
 type rangeLeaf struct {
 	at, to, step int64
-	closed       bool // to is one of the numbers
+	closed       bool // the range includes to
 	columns      int
 	mem          memory.Allocator
 	stats        *Stats
@@ -64,7 +64,7 @@ func (l *rangeLeaf) next(ctx context.Context) (exchange.Message, error) {
 	return exchange.Message{Batch: b, Split: -1}, nil
 }
 
-// nextBatchSize is how many numbers the next batch has.
+// nextBatchSize returns the number of values in the next batch.
 func (l *rangeLeaf) nextBatchSize() int {
 	from, to, step := uint64(l.at), uint64(l.to), uint64(l.step)
 	behind := l.at > l.to
@@ -84,7 +84,7 @@ func (l *rangeLeaf) nextBatchSize() int {
 
 func (*rangeLeaf) close() error { return nil }
 
-// valuesLeaf yields rows without columns, or nothing.
+// valuesLeaf yields a given number of rows without columns, which may be zero.
 type valuesLeaf struct {
 	rows      int64
 	batchRows int
@@ -110,7 +110,7 @@ func (l *valuesLeaf) next(ctx context.Context) (exchange.Message, error) {
 
 func (*valuesLeaf) close() error { return nil }
 
-// listingLeaf yields rows that travelled with the graph.
+// listingLeaf yields rows that are embedded in the graph.
 type listingLeaf struct {
 	spec      *dag.Listing
 	batchRows int
@@ -133,10 +133,12 @@ func (l *listingLeaf) next(ctx context.Context) (exchange.Message, error) {
 
 func (*listingLeaf) close() error { return nil }
 
-// receiveLeaf yields what arrives over an edge.
+// receiveLeaf yields the messages that arrive over an edge.
 type receiveLeaf struct{ from exchange.Receiver }
 
-// next does not take the end of an edge for that of the rows once the tasks are stopped: a task that fails or is stopped lets go of its edges, and by then ctx has ended.
+// next returns the context's cause instead of io.EOF if the query was canceled. A task that fails
+// or is stopped closes its edges after ctx is canceled, which must not be mistaken for the end of
+// the rows.
 func (l *receiveLeaf) next(ctx context.Context) (exchange.Message, error) {
 	m, err := l.from.Next(ctx)
 	if errors.Is(err, io.EOF) && ctx.Err() != nil {
@@ -150,13 +152,13 @@ func (l *receiveLeaf) close() error {
 	return nil
 }
 
-// asyncLeaf runs a leaf that may block (on a disk) in a goroutine of its own.
+// An asyncLeaf runs a leaf that may block on I/O in a separate goroutine.
 type asyncLeaf struct {
 	inner  leaf
 	ch     chan asyncMessage
 	cancel context.CancelFunc
 	ended  chan struct{}
-	over   bool // its end, or an error, has come; of the task
+	over   bool // EOF or an error was received; used only by the task
 }
 
 type asyncMessage struct {
@@ -164,7 +166,7 @@ type asyncMessage struct {
 	err error
 }
 
-// asyncBatches is how many batches a reader is ahead of its task.
+// asyncBatches is the number of batches that a reader queues ahead of its task.
 const asyncBatches = 2
 
 func readAsync(ctx context.Context, inner leaf) *asyncLeaf {
@@ -199,7 +201,8 @@ func (p *asyncLeaf) run(ctx context.Context) {
 	}
 }
 
-// recoverPanic turns a panic into an error: a broken file must not end the process.
+// recoverPanic calls next and converts a panic into an error, so that a corrupt file cannot crash
+// the process.
 func recoverPanic(ctx context.Context, next func(context.Context) (exchange.Message, error)) (m exchange.Message, err error) {
 	defer func() {
 		if r := recover(); r != nil {
@@ -209,18 +212,19 @@ func recoverPanic(ctx context.Context, next func(context.Context) (exchange.Mess
 	return next(ctx)
 }
 
-// PanicError makes an error of a recovered panic. It must be called where the panic was recovered.
+// PanicError converts a recovered panic into an error. It must be called from the function that
+// recovered, to capture the stack.
 func PanicError(r any) error {
 	return &InternalError{Reason: fmt.Sprint(r), Stack: string(debug.Stack())}
 }
 
-// InternalError is a fault of this program, caught at the edge of a task.
+// An InternalError is a panic that was recovered in a task. It indicates a bug in rainsql.
 type InternalError struct {
 	Reason string
 	Stack  string
 }
 
-// Error has advice for the user; the stack is for the log.
+// Error returns the message for the user. It omits the stack, which is only logged.
 func (e *InternalError) Error() string {
 	return "internal error: " + e.Reason + "; this is a bug, please report it with the query"
 }
@@ -235,7 +239,7 @@ func (p *asyncLeaf) next(ctx context.Context) (exchange.Message, error) {
 	}
 	select {
 	case m, ok := <-p.ch:
-		if !ok && !p.over { // it was given up, which must not be taken for the end of its rows
+		if !ok && !p.over { // the reader was canceled before the end of its rows
 			return exchange.Message{}, cmp.Or(context.Cause(ctx), context.Canceled)
 		}
 		if !ok {

@@ -16,14 +16,15 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestRangeLeaf counts up and down, over more numbers than a batch has, and up to the last ones that there are.
+// TestRangeLeaf covers ascending and descending ranges, ranges longer than a batch, and the limits
+// of int64.
 func TestRangeLeaf(t *testing.T) {
 	const least, most = math.MinInt64, math.MaxInt64
 	for _, c := range []struct {
 		from, to, step int64
 		closed         bool
-		n              int   // how many numbers there are
-		last           int64 // of them
+		n              int   // expected number of values
+		last           int64 // expected last value
 	}{
 		{1, 5, 1, false, 4, 4}, {1, 5, 1, true, 5, 5}, {1, 5, 2, false, 2, 3}, {1, 5, 2, true, 3, 5}, {1, 6, 2, false, 3, 5}, {1, 6, 2, true, 3, 5},
 		{5, 1, -1, false, 4, 2}, {5, 1, -1, true, 5, 1}, {5, 1, -2, false, 2, 3}, {5, 1, -2, true, 3, 1}, {5, 0, -2, false, 3, 1},
@@ -60,7 +61,6 @@ func TestRangeLeaf(t *testing.T) {
 	}
 }
 
-// TestValuesLeaf has rows of NULL, in batches.
 func TestValuesLeaf(t *testing.T) {
 	for _, rows := range []int{0, 1, vec.MaxBatchRows, vec.MaxBatchRows + 1, 3 * vec.MaxBatchRows} {
 		l := &valuesLeaf{batchRows: vec.MaxBatchRows, rows: int64(rows), types: []types.Type{types.INT, types.STRING}, mem: memory.DefaultAllocator}
@@ -82,7 +82,6 @@ func TestValuesLeaf(t *testing.T) {
 	}
 }
 
-// TestListingLeaf has each row of a long listing once.
 func TestListingLeaf(t *testing.T) {
 	spec := &dag.Listing{Schema: one, Chosen: []int{0}}
 	var want, got []int64
@@ -104,7 +103,7 @@ func TestListingLeaf(t *testing.T) {
 	}
 }
 
-// TestLeavesEndWithContext: a leaf that is stopped says so, which is not the end of its rows.
+// A canceled leaf returns the cause instead of io.EOF.
 func TestLeavesEndWithContext(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(errShut)

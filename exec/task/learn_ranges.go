@@ -10,17 +10,19 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// rangeLearner finds between which values the first key of a top-k lies in each split that a task reads, for later queries.
+// A rangeLearner records the value range of a top-k's first key in each split that a task reads,
+// for use by later queries.
 type rangeLearner struct {
 	source connect.RangeLearner
-	column int // of the source
-	at     int // of a batch
+	column int // column index in the source
+	at     int // column index in a batch
 
-	rows        int // of the split
+	rows        int // rows read from the current split
 	least, most int64
 }
 
-// newRangeLearner returns one for a scan; nil: the source remembers nothing, or the readers may leave out rows.
+// newRangeLearner returns a rangeLearner for a scan. It returns nil if the source does not cache
+// ranges or the readers may skip rows.
 func (q *splitQueue) newRangeLearner() *rangeLearner {
 	if q.topK == nil || q.topK.column.Pseudo != "" || q.topK.column.Path != nil || len(q.scan.OneOf) > 0 ||
 		slices.ContainsFunc(q.scan.Where, func(c connect.Condition) bool { _, isBound := c.Value.(*connect.Bound); return !isBound }) {
@@ -37,7 +39,7 @@ func (q *splitQueue) newRangeLearner() *rangeLearner {
 
 func (l *rangeLearner) begin() { l.rows, l.least, l.most = 0, math.MaxInt64, math.MinInt64 }
 
-// add notes the values of a batch.
+// add extends the range with the values of a batch.
 func (l *rangeLearner) add(b *connect.Batch) {
 	l.rows += b.Rows
 	switch a := b.Columns[l.at]; a.DataType().ID() {
@@ -59,7 +61,7 @@ func addRange[T int32 | int64](l *rangeLearner, a arrow.Array, values []T) {
 	}
 }
 
-// end remembers the range of a split that has been read to its end.
+// end stores the range of a split that has been read completely.
 func (l *rangeLearner) end(s connect.Split) {
 	l.source.LearnRange(s, l.column, l.rows, l.least, l.most)
 	l.begin()

@@ -12,8 +12,9 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// withPartColumns returns a source that can make the parts of columns that a scan asks for. Planning asks those for parts whose format
-// has them; what stands between, such as clockTypeSource, may know whole columns only.
+// withPartColumns returns a source that can read the nested fields that a scan requests. The
+// planner requests fields only from formats that support them, but a wrapper such as
+// clockTypeSource may support only whole columns.
 func withPartColumns(src connect.Source, asked []connect.Column) connect.Source {
 	if n, ok := src.(connect.NestedSource); ok && n.CanReadFields() || !slices.ContainsFunc(asked, func(c connect.Column) bool { return c.Type != nil || c.Path != nil }) {
 		return src
@@ -21,7 +22,7 @@ func withPartColumns(src connect.Source, asked []connect.Column) connect.Source 
 	return partSource{src}
 }
 
-// partSource takes parts out of whole columns.
+// A partSource extracts nested fields from whole columns.
 type partSource struct{ connect.Source }
 
 // Open implements connect.Source.
@@ -30,7 +31,7 @@ func (p partSource) Open(ctx context.Context, s connect.Split, scan connect.Scan
 	scan.Columns = make([]connect.Column, len(asked))
 	for i, c := range asked {
 		if c.Path != nil || c.Type != nil && !c.Type.IsNested() {
-			return nil, errkind.Internal.Errorf("internal: the source has no parts of column %d", c.Index)
+			return nil, errkind.Internal.Errorf("internal: the source cannot read fields of column %d", c.Index)
 		}
 		scan.Columns[i] = connect.Column{Index: c.Index, Pseudo: c.Pseudo}
 	}
@@ -65,7 +66,7 @@ func (r partReader) Next() (*connect.Batch, error) {
 	return b, nil
 }
 
-// withoutUnusedFields leaves out the fields that t does not have. The caller releases the result.
+// withoutUnusedFields drops the fields that are not in t. The caller must release the result.
 func withoutUnusedFields(d arrow.ArrayData, whole, t types.Type) arrow.ArrayData {
 	if t.Equal(whole) {
 		d.Retain()

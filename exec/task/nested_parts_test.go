@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestWithParts: a source that is hidden behind another gives the same parts.
+// A wrapped source returns the same nested fields as the original.
 func TestWithParts(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "t.jsonl")
 	rows := `{"a":{"l":[{"x":1,"y":"b"},{"x":2}],"n":5},"c":1}` + "\n" + `{"a":null}` + "\n" + `{"a":{"l":[]}}` + "\n" + `{"a":{"l":[null,{"y":"d"}],"n":7}}`
@@ -59,7 +59,8 @@ func TestWithParts(t *testing.T) {
 	}
 }
 
-// TestPartsThatAreNotMade: a source of whole columns refuses a field, or another type, and does not give the whole column in its place.
+// A source that supports only whole columns rejects a request for a field or a different type,
+// instead of returning the whole column.
 func TestPartsThatAreNotMade(t *testing.T) {
 	for _, c := range []connect.Column{{Path: []string{"a"}}, {Type: &types.STRING}} {
 		asked := []connect.Column{c}

@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// nexmarkLeaf yields generated events: of the blocks, which are their splits, every step-th.
+// nexmarkLeaf yields generated Nexmark events. Each block is a split, and a leaf generates every
+// step-th block.
 type nexmarkLeaf struct {
 	spec  *dag.Nexmark
 	block int
@@ -21,7 +22,7 @@ type nexmarkLeaf struct {
 	stats *Stats
 
 	begun bool
-	done  int64 // rows of the block
+	done  int64 // rows generated from the current block
 }
 
 func (l *nexmarkLeaf) next(ctx context.Context) (exchange.Message, error) {

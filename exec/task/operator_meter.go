@@ -13,19 +13,19 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// Meter counts what passes one operator of a stage, over all of its tasks.
+// A Meter holds the statistics of one operator of a stage, summed over all of its tasks.
 type Meter struct {
-	Read  atomic.Int64 // rows that it took
-	Rows  atomic.Int64 // rows that it yielded, or took if it is the last of all
-	Bytes atomic.Int64 // of those rows, about: what their values hold, wherever it lies
-	Nanos atomic.Int64 // time in the operator, not in those that it feeds, nor waiting for other tasks
+	Read  atomic.Int64 // input rows
+	Rows  atomic.Int64 // output rows, or input rows for the final operator
+	Bytes atomic.Int64 // approximate logical size of Rows
+	Nanos atomic.Int64 // time in this operator, excluding downstream operators and waits
 }
 
-// Report is the meters of a run, by stage.
+// A Report holds the meters of a run, by stage.
 type Report struct {
-	Ops   [][]*Meter   // as the stage's operators
-	Edges [][]*Meter   // as its outputs: what was sent, and the time it took to divide and to copy it
-	Tasks []TaskOnNode // where the graph ran on several servers: each task, by stage
+	Ops   [][]*Meter   // indexed like the stage's operators
+	Edges [][]*Meter   // indexed like the stage's outputs; the time is for partitioning and copying
+	Tasks []TaskOnNode // per-task statistics of a cluster run, ordered by stage
 }
 
 // TaskOnNode is a task and the server that ran it.
@@ -34,7 +34,7 @@ type TaskOnNode struct {
 	TaskCount
 }
 
-// NewReport returns meters for all that there is to measure in a graph.
+// NewReport returns a Report with a meter for every operator and edge of a graph.
 func NewReport(g *dag.Graph) *Report {
 	meters := func(n int) []*Meter {
 		list := make([]*Meter, n)
@@ -51,7 +51,7 @@ func NewReport(g *dag.Graph) *Report {
 	return r
 }
 
-// opMeter is the meter of an operator, nil if nothing is measured.
+// opMeter returns the meter of an operator, or nil if measurement is disabled.
 func (r *Report) opMeter(stage, at int) *Meter {
 	if r == nil {
 		return nil
@@ -59,7 +59,7 @@ func (r *Report) opMeter(stage, at int) *Meter {
 	return r.Ops[stage][at]
 }
 
-// edgeMeters are the meters of a stage's outputs, nil if nothing is measured.
+// edgeMeters returns the meters of a stage's outputs, or nil if measurement is disabled.
 func (r *Report) edgeMeters(stage int) []*Meter {
 	if r == nil {
 		return nil
@@ -67,7 +67,7 @@ func (r *Report) edgeMeters(stage int) []*Meter {
 	return r.Edges[stage]
 }
 
-// countBatch counts a batch that goes on. A nil Meter counts nothing.
+// countBatch counts an output batch. It does nothing on a nil Meter.
 func (m *Meter) countBatch(b *op.Batch) {
 	if m != nil {
 		m.Rows.Add(int64(b.Len()))
@@ -75,12 +75,11 @@ func (m *Meter) countBatch(b *op.Batch) {
 	}
 }
 
-// stepClock is the time that a task has spent, while a step of it is measured, in
-// the steps that that one called, and waiting for other tasks: it is no time of
-// the step's own.
+// A stepClock accumulates the time that must be excluded from the step being measured: time spent
+// in downstream steps and waiting for other tasks.
 type stepClock struct{ exchange.WaitTime }
 
-// measure measures f as own time of a step; m nil measures nothing.
+// measure runs f and adds its exclusive time to m. m may be nil.
 func (c *stepClock) measure(m *Meter, f func() error) error {
 	if m == nil {
 		return f()
@@ -95,13 +94,13 @@ func (c *stepClock) measure(m *Meter, f func() error) error {
 	return err
 }
 
-// timedLeaf is a leaf whose work is measured, wherever it runs.
+// A timedLeaf measures the time spent in a leaf, on whichever goroutine it runs.
 type timedLeaf struct {
 	leaf
 	meter *Meter
 }
 
-// withMeter wraps a leaf that works for its rows.
+// withMeter wraps l in a timedLeaf, unless m is nil.
 func withMeter(l leaf, m *Meter) leaf {
 	if m == nil {
 		return l
@@ -118,8 +117,8 @@ func (l *timedLeaf) next(ctx context.Context) (m exchange.Message, err error) {
 	return m, err
 }
 
-// batchBytes is about how many bytes the values of a batch hold: those of its rows
-// that count, with text at its length even where rows share it.
+// batchBytes estimates the logical size of a batch's selected rows. Strings count at their full
+// length even if rows share them.
 func batchBytes(b *op.Batch) int64 {
 	if b.Rows == 0 {
 		return 0

@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 )
 
-// The time of an operator is its own: what those behind it take is theirs, so
-// that all of them together are no more than what has passed.
+// An operator's time excludes its downstream operators, so the sum of all times cannot exceed the
+// elapsed time.
 func TestOwnTime(t *testing.T) {
 	watch := &stepClock{}
 	meters := make([]*Meter, 5)
@@ -27,7 +27,7 @@ func TestOwnTime(t *testing.T) {
 	begin := time.Now()
 	var push func(at int) error
 	push = func(at int) error {
-		if at == len(meters) { // as what waits for another task
+		if at == len(meters) { // simulate waiting for another task
 			begin := time.Now()
 			work()
 			watch.Spent += time.Since(begin)
@@ -38,7 +38,7 @@ func TestOwnTime(t *testing.T) {
 			if err := push(at + 1); err != nil {
 				return err
 			}
-			return push(at + 1) // an operator may yield twice
+			return push(at + 1) // an operator may emit several batches
 		})
 	}
 	if err := push(0); err != nil {
@@ -84,7 +84,7 @@ func TestSize(t *testing.T) {
 		{make(arrow.FixedWidthTypes.Boolean, `[true, false, true, true, true, true, true, true]`), nil, 1},
 		{make(texts, `["a", null, "a text that is not held within its view"]`), nil, 40},
 		{make(texts, `[]`), nil, 0},
-		{make(words, `["abcd", "abcd", "abcd"]`), nil, 12}, // each row has the word
+		{make(words, `["abcd", "abcd", "abcd"]`), nil, 12}, // the shared value counts for each row
 		{make(arrow.ListOf(arrow.PrimitiveTypes.Int64), `[[1, 2], [], null, [3]]`), nil, 24},
 		{make(arrow.StructOf(arrow.Field{Name: "x", Type: arrow.PrimitiveTypes.Int64, Nullable: true}, arrow.Field{Name: "y", Type: texts, Nullable: true}),
 			`[{"x": 1, "y": "abc"}, {"x": 2, "y": "d"}]`), nil, 20},

@@ -14,9 +14,9 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// readerConditions returns what of a scan's filter a reader can use to leave out what
-// the filter would drop: its conjuncts that compare a stored column with a
-// constant. The filter itself still sees every row that comes.
+// readerConditions returns the conjuncts of a scan's filter that compare a stored column with a
+// constant. A reader can use them to skip data. The filter is still applied to every row that the
+// reader returns.
 func readerConditions(s *dag.Scan) []connect.Condition {
 	if s.Filter == nil {
 		return nil
@@ -32,7 +32,8 @@ func readerConditions(s *dag.Scan) []connect.Condition {
 	return out
 }
 
-// readerAlternatives are the conjuncts that a stored text column has one of some constants.
+// readerAlternatives returns the conjuncts that test a stored string column against an IN list of
+// constants.
 func readerAlternatives(s *dag.Scan) (list []connect.OneOf) {
 	if s.Filter == nil {
 		return nil
@@ -61,7 +62,7 @@ func readerAlternatives(s *dag.Scan) (list []connect.OneOf) {
 	return list
 }
 
-// conjuncts are the parts of a condition that must all hold.
+// conjuncts splits a condition at its top-level AND.
 func conjuncts(cond expr.Expr) []expr.Expr {
 	if l, ok := cond.(*expr.Logic); ok && !l.Or {
 		return l.Args
@@ -74,7 +75,7 @@ var comparisons = map[string]connect.Comparison{
 	"is_null": connect.IsNull, "is_not_null": connect.NotNull,
 }
 
-// mirroredComparisons is a comparison with its sides exchanged.
+// mirroredComparisons maps each comparison to its equivalent with the operands swapped.
 var mirroredComparisons = map[connect.Comparison]connect.Comparison{
 	connect.Equal: connect.Equal, connect.Less: connect.Greater, connect.LessEqual: connect.GreaterEqual,
 	connect.Greater: connect.Less, connect.GreaterEqual: connect.LessEqual,
@@ -105,7 +106,8 @@ func readerCondition(c *expr.Call, s *dag.Scan) (connect.Condition, bool) {
 	return connect.Condition{Index: at, Op: op, Value: v}, ok
 }
 
-// textCondition is the condition for a text that must be somewhere in the values of a column.
+// textCondition returns a condition for a substring that every matching value of a column must
+// contain.
 func textCondition(c *expr.Call, s *dag.Scan) (connect.Condition, bool) {
 	at, ok := storedColumn(c.Args[0], s)
 	lit, isLiteral := c.Args[1].(*expr.Literal)
@@ -126,8 +128,8 @@ func textCondition(c *expr.Call, s *dag.Scan) (connect.Condition, bool) {
 	return connect.Condition{Index: at, Op: connect.Contains, Value: sought}, sought != ""
 }
 
-// storedColumn returns which column of the file an expression is, as it is or widened
-// without a change of its value.
+// storedColumn returns the index of the file column that e refers to, either directly or through a
+// lossless widening cast.
 func storedColumn(e expr.Expr, s *dag.Scan) (int, bool) {
 	if c, ok := e.(*expr.Cast); ok {
 		from, to := c.Arg.Type(), c.T
@@ -143,7 +145,8 @@ func storedColumn(e expr.Expr, s *dag.Scan) (int, bool) {
 	return s.Columns[c.ID].Index, true
 }
 
-// conditionValue returns a constant in the form that connect.Condition has for a column.
+// conditionValue converts a constant to the form that connect.Condition uses for a column of the
+// given type.
 func conditionValue(lit *expr.Literal, column types.Type) (any, bool) {
 	switch v := lit.Value.(type) {
 	case int64:

@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// TestReaderConditions: a reader is told only conditions that hold for the values of a stored column as they are. It leaves out rows by them.
+// Readers skip rows based on these conditions, so they must get only conditions that apply directly
+// to a stored column's values.
 func TestReaderConditions(t *testing.T) {
 	stored := types.Schema{
 		{Name: "s", Type: types.STRING}, {Name: "f", Type: types.Type{Kind: types.Float32}}, {Name: "ok", Type: types.BOOL}, {Name: "b", Type: types.BYTES},

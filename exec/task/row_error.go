@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// rowError is an error about rows of a split: the reader could not make sense
-// of them, or an expression failed on one.
+// A rowError is an error caused by the rows of a split. Either the reader could not parse them, or
+// an expression failed on one of them.
 type rowError struct {
 	stage *dag.Stage
 	queue *splitQueue
@@ -23,13 +23,12 @@ type rowError struct {
 func (e *rowError) Error() string { return e.err.Error() }
 func (e *rowError) Unwrap() error { return e.err }
 
-// asRowError marks an error as one about the rows of a split that n scans. An error
-// that only means that the query has ended is left as it is.
+// asRowError attributes err to a split that n scans. It returns cancellation errors unchanged.
 func (t *task) asRowError(ctx context.Context, n *opNode, split int, err error) error {
 	var fault *rowError
 	switch {
 	case err == nil, n.queue == nil, ctx.Err() != nil, errors.As(err, new(*connect.ProgramError)):
-		return err // what an external program does is not done again
+		return err // external programs must not be run again
 	case !errors.As(err, &fault):
 		fault = &rowError{split: split, err: err}
 	}
@@ -37,10 +36,11 @@ func (t *task) asRowError(ctx context.Context, n *opNode, split int, err error) 
 	return fault
 }
 
-// errSentToReceivers ends a task whose error was passed on to the receivers of its rows.
-var errSentToReceivers = errors.New("the error was passed on")
+// errSentToReceivers ends a task that has forwarded its error to the receivers of its rows.
+var errSentToReceivers = errors.New("the error was forwarded")
 
-// sendError passes the error of a row on to the receivers that want the row: a LIMIT may have enough of the splits before, though tasks read ahead.
+// sendError forwards a row error to the receivers, which fail only if they need that row. Tasks
+// read ahead, so a LIMIT may be satisfied by earlier splits.
 func (t *task) sendError(ctx context.Context, err error) error {
 	var fault *rowError
 	if errors.As(err, &fault) && t.out.sendError(ctx, fault.split, err) {
@@ -49,17 +49,16 @@ func (t *task) sendError(ctx context.Context, err error) error {
 	return err
 }
 
-// firstRowError returns the first fault of a source in the order of its rows. Tasks
-// read splits side by side: which fault is met first is chance, and one may be
-// the consequence of another (a stray quote) that its task had not come to. So
-// the splits before it whose rows had not all been through their task, of which
-// there are few, go through the operators of their stage again. What the stage
-// receives from others is gone by then.
+// firstRowError returns the first error of a source in row order. Tasks read splits concurrently,
+// so the first error to occur is arbitrary. It may also be caused by an earlier problem, such as a
+// stray quote, that another task had not reached yet. firstRowError therefore runs the few earlier,
+// unfinished splits through the stage's operators again. The stage's inputs from other stages are
+// no longer available at that point.
 func (r *execution) firstRowError(ctx context.Context, e *rowError) (err error) {
-	left, err := e.queue.hand.UnclaimedBefore(ctx, e.split)
+	left, err := e.queue.assigner.UnclaimedBefore(ctx, e.split)
 	left = slices.DeleteFunc(left, func(i int) bool { return i < 0 || i >= e.split })
 	runs := func(o dag.Op) bool { _, program := o.Spec.(*dag.Exec); return program }
-	if err != nil || len(left) == 0 || slices.ContainsFunc(e.stage.Ops, runs) { // what an external program does is not done again
+	if err != nil || len(left) == 0 || slices.ContainsFunc(e.stage.Ops, runs) { // external programs must not be run again
 		return e.err
 	}
 	again := &rereadLeaf{queue: e.queue, splits: left, stats: &Stats{}}
@@ -78,12 +77,12 @@ func (r *execution) firstRowError(ctx context.Context, e *rowError) (err error) 
 	return err
 }
 
-// rereadLeaf reads chosen splits one after another.
+// A rereadLeaf reads the given splits in sequence.
 type rereadLeaf struct {
 	queue  *splitQueue
 	splits []int
 	inner  *scanLeaf
-	stats  *Stats // of what is read
+	stats  *Stats // counts the data that is reread
 }
 
 func (l *rereadLeaf) next(ctx context.Context) (exchange.Message, error) {

@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/exec/operators"
 )
 
-// withRowLimit is a receiver that fails before it would pass on more rows than limit, unless that is 0.
+// withRowLimit returns a receiver that fails instead of passing more than limit rows. A limit of 0
+// means no limit.
 func withRowLimit(to operators.RowReceiver, limit int64) operators.RowReceiver {
 	if limit <= 0 {
 		return to
@@ -18,7 +19,7 @@ func withRowLimit(to operators.RowReceiver, limit int64) operators.RowReceiver {
 	var got int64
 	return func(ctx context.Context, cols []arrow.Array, rows int) (op.Flow, error) {
 		if got += int64(rows); got > limit {
-			return op.Enough, fmt.Errorf("the query gives more than row_limit = %d rows; LIMIT them, or raise it with SET row_limit", limit)
+			return op.Enough, fmt.Errorf("the query returns more than row_limit = %d rows; add a LIMIT, or raise the limit with SET row_limit", limit)
 		}
 		return to(ctx, cols, rows)
 	}

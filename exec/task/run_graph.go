@@ -15,38 +15,41 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// Opener opens what a plan names. It is safe for concurrent use.
+// An Opener opens the sources, targets and programs of a plan. It is safe for concurrent use.
 type Opener interface {
-	// OpenSource opens what a scan reads. ctx is that of Start: it lasts until the source's Close.
+	// OpenSource opens the source of a scan. ctx is the context passed to Start, and stays valid
+	// until the source is closed.
 	OpenSource(ctx context.Context, path string, o connect.Options) (connect.Source, error)
-	// NewSink begins to write a file. ctx is that of Start: it lasts until the sink's Commit or Abort.
+	// NewSink starts writing a file. ctx is the context passed to Start, and stays valid until the
+	// sink is committed or aborted.
 	NewSink(ctx context.Context, path string, schema types.Schema, o connect.Options) (connect.Sink, error)
-	// NewJoint begins to write what the tasks of a stage do together, of which tasks are here. ctx is that of Start: it
-	// lasts until Commit or Abort of the result.
+	// NewJoint starts a target that the tasks of a stage write in parallel. tasks lists the local
+	// ones. ctx is the context passed to Start, and stays valid until the target is committed or
+	// aborted.
 	NewJoint(ctx context.Context, path string, schema types.Schema, o connect.Options, sharing connect.Sharing, tasks []int) (connect.JointTarget, error)
-	// StartProgram runs an external program, if that is allowed here.
+	// StartProgram starts an external program, if programs are allowed.
 	StartProgram(ctx context.Context, p *connect.Program, mem memory.Allocator) (connect.Process, error)
-	// Commit comes once, after every sink's: a place whose files can appear
-	// together, in one step, may have waited for it. If it fails none has.
+	// Commit is called once, after all sinks have committed. Storage that can publish several files
+	// atomically may defer publishing until then, and publishes none of them if the commit fails.
 	Commit(ctx context.Context) error
 }
 
-// Runtime is what a query runs with. All fields but Result are needed; Result
-// is where the graph hands rows to its caller.
+// Runtime holds the resources and options for running a graph. Result is needed only if the graph
+// returns rows to its caller.
 type Runtime struct {
 	Opener     Opener
 	Env        *op.Env
-	SplitBytes int64 // size of a scan's splits; 0: the format's choice
+	SplitBytes int64 // scan split size; 0 lets the format choose
 	Result     operators.RowReceiver
-	RowLimit   int64 // rows that Result may get: more end the query; 0: any number
-	Measure    bool  // count rows and time of each operator
+	RowLimit   int64 // maximum rows passed to Result; 0 means no limit
+	Measure    bool  // collect per-operator row counts and times
 
-	// For runs on other servers, which get these passed on.
-	Text        string           // of the query, or the beginning of it: for lists of jobs
-	MemoryLimit int64            // bytes that the tasks may hold on each server; 0: it was not said
-	LowPriority bool             // other queries go before
-	OnWaiting   func(waits bool) // told when the query waits for slots, and when it has them; may be nil
-	Validate    []dag.InputFile  // the graph fails with dag.ErrChanged, and does not run, unless these are the current versions
+	// The remaining fields apply to runs on other servers.
+	Text        string           // query text or a prefix of it, for job listings
+	MemoryLimit int64            // bytes that the tasks may hold on each server; 0 for the default
+	LowPriority bool             // schedule other queries first
+	OnWaiting   func(waits bool) // called when the query starts and stops waiting for slots; may be nil
+	Validate    []dag.InputFile  // file versions that must be current, or the run fails with dag.ErrChanged
 }
 
 // WrittenFile is a file that a query wrote.
@@ -59,24 +62,24 @@ type execution struct {
 	rt     *Runtime
 	part   Part
 	graph  *dag.Graph
-	widths [][]int // values in a row of each operator, by stage
+	widths [][]int // values per output row of each operator, by stage
 	env    *op.Env
 	edges  map[int]*exchange.Edge
 	queues []map[int]*splitQueue // by stage, then operator
 	tasks  []*task
-	meters *Report // nil: nothing is measured
+	meters *Report // nil if measurement is disabled
 	stats  *Stats
 	sinks  []fileOperator
 	joints map[int]*jointTarget // by stage
 	builds map[operatorID]*join.SharedBuild
-	bounds map[operatorID]*connect.Bound    // of each top-k over a scan
-	keys   map[operatorID][]*join.KeyBounds // of each join whose probe side is a scan
+	bounds map[operatorID]*connect.Bound    // for each top-k over a scan
+	keys   map[operatorID][]*join.KeyBounds // for each join whose probe side is a scan
 }
 
-// RunGraph runs a graph to its end. On an error, or when ctx ends, every task is
-// stopped and nothing that a sink wrote becomes visible. stats is filled in as
-// it goes, but for Written, which is there at the end. The report is nil unless
-// the runtime asks for one. All resources are freed on return.
+// RunGraph runs a graph to completion. If an error occurs or ctx is canceled, all tasks stop and
+// nothing that a sink wrote becomes visible. stats is updated as the graph runs, except for the
+// written files, which are added at the end. The report is nil unless rt.Measure is set. All
+// resources are freed on return.
 func RunGraph(ctx context.Context, g *dag.Graph, rt *Runtime, stats *Stats) (report *Report, err error) {
 	r, err := Start(ctx, g, Part{}, rt, stats)
 	if r == nil {

@@ -22,11 +22,11 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// numbers is a source of splits splits with one batch of rowsPerSplit numbers
-// each. at, if set, is called before each batch.
+// numbers is a source with the given number of splits, each with one batch of rowsPerSplit numbers.
+// If at is set, it is called before each batch.
 type numbers struct {
 	splits int
-	length int64 // of each, as far as it says
+	length int64 // reported length of each split
 	mem    memory.Allocator
 	at     func(split int) error
 	opened atomic.Int64
@@ -77,7 +77,7 @@ func (r *numbersReader) Next() (*connect.Batch, error) {
 func (r *numbersReader) Stats() connect.Stats { return connect.Stats{} }
 func (r *numbersReader) Close() error         { return nil }
 
-// memorySink remembers what became of it.
+// memorySink records its row count and whether it was committed or aborted.
 type memorySink struct {
 	rows               int
 	committed, aborted bool
@@ -128,7 +128,8 @@ func (opener) NewJoint(context.Context, string, types.Schema, connect.Options, c
 
 var one = types.Schema{{Name: "n", Type: types.INT}}
 
-// pipeline is a scan in tasks tasks, gathered by split, and what ends it.
+// pipeline returns a graph with a parallel scan and the middle operators, a gather by split, and
+// the end operator.
 func pipeline(tasks int, middle []dag.Spec, end dag.Spec) *dag.Graph {
 	scan := &dag.Stage{ID: 0, Tasks: tasks, Outputs: []dag.Edge{{ID: 0, To: 1, Kind: dag.BySplit}}}
 	scan.Ops = append(scan.Ops, dag.Op{Spec: &dag.Scan{Path: "n", Stored: one, Columns: []connect.Column{{Index: 0}}, Names: []string{"n"}}})
@@ -150,7 +151,7 @@ var (
 	toSink   = &dag.Sink{Path: "out", Columns: []int{0}, Schema: one}
 )
 
-// runtimeFor runs over a checked allocator, which must end at zero.
+// runtimeFor returns a runtime with a checked allocator, which must end at zero.
 func runtimeFor(t *testing.T, o opener, receive func(first int64, rows int) (op.Flow, error)) *Runtime {
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
 	t.Cleanup(func() { mem.AssertSize(t, 0) })
@@ -164,7 +165,7 @@ func runtimeFor(t *testing.T, o opener, receive func(first int64, rows int) (op.
 	}
 }
 
-// However the tasks overtake each other, rows arrive in the order of the file.
+// Rows arrive in file order regardless of how the tasks are scheduled.
 func TestGatherBySplitKeepsOrder(t *testing.T) {
 	for _, tasks := range []int{1, 2, 7} {
 		next := int64(0)
@@ -184,7 +185,7 @@ func TestGatherBySplitKeepsOrder(t *testing.T) {
 	}
 }
 
-// A caller who has enough stops the sources long before their end.
+// Returning Enough from the caller stops the sources early.
 func TestEnoughStopsSources(t *testing.T) {
 	src := &numbers{splits: 1_000_000}
 	rt := runtimeFor(t, opener{source: src}, func(int64, int) (op.Flow, error) { return op.Enough, nil })
@@ -196,7 +197,7 @@ func TestEnoughStopsSources(t *testing.T) {
 	}
 }
 
-// A caller who is slow stops the sources too: what is on its way is bounded.
+// A slow caller blocks the sources, because the data in flight is bounded.
 func TestBackPressure(t *testing.T) {
 	src := &numbers{splits: 100_000}
 	block, blocked := make(chan struct{}), make(chan struct{}, 1)
@@ -312,7 +313,7 @@ func TestMemoryLimit(t *testing.T) {
 	}
 }
 
-// Of several faults the first in the file is reported, whichever task is faster.
+// The first error in file order is reported, whichever task is faster.
 func TestFirstFaultWins(t *testing.T) {
 	for range 20 {
 		reached := make(chan struct{})
@@ -322,10 +323,10 @@ func TestFirstFaultWins(t *testing.T) {
 			case 2:
 				if first {
 					first = false
-					<-reached // let another task meet its fault before
+					<-reached // let another task fail first
 				}
 				return errors.New("fault at 2")
-			case 3: // few enough splits that no window fills while the other waits
+			case 3: // close enough that no queue fills while split 2 waits
 				close(reached)
 				return errors.New("fault at 3")
 			}

@@ -14,27 +14,30 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// Part selects the tasks of a graph that run in this process, and the way from these to the
-// others. The zero value is a graph that runs here as a whole. The tasks of a
-// forward edge are in one part.
+// A Part selects the tasks of a graph that run in this process and connects them to the remote
+// tasks. The zero value runs the whole graph locally. The two tasks connected by a forward edge are
+// always in the same part.
 type Part struct {
-	// LocalTasks reports whether a task of a stage runs in this process; nil: all do.
+	// LocalTasks reports whether a task runs in this process. If it is nil, all tasks do.
 	LocalTasks func(stage, task int) bool
-	// RemoteOutput gives the way of a producer here to a consumer elsewhere; see exchange.RemoteEdges.
+	// RemoteOutput returns the connection from a local producer to a remote consumer. See
+	// exchange.RemoteEdges.
 	RemoteOutput func(edge, producer, consumer int) exchange.RemoteOutput
-	// Splits returns the Splits that hands out those of a scan, operator op of a stage. Every part finds the same splits in the same
-	// source. If their readers need the counts of the splits before theirs, and it implements connect.Counts, too, the readers of all
-	// parts share their counts through it. nil: this part hands them out.
+	// Splits returns the assigner for the splits of a scan, which is operator op of the stage.
+	// Every part computes the same splits for the same source. If the readers need the row counts
+	// of earlier splits and the result also implements connect.Counts, the readers of all parts
+	// share their counts through it. If Splits is nil, this part assigns the splits itself.
 	Splits func(stage, op int, splits []connect.Split, counted bool) Splits
-	// Failed is called with the first error of Run, or the end of its context, before the task that finds it lets go of its neighbours: the ways to other
-	// parts must not pass that on as the end of the task's rows. It must not wait, nor end the context of Run, which may go on to find a better
-	// error. It may be nil.
+	// Failed is called with the first error of Run, or the cause of its cancellation, before the
+	// failing task closes its edges. This lets the connections to other parts avoid reporting a
+	// normal end of rows. Failed must not block, and must not cancel the context of Run, which may
+	// still look for a better error. It may be nil.
 	Failed func(error)
 }
 
 func (p Part) isLocal(stage, task int) bool { return p.LocalTasks == nil || p.LocalTasks(stage, task) }
 
-// localTasks tells which tasks of a stage are here; nil: all.
+// localTasks returns whether each task of a stage is local, or nil if all tasks are.
 func (p Part) localTasks(st *dag.Stage) []bool {
 	if p.LocalTasks == nil {
 		return nil
@@ -46,7 +49,7 @@ func (p Part) localTasks(st *dag.Stage) []bool {
 	return list
 }
 
-// hasLocalTask tells whether a task of a stage is here.
+// hasLocalTask reports whether any task of a stage is local.
 func (p Part) hasLocalTask(st *dag.Stage) bool {
 	for i := range st.Tasks {
 		if p.isLocal(st.ID, i) {
@@ -56,15 +59,18 @@ func (p Part) hasLocalTask(st *dag.Stage) bool {
 	return false
 }
 
-// Running is a part of a graph that runs, or is about to. Its methods are called by one goroutine, but Inlet.
+// Running is a started part of a graph. Except for Inlet, its methods must be called from a single
+// goroutine.
 type Running struct {
 	r   *execution
-	err error // of Close
+	err error // result of Close
 	end sync.Once
 }
 
-// Start opens the sources of a part and makes its tasks and links: from then on other parts may send to it. Close must follow, also
-// after an error, unless nothing is returned with it. ctx lasts until Close: the files that Start opens are read and written with it.
+// Start opens the sources of a part and creates its tasks and edges. Other parts may send to it
+// once Start returns. If the result is not nil, the caller must call Close, even after an error.
+// ctx must stay valid until Close, because it is used for reading and writing the files that Start
+// opens.
 func Start(ctx context.Context, g *dag.Graph, part Part, rt *Runtime, stats *Stats) (*Running, error) {
 	widths, err := g.CheckWidths()
 	if err != nil {
@@ -85,10 +91,11 @@ func Start(ctx context.Context, g *dag.Graph, part Part, rt *Runtime, stats *Sta
 	return &Running{r: r}, err
 }
 
-// Report returns the measurements; nil unless the runtime asks for them.
+// Report returns the measurements, or nil unless Runtime.Measure is set.
 func (p *Running) Report() *Report { return p.r.meters }
 
-// Inlet returns the Inlet of an edge for a producer elsewhere and a consumer here; see exchange.Edge. nil: there is none.
+// Inlet returns an edge's Inlet for a remote producer and a local consumer, or nil if there is no
+// such pair. See exchange.Edge.Inlet.
 func (p *Running) Inlet(edge, producer, consumer int, taken func()) *exchange.Inlet {
 	if e := p.r.edges[edge]; e != nil {
 		return e.Inlet(producer, consumer, taken)
@@ -96,7 +103,8 @@ func (p *Running) Inlet(edge, producer, consumer int, taken func()) *exchange.In
 	return nil
 }
 
-// Credit is how many messages a producer elsewhere may have on their way over an edge; 0 over one that does not come here.
+// Credit returns the number of messages that a remote producer may have in flight on an edge, or 0
+// if the edge has no local tasks.
 func (p *Running) Credit(edge int) int {
 	if e := p.r.edges[edge]; e != nil {
 		return e.Credit()
@@ -104,7 +112,8 @@ func (p *Running) Credit(edge int) int {
 	return 0
 }
 
-// Run runs the tasks that are here to their ends. The first error, or the end of ctx, stops them all.
+// Run runs the local tasks to completion. The first error, or the cancellation of the context,
+// stops all of them.
 func (p *Running) Run(outer context.Context) error {
 	r := p.r
 	ctx, cancel := context.WithCancelCause(outer)
@@ -116,7 +125,7 @@ func (p *Running) Run(outer context.Context) error {
 		if err != nil && !sated.Load() {
 			once.Do(func() {
 				if outer.Err() != nil {
-					err = context.Cause(outer) // and not an error that it caused
+					err = context.Cause(outer) // prefer the cause over errors that it triggered
 				}
 				first = err
 				if r.part.Failed != nil {
@@ -127,13 +136,13 @@ func (p *Running) Run(outer context.Context) error {
 		}
 	}
 	env := *r.env
-	if env.Eval != nil { // a function may be busy with one row for long after another task has failed, or when the row is not wanted any more
+	if env.Eval != nil { // interrupt long-running functions when the tasks are stopped
 		eval := *env.Eval
 		eval.Stop = ctx.Done()
 		env.Eval = &eval
 	}
 	var wg sync.WaitGroup
-	var final atomic.Int64 // final tasks that are not through
+	var final atomic.Int64 // number of unfinished final tasks
 	final.Store(r.finalTaskCount())
 	for _, t := range r.tasks {
 		wg.Go(func() {
@@ -145,7 +154,7 @@ func (p *Running) Run(outer context.Context) error {
 			if !errors.Is(err, errSentToReceivers) {
 				fail(err)
 			}
-			fail(t.stopNeighbours())
+			fail(t.closeEdges())
 		})
 	}
 	wg.Wait()
@@ -161,10 +170,11 @@ func (p *Running) Run(outer context.Context) error {
 	return first
 }
 
-// errEnoughRows stops tasks whose rows are not wanted any more: a task that drops all that it reads, as a filter may, would never find out.
-var errEnoughRows = errors.New("all rows that were wanted are there")
+// errEnoughRows stops the tasks whose rows are no longer needed. A task whose filter drops every
+// row would never receive Enough.
+var errEnoughRows = errors.New("all requested rows were produced")
 
-// finalTaskCount is how many tasks are final, all of them here; -1 where some are elsewhere.
+// finalTaskCount returns the number of final tasks, or -1 if any of them is remote.
 func (r *execution) finalTaskCount() (n int64) {
 	for _, st := range r.graph.Stages {
 		for i := 0; isFinalStage(st) && i < st.Tasks; i++ {
@@ -177,7 +187,8 @@ func (r *execution) finalTaskCount() (n int64) {
 	return n
 }
 
-// Commit makes the effects of all tasks visible, now that none of them, here or elsewhere, can fail any more.
+// Commit makes the effects of all tasks visible. It must be called only after all tasks, local and
+// remote, have succeeded.
 func (p *Running) Commit(ctx context.Context) error {
 	r := p.r
 	for _, t := range r.tasks {
@@ -201,7 +212,8 @@ func (p *Running) Commit(ctx context.Context) error {
 	return nil
 }
 
-// Close frees everything. Writes that were not committed are undone. No Inlet may be used any more. It is idempotent.
+// Close frees all resources and discards uncommitted writes. Inlets must not be used afterward.
+// Close is idempotent.
 func (p *Running) Close() error {
 	p.end.Do(func() {
 		var errs []error
@@ -217,7 +229,7 @@ func (p *Running) Close() error {
 	return p.err
 }
 
-// prepare makes links and opens sources.
+// prepare creates the edges and opens the sources.
 func (r *execution) prepare(ctx context.Context) error {
 	opener := &sharedOpener{Opener: r.rt.Opener, open: map[string]*sharedSource{}}
 	for _, st := range r.graph.Stages {
@@ -251,7 +263,7 @@ func (r *execution) prepare(ctx context.Context) error {
 				}
 				q.scan.Count = len(s.Columns) == 0 && s.Filter == nil && isOnlyCounted(st, i)
 				queues[i] = q
-				if r.part.isLocal(st.ID, 0) { // one of the parts counts what all of them find
+				if r.part.isLocal(st.ID, 0) { // all parts find the same splits, so only one counts them
 					r.stats.addExpectedBytes(q.splits)
 				}
 			}
@@ -260,7 +272,7 @@ func (r *execution) prepare(ctx context.Context) error {
 	return nil
 }
 
-// isOnlyCounted reports whether the rows of an operator go to aggregates that count them, and nowhere else.
+// isOnlyCounted reports whether an operator's rows go only to an aggregate that counts them.
 func isOnlyCounted(st *dag.Stage, at int) bool {
 	for _, o := range st.Ops {
 		if slices.Contains(o.Inputs, at) {

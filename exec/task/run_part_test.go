@@ -11,11 +11,11 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 )
 
-// wayOut is a way that takes all rows, and no error.
+// wayOut is a RemoteOutput that accepts all rows but no errors.
 type wayOut struct {
 	mu     *sync.Mutex
 	failed *error
-	early  *int // ended before the part was known to have failed
+	early  *int // outputs that ended before Failed was called
 }
 
 func (wayOut) Send(_ context.Context, m exchange.Message) (op.Flow, error) {
@@ -33,7 +33,8 @@ func (w wayOut) Done() {
 	}
 }
 
-// TestFailed: whoever runs a part knows that it has failed before any of its ways ends, which is how others tell that from the end of the rows.
+// Part.Failed is called before any remote output ends, so that peers can distinguish a failure from
+// the end of the rows.
 func TestFailed(t *testing.T) {
 	boom := errors.New("boom")
 	for name, at := range map[string]func(int, func(error)) error{
@@ -57,7 +58,7 @@ func TestFailed(t *testing.T) {
 			var mu sync.Mutex
 			var failed error
 			early := 0
-			known := make(chan struct{}) // closed once the part is known to have failed
+			known := make(chan struct{}) // closed once Failed has been called
 			part := Part{
 				LocalTasks:   func(stage, _ int) bool { return stage == 0 },
 				RemoteOutput: func(_, _, _ int) exchange.RemoteOutput { return wayOut{&mu, &failed, &early} },
@@ -69,7 +70,7 @@ func TestFailed(t *testing.T) {
 				},
 			}
 			src := &numbers{splits: 500, at: func(split int) error {
-				if split > 100 && name != "all goes well" { // no task is to come to its end before that
+				if split > 100 && name != "all goes well" { // keep the other tasks from finishing first
 					<-known
 				}
 				return at(split, cancel)
@@ -95,13 +96,13 @@ func TestFailed(t *testing.T) {
 	}
 }
 
-// closed is an edge whose producers have let go of it.
+// closed is a receiver whose producers have all closed it.
 type closed struct{}
 
 func (closed) Next(context.Context) (exchange.Message, error) { return exchange.Message{}, io.EOF }
 func (closed) Stop()                                          {}
 
-// TestNoEndOfRows: when tasks are stopped their edges end, which is not the end of the rows.
+// Edges end when tasks are stopped, which must not look like the end of the rows.
 func TestNoEndOfRows(t *testing.T) {
 	ctx, cancel := context.WithCancelCause(t.Context())
 	l := &receiveLeaf{closed{}}

@@ -7,15 +7,15 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// sharedOpener opens a Parquet file once for all scans of a graph that name it, so
-// that a table which the plan reads in several places is the same in each of
-// them, though the file be replaced meanwhile. It is for one goroutine.
+// A sharedOpener opens each Parquet file once for all scans in a graph. A table that the plan reads
+// in several places is therefore consistent, even if the file is replaced in the meantime. It is
+// not safe for concurrent use.
 type sharedOpener struct {
 	Opener
 	open map[string]*sharedSource
 }
 
-// sharedSource is a source that several scans read, the last of which closes it.
+// A sharedSource is a reference-counted source that several scans read.
 type sharedSource struct {
 	connect.Source
 	users int

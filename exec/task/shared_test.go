@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// splitsOf are the splits of files, of each so many.
+// splitsOf returns the splits of several files, given the number of splits in each.
 func splitsOf(files ...int) []connect.Split {
 	var list []connect.Split
 	for _, n := range files {
@@ -28,7 +28,7 @@ func tally(n int) connect.SplitCounts {
 	return connect.SplitCounts{Quotes: int64(n), Lines: int64(10 * n)}
 }
 
-// TestBefore: sums are of the splits of a file, and wait for those that somebody has.
+// Before sums the splits of the same file, and waits for the splits that have a reader.
 func TestBefore(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewSplitCoordinator(splitsOf(3, 1, 3))
@@ -74,7 +74,7 @@ func TestBefore(t *testing.T) {
 		s.Publish(5, tally(7))
 		expect("the first is not", want)
 		s.Publish(0, tally(1))
-		s.Publish(0, tally(1000)) // again
+		s.Publish(0, tally(1000)) // a duplicate is ignored
 		want[1], want[2] = answer{tally(1), 1}, answer{tally(3), 2}
 		expect("a file is", want)
 		s.Withdraw(4)
@@ -87,7 +87,7 @@ func TestBefore(t *testing.T) {
 	})
 }
 
-// TestBeforeEnds: who waits is not kept when nobody is interested any more.
+// Before returns when its context is canceled.
 func TestBeforeEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewSplitCoordinator(splitsOf(2))
@@ -103,7 +103,7 @@ func TestBeforeEnds(t *testing.T) {
 	})
 }
 
-// TestBeforeInAnyOrder: whatever the order of counts, sums are what they should be.
+// The sums do not depend on the order in which counts are published.
 func TestBeforeInAnyOrder(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 2))
 	for range 200 {
@@ -129,7 +129,7 @@ func TestBeforeInAnyOrder(t *testing.T) {
 	}
 }
 
-// TestPatience: what others have passed by is waited for, though not for ever.
+// Before waits for skipped splits, but only for a limited time.
 func TestPatience(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewSplitCoordinator(splitsOf(6))

@@ -12,13 +12,14 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// fileOperator is an operator that writes a file, or its share of one.
+// A fileOperator is an operator that writes a file or part of one.
 type fileOperator struct {
 	path string
 	op   interface{ Rows() int64 }
 }
 
-// newSink makes the operator of a Sink. It writes with the context of Start, which lasts longer than that of a task: a Commit may still have to flush.
+// newSink creates a sink operator. The sink uses the context passed to Start, which outlives the
+// task's context, because Commit may still have to flush.
 func (r *execution) newSink(ctx context.Context, st *dag.Stage, s *dag.Sink, index int) op.Operator {
 	if s.Sharing == "" {
 		o := operators.NewSink(s.Columns, textFormOf(s), func() (connect.Sink, error) {
@@ -49,22 +50,23 @@ func textFormOf(s *dag.Sink) operators.TextForm {
 	return operators.TextForm{Schema: s.Schema, TimeZone: s.Options.TimeZone}
 }
 
-// newDryRunSink makes an operator that writes nothing, but finds the errors in the rows that a Sink would find.
+// newDryRunSink creates a sink operator that discards its output but reports the same row errors as
+// a real sink.
 func newDryRunSink(s *dag.Sink) op.Operator {
 	return operators.NewSink(s.Columns, textFormOf(s), func() (connect.Sink, error) {
 		return formats.NewWriter(io.Discard, s.Options.Format, s.Schema, s.Options)
 	})
 }
 
-// jointTarget is the target that the tasks of a stage write together, for the tasks here.
+// A jointTarget is the local tasks' handle to a target that all tasks of a stage write in parallel.
 type jointTarget struct {
 	open func() (connect.JointTarget, error)
-	turn chan struct{} // has a value while it is opened, which may take a while
+	turn chan struct{} // lock held while opening, which may be slow
 	all  connect.JointTarget
-	err  error // of open
+	err  error // error from open
 }
 
-// openShare returns the share of a task. The first call opens the target.
+// openShare returns a task's part of the target. The first call opens the target.
 func (s *jointTarget) openShare(index int) (connect.TaskTarget, error) {
 	s.turn <- struct{}{}
 	if s.all == nil && s.err == nil {
@@ -77,7 +79,7 @@ func (s *jointTarget) openShare(index int) (connect.TaskTarget, error) {
 	return s.all.Task(index)
 }
 
-// commitJoints commits the targets that tasks here have written together.
+// commitJoints commits the targets that the local tasks wrote in parallel.
 func (r *execution) commitJoints() error {
 	for _, st := range r.graph.Stages {
 		if s := r.joints[st.ID]; s != nil && s.all != nil {
@@ -89,7 +91,7 @@ func (r *execution) commitJoints() error {
 	return nil
 }
 
-// abortJoints drops them, unless they were committed.
+// abortJoints aborts the joint targets that were not committed.
 func (r *execution) abortJoints() error {
 	var errs []error
 	for _, s := range r.joints {

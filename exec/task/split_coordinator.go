@@ -8,35 +8,34 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// SplitCoordinator hands out the splits of a scan to the tasks of several processes, and
-// adds up what their readers publish. It implements Splits and connect.Counts.
-// It is safe for concurrent use.
+// A SplitCoordinator assigns the splits of a scan to tasks in several processes, and sums the
+// counts that their readers publish. It implements Splits and connect.Counts. It is safe for
+// concurrent use.
 type SplitCoordinator struct {
 	splitsInOrder
 
 	counting sync.Mutex
 	splits   []splitState
-	changed  chan struct{} // closed when a split was counted, given up or taken
-	hurry    bool          // Before does not wait any more for free splits to be taken
+	changed  chan struct{} // closed when a split is counted, withdrawn or taken
+	hurry    bool          // Before no longer waits for unclaimed splits
 }
 
-// splitState is the state of a split.
 type splitState struct {
-	first  int                 // of its file
-	taken  bool                // its reader is about to count it
-	left   bool                // its reader has gone without counting it
-	done   bool                // it has been counted
-	summed bool                // before is known
-	tally  connect.SplitCounts // of the split
-	before connect.SplitCounts // of those of its file before it
+	first  int                 // index of the first split of the same file
+	taken  bool                // a reader is about to count the split
+	left   bool                // the reader withdrew without counting the split
+	done   bool                // the split has been counted
+	summed bool                // the before field is valid
+	tally  connect.SplitCounts // counts of this split
+	before connect.SplitCounts // total counts of the file's earlier splits
 }
 
-// NewSplitCoordinator hands out splits in their order.
+// NewSplitCoordinator returns a coordinator that assigns splits in order.
 func NewSplitCoordinator(splits []connect.Split) *SplitCoordinator {
 	s := &SplitCoordinator{splitsInOrder: splitsInOrder{ended: make([]bool, len(splits))}, splits: make([]splitState, len(splits)), changed: make(chan struct{})}
 	for i, split := range splits {
 		s.splits[i].first, s.splits[i].summed = split.First, split.First == i
-		s.splits[i].done = i+1 == len(splits) || splits[i+1].First == i+1 // the last of a file is before no other
+		s.splits[i].done = i+1 == len(splits) || splits[i+1].First == i+1 // the count of a file's last split is never needed
 	}
 	return s
 }
@@ -48,7 +47,8 @@ func (s *SplitCoordinator) Take(ctx context.Context, maxSplits int) (TakenSplits
 	return got, err
 }
 
-// MarkTaken notes that splits have a reader, which is about to count them. Take does so itself: Taken is for callers that hand out splits in another order.
+// MarkTaken records that the splits have a reader, which is about to count them. Take calls it
+// automatically. It is exported for callers that assign splits in a different order.
 func (s *SplitCoordinator) MarkTaken(splits ...int) {
 	s.counting.Lock()
 	defer s.counting.Unlock()
@@ -83,7 +83,8 @@ func (s *SplitCoordinator) Counted(split int) bool {
 	return split >= 0 && split < len(s.splits) && s.splits[split].done
 }
 
-// CountsBefore returns the sum of the counts of a file's splits before one, if it is known, and the count of the split itself is, too.
+// CountsBefore returns the total counts of the earlier splits of the same file. It reports whether
+// both that total and the split's own counts are known.
 func (s *SplitCoordinator) CountsBefore(split int) (connect.SplitCounts, bool) {
 	s.counting.Lock()
 	defer s.counting.Unlock()
@@ -91,7 +92,8 @@ func (s *SplitCoordinator) CountsBefore(split int) (connect.SplitCounts, bool) {
 	return one.before, one.summed && one.done
 }
 
-// Counts returns the counts of the splits from first to before last, up to the first unknown one.
+// Counts returns the counts of splits [first, last), stopping at the first split that has not been
+// counted.
 func (s *SplitCoordinator) Counts(first, last int) []connect.SplitCounts {
 	s.counting.Lock()
 	defer s.counting.Unlock()
@@ -115,13 +117,13 @@ func (s *SplitCoordinator) Withdraw(split int) {
 	}
 }
 
-// wakeWaiters is called with the lock held.
+// wakeWaiters wakes the callers of Before. s.counting must be held.
 func (s *SplitCoordinator) wakeWaiters() {
 	close(s.changed)
 	s.changed = make(chan struct{})
 }
 
-// maxCountWait is how long Before waits for a free split to be taken that others have passed over.
+// maxCountWait is how long Before waits for a skipped, unclaimed split to be taken.
 const maxCountWait = 3 * time.Second
 
 // Before implements connect.Counts.
@@ -150,12 +152,13 @@ func (s *SplitCoordinator) Before(ctx context.Context, split int) (connect.Split
 	}
 }
 
-// countsOrChange returns the current result of Before, or a channel to wait for; free reports that the split it waits for is unclaimed.
+// countsOrChange returns the current result of Before, or a channel to wait on. free reports
+// whether the awaited split is unclaimed.
 func (s *SplitCoordinator) countsOrChange(split int) (t connect.SplitCounts, upto int, changed <-chan struct{}, free bool) {
 	s.counting.Lock()
 	defer s.counting.Unlock()
 	at := min(max(split, 0), len(s.splits)-1)
-	for !s.splits[at].summed { // the first of a file is
+	for !s.splits[at].summed { // terminates at the file's first split
 		at--
 	}
 	one := &s.splits[at]

@@ -13,37 +13,38 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// splitQueue is a scan's source, with the Splits that hands out its splits.
+// A splitQueue holds a scan's source and distributes its splits to the local tasks.
 type splitQueue struct {
-	kept   bool // its rows do not count as read
-	source connect.Source
-	scan   connect.Scan
-	splits []connect.Split
-	hand   Splits
+	kept     bool // the source is stream state, so its rows do not count as read
+	source   connect.Source
+	scan     connect.Scan
+	splits   []connect.Split
+	assigner Splits
 
-	ctx      context.Context // of the queue: the counts are not for one task alone
+	ctx      context.Context // outlives individual tasks, because counts are shared
 	cancel   context.CancelFunc
-	counter  connect.CountingSource // nil: the splits need not be counted ahead
+	counter  connect.CountingSource // nil if splits need not be counted in advance
 	counting sync.WaitGroup
 
-	topK     *topKBound                // of the top-k behind the scan; nil: there is none
+	topK     *topKBound                // bound of the downstream top-k, or nil
 	findTopK func(ctx context.Context) // runs before the first split is opened
 	begin    sync.Once
 
-	turn chan struct{} // has a value while splits are taken, so that this process opens them in order; another server may be asked meanwhile
+	turn chan struct{} // lock that keeps splits opening in order; may be held across an RPC
 	have []claimedSplit
 }
 
 // claimedSplit is a claimed split that no reader has picked up yet.
 type claimedSplit struct {
 	split   int
-	counted chan struct{} // closed once the split was counted; nil: it is not counted ahead
+	counted chan struct{} // closed once the split is counted; nil if not counted in advance
 }
 
-// newSplitQueue opens a source. Its readers may leave out rows that do not fulfil the conditions, beside the scan's filter.
+// newSplitQueue opens a source. Its readers may skip rows that fail the given conditions or the
+// scan's filter.
 func newSplitQueue(ctx context.Context, s *dag.Scan, conditions []connect.Condition, assign func(splits []connect.Split, counted bool) Splits, open Opener, splitBytes int64, mem memory.Allocator) (*splitQueue, error) {
 	options := s.Options
-	options.KnownColumns = s.Stored // planning has looked at the rows
+	options.KnownColumns = s.Stored // reuse the schema from planning
 	src, err := open.OpenSource(ctx, s.Path, options)
 	if err != nil {
 		return nil, err
@@ -53,7 +54,7 @@ func newSplitQueue(ctx context.Context, s *dag.Scan, conditions []connect.Condit
 	case have.WithTimestamps().Equal(s.Stored.WithTimestamps()):
 		src = clockTypeSource{src, s.Stored}
 	default:
-		return nil, errors.Join(fmt.Errorf("%s: its columns changed between planning and reading; run the query again", s.Path), src.Close())
+		return nil, errors.Join(fmt.Errorf("%s: columns changed after the query was planned; run the query again", s.Path), src.Close())
 	}
 	src = withPartColumns(src, s.Columns)
 	splits, err := src.Splits(splitBytes)
@@ -64,19 +65,19 @@ func newSplitQueue(ctx context.Context, s *dag.Scan, conditions []connect.Condit
 	q.scan.BatchRows = scanBatchRows(s)
 	c, counting := src.(connect.CountingSource)
 	counting = counting && c.NeedsCounts(q.scan)
-	q.hand = assign(splits, counting)
-	if counts, ok := q.hand.(connect.Counts); ok && counting {
+	q.assigner = assign(splits, counting)
+	if counts, ok := q.assigner.(connect.Counts); ok && counting {
 		q.scan.Counts, q.counter = counts, c
 	}
 	q.ctx, q.cancel = context.WithCancel(ctx)
 	return q, nil
 }
 
-// maxTakenSplits is how many splits are taken at once, if that takes a call. The bytes of splits that are counted ahead are kept: half
-// a megabyte each.
+// maxTakenSplits is the number of splits claimed in one remote call. Splits that are counted in
+// advance stay buffered, at half a megabyte each.
 const maxTakenSplits = 32
 
-// openNextSplit opens the next split, in order; nil when all have been handed out.
+// openNextSplit opens the next split in order. It returns a nil reader when no splits remain.
 func (q *splitQueue) openNextSplit(ctx context.Context) (connect.Reader, int, error) {
 	select {
 	case q.turn <- struct{}{}:
@@ -88,13 +89,13 @@ func (q *splitQueue) openNextSplit(ctx context.Context) (connect.Reader, int, er
 	}
 	next, err := q.claimNextSplit(ctx)
 	for err == nil && next.split >= 0 && q.isBeyondTopK(next.split) {
-		q.hand.End(next.split)
+		q.assigner.End(next.split)
 		next, err = q.claimNextSplit(ctx)
 	}
 	if q.counter == nil {
 		defer func() { <-q.turn }()
 	} else {
-		<-q.turn // a reader needs nothing from the opening of earlier splits
+		<-q.turn // counted splits can be opened in any order
 	}
 	if err != nil || next.split < 0 {
 		return nil, 0, err
@@ -108,26 +109,26 @@ func (q *splitQueue) openNextSplit(ctx context.Context) (connect.Reader, int, er
 	}
 	r, err := q.source.Open(ctx, q.splits[next.split], q.scan)
 	if err != nil && q.counter != nil {
-		q.scan.Counts.Withdraw(next.split) // there is no reader to count it, and readers on other servers may wait for the count
+		q.scan.Counts.Withdraw(next.split) // remote readers may be waiting for this split's counts
 	}
 	return r, next.split, err
 }
 
-// claimNextSplit returns the next split, -1 if there is none. The caller holds turn.
+// claimNextSplit returns the next split, or split -1 if none remain. The caller must hold q.turn.
 func (q *splitQueue) claimNextSplit(ctx context.Context) (claimedSplit, error) {
 	if len(q.have) == 0 {
-		got, err := q.hand.Take(ctx, maxTakenSplits)
+		got, err := q.assigner.Take(ctx, maxTakenSplits)
 		if err != nil {
 			return claimedSplit{}, err
 		}
 		for _, at := range append(got.Splits, got.Count...) {
 			if at < 0 || at >= len(q.splits) {
-				return claimedSplit{}, fmt.Errorf("split %d of a source of %d: it changed while it was read; run the query again", at, len(q.splits))
+				return claimedSplit{}, fmt.Errorf("split %d is out of range for a source with %d splits: the source changed while it was being read; run the query again", at, len(q.splits))
 			}
 		}
 		q.have = newClaimedSplits(got.Splits)
 		if q.counter != nil {
-			q.countAhead(q.have[min(1, len(q.have)):], true) // the first is read at once
+			q.countAhead(q.have[min(1, len(q.have)):], true) // the first split is read immediately
 			q.countAhead(newClaimedSplits(got.Count), false)
 		}
 	}
@@ -147,7 +148,8 @@ func newClaimedSplits(splits []int) []claimedSplit {
 	return list
 }
 
-// countAhead counts splits, one after the other, that may not be read for long, but whose counts other readers wait for.
+// countAhead counts splits sequentially in the background. They may not be read for a while, but
+// other readers are waiting for their counts.
 func (q *splitQueue) countAhead(list []claimedSplit, keepBytes bool) {
 	for i := range list {
 		list[i].counted = make(chan struct{})
@@ -164,7 +166,7 @@ func (q *splitQueue) countSplit(at int, keepBytes bool) {
 	if q.scan.Counts.Counted(at) {
 		return
 	}
-	defer func() { _ = recover() }() // its reader will find the same fault, and report it
+	defer func() { _ = recover() }() // the reader will hit the same panic and report it
 	q.counter.CountSplit(q.ctx, q.splits[at], q.scan, keepBytes)
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// shut is a source of one file that cannot be opened.
+// shut is a single-file source that cannot be opened.
 type shut struct {
 	Opener
 	connect.CountingSource
@@ -31,7 +31,7 @@ func (shut) Open(context.Context, connect.Split, connect.Scan) (connect.Reader, 
 	return nil, errShut
 }
 
-// TestCountOfUnopened: nobody waits for the count of a split that its task could not open.
+// Readers do not wait for the counts of a split that failed to open.
 func TestCountOfUnopened(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := NewSplitCoordinator(splitsOf(3))

@@ -11,25 +11,25 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 )
 
-// Splits hands out the splits of a scan to the tasks of its stage, on demand, by
-// their positions in the source. It is safe for concurrent use.
+// Splits assigns the splits of a scan to the tasks of its stage on demand. Splits are identified by
+// their index in the source. It is safe for concurrent use.
 type Splits interface {
-	// Take returns splits that were not taken yet, in order and at most so many; none when there are no more for this process.
-	// The splits of one process ascend.
+	// Take claims up to maxSplits splits and returns them in order. It returns no splits when none
+	// remain for this process. Each process receives its splits in ascending order.
 	Take(ctx context.Context, maxSplits int) (TakenSplits, error)
-	// End notes that all rows of a split have been through their task. It ignores a split that does not exist.
+	// End records that a task has processed all rows of a split. It ignores an invalid index.
 	End(split int)
-	// UnclaimedBefore returns, in order, the splits before one that have not ended.
+	// UnclaimedBefore returns the unfinished splits before the given index, in order.
 	UnclaimedBefore(ctx context.Context, before int) ([]int, error)
 }
 
-// TakenSplits are the splits that a process gets.
+// TakenSplits holds the splits assigned to a process.
 type TakenSplits struct {
-	Splits []int // to read
-	Count  []int // to count at once, if counts are needed, no matter which process reads them
+	Splits []int // splits to read
+	Count  []int // splits to count immediately, whichever process reads them
 }
 
-// NewSplits hands out count splits in their order.
+// NewSplits returns a Splits that assigns count splits in order.
 func NewSplits(count int) Splits { return &splitsInOrder{ended: make([]bool, count)} }
 
 type splitsInOrder struct {
@@ -38,7 +38,7 @@ type splitsInOrder struct {
 	ended []bool
 }
 
-// Take returns one at a time: within a process there is no reason to take more.
+// Take returns one split at a time, because batching has no benefit within a process.
 func (s *splitsInOrder) Take(context.Context, int) (TakenSplits, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -69,21 +69,20 @@ func (s *splitsInOrder) UnclaimedBefore(_ context.Context, before int) ([]int, e
 	return list, nil
 }
 
-// scanLeaf reads splits in a goroutine of its own, so that the task never waits
-// for a disk.
+// A scanLeaf reads splits. It runs in a separate goroutine, so that the task never blocks on I/O.
 type scanLeaf struct {
 	queue *splitQueue
 	stats *Stats
-	count *taskCounter // of the task
+	count *taskCounter // the task's counters
 
 	reader  connect.Reader
 	split   int
 	seen    connect.Stats
-	covered int64         // of the split, as far as stats know
-	learner *rangeLearner // nil: nothing is learned
+	covered int64         // bytes of the current split already added to stats
+	learner *rangeLearner // nil if ranges are not recorded
 }
 
-// next reads the next batch, or reports the beginning or end of a split.
+// next returns the next batch, or a marker for the start or end of a split.
 func (l *scanLeaf) next(ctx context.Context) (exchange.Message, error) {
 	if err := ctx.Err(); err != nil {
 		return exchange.Message{}, context.Cause(ctx)
@@ -144,7 +143,7 @@ func (l *scanLeaf) countRows() {
 	}
 }
 
-// countCoveredBytes notes how much of the split has been read.
+// countCoveredBytes records how much of the current split has been processed.
 func (l *scanLeaf) countCoveredBytes(bytes int64) {
 	l.stats.covered.Add(bytes - l.covered)
 	l.covered = bytes

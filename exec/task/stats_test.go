@@ -47,12 +47,12 @@ func TestSnapshots(t *testing.T) {
 	}
 }
 
-// nowhere is where a part that does not run has no need to send to.
+// nowhere is a RemoteOutput for parts that never run.
 type nowhere struct{ exchange.RemoteOutput }
 
 func (nowhere) Done() {}
 
-// TestPartsAddUp starts a graph in two parts: what there is to read is counted by one of them, though both find the same splits.
+// When a graph starts in two parts, both find the same splits, but only one counts their size.
 func TestPartsAddUp(t *testing.T) {
 	g := pipeline(4, nil, toCaller)
 	rt := runtimeFor(t, opener{source: &numbers{splits: 7, length: 10}}, nil)

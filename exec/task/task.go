@@ -16,26 +16,26 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// opNode is an operator in its place: its rows go to the next one.
+// An opNode is an operator or leaf in a task's operator tree.
 type opNode struct {
 	op        op.Operator // nil for a leaf
 	leaf      leaf
-	queue     *splitQueue  // of a leaf that scans
-	to        *opNode      // nil for the root
-	input     int          // of to, that this node feeds
-	inputs    int          // how many it has
-	open      int          // those that have not ended
-	closed    bool         // it has finished
-	sated     bool         // it wants nothing more, of its only input
+	queue     *splitQueue  // non-nil for a scan leaf
+	to        *opNode      // the downstream node; nil for the root
+	input     int          // the input of to that this node feeds
+	inputs    int          // number of inputs
+	open      int          // number of unfinished inputs
+	closed    bool         // all inputs have finished
+	sated     bool         // returned Enough for its only input
 	send      *taskOutputs // the root's outputs
-	meter     *Meter       // nil: nothing is measured
-	clock     *stepClock   // of the task
-	turn      *turns.Turn  // of the task
-	batchRows int          // in a full batch of the operator's output
-	last      bool         // of all: its rows go to a file or the caller
+	meter     *Meter       // nil if measurement is disabled
+	clock     *stepClock   // shared by the task's nodes
+	turn      *turns.Turn  // shared by the task's nodes
+	batchRows int          // rows in a full output batch
+	last      bool         // writes to a file or to the caller
 }
 
-// Push implements op.Output: it hands a batch to the next operator, or to the outputs.
+// Push implements op.Output. It passes a batch to the next operator, or to the task's outputs.
 func (n *opNode) Push(ctx context.Context, b *op.Batch) (flow op.Flow, err error) {
 	n.meter.countBatch(b)
 	if n.to != nil {
@@ -44,7 +44,7 @@ func (n *opNode) Push(ctx context.Context, b *op.Batch) (flow op.Flow, err error
 	return n.send.push(ctx, b)
 }
 
-// pushInto gives the node's operator a batch.
+// pushInto pushes a batch into the node's operator.
 func (n *opNode) pushInto(ctx context.Context, input int, b *op.Batch) (flow op.Flow, err error) {
 	if n.closed || n.sated {
 		return op.Enough, nil
@@ -78,7 +78,8 @@ func (n *opNode) pushSlices(ctx context.Context, input int, b *op.Batch) (flow o
 	return flow, err
 }
 
-// isUnwanted reports whether the rows of a leaf are not wanted any more: a LIMIT may have all that it lets through from the leaves before.
+// isUnwanted reports whether a leaf's rows are no longer needed, for example because earlier leaves
+// have satisfied a LIMIT.
 func (n *opNode) isUnwanted() bool {
 	for at := n.to; at != nil; at = at.to {
 		if at.sated {
@@ -88,7 +89,8 @@ func (n *opNode) isUnwanted() bool {
 	return false
 }
 
-// finishInput tells the node that an input has ended; after the last, what follows it ends too.
+// finishInput signals the end of one of the node's inputs. After the last input, it also finishes
+// the downstream node.
 func (n *opNode) finishInput(ctx context.Context, input int) error {
 	if n.op != nil {
 		if err := n.clock.measure(n.meter, func() error { return n.op.Finish(ctx, input, n) }); err != nil {
@@ -107,7 +109,7 @@ func (n *opNode) finishInput(ctx context.Context, input int) error {
 	return nil
 }
 
-// task runs the operators of a stage over one share of its input.
+// A task runs the operators of a stage over one partition of the stage's input.
 type task struct {
 	stage  *dag.Stage
 	index  int
@@ -118,8 +120,8 @@ type task struct {
 	count  *taskCounter
 }
 
-// buildTask makes the operators of a stage: the one place where specs become operators. A task with a replay reads that in place of its scan, and its
-// rows go nowhere.
+// buildTask creates a task and its operators from the specs of a stage. If replay is not nil, the
+// task reads it instead of its scan and discards its output.
 func (r *execution) buildTask(ctx context.Context, st *dag.Stage, index int, replay leaf) (*task, error) {
 	t := &task{stage: st, index: index, clock: &stepClock{}, count: &taskCounter{}}
 	t.out = &taskOutputs{meters: r.meters.edgeMeters(st.ID), clock: t.clock, count: t.count}
@@ -165,7 +167,7 @@ func (r *execution) buildOperator(ctx context.Context, n *opNode, st *dag.Stage,
 	case *dag.Values:
 		n.leaf = &valuesLeaf{rows: s.Rows, batchRows: n.batchRows, types: s.Types, mem: r.env.Alloc}
 	case *dag.Receive:
-		if replay != nil { // the rows of the edge are gone
+		if replay != nil { // the edge's rows cannot be replayed
 			n.leaf = &valuesLeaf{}
 			break
 		}
@@ -179,7 +181,7 @@ func (r *execution) buildOperator(ctx context.Context, n *opNode, st *dag.Stage,
 	case *dag.Aggregate:
 		n.op = operators.NewAggregate(s)
 	case *dag.Distinct:
-		n.op = operators.NewLimitBy(s.Keys, max(1, s.Most), s.Skip) // of DISTINCT ON Most is 0
+		n.op = operators.NewLimitBy(s.Keys, max(1, s.Most), s.Skip) // Most is 0 for DISTINCT ON
 	case *dag.Position:
 		n.op = operators.NewPosition()
 	case *dag.Sort:
@@ -222,13 +224,13 @@ func expressionsOf(list []dag.Expr) []expr.Expr {
 	return out
 }
 
-// run drives the task to its end.
+// run runs the task to completion.
 func (t *task) run(ctx context.Context, env *op.Env) (err error) {
 	defer func() {
 		if r := recover(); r != nil {
 			err = PanicError(r)
 		}
-		if errors.Is(err, errEnoughRows) { // the task had no more to do
+		if errors.Is(err, errEnoughRows) { // not a failure: the task's rows are no longer needed
 			err = nil
 		}
 		t.count.end(err)
@@ -261,10 +263,11 @@ func (t *task) run(ctx context.Context, env *op.Env) (err error) {
 	return nil
 }
 
-// isFinal tells whether the query lasts until the task is through.
+// isFinal reports whether the query must wait for the task to finish.
 func (t *task) isFinal() bool { return isFinalStage(t.stage) }
 
-// isFinalStage reports a stage that writes a file, has the rows of the result, or checks all rows that it reads.
+// isFinalStage reports whether a stage writes a file, returns the result, or has an ASSERT that
+// must see all rows.
 func isFinalStage(st *dag.Stage) bool {
 	return len(st.Outputs) == 0 || slices.ContainsFunc(st.Ops, func(o dag.Op) bool {
 		_, checks := o.Spec.(*dag.Assert)
@@ -272,8 +275,8 @@ func isFinalStage(st *dag.Stage) bool {
 	})
 }
 
-// leafGroups are the leaves in the order in which they must be read; those of one
-// group are read together.
+// leafGroups returns the leaves in the order in which they must be read. The leaves in one group
+// are read concurrently.
 func (t *task) leafGroups() [][]*opNode { return t.appendLeafGroups(nil, len(t.nodes)-1) }
 
 func (t *task) appendLeafGroups(groups [][]*opNode, at int) [][]*opNode {
@@ -287,7 +290,7 @@ func (t *task) appendLeafGroups(groups [][]*opNode, at int) [][]*opNode {
 		}
 		return groups
 	}
-	// What an input waits for comes before the leaves that all inputs read together.
+	// Read each input's prerequisites first, and then the last group of every input concurrently.
 	var together []*opNode
 	for _, in := range inputs {
 		groups = t.appendLeafGroups(groups, in)
@@ -297,7 +300,7 @@ func (t *task) appendLeafGroups(groups [][]*opNode, at int) [][]*opNode {
 	return append(groups, together)
 }
 
-// readGroup reads a group of leaves to their ends.
+// readGroup reads a group of leaves to the end.
 func (t *task) readGroup(ctx context.Context, group []*opNode) error {
 	if len(group) == 1 {
 		return t.readLeaf(ctx, group[0])
@@ -327,11 +330,11 @@ func (t *task) readLeaf(ctx context.Context, n *opNode) error {
 	}
 }
 
-// pushMessage pushes one message into the operators above a leaf.
+// pushMessage pushes one message into the operators downstream of a leaf.
 func (t *task) pushMessage(ctx context.Context, n *opNode, m exchange.Message) (enough bool, err error) {
 	if m.Batch == nil {
 		if n.queue != nil && !m.Begins {
-			n.queue.hand.End(m.Split)
+			n.queue.assigner.End(m.Split)
 		}
 		root := t.nodes[len(t.nodes)-1]
 		if s, ok := root.op.(*operators.JointTargetSink); ok && !m.Begins {
@@ -350,7 +353,7 @@ func (t *task) pushMessage(ctx context.Context, n *opNode, m exchange.Message) (
 	return flow == op.Enough, err
 }
 
-// readLeavesTogether reads leaves as their rows come, each pumped into one channel.
+// readLeavesTogether reads several leaves concurrently, merging their messages through one channel.
 func (t *task) readLeavesTogether(ctx context.Context, group []*opNode) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -362,11 +365,11 @@ func (t *task) readLeavesTogether(ctx context.Context, group []*opNode) error {
 	ch := make(chan from)
 	done := make(chan struct{})
 	pumps := 0
-	uncounted := exchange.CountWaits(turns.Without(ctx), nil) // the leaves wait side by side; only the waits of the task count
+	uncounted := exchange.CountWaits(turns.Without(ctx), nil) // count only the task's waits, not those of each leaf
 	counted := ctx
 	for _, n := range group {
 		if n.queue != nil {
-			counted = uncounted // the leaf may be a scan that works, or waits for a disk
+			counted = uncounted // waiting for a scan is work or I/O, not an exchange wait
 		}
 		pumps++
 		go func() {
@@ -408,7 +411,7 @@ func (t *task) readLeavesTogether(ctx context.Context, group []*opNode) error {
 					if err != nil {
 						return err
 					}
-					if enough { // all inputs lead to the same operator, which wants no more
+					if enough { // all leaves feed the same operator, so stop them all
 						return t.finishLeaves(ctx, group)
 					}
 				}
@@ -436,9 +439,9 @@ func (t *task) finishLeaves(ctx context.Context, group []*opNode) error {
 	return nil
 }
 
-// stopNeighbours lets go of the neighbours: those upstream learn that no more is
-// wanted, those downstream that no more comes. It is idempotent.
-func (t *task) stopNeighbours() error {
+// closeEdges signals to upstream tasks that no more rows are wanted, and to downstream tasks that
+// no more rows will come. It is idempotent.
+func (t *task) closeEdges() error {
 	t.out.close()
 	var errs []error
 	for _, n := range t.leaves {
@@ -449,7 +452,7 @@ func (t *task) stopNeighbours() error {
 
 // close frees everything the task holds. It may be called after any error.
 func (t *task) close() error {
-	errs := []error{t.stopNeighbours()}
+	errs := []error{t.closeEdges()}
 	for _, n := range t.nodes {
 		if n.op != nil {
 			errs = append(errs, n.op.Close())

@@ -8,29 +8,29 @@ import (
 	"github.com/rainsql/rainsql/exec/exchange"
 )
 
-// taskCounter has the figures of one task so far. Every task has one, as it costs only a few additions a batch. It may be read while
-// the task runs.
+// A taskCounter holds the running statistics of one task, and may be read while the task runs. It
+// is always enabled, because it costs only a few additions per batch.
 type taskCounter struct {
 	in, out, bytes atomic.Int64
-	began, ended   atomic.Int64 // µs since 1970; 0: not yet
+	began, ended   atomic.Int64 // Unix time in µs; 0 until set
 	failed         atomic.Bool
 	waited         exchange.TaskWaitTime
 }
 
-// TaskCount has the figures of a task, as of some moment.
+// TaskCount is a snapshot of a task's statistics.
 type TaskCount struct {
 	Stage, Task int
-	In          int64         // rows that it read, made or received
-	Out         int64         // rows that it passed on, wrote or gave to the caller; those that several get count once
-	Bytes       int64         // that it read of files
-	Began       time.Time     // zero: it has not
-	Spent       time.Duration // since then, or until it ended
-	Waited      time.Duration // of these, for other tasks: for rows of theirs, or for room for its own
+	In          int64         // rows read, generated or received
+	Out         int64         // rows sent, written or returned; broadcast rows count once
+	Bytes       int64         // bytes read from files
+	Began       time.Time     // zero if the task has not started
+	Spent       time.Duration // time from Began until now or the task's end
+	Waited      time.Duration // part of Spent that was blocked on other tasks
 	Over        bool
-	Failed      bool // it is over, and has not done its work: it, or another, has failed
+	Failed      bool // ended early because this or another task failed
 }
 
-// Counts returns the figures of each task that is here. It may be called while they run.
+// Counts returns the statistics of each local task. It may be called while the tasks run.
 func (p *Running) Counts() []TaskCount {
 	now := time.Now()
 	list := make([]TaskCount, 0, len(p.r.tasks))
@@ -51,13 +51,13 @@ func (p *Running) Counts() []TaskCount {
 	return list
 }
 
-// begin notes that the task begins. Waits with the context that it returns are counted.
+// begin records the start of the task, and returns a context whose waits are counted.
 func (c *taskCounter) begin(ctx context.Context) context.Context {
 	c.began.Store(time.Now().UnixMicro())
 	return exchange.CountWaits(ctx, &c.waited)
 }
 
-// end notes that the task has ended, with its error.
+// end records the end of the task and whether it failed.
 func (c *taskCounter) end(err error) {
 	c.failed.Store(err != nil)
 	c.ended.Store(time.Now().UnixMicro())

@@ -8,14 +8,15 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 )
 
-// TestCounts: the rows of a source are those that its tasks read, together; what they pass on is what the next stage gets; a task that waits says so.
+// The tasks' input rows add up to the source's rows, their output rows equal the next stage's
+// input, and blocked tasks report wait time.
 func TestCounts(t *testing.T) {
 	const splits = 200
 	src := &numbers{splits: splits}
 	var r *Running
 	asked := false
 	rt := runtimeFor(t, opener{source: src}, func(int64, int) (op.Flow, error) {
-		if !asked { // the scans come to where there is no room for more of their rows
+		if !asked { // block until the scans' queues are full
 			asked = true
 			for waited := time.Duration(0); waited < 40*time.Millisecond; time.Sleep(time.Millisecond) {
 				for _, c := range r.Counts()[:3] {
@@ -65,7 +66,7 @@ func TestCounts(t *testing.T) {
 	}
 }
 
-// TestCountsOfNoSplit: another process may tell of splits that there are not.
+// Invalid split indexes from another process are ignored.
 func TestCountsOfNoSplit(t *testing.T) {
 	s := NewSplitCoordinator(make([]connect.Split, 2))
 	for _, split := range []int{-1, 2, 9} {

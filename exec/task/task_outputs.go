@@ -8,18 +8,18 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 )
 
-// taskOutputs is the outputs of a task: every edge gets every batch.
+// taskOutputs sends every batch of a task to all of its outgoing edges.
 type taskOutputs struct {
 	to     []exchange.Sender
-	meters []*Meter     // as to; nil: nothing is measured
-	clock  *stepClock   // of the task
-	count  *taskCounter // likewise
+	meters []*Meter     // one per sender; nil if measurement is disabled
+	clock  *stepClock   // the task's clock
+	count  *taskCounter // the task's counters
 }
 
 func (f *taskOutputs) push(ctx context.Context, b *op.Batch) (op.Flow, error) {
 	f.count.out.Add(int64(b.Len()))
 	flow := op.Enough
-	if len(f.to) == 0 { // a task that is run again, to find a fault
+	if len(f.to) == 0 { // a replay task has no outputs
 		return op.More, nil
 	}
 	for i := range f.to {
@@ -46,7 +46,7 @@ func (f *taskOutputs) send(ctx context.Context, at int, b *op.Batch) (flow op.Fl
 	return flow, err
 }
 
-// sendSplitMark passes on that a split begins or has ended.
+// sendSplitMark forwards a marker for the start or end of a split.
 func (f *taskOutputs) sendSplitMark(ctx context.Context, m exchange.Message) error {
 	for _, s := range f.to {
 		say := s.EndSplit
@@ -60,7 +60,8 @@ func (f *taskOutputs) sendSplitMark(ctx context.Context, m exchange.Message) err
 	return nil
 }
 
-// sendError passes on the error that ends the rows of a split. It returns false if a receiver would not get it.
+// sendError forwards the error that ended a split. It returns false if some receiver would not get
+// it.
 func (f *taskOutputs) sendError(ctx context.Context, split int, cause error) bool {
 	return len(f.to) > 0 && !slices.ContainsFunc(f.to, func(s exchange.Sender) bool { return !s.Fail(ctx, split, cause) })
 }

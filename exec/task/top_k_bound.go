@@ -10,25 +10,28 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// A top-k asks its scan for the rows only that come before the last that it holds. Over a log in the order of time SORT ts DESC LIMIT n
-// would replace all that it holds with each batch. So the scan first reads the split that promises the best rows: by its statistics, else the last one.
-// The rows go through a top-k of their own, which leaves nothing but its bound. All splits are then read as ever, so that neither the answer nor the
-// order of equals depends on it.
+// A top-k lets its scan skip the rows that sort after the worst row it holds. That alone does not
+// help SORT ts DESC LIMIT n over a time-ordered log, where every batch replaces all held rows. The
+// scan therefore first reads the most promising split, chosen by its statistics or else the last
+// one. Those rows go through a separate top-k whose only effect is to set the bound. All splits are
+// then read as usual, so neither the result nor the order of ties depends on this step.
 //
-// Text has no statistics. Where a file can be told again, as one of the store can, its source remembers between which values the key lies in each split
-// (connect.SplitRanges), and the next top-k passes over those that are beyond its bound.
+// Text files have no statistics. If a file has a stable identity, as a stored file does, its source
+// caches the key's range in each split (connect.SplitRanges). Later top-k queries skip the splits
+// that are beyond their bound.
 
-// topKBound is the bound of the top-k behind a scan.
+// A topKBound is the bound of the top-k downstream of a scan.
 type topKBound struct {
 	*connect.Bound
-	column   connect.Column // by which it sorts
-	operator int            // of the stage
+	column   connect.Column // the first sort key
+	operator int            // index of the top-k in the stage
 }
 
 func (q *splitQueue) setTopK(b *topKBound, find func(context.Context)) { q.topK, q.findTopK = b, find }
 
-// isBeyondTopK reports that the top-k wants no row of a split. A reader finds that out itself for stored columns, but not by where rows are in the file.
-// Splits that are counted for others are read.
+// isBeyondTopK reports whether the top-k can skip a whole split. Readers use the statistics of
+// stored columns themselves, so this covers cached ranges and position pseudo-columns. Splits whose
+// counts other readers need are never skipped.
 func (q *splitQueue) isBeyondTopK(split int) bool {
 	if q.topK == nil || q.counter != nil {
 		return false
@@ -49,7 +52,7 @@ func (q *splitQueue) isBeyondTopK(split int) bool {
 	return ok && q.topK.Excludes(int64(least), int64(most))
 }
 
-// unwrapSource returns the source that has been wrapped for a scan.
+// unwrapSource returns the underlying source of a scan's wrappers.
 func unwrapSource(src connect.Source) connect.Source {
 	for {
 		switch s := src.(type) {
@@ -66,10 +69,10 @@ func unwrapSource(src connect.Source) connect.Source {
 }
 
 const (
-	minSplits               = 8       // fewer are read as fast
-	minSplitsWithStatistics = 2       // for a source that tells which are best
-	maxSplitsForBound       = 8       // that are read twice
-	maxCountedAhead         = 1 << 30 // bytes that are worth counting for a split that needs it
+	minSplits               = 8       // with fewer splits, reading them all is just as fast
+	minSplitsWithStatistics = 2       // minimum if the source has split statistics
+	maxSplitsForBound       = 8       // maximum number of splits that are read twice
+	maxCountedAhead         = 1 << 30 // largest source worth counting just to find a bound
 )
 
 // findTopKBound sets the bound of a top-k by reading the most promising splits.
@@ -88,7 +91,8 @@ func (r *execution) findTopKBound(ctx context.Context, st *dag.Stage, scan int, 
 	}
 }
 
-// isRepeatable reports whether the operators from a scan to a top-k make the same of a row again, and read nothing else.
+// isRepeatable reports whether the operators from a scan to a top-k are deterministic and have no
+// other inputs.
 func isRepeatable(st *dag.Stage, scan, topK int) bool {
 	if s := st.Ops[scan].Spec.(*dag.Scan); scan != 0 || s.Filter != nil && expr.Volatile(s.Filter.Expr) {
 		return false
@@ -114,10 +118,11 @@ func isRepeatable(st *dag.Stage, scan, topK int) bool {
 	return true
 }
 
-// promisingSplits returns the splits with the best rows for the top-k first; none if these come first anyway, or if nothing tells.
+// promisingSplits returns the splits ordered with the most promising for the top-k first. It
+// returns nil if the natural order is already good or nothing is known about the splits.
 func (q *splitQueue) promisingSplits() []int {
 	order := make([]int, len(q.splits))
-	middle := make([]float64, len(q.splits)) // of the values of each split; less is better
+	middle := make([]float64, len(q.splits)) // midpoint of each split's range; lower is better
 	st, known := unwrapSource(q.source).(connect.SplitStatistics)
 	firstBest := 0.0
 	for i, split := range q.splits {
@@ -136,9 +141,9 @@ func (q *splitQueue) promisingSplits() []int {
 	case known:
 		slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(middle[a], middle[b]) })
 		if middle[order[0]] >= firstBest {
-			return nil // the splits are alike
+			return nil // no split is clearly better than the first
 		}
-	case q.topK.Greatest && len(order) >= minSplits: // most files of unknown order grow with time
+	case q.topK.Greatest && len(order) >= minSplits: // assume that the file is in time order
 		slices.Reverse(order)
 	default:
 		return nil
@@ -146,10 +151,11 @@ func (q *splitQueue) promisingSplits() []int {
 	return order
 }
 
-// runTopK sends the rows of some splits through the operators up to the top-k, which leaves its bound. An error is left to the tasks, which read
-// the same rows.
+// runTopK runs the given splits through the operators up to the top-k, to set its bound. It ignores
+// errors, because the regular tasks read the same rows and report them.
 func (r *execution) runTopK(ctx context.Context, st *dag.Stage, q *splitQueue, splits []int) {
-	// Other tasks may still be made meanwhile: only what is complete before is shared.
+	// Other tasks may still be under construction, so share only the fields that are already
+	// complete.
 	own := &execution{rt: r.rt, part: r.part, graph: r.graph, widths: r.widths, env: r.env, queues: r.queues, bounds: r.bounds, stats: &Stats{}}
 	upToTopK := *st
 	upToTopK.Ops, upToTopK.Outputs = st.Ops[:q.topK.operator+1], nil

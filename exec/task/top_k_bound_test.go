@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// chain is a stage of operators, each of which reads the one before.
+// chain returns a stage in which each operator reads the previous one.
 func chain(specs ...dag.Spec) *dag.Stage {
 	st := &dag.Stage{Tasks: 1, Ops: []dag.Op{{Spec: specs[0]}}}
 	for i, s := range specs[1:] {
@@ -24,7 +24,7 @@ func chain(specs ...dag.Spec) *dag.Stage {
 	return st
 }
 
-// TestBoundsOfStoredColumns: top-k and joins bound a scan only by its stored columns, and not by the positions that are added to its rows.
+// Top-k and joins bound a scan only by stored columns, not by added position columns.
 func TestBoundsOfStoredColumns(t *testing.T) {
 	scan := &dag.Scan{Stored: one, Columns: []connect.Column{{Index: 0}, {Index: -1, Pseudo: connect.PseudoLine}}}
 	top := func(column int) dag.Spec { return &dag.TopK{Keys: []dag.SortKey{{Column: column}}, Count: 1} }
@@ -50,7 +50,7 @@ func TestBoundsOfStoredColumns(t *testing.T) {
 	}
 }
 
-// TestRandomRowsGiveNoBound: a bound is looked for only if the same rows reach the top-k again.
+// An initial bound is computed only if the operators before the top-k are deterministic.
 func TestRandomRowsGiveNoBound(t *testing.T) {
 	random := &dag.Expr{Expr: &expr.Call{Fn: "<", T: types.BOOL, Args: []expr.Expr{&expr.Call{Fn: "random", T: types.FLOAT}, expr.Constant(0.5)}}}
 	top := &dag.TopK{Keys: []dag.SortKey{{Desc: true}}, Count: 1}
@@ -72,10 +72,10 @@ func TestRandomRowsGiveNoBound(t *testing.T) {
 	}
 }
 
-// learningSource remembers the last range that it is told, and knows one for each column.
+// learningSource records the last learned range and reports a known range for every column.
 type learningSource struct {
 	connect.Source
-	learned [3]int64 // rows, least, most
+	learned [3]int64 // rows, minimum, maximum
 }
 
 func (*learningSource) Schema() types.Schema {
@@ -92,7 +92,8 @@ func (*learningSource) KnownRange(connect.Split, int) (least, most int64, ok boo
 	return 0, 0, false
 }
 
-// TestLearnedRanges: a source learns the range of whole numbers and times, over all batches of a split, unless its reader may leave rows out.
+// A source learns the range of integer and time columns over all batches of a split, unless its
+// reader may skip rows.
 func TestLearnedRanges(t *testing.T) {
 	for name, tc := range map[string]struct {
 		key    connect.Column

@@ -6,12 +6,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// niceness is that of the threads of long tasks.
+// niceness is the nice value for the threads of long tasks.
 const niceness = 5
 
-// lowerPriority gives the goroutine a thread of its own, with lower priority: so the system prefers the threads of small queries, requests and the log,
-// those of other processes too. The thread ends with the goroutine, as its priority cannot be raised again.
+// lowerPriority locks the goroutine to its thread and lowers the thread's priority. The OS then
+// prefers the threads of small queries, requests and the log, including those of other processes.
+// The thread exits with the goroutine, because its priority cannot be raised again.
 func lowerPriority() {
 	runtime.LockOSThread()
-	_ = unix.Setpriority(unix.PRIO_PROCESS, unix.Gettid(), niceness) // else the thread works like others
+	_ = unix.Setpriority(unix.PRIO_PROCESS, unix.Gettid(), niceness) // on failure, the thread keeps its normal priority
 }

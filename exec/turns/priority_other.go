@@ -2,5 +2,5 @@
 
 package turns
 
-// lowerPriority does nothing: only Linux has priorities of threads.
+// lowerPriority does nothing, because per-thread priorities are supported only on Linux.
 func lowerPriority() {}

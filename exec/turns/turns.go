@@ -1,10 +1,16 @@
-// Package turns shares the processors of a server among the tasks of its queries, so that small queries, requests and the log need not wait for long
-// ones. A task works freely for a short time. After that it needs a turn, and gives it up now and then if others wait. The next turn goes to the user whose tasks
-// have worked least. There are as many turns as processors for short tasks, and as many for long ones, whose threads have lower priority: so the system has long
-// ones work in the time that is left, and none waits for the other kind.
+// Package turns schedules a server's CPUs among the tasks of its queries, so that small queries,
+// requests and the log do not have to wait for long queries.
 //
-// Tasks call Yield between batches, Release before they wait for something, and Resume afterwards. A task that does not yield loses its turn all the same: so
-// turns can delay work, but never stop it.
+// A task runs unrestricted for a short time. After that it needs a CPU slot, which it gives up
+// periodically if other tasks are waiting. A free slot goes to the user whose tasks have used the
+// least CPU time.
+//
+// There is one slot per CPU for short tasks and another for long tasks, so neither kind waits for
+// the other. The threads of long tasks have lower priority, so the OS gives them the remaining CPU
+// time.
+//
+// Tasks call Yield between batches, Release before they block, and Resume afterward. A task that
+// does not yield loses its slot anyway, so scheduling can delay work but never deadlock it.
 package turns
 
 import (
@@ -16,47 +22,49 @@ import (
 )
 
 const (
-	// freeTime is how long a task works without a turn: most small queries end within it.
+	// freeTime is how long a task runs without a CPU slot. Most small queries finish within this
+	// time.
 	freeTime = 10 * time.Millisecond
-	// longTime is when a task is a long one, whose thread the system delays for others.
+	// longTime is the run time after which a task counts as long and its thread's priority is
+	// lowered.
 	longTime = 200 * time.Millisecond
-	// checkTime is how long a task with a turn works until it looks for others.
+	// checkTime is how often a task with a slot checks for waiting tasks.
 	checkTime = time.Millisecond
-	// turnTime is how long a task keeps its turn while others wait.
+	// turnTime is how long a task keeps its slot while other tasks are waiting.
 	turnTime = 10 * time.Millisecond
-	// maxTurnTime is when a turn ends that its task does not give up.
+	// maxTurnTime is when a slot is revoked from a task that does not yield.
 	maxTurnTime = 10 * turnTime
-	// lowWeight is how many times the work of a query with low priority counts.
+	// lowWeight multiplies the CPU time charged for a low-priority query.
 	lowWeight = 10
 )
 
-// Pool has the turns of a server. Safe for concurrent use.
+// A Pool holds the CPU slots of a server. It is safe for concurrent use.
 type Pool struct {
 	mu      sync.Mutex
 	short   turnClass
 	long    turnClass
 	holders map[*Turn]struct{}
 	users   map[string]*user
-	oldest  time.Duration // the least worked time that a waiting user had when a turn was last given
+	oldest  time.Duration // CPU time of the least served waiting user at the last grant
 }
 
-// turnClass has the turns of short tasks, or of long ones.
+// A turnClass holds the slots for either short or long tasks.
 type turnClass struct {
 	free    int
 	waiting []*Turn
 }
 
 type user struct {
-	worked time.Duration // with turns, weighted
+	worked time.Duration // weighted time spent holding slots
 	shares int
 }
 
-// NewPool returns a pool of count turns for short tasks, and as many for long ones.
+// NewPool returns a pool with count slots for short tasks and count slots for long tasks.
 func NewPool(count int) *Pool {
 	return &Pool{short: turnClass{free: count}, long: turnClass{free: count}, holders: map[*Turn]struct{}{}, users: map[string]*user{}}
 }
 
-// Share is a query's part in the turns. nil is that of a query that needs none.
+// A Share is a query's membership in a Pool. A nil *Share means that the query is not scheduled.
 type Share struct {
 	pool *Pool
 	name string
@@ -64,20 +72,20 @@ type Share struct {
 	low  bool
 }
 
-// NewShare returns the share of a user's query. Close must follow.
+// NewShare returns a share for a query of the named user. The caller must call Close.
 func (p *Pool) NewShare(name string, low bool) *Share {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	u := p.users[name]
 	if u == nil {
-		u = &user{worked: p.oldest} // a new user has no claim for the time before
+		u = &user{worked: p.oldest} // a new user gets no credit for earlier idle time
 		p.users[name] = u
 	}
 	u.shares++
 	return &Share{pool: p, name: name, user: u, low: low}
 }
 
-// Close forgets the user with the last query.
+// Close ends the share. The user's history is dropped when their last share is closed.
 func (s *Share) Close() {
 	if s == nil {
 		return
@@ -89,25 +97,27 @@ func (s *Share) Close() {
 	}
 }
 
-// Turn is the right of one goroutine to work. Only that goroutine uses it. nil needs none.
+// A Turn is the scheduling state of one goroutine, and must be used only by that goroutine. A nil
+// *Turn means that the goroutine is not scheduled.
 type Turn struct {
 	share  *Share
-	worked time.Duration // without its waits, until from
-	from   time.Time     // since when it works; zero: it waits
-	check  time.Time     // until when it need not ask again
-	asked  bool          // it has a turn, or had one
-	long   bool          // it has worked for long, or its query has low priority
+	worked time.Duration // run time up to from, excluding waits
+	from   time.Time     // start of the current run; zero while waiting
+	check  time.Time     // time of the next check with the pool
+	asked  bool          // has requested a slot since the last Release
+	long   bool          // has run for longTime, or has low priority
 
-	// With the lock of the pool:
-	class *turnClass // of the turn that it has, or waits for
+	// The remaining fields are guarded by the pool's mutex.
+	class *turnClass // class of the slot that is held or awaited
 	held  bool
-	since time.Time     // when it got its turn
-	given chan struct{} // while it waits
+	since time.Time     // when the slot was granted
+	given chan struct{} // closed when the awaited slot is granted
 }
 
 type turnKey struct{}
 
-// With returns a context for a goroutine that works for the query. Release must follow when it ends.
+// With returns a context for a goroutine that works for the query. The goroutine must call Release
+// on its Turn before it exits.
 func (s *Share) With(ctx context.Context) context.Context {
 	if s == nil {
 		return ctx
@@ -115,18 +125,19 @@ func (s *Share) With(ctx context.Context) context.Context {
 	return context.WithValue(ctx, turnKey{}, &Turn{share: s, from: time.Now()})
 }
 
-// Without returns a context for goroutines that only wait for others.
+// Without returns a context without a Turn, for goroutines that only wait.
 func Without(ctx context.Context) context.Context {
 	return context.WithValue(ctx, turnKey{}, (*Turn)(nil))
 }
 
-// Of returns the turn of the goroutine that a context is for; nil: it needs none.
+// Of returns the context's Turn, or nil if the goroutine is not scheduled.
 func Of(ctx context.Context) *Turn {
 	t, _ := ctx.Value(turnKey{}).(*Turn)
 	return t
 }
 
-// Yield lets others work if it is their turn. It waits until the goroutine may go on, or ctx ends.
+// Yield lets other tasks run if they are due. It blocks until the goroutine may continue or ctx is
+// canceled.
 func (t *Turn) Yield(ctx context.Context) {
 	if t == nil {
 		return
@@ -162,14 +173,15 @@ func (t *Turn) Yield(ctx context.Context) {
 	}
 }
 
-// countWork adds the time since the goroutine went on, but not much at once: most likely its thread had no processor then.
+// countWork adds the time since the goroutine last resumed. The increment is capped, because a long
+// gap most likely means that the thread was not scheduled.
 func (t *Turn) countWork(now time.Time) {
 	if !t.from.IsZero() {
 		t.worked += min(now.Sub(t.from), turnTime)
 	}
 }
 
-// Release gives the turn up, before the goroutine waits for something or ends.
+// Release gives up the CPU slot before the goroutine blocks or exits.
 func (t *Turn) Release() {
 	if t == nil || t.from.IsZero() {
 		return
@@ -182,14 +194,15 @@ func (t *Turn) Release() {
 	}
 }
 
-// Resume notes that the goroutine has what it waited for.
+// Resume records that the goroutine has stopped waiting.
 func (t *Turn) Resume() {
 	if t != nil {
 		t.from = time.Now()
 	}
 }
 
-// next returns nil if a goroutine may go on, and else a channel that is closed when it may.
+// next returns nil if the goroutine may continue, and otherwise a channel that is closed when it
+// may.
 func (p *Pool) next(t *Turn, now time.Time) <-chan struct{} {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -201,10 +214,10 @@ func (p *Pool) next(t *Turn, now time.Time) <-chan struct{} {
 		return nil
 	}
 	p.end(t, now)
-	defer p.giveFree(now)
+	defer p.grantFree(now)
 	t.class = c
 	if c.free > 0 && len(c.waiting) == 0 {
-		p.give(t, now)
+		p.grant(t, now)
 		return nil
 	}
 	t.given = make(chan struct{})
@@ -212,7 +225,7 @@ func (p *Pool) next(t *Turn, now time.Time) <-chan struct{} {
 	return t.given
 }
 
-// leave takes a goroutine out: it neither works nor waits for a turn.
+// leave releases t's slot or removes t from the wait queue.
 func (p *Pool) leave(t *Turn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -221,10 +234,10 @@ func (p *Pool) leave(t *Turn) {
 	}
 	now := time.Now()
 	p.end(t, now)
-	p.giveFree(now)
+	p.grantFree(now)
 }
 
-// endLateTurns ends the turns of goroutines that do not give them up.
+// endLateTurns revokes the slots of goroutines that have not yielded within maxTurnTime.
 func (p *Pool) endLateTurns() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -234,10 +247,10 @@ func (p *Pool) endLateTurns() {
 			p.end(t, now)
 		}
 	}
-	p.giveFree(now)
+	p.grantFree(now)
 }
 
-// end ends a turn. Called with the lock held.
+// end releases t's slot and charges its user. p.mu must be held.
 func (p *Pool) end(t *Turn, now time.Time) {
 	if !t.held {
 		return
@@ -252,28 +265,28 @@ func (p *Pool) end(t *Turn, now time.Time) {
 	t.share.user.worked += worked
 }
 
-// give begins a turn. Called with the lock held.
-func (p *Pool) give(t *Turn, now time.Time) {
+// grant assigns a slot to t. p.mu must be held.
+func (p *Pool) grant(t *Turn, now time.Time) {
 	t.held, t.since = true, now
 	p.holders[t] = struct{}{}
 	t.class.free--
 }
 
-// giveFree gives the free turns to waiting tasks. Called with the lock held.
-func (p *Pool) giveFree(now time.Time) {
+// grantFree assigns the free slots to waiting tasks. p.mu must be held.
+func (p *Pool) grantFree(now time.Time) {
 	for _, c := range []*turnClass{&p.short, &p.long} {
 		for c.free > 0 && len(c.waiting) > 0 {
 			t := slices.MinFunc(c.waiting, func(a, b *Turn) int {
 				order := cmp.Compare(a.share.user.worked, b.share.user.worked)
 				if order == 0 && c == &p.short {
-					order = cmp.Compare(a.worked, b.worked) // the least first, since a new task may be that of a long query
+					order = cmp.Compare(a.worked, b.worked) // least run time first; older tasks may belong to a long query
 				}
 				return order
 			})
 			first := slices.Index(c.waiting, t)
 			c.waiting = slices.Delete(c.waiting, first, first+1)
 			p.oldest = max(p.oldest, t.share.user.worked)
-			p.give(t, now)
+			p.grant(t, now)
 			close(t.given)
 		}
 	}

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// work has a goroutine work in steps of a millisecond until the end, and returns how long it has worked.
+// work starts a goroutine that works in 1 ms steps until ctx is canceled, adding its run time to
+// worked.
 func work(ctx context.Context, s *Share, wg *sync.WaitGroup, worked *time.Duration) {
 	wg.Go(func() {
 		own := s.With(context.WithoutCancel(ctx))
@@ -23,7 +24,8 @@ func work(ctx context.Context, s *Share, wg *sync.WaitGroup, worked *time.Durati
 
 func near(got, want time.Duration) bool { return got > want*8/10 && got < want*12/10 }
 
-// TestFairness: two processors go to users in equal shares, however many tasks each has; low priority gets a tenth of what others get.
+// Users get equal shares of two CPUs regardless of their task counts. Low priority gets a tenth of
+// a normal share.
 func TestFairness(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPool(2)
@@ -61,7 +63,7 @@ func TestFairness(t *testing.T) {
 	})
 }
 
-// TestSmallTask: a short task needs no turn while a long one works.
+// A very short task needs no slot, even while a long task is running.
 func TestSmallTask(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPool(1)
@@ -87,7 +89,7 @@ func TestSmallTask(t *testing.T) {
 	})
 }
 
-// TestShortBesideLong: a task that needs some turns does not wait for long ones, nor do they for short ones.
+// Short tasks that need slots do not wait for long tasks, and vice versa.
 func TestShortBesideLong(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPool(2)
@@ -121,7 +123,7 @@ func TestShortBesideLong(t *testing.T) {
 	})
 }
 
-// TestTurnOfShortTask: a task that becomes a long one leaves its turn to the next short one at once.
+// A task that becomes long immediately frees its slot for the next short task.
 func TestTurnOfShortTask(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPool(1)
@@ -140,7 +142,7 @@ func TestTurnOfShortTask(t *testing.T) {
 	})
 }
 
-// TestWaitIsNoWork: the time for which a task waits for others does not count.
+// Time spent waiting does not count as run time.
 func TestWaitIsNoWork(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPool(1)
@@ -165,7 +167,7 @@ func TestWaitIsNoWork(t *testing.T) {
 	})
 }
 
-// TestLostTurn: a task that never yields keeps others waiting for a while only.
+// A task that never yields blocks others only for a limited time.
 func TestLostTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := NewPool(1)
@@ -188,7 +190,7 @@ func TestLostTurn(t *testing.T) {
 	})
 }
 
-// TestNoTurns: without a pool nothing waits.
+// A nil Share never blocks.
 func TestNoTurns(t *testing.T) {
 	var s *Share
 	ctx := s.With(t.Context())

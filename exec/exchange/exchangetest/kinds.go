@@ -1,4 +1,5 @@
-// Package exchangetest moves rows over edges of every kind, for tests of the transport between processes.
+// Package exchangetest sends rows over every kind of edge, for testing transports between
+// processes.
 package exchangetest
 
 import (
@@ -8,16 +9,16 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// Kind is an edge of some kind, from Producers tasks.
+// A Kind describes a test edge with [Producers] producer tasks.
 type Kind struct {
 	Name      string
 	Edge      dag.Edge
 	Consumers int
-	ordered   bool // a consumer's rows have an order
-	any       bool // which consumer gets a row is chance
+	ordered   bool // each consumer's rows are ordered
+	any       bool // rows go to arbitrary consumers
 }
 
-// Producers is how many tasks send to each edge.
+// Producers is the number of tasks that send to each edge.
 const Producers = 6
 
 var kinds = []Kind{
@@ -31,8 +32,10 @@ var kinds = []Kind{
 	{Name: "forward", Edge: dag.Edge{Kind: dag.Forward}, Consumers: Producers, ordered: true},
 }
 
-// CheckSameAcrossProcesses checks that edges of all kinds give their consumers the same rows in several processes as in one, in the same order where they
-// have one. move moves the rows over one (see Move), and gives what each consumer got; one that wants fewer walks away after those.
+// CheckSameAcrossProcesses checks that every kind of edge delivers the same rows across several
+// processes as within one, and in the same order if the edge is ordered. move sends the rows over
+// one edge (see [SendAndReceive]) and returns the rows of each consumer. Each consumer stops after
+// wants rows.
 func CheckSameAcrossProcesses(t *testing.T, processes []int, move func(t *testing.T, k Kind, processes, wants int) [][]string) {
 	t.Helper()
 	const all = 1 << 30
@@ -43,10 +46,10 @@ func CheckSameAcrossProcesses(t *testing.T, processes []int, move func(t *testin
 				got := k.comparableRows(move(t, k, n, all))
 				for c := range want {
 					if len(want[c]) == 0 || !slices.Equal(got[c], want[c]) {
-						t.Errorf("%d processes: consumer %d has %d rows, not these %d", n, c, len(got[c]), len(want[c]))
+						t.Errorf("%d processes: consumer %d received different rows: got %d, want %d", n, c, len(got[c]), len(want[c]))
 					}
 				}
-				move(t, k, n, 70) // they walk away: nothing hangs, and nothing is left
+				move(t, k, n, 70) // stopping early must not hang or leak
 			}
 		})
 	}

@@ -17,14 +17,14 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// NumberBatch is a batch of one column, of a split.
+// NumberBatch returns a single-column batch that belongs to the given split.
 func NumberBatch(mem memory.Allocator, split int, values ...int64) *op.Batch {
 	f := vec.NewFixedBuilder[int64](mem, types.INT.Arrow(), len(values))
 	copy(f.Values, values)
 	return &op.Batch{Cols: []arrow.Array{f.Finish()}, Rows: len(values), Split: split}
 }
 
-// Sender is exchange.Sender.
+// Sender is the subset of exchange.Sender that the tests use.
 type Sender interface {
 	Send(ctx context.Context, b *op.Batch) (op.Flow, error)
 	BeginSplit(ctx context.Context, split int) error
@@ -32,14 +32,16 @@ type Sender interface {
 	Close()
 }
 
-// Receiver works as exchange.Receiver does, without its messages: this package is for the tests of that one, too.
+// Receiver mirrors exchange.Receiver without its Message type, because the tests of package
+// exchange import this package.
 type Receiver struct {
 	Next func(ctx context.Context) (b *op.Batch, release func(), err error) // b may be nil
 	Stop func()
 }
 
-// SendAndReceive has each sender send batches of Numbers, the same at each call, and gives what each receiver got, in its order. Those that want
-// only some walk away after these. It returns when all have ended.
+// SendAndReceive makes each sender send a deterministic sequence of batches, and returns the rows
+// of each receiver in arrival order. Each receiver stops after wants rows. SendAndReceive returns
+// when all senders and receivers have finished.
 func SendAndReceive(t *testing.T, mem memory.Allocator, senders []Sender, receivers []Receiver, wants int) [][]string {
 	t.Helper()
 	var tasks sync.WaitGroup
@@ -77,7 +79,8 @@ func SendAndReceive(t *testing.T, mem memory.Allocator, senders []Sender, receiv
 	return got
 }
 
-// send sends rising numbers, which no two producers share, by the splits that a producer has.
+// send sends ascending numbers, disjoint from those of other producers, for each of the producer's
+// splits.
 func send(ctx context.Context, s Sender, mem memory.Allocator, producer, producers int) error {
 	rnd := rand.New(rand.NewPCG(1, uint64(producer)))
 	at := int64(0)

@@ -12,22 +12,22 @@ import (
 	"github.com/rainsql/rainsql/connect/arrowipc/recast"
 )
 
-// readColumn reads an array of n rows, which the caller releases.
+// readColumn reads an array of n rows. The caller must release it.
 func (s *bufferSection) readColumn(c *columnLayout, n int) (*array.Data, error) {
-	if n > MaxRows && (c.layout == nothing || c.layout == structure && len(c.children) == 0) {
-		return nil, c.errorf("%d rows that take no bytes", n)
+	if n > MaxRows && (c.layout == nullLayout || c.layout == structure && len(c.children) == 0) {
+		return nil, c.errorf("too many zero-width rows: %d", n)
 	}
-	if c.layout == nothing {
+	if c.layout == nullLayout {
 		return array.NewData(c.dt, n, []*memory.Buffer{nil}, nil, n, 0), nil
 	}
 	as := asViews
 	if c.layout == text {
 		var err error
-		if as, err = s.number(asCodesOver); err != nil {
+		if as, err = s.number(asCodesWithDict); err != nil {
 			return nil, c.wrapError(err)
 		}
 		if s.isDict && as != asViews {
-			return nil, c.errorf("a dictionary of codes")
+			return nil, c.errorf("nested dictionary")
 		}
 	}
 	nulls, err := s.number(n)
@@ -40,11 +40,11 @@ func (s *bufferSection) readColumn(c *columnLayout, n int) (*array.Data, error) 
 	if nulls > 0 {
 		valid, err := s.nextBuffer(int(bitutil.BytesForBits(int64(n))))
 		if err != nil {
-			return nil, c.errorf("its NULLs: %w", err)
+			return nil, c.errorf("validity bitmap: %w", err)
 		}
 		b.bufs[0] = valid
 		if found := n - bitutil.CountSetBits(valid.Bytes(), 0, n); found != nulls {
-			return nil, c.errorf("%d rows are NULL where %d are declared", found, nulls)
+			return nil, c.errorf("found %d NULLs, but %d are declared", found, nulls)
 		}
 	}
 	switch {
@@ -67,7 +67,7 @@ func (s *bufferSection) readColumn(c *columnLayout, n int) (*array.Data, error) 
 	return b.build(), nil
 }
 
-// arrayBuilder is an array that is being read.
+// An arrayBuilder holds the parts of an array while it is being decoded.
 type arrayBuilder struct {
 	c        *columnLayout
 	n, nulls int
@@ -76,7 +76,7 @@ type arrayBuilder struct {
 	dict     *array.Data
 }
 
-// build makes the array, with references of its own.
+// build creates the array, which holds its own references to the buffers.
 func (b *arrayBuilder) build() *array.Data {
 	dt := b.c.dt
 	switch {
@@ -89,7 +89,7 @@ func (b *arrayBuilder) build() *array.Data {
 	case b.c.layout == structure:
 		for i, k := range b.children {
 			if k.DataType() != b.c.children[i].dt {
-				// with the layouts that the fields really have
+				// Use the actual layouts of the fields.
 				dt = structType(b.c.typ.Fields, func(i int) arrow.DataType { return b.children[i].DataType() })
 				break
 			}
@@ -132,12 +132,12 @@ func (s *bufferSection) readList(b *arrayBuilder) error {
 	last := int32(0)
 	for i, o := range recast.Slice[int32](b.bufs[1].Bytes()) {
 		if o < last || i == 0 && o != 0 {
-			return errors.New("its offsets do not ascend from 0")
+			return errors.New("list offsets do not ascend from 0")
 		}
 		last = o
 	}
 	if int(last) != elems {
-		return errors.New("its offsets do not end with its elements")
+		return errors.New("last list offset does not match the element count")
 	}
 	return s.readChild(b, b.c.children[0], elems)
 }
@@ -159,26 +159,26 @@ func (s *bufferSection) readChild(b *arrayBuilder, c *columnLayout, n int) error
 	return err
 }
 
-// readCodes reads a column over a dictionary, and first the dictionary if it follows.
+// readCodes reads a dictionary-encoded column, preceded by its dictionary if the frame includes it.
 func (s *bufferSection) readCodes(b *arrayBuilder, codeBytes int) error {
 	slot, err := s.number(maxDictionaries - 1)
 	if err != nil {
 		return err
 	}
-	k := &s.d.heard.slots[slot]
-	if codeBytes == asCodesOver {
+	k := &s.d.dicts.slots[slot]
+	if codeBytes == asCodesWithDict {
 		if k.values != nil {
-			return dictionaryError(slot, "there is one already")
+			return dictionaryError(slot, "already defined")
 		}
 		if err := s.readDictionary(b.c, slot); err != nil {
 			return err
 		}
 	}
 	if k.values == nil {
-		return dictionaryError(slot, "it is not there")
+		return dictionaryError(slot, "not defined")
 	}
 	if k.of.utf8 != b.c.utf8 {
-		return dictionaryError(slot, "it is of another type")
+		return dictionaryError(slot, "wrong value type")
 	}
 	if err := s.readValues(b, b.n*4); err != nil {
 		return err
@@ -187,7 +187,8 @@ func (s *bufferSection) readCodes(b *arrayBuilder, codeBytes int) error {
 	return checkCodes(b, uint32(k.values.Len()))
 }
 
-// readDictionary reads values to be remembered. They are copied, so that they do not keep the frame.
+// readDictionary reads a dictionary into a slot. It copies the values, so that they do not retain
+// the frame.
 func (s *bufferSection) readDictionary(c *columnLayout, slot int) error {
 	n, err := s.number(MaxRows)
 	if err != nil {
@@ -197,14 +198,14 @@ func (s *bufferSection) readDictionary(c *columnLayout, slot int) error {
 	if err != nil {
 		return err
 	}
-	h := &s.d.heard
+	h := &s.d.dicts
 	switch {
 	case n == 0 || size%8 != 0:
 		return errDescription
 	case size > s.end-s.at:
-		return dictionaryError(slot, "it is longer than the frame")
-	case int64(size) > maxDictionaryBytes-h.mass:
-		return dictionaryError(slot, "there is no room for it")
+		return dictionaryError(slot, "extends past the end of the frame")
+	case int64(size) > maxDictionaryBytes-h.bytes:
+		return dictionaryError(slot, "exceeds the dictionary memory limit")
 	}
 	own := memory.NewResizableBuffer(s.d.mem)
 	defer own.Release()
@@ -222,10 +223,10 @@ func (s *bufferSection) readDictionary(c *columnLayout, slot int) error {
 	}
 	if values.NullN() > 0 || inner.at != inner.end {
 		values.Release()
-		return dictionaryError(slot, "it is damaged")
+		return dictionaryError(slot, "damaged")
 	}
 	k := &h.slots[slot]
-	k.values, k.of, k.mass = values, c, int64(size)
-	h.mass += k.mass
+	k.values, k.of, k.bytes = values, c, int64(size)
+	h.bytes += k.bytes
 	return nil
 }

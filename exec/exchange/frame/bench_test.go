@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec/recycle"
 )
 
-// benchBatch makes about 1 MB of columns.
+// benchBatch returns a batch of about 1 MB.
 func benchBatch(mem memory.Allocator, kind string) ([]types.Type, *op.Batch) {
 	r := rand.New(rand.NewPCG(1, 1))
 	b := &op.Batch{Split: -1}
@@ -104,7 +104,7 @@ func BenchmarkDecode(b *testing.B) {
 		b.Run(kind, func(b *testing.B) {
 			ts, batch := benchBatch(memory.DefaultAllocator, kind)
 			l := newLink(b, memory.DefaultAllocator, ts...)
-			first := l.received(b, Message{Kind: Batch, Batch: batch}) // with the dictionary
+			first := l.received(b, Message{Kind: Batch, Batch: batch}) // includes the dictionary
 			if m, err := l.d.Decode(first); err != nil {
 				b.Fatal(err)
 			} else {

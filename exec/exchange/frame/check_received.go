@@ -14,9 +14,8 @@ import (
 
 func dictionaryError(slot int, what string) error { return fmt.Errorf("dictionary %d: %s", slot, what) }
 
-// readViews reads a column of views and checks that every one is as the engine
-// relies on, NULL or not: within its buffer, beginning as it says, short ones
-// padded with zeros.
+// readViews reads a column of views and validates every view, including those of NULLs. A view must
+// lie within its buffer and have a matching prefix, and an inline view must be padded with zeros.
 func (s *bufferSection) readViews(b *arrayBuilder) error {
 	named, err := s.number(maxTexts)
 	if err != nil {
@@ -26,7 +25,7 @@ func (s *bufferSection) readViews(b *arrayBuilder) error {
 		return errDescription
 	}
 	refs := make([]*receivedText, named)
-	b.bufs = append(append(make([]*memory.Buffer, 0, 2+named), b.bufs...), nil) // the views come behind
+	b.bufs = append(append(make([]*memory.Buffer, 0, 2+named), b.bufs...), nil) // placeholder for the views, which are read below
 	for i := range refs {
 		b.bufs = append(b.bufs, nil)
 		r, err := s.number(len(s.texts))
@@ -53,7 +52,7 @@ func checkViews(heads []viewHeader, refs []*receivedText, utf bool) error {
 		size := h.size()
 		if size <= recast.InlineMax {
 			if h[0]>>32>>(8*min(size, 4)) != 0 || h[1]>>(8*(max(size, 4)-4)) != 0 {
-				return fmt.Errorf("row %d: a short text is not padded", i)
+				return fmt.Errorf("row %d: inline string is not zero-padded", i)
 			}
 			if utf && (h[0]>>32<<32|h[1])&highBits != 0 {
 				var v [16]byte
@@ -67,15 +66,15 @@ func checkViews(heads []viewHeader, refs []*receivedText, utf bool) error {
 		}
 		b := h.buf()
 		if uint64(b) >= uint64(len(refs)) || refs[b] == nil {
-			return fmt.Errorf("row %d: it refers to a buffer that is not there", i)
+			return fmt.Errorf("row %d: view refers to a missing buffer", i)
 		}
 		t, off := refs[b], uint64(h.off())
 		end := off + uint64(size)
 		if end > uint64(len(t.bytes)) {
-			return fmt.Errorf("row %d: it refers to bytes that are not there", i)
+			return fmt.Errorf("row %d: view is out of bounds", i)
 		}
 		if binary.LittleEndian.Uint32(t.bytes[off:]) != h.prefix() {
-			return fmt.Errorf("row %d: it begins otherwise than it says", i)
+			return fmt.Errorf("row %d: view prefix does not match its data", i)
 		}
 		if utf && !t.isValidUTF8(int(off), int(end)) {
 			return invalidTextError(i)
@@ -84,27 +83,29 @@ func checkViews(heads []viewHeader, refs []*receivedText, utf bool) error {
 	return nil
 }
 
-func invalidTextError(row int) error { return fmt.Errorf("row %d: it is not valid UTF-8", row) }
+func invalidTextError(row int) error { return fmt.Errorf("row %d: string is not valid UTF-8", row) }
 
-// checkCodes looks for codes beyond a dictionary of n values. Under NULL there may be any.
+// checkCodes checks that all codes are less than n, the dictionary size. The codes of NULLs are
+// ignored.
 func checkCodes(b *arrayBuilder, n uint32) error {
 	codes := recast.Slice[uint32](b.bufs[1].Bytes())
 	if b.nulls == 0 {
 		if len(codes) > 0 && greatestCode(codes) >= n {
-			return errors.New("a code is beyond its dictionary")
+			return errors.New("dictionary code out of range")
 		}
 		return nil
 	}
 	null := vec.Bitmap(b.bufs[0].Bytes())
 	for i, c := range codes {
 		if c >= n && null.Valid(i) {
-			return fmt.Errorf("row %d: its code is beyond its dictionary", i)
+			return fmt.Errorf("row %d: dictionary code out of range", i)
 		}
 	}
 	return nil
 }
 
-// greatestCode keeps several maxima, so that none waits for the one before.
+// greatestCode returns the maximum of codes. It uses four accumulators to shorten the dependency
+// chain.
 func greatestCode(codes []uint32) uint32 {
 	var a, b, c, d uint32
 	for ; len(codes) >= 4; codes = codes[4:] {

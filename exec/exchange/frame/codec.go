@@ -7,26 +7,25 @@ import (
 	"google.golang.org/grpc/mem"
 )
 
-// CodecName is the content subtype of streams of frames: what a client passes
-// to grpc.CallContentSubtype. A server finds the codec by it.
+// CodecName is the gRPC content subtype of frame streams. Clients pass it to
+// grpc.CallContentSubtype, and servers use it to look up the codec.
 const CodecName = "rainsql-frame"
 
 func init() { encoding.RegisterCodecV2(Codec{}) }
 
-// Codec passes a *Frame through gRPC. What is sent is handed over as pieces of
-// the arrays' own memory, which gRPC copies once, to its write buffer; what is
-// received is copied once, out of gRPC's read buffers into one that is aligned.
-// A message of another type is an error.
+// Codec is the gRPC codec for *Frame. Other message types are an error. When sending, it passes
+// slices of the arrays' own memory, which gRPC copies once into its write buffer. When receiving,
+// it copies once from gRPC's read buffers into an aligned buffer.
 //
-// SendMsg borrows the frame: the caller releases it when SendMsg returns, while
-// its bytes stay until they are written. RecvMsg fills a frame made by New, and
-// frees what it held; or a Parcel, whose bytes stay where gRPC has them.
+// SendMsg borrows the frame. The caller may release it when SendMsg returns, and its bytes stay
+// alive until they are written. RecvMsg fills either a frame created by New, freeing its previous
+// contents, or a ReceivedMessage, whose bytes stay in gRPC's buffers.
 type Codec struct{}
 
 // Name implements encoding.CodecV2.
 func (Codec) Name() string { return CodecName }
 
-// Marshal implements encoding.CodecV2. The buffers hold a reference to the frame each.
+// Marshal implements encoding.CodecV2. Each returned buffer holds a reference to the frame.
 func (Codec) Marshal(v any) (mem.BufferSlice, error) {
 	var f *Frame
 	var pieces [][]byte
@@ -39,17 +38,17 @@ func (Codec) Marshal(v any) (mem.BufferSlice, error) {
 		f, pieces = v.of, v.pieces
 	}
 	if f == nil {
-		return nil, fmt.Errorf("frame: a %T cannot be sent where frames are", v)
+		return nil, fmt.Errorf("frame: cannot send a %T on a frame stream", v)
 	}
 	out := make(mem.BufferSlice, len(pieces))
 	for i := range pieces {
 		if mem.IsBelowBufferPoolingThreshold(len(pieces[i])) {
-			// gRPC does not tell when it is done with buffers as short as this.
+			// gRPC does not signal when it is done with buffers this small.
 			out[i] = mem.SliceBuffer(append([]byte(nil), pieces[i]...))
 			continue
 		}
 		f.Retain()
-		out[i] = mem.NewBuffer(&pieces[i], &f.back)
+		out[i] = mem.NewBuffer(&pieces[i], &f.hook)
 	}
 	return out, nil
 }
@@ -63,7 +62,7 @@ func (Codec) Unmarshal(data mem.BufferSlice, v any) error {
 			break
 		}
 		if n < headSize || n > MaxBytes {
-			return fmt.Errorf("frame: no frame has %d bytes", n)
+			return fmt.Errorf("frame: invalid frame size %d", n)
 		}
 		data.CopyTo(v.resize(n))
 		return nil
@@ -73,11 +72,11 @@ func (Codec) Unmarshal(data mem.BufferSlice, v any) error {
 		v.data = data
 		return nil
 	}
-	return fmt.Errorf("frame: a frame cannot be received as %T", v)
+	return fmt.Errorf("frame: cannot receive a frame into %T", v)
 }
 
-// releaseHook is where gRPC puts the pieces of a frame when it is done with them:
-// to gRPC a pool, from which nothing is ever taken.
+// A releaseHook releases a frame reference when gRPC is done with one of the frame's buffers. It
+// poses as a buffer pool, from which gRPC never allocates.
 type releaseHook struct{ f *Frame }
 
 // Get implements mem.BufferPool.

@@ -23,7 +23,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// The service of the tests has one method, a stream of frames that the server hands to a function.
+// The test service has one method, a stream of frames that the server passes to a handler.
 const method = "/frames/Flow"
 
 var flow = &grpc.StreamDesc{StreamName: "Flow", ServerStreams: true, ClientStreams: true}
@@ -48,7 +48,7 @@ func dial(t testing.TB, dialer func(context.Context, string) (net.Conn, error)) 
 	return conn
 }
 
-// TestStream sends batches to a server that decodes them, encodes them anew and sends them back.
+// TestStream sends batches to a server that decodes them, re-encodes them and sends them back.
 func TestStream(t *testing.T) {
 	mem := checked(t)
 	ts := []types.Type{types.INT, types.STRING, types.ListOf(types.STRING), types.BOOL}
@@ -126,8 +126,8 @@ func TestStream(t *testing.T) {
 	cancel()
 	_ = conn.Close()
 	s.Stop()
-	// Frames that were on their way are given back as the transports end.
-	for wait := 0; mem.CurrentAlloc() > int(ends.e.told.mass+ends.d.heard.mass) && wait < 100; wait++ {
+	// Frames in flight are released as the transports shut down.
+	for wait := 0; mem.CurrentAlloc() > int(ends.e.dicts.bytes+ends.d.dicts.bytes) && wait < 100; wait++ {
 		time.Sleep(10 * time.Millisecond)
 	}
 }
@@ -146,7 +146,7 @@ func receive(t testing.TB, st grpc.ClientStream, mem memory.Allocator, d *Decode
 	return m
 }
 
-// TestMarshal holds the batch until gRPC has let go of every piece.
+// The batch stays alive until gRPC has released every buffer.
 func TestMarshal(t *testing.T) {
 	mem := checked(t)
 	ts := []types.Type{types.INT, types.STRING}
@@ -170,7 +170,7 @@ func TestMarshal(t *testing.T) {
 		t.Fatal(err)
 	}
 	data.Free()
-	again, err := Codec{}.Marshal(g) // as one that passes on what it receives would
+	again, err := Codec{}.Marshal(g) // as a forwarding proxy would
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -197,7 +197,7 @@ func TestNotFrames(t *testing.T) {
 	piece := mem.SliceBuffer(make([]byte, 1<<20))
 	long := append(slices.Repeat(mem.BufferSlice{piece}, MaxBytes>>20), piece[:1])
 	for _, data := range []mem.BufferSlice{nil, {piece[:headSize-1]}, {piece[:headSize]}, long} {
-		want := fmt.Sprintf("frame: no frame has %d bytes", data.Len())
+		want := fmt.Sprintf("frame: invalid frame size %d", data.Len())
 		if err := (Codec{}).Unmarshal(data, f); (err == nil) != (data.Len() == headSize) || err != nil && err.Error() != want {
 			t.Errorf("%d bytes: %v", data.Len(), err)
 		}

@@ -10,11 +10,11 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// layout is how a type lies in memory.
+// A layout is the memory layout of a type.
 type layout uint8
 
 const (
-	nothing layout = iota // the type of NULL has no buffers
+	nullLayout layout = iota // the NULL type, which has no buffers
 	bitmap
 	fixed
 	text
@@ -22,21 +22,21 @@ const (
 	structure
 )
 
-// The forms in which a column of text travels.
+// Wire encodings of a string column.
 const (
-	asViews     = iota
-	asCodes     // of a dictionary that the other end remembers
-	asCodesOver // of a dictionary that follows
+	asViews         = iota
+	asCodes         // codes into a dictionary that the receiver has cached
+	asCodesWithDict // codes into a dictionary included in this frame
 )
 
-// columnLayout is a type of the plan, taken apart. It is never changed once made.
+// A columnLayout describes the physical layout of a plan type. It is immutable.
 type columnLayout struct {
-	name     string // for errors
+	name     string // for error messages
 	typ      types.Type
 	dt       arrow.DataType
-	dict     *arrow.DictionaryType // of text
+	dict     *arrow.DictionaryType // dictionary type, for the text layout
 	layout   layout
-	width    int // of fixed
+	width    int // bytes per value, for the fixed layout
 	utf8     bool
 	children []*columnLayout
 }
@@ -55,7 +55,7 @@ func columnLayouts(ts []types.Type) ([]*columnLayout, error) {
 
 func newColumnLayout(name string, t types.Type, depth int) (*columnLayout, error) {
 	if depth > maxDepth {
-		return nil, fmt.Errorf("%s: types are nested more than %d deep", name, maxDepth)
+		return nil, fmt.Errorf("%s: types are nested more than %d levels deep", name, maxDepth)
 	}
 	c := &columnLayout{name: name, typ: t}
 	child := func(name string, t types.Type) error {
@@ -65,14 +65,14 @@ func newColumnLayout(name string, t types.Type, depth int) (*columnLayout, error
 	}
 	switch t.Kind {
 	case types.Null:
-		c.layout = nothing
+		c.layout = nullLayout
 	case types.Bool:
 		c.layout = bitmap
 	case types.String, types.Bytes, types.Json:
 		c.layout, c.utf8 = text, t.Kind != types.Bytes
 	case types.List:
 		if t.Elem == nil {
-			return nil, fmt.Errorf("%s: a list of no type", name)
+			return nil, fmt.Errorf("%s: list has no element type", name)
 		}
 		c.layout = list
 		if err := child(name+"[]", *t.Elem); err != nil {
@@ -98,7 +98,7 @@ func newColumnLayout(name string, t types.Type, depth int) (*columnLayout, error
 	}
 	if c.layout == fixed {
 		if c.width = vec.Width(c.dt); c.width == 0 {
-			return nil, fmt.Errorf("%s: there is no type %d", name, t.Kind)
+			return nil, fmt.Errorf("%s: unknown type %d", name, t.Kind)
 		}
 	}
 	if c.layout == text {
@@ -115,7 +115,7 @@ func structType(fields []types.Field, dt func(i int) arrow.DataType) arrow.DataT
 	return arrow.StructOf(fs...)
 }
 
-// columnError is an error that names its column.
+// A columnError is an error that identifies its column.
 type columnError struct {
 	c   *columnLayout
 	err error
@@ -124,14 +124,13 @@ type columnError struct {
 // Error implements error.
 func (e *columnError) Error() string { return fmt.Sprintf("%s (%s): %v", e.c.name, e.c.typ, e.err) }
 
-// Unwrap implements the convention of package errors.
 func (e *columnError) Unwrap() error { return e.err }
 
 func (c *columnLayout) errorf(format string, args ...any) error {
 	return &columnError{c: c, err: fmt.Errorf(format, args...)}
 }
 
-// wrapError names the column where err names none yet.
+// wrapError adds the column to err, unless err already identifies a column.
 func (c *columnLayout) wrapError(err error) error {
 	var named *columnError
 	if errors.As(err, &named) {
@@ -140,7 +139,8 @@ func (c *columnLayout) wrapError(err error) error {
 	return &columnError{c: c, err: err}
 }
 
-// matchesType reports that an array's type is the column's, but for the layout of text and what is nested.
+// matchesType reports whether an Arrow type matches the column, ignoring the layout of strings and
+// the types of nested values.
 func (c *columnLayout) matchesType(dt arrow.DataType) bool {
 	switch c.layout {
 	case text:

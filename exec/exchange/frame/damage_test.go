@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// made writes a frame by hand: its description and its buffers, which it pads.
+// made builds a raw frame from a description and buffers, adding padding.
 func made(kind Kind, rows, columns uint32, describe string, buffers ...string) []byte {
 	le := binary.LittleEndian
 	b := append([]byte(magic), byte(kind))
@@ -27,7 +27,7 @@ func made(kind Kind, rows, columns uint32, describe string, buffers ...string) [
 	return b
 }
 
-// decode reads bytes as they may arrive.
+// decodeBytes decodes b as a received frame.
 func decodeBytes(t testing.TB, mem memory.Allocator, d *Decoder, b []byte) (Message, error) {
 	t.Helper()
 	f := New(mem)
@@ -36,7 +36,7 @@ func decodeBytes(t testing.TB, mem memory.Allocator, d *Decoder, b []byte) (Mess
 	return d.Decode(f)
 }
 
-// long is a view of n bytes at off of buffer buf.
+// long returns a view of n bytes at offset off in buffer buf.
 func long(n, buf, off uint32, prefix string) string {
 	b := binary.LittleEndian.AppendUint32(nil, n)
 	b = append(b, prefix...)
@@ -58,14 +58,14 @@ func TestDamage(t *testing.T) {
 	one := []types.Type{types.INT}
 	txt, lst := []types.Type{types.STRING}, []types.Type{types.ListOf(types.INT)}
 	two := short("no") + short("yes")
-	// Two values in a section of 40 bytes: no texts; views, no NULL, no buffers.
+	// A dictionary with two inline values: no string buffers and no NULLs.
 	dictionary := "\x00\x00" + "\x02\x00\x05" + "\x02\x20" + "\x00" + "\x00\x00\x00"
 	cut := func(b []byte, n int) []byte { return b[:len(b)-n] }
 	set := func(b []byte, at int, v ...byte) []byte { copy(b[at:], v); return b }
 	for name, c := range map[string]struct {
 		types []types.Type
 		bytes []byte
-		want  string // "": it is right
+		want  string // expected error, or "" if the frame is valid
 	}{
 		"right":               {one, made(Batch, 2, 1, "\x00\x00\x00", ints), ""},
 		"empty":               {one, nil, "0 bytes are too few for a frame"},
@@ -81,26 +81,26 @@ func TestDamage(t *testing.T) {
 		"enough":              {one, made(Enough, 0, 0, ""), ""},
 		"enough of a split":   {one, set(made(Enough, 0, 0, ""), atSplit, 0, 0, 0, 0, 0, 0, 0, 0), "enough comes with more than belongs to it"},
 		"enough and more":     {one, made(Enough, 0, 0, "", "12345678"), "enough comes with more than belongs to it"},
-		"in pieces":           {one, announce(2 * MaxMessage), "it is to come in several messages, and was not waited for"},
+		"in pieces":           {one, announce(2 * MaxMessage), "multi-message frame was not assembled"},
 		"in too few pieces":   {one, announce(MaxMessage), "1572864 bytes are no frame in several messages"},
 		"no kind":             {one, made(0, 0, 0, ""), "there is no kind 0"},
 		"close with rows":     {one, made(Close, 1, 0, ""), "the end comes with more than belongs to it"},
 		"close with bytes":    {one, made(Close, 0, 0, "", "x"), "the end comes with more than belongs to it"},
-		"error no text":       {one, made(Error, 0, 0, "", "\xff"), "it brings an error that is no text"},
-		"task":                {one, set(made(Close, 0, 0, ""), atProducer+3, 0x80), "it names a task that cannot be"},
-		"split":               {one, set(made(Batch, 2, 1, "\x00\x00\x00", ints), atSplit+7, 0x80), "it names a split that cannot be"},
-		"description":         {one, set(made(Batch, 2, 1, "\x00\x00\x00", ints), atDescribe, 0xf0), "its description ends outside of it"},
-		"description before":  {one, set(made(Batch, 2, 1, "\x00\x00\x00", ints), atDescribe, 8), "its description ends outside of it"},
+		"error no text":       {one, made(Error, 0, 0, "", "\xff"), "error text is too long or not valid UTF-8"},
+		"task":                {one, set(made(Close, 0, 0, ""), atProducer+3, 0x80), "task number is out of range"},
+		"split":               {one, set(made(Batch, 2, 1, "\x00\x00\x00", ints), atSplit+7, 0x80), "split number is out of range"},
+		"description":         {one, set(made(Batch, 2, 1, "\x00\x00\x00", ints), atDescribe, 0xf0), "description length is out of range"},
+		"description before":  {one, set(made(Batch, 2, 1, "\x00\x00\x00", ints), atDescribe, 8), "description length is out of range"},
 		"rows":                {one, made(Batch, MaxRows+1, 1, "\x00\x00\x00", ints), "4194305 rows are more than a batch may have"},
 		"columns":             {one, made(Batch, 2, 2, "\x00\x00\x00", ints), "a batch of 2 columns where 1 are planned"},
-		"no description":      {one, made(Batch, 2, 1, ""), "its description is damaged"},
+		"no description":      {one, made(Batch, 2, 1, ""), "description is damaged"},
 		"half a description":  {one, made(Batch, 2, 1, "\x00\x00", ints), "column 1 (INT): its description is damaged"},
-		"long number":         {one, made(Batch, 2, 1, "\x80\x00\x00\x00", ints), "its description is damaged"},
-		"endless number":      {one, made(Batch, 2, 1, "\xff\xff\xff\xff\xff\xff\xff", ints), "its description is damaged"},
-		"more description":    {one, made(Batch, 2, 1, "\x00\x00\x00\x00", ints), "there is more than its columns"},
-		"more bytes":          {one, made(Batch, 2, 1, "\x00\x00\x00", ints, "x"), "there is more than its columns"},
+		"long number":         {one, made(Batch, 2, 1, "\x80\x00\x00\x00", ints), "description is damaged"},
+		"endless number":      {one, made(Batch, 2, 1, "\xff\xff\xff\xff\xff\xff\xff", ints), "description is damaged"},
+		"more description":    {one, made(Batch, 2, 1, "\x00\x00\x00\x00", ints), "extra data after the last column"},
+		"more bytes":          {one, made(Batch, 2, 1, "\x00\x00\x00", ints, "x"), "extra data after the last column"},
 		"fewer bytes":         {one, made(Batch, 3, 1, "\x00\x00\x00", ints), "column 1 (INT): a buffer of 24 bytes where 16 are left"},
-		"description padding": {one, set(made(Batch, 2, 1, "\x00\x00\x00", ints), 39, 1), "its description is not padded"},
+		"description padding": {one, set(made(Batch, 2, 1, "\x00\x00\x00", ints), 39, 1), "description is not padded"},
 		"padding":             {[]types.Type{types.INT8}, set(made(Batch, 2, 1, "\x00\x00\x00", "ab"), 45, 1), "column 1 (INT8): a buffer is not padded"},
 		"unpadded end":        {[]types.Type{types.INT8}, cut(made(Batch, 2, 1, "\x00\x00\x00", "ab"), 1), "column 1 (INT8): a buffer of 2 bytes where 7 are left"},
 		"nulls":               {one, made(Batch, 2, 1, "\x00\x00\x01", "\x00", ints), "column 1 (INT): 2 rows are NULL where 1 are declared"},
@@ -117,9 +117,9 @@ func TestDamage(t *testing.T) {
 			"column 1[].a (INT8): a buffer of 4194305 bytes where 0 are left"},
 
 		"views":              {txt, made(Batch, 2, 1, "\x00\x01\x18\x00\x00\x01\x01", say, long(13, 0, 0, "thir")+short("a")), ""},
-		"texts":              {txt, made(Batch, 2, 1, "\x00"+big, say), "its description is damaged"},
-		"more texts":         {txt, made(Batch, 2, 1, "\x00\x09", say), "its description is damaged"},
-		"empty text":         {txt, made(Batch, 2, 1, "\x00\x01\x00", say), "its description is damaged"},
+		"texts":              {txt, made(Batch, 2, 1, "\x00"+big, say), "description is damaged"},
+		"more texts":         {txt, made(Batch, 2, 1, "\x00\x09", say), "description is damaged"},
+		"empty text":         {txt, made(Batch, 2, 1, "\x00\x01\x00", say), "description is damaged"},
 		"text beyond":        {txt, made(Batch, 2, 1, "\x00\x01\x19", say), "text: a buffer of 25 bytes where 24 are left"},
 		"layout":             {txt, made(Batch, 2, 1, "\x00\x01\x18\x03\x00\x01\x01", say, two), "column 1 (STRING): its description is damaged"},
 		"reference":          {txt, made(Batch, 2, 1, "\x00\x01\x18\x00\x00\x01\x02", say, two), "column 1 (STRING): its description is damaged"},
@@ -150,7 +150,7 @@ func TestDamage(t *testing.T) {
 		"unknown dictionary":    {txt, made(Batch, 2, 1, "\x00\x00\x01\x00\x05", codes), "column 1 (STRING): dictionary 5: it is not there"},
 		"dictionary's number":   {txt, made(Batch, 2, 1, "\x00\x00\x01\x00\x40", codes), "column 1 (STRING): its description is damaged"},
 		"forgets":               {txt, made(Batch, 2, 1, "\x01\x03\x00", codes), "dictionary 3 is to be forgotten and is not there"},
-		"forgets many":          {txt, made(Batch, 2, 1, "\x41\x03\x00", codes), "its description is damaged"},
+		"forgets many":          {txt, made(Batch, 2, 1, "\x41\x03\x00", codes), "description is damaged"},
 		"dictionary too long":   {txt, made(Batch, 2, 1, strings.Replace(dictionary, "\x20", "\x80\x10", 1), two, codes), "column 1 (STRING): dictionary 5: it is longer than the frame"},
 		"dictionary of nothing": {txt, made(Batch, 2, 1, strings.Replace(dictionary, "\x02\x20", "\x00\x20", 1), two, codes), "column 1 (STRING): its description is damaged"},
 		"dictionary not padded": {txt, made(Batch, 2, 1, strings.Replace(dictionary, "\x02\x20", "\x02\x21", 1), two, codes), "column 1 (STRING): its description is damaged"},
@@ -205,7 +205,7 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// TestPaddingOfShortTexts puts a byte directly behind short texts of each length.
+// TestPaddingOfShortTexts puts a nonzero byte directly after inline strings of each length.
 func TestPaddingOfShortTexts(t *testing.T) {
 	for size := range 12 {
 		mem := checked(t)
@@ -223,7 +223,7 @@ func TestPaddingOfShortTexts(t *testing.T) {
 	}
 }
 
-// TestBombs declares much in few bytes: nothing is allocated for it.
+// Tiny frames that declare huge sizes must not cause large allocations.
 func TestBombs(t *testing.T) {
 	many := make([]types.Type, 2000)
 	nested := types.STRING

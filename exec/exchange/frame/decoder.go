@@ -15,18 +15,17 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Decoder reads the frames of one Encoder, all of them, in their order. It is
-// used by one goroutine at a time; what it returns may go to any.
+// A Decoder decodes the frames of one Encoder. It must receive all of them, in order. It is not
+// safe for concurrent use, but the batches that it returns may be passed to other goroutines.
 type Decoder struct {
 	mem   memory.Allocator
 	cols  []*columnLayout
-	heard dictionaryCache
+	dicts dictionaryCache
 	err   error
 }
 
-// NewDecoder returns a decoder of batches whose columns are of types cols.
-// Dictionaries that outlive their frame are copied into memory of mem. The
-// caller releases the decoder.
+// NewDecoder returns a decoder for batches with the given column types. Dictionaries that outlive
+// their frame are copied into memory from mem. The caller must release the decoder.
 func NewDecoder(mem memory.Allocator, cols []types.Type) (*Decoder, error) {
 	c, err := columnLayouts(cols)
 	if err != nil {
@@ -35,21 +34,20 @@ func NewDecoder(mem memory.Allocator, cols []types.Type) (*Decoder, error) {
 	return &Decoder{mem: mem, cols: c}, nil
 }
 
-// Held is how many bytes of dictionaries the decoder remembers, at most 64 MB.
-func (d *Decoder) Held() int64 { return d.heard.mass }
+// Held returns the size in bytes of the decoder's cached dictionaries, at most 64 MB.
+func (d *Decoder) Held() int64 { return d.dicts.bytes }
 
-// Release forgets the dictionaries. Batches that were decoded live on.
-func (d *Decoder) Release() { d.heard.release() }
+// Release frees the cached dictionaries. Decoded batches remain valid.
+func (d *Decoder) Release() { d.dicts.release() }
 
-// Decode reads a received frame, which it borrows. The caller owns the batch of
-// the message, whose arrays hold the frame's memory until they are released, so
-// that the frame itself may be released at once; a batch that is kept for long
-// while few of its rows count should be compacted.
+// Decode decodes a received frame, which it borrows. The caller owns the message's batch. The
+// batch's arrays keep the frame's memory alive, so the frame itself may be released immediately. A
+// batch that is retained for a long time for only a few of its rows should be compacted.
 //
-// An error means a malformed frame, and names the fault and
-// in which column, counted from 1, and row, from 0. Nothing is allocated for a
-// frame but for its dictionaries, which are within it, and what describes arrays. The decoder is
-// of no use after an error: it may lack a dictionary.
+// An error means that the frame is malformed. It identifies the problem, the column (counting from
+// 1) and the row (counting from 0). Decode allocates only array metadata and copies of the
+// dictionaries in the frame. After an error the decoder is unusable, because it may have missed a
+// dictionary.
 func (d *Decoder) Decode(f *Frame) (Message, error) {
 	if d.err != nil {
 		return Message{}, d.err
@@ -64,7 +62,7 @@ func (d *Decoder) Decode(f *Frame) (Message, error) {
 
 func (d *Decoder) decode(f *Frame) (Message, error) {
 	if f.body == nil {
-		return Message{}, errors.New("it has not been received")
+		return Message{}, errors.New("not a received frame")
 	}
 	b := f.body.Bytes()
 	h, err := parseHead(b)
@@ -76,27 +74,27 @@ func (d *Decoder) decode(f *Frame) (Message, error) {
 		h.Batch, err = d.batch(f.body, h)
 	case Error:
 		if t := b[headSize:]; len(t) > MaxText || !utf8.Valid(t) {
-			err = errors.New("it brings an error that is no text")
+			err = errors.New("error text is too long or not valid UTF-8")
 		}
 		h.Text = string(b[headSize:min(len(b), headSize+MaxText)])
 	case inPieces:
-		err = errors.New("it is to come in several messages, and was not waited for")
+		err = errors.New("multi-message frame was not assembled")
 	}
 	return h.Message, err
 }
 
 func (d *Decoder) batch(body *memory.Buffer, h head) (*op.Batch, error) {
 	if h.columns != len(d.cols) {
-		return nil, fmt.Errorf("a batch of %d columns where %d are planned", h.columns, len(d.cols))
+		return nil, fmt.Errorf("batch has %d columns, expected %d", h.columns, len(d.cols))
 	}
 	b := body.Bytes()
 	if uintptr(unsafe.Pointer(unsafe.SliceData(b)))%8 != 0 {
-		return nil, errors.New("it was received into memory that is not aligned")
+		return nil, errors.New("receive buffer is not aligned")
 	}
 	r := &descriptionReader{d: d, describe: b[headSize:h.describe]}
 	start := alignToEight(h.describe)
 	if start > len(b) || !isZero(b[h.describe:start]) {
-		return nil, errors.New("its description is not padded")
+		return nil, errors.New("description is not padded")
 	}
 	if err := r.forgetDictionaries(); err != nil {
 		return nil, err
@@ -119,7 +117,7 @@ func (d *Decoder) batch(body *memory.Buffer, h head) (*op.Batch, error) {
 	s.release()
 	if s.at != s.end || len(r.describe) != 0 {
 		out.Release()
-		return nil, errors.New("there is more than its columns")
+		return nil, errors.New("extra data after the last column")
 	}
 	for _, c := range out.Cols {
 		vec.PrepareForSharing(c)
@@ -127,13 +125,13 @@ func (d *Decoder) batch(body *memory.Buffer, h head) (*op.Batch, error) {
 	return out, nil
 }
 
-// descriptionReader reads the description of a batch.
+// A descriptionReader reads the description section of a batch frame.
 type descriptionReader struct {
 	d        *Decoder
 	describe []byte
 }
 
-var errDescription = errors.New("its description is damaged")
+var errDescription = errors.New("description is damaged")
 
 func (r *descriptionReader) number(maxValue int) (int, error) {
 	n, shift := 0, 0
@@ -158,8 +156,8 @@ func (r *descriptionReader) forgetDictionaries() error {
 	n, err := r.number(maxDictionaries)
 	for ; n > 0 && err == nil; n-- {
 		var slot int
-		if slot, err = r.number(maxDictionaries - 1); err == nil && !r.d.heard.forget(slot) {
-			err = fmt.Errorf("dictionary %d is to be forgotten and is not there", slot)
+		if slot, err = r.number(maxDictionaries - 1); err == nil && !r.d.dicts.forget(slot) {
+			err = fmt.Errorf("cannot evict dictionary %d: not defined", slot)
 		}
 	}
 	return err
@@ -174,31 +172,31 @@ func isZero(b []byte) bool {
 	return true
 }
 
-// bufferSection is a run of buffers with the texts that views among them refer to:
-// those of a frame, or those of a dictionary.
+// A bufferSection is a sequence of buffers, together with the string data that their views refer
+// to. It belongs to either a frame or a dictionary.
 type bufferSection struct {
 	*descriptionReader
 	from    *memory.Buffer
 	at, end int
-	isDict  bool // no codes may come
+	isDict  bool // dictionary-encoded columns are not allowed
 	texts   []receivedText
 }
 
-// receivedText is a text of the peer's.
+// A receivedText is a buffer of string data received from the peer.
 type receivedText struct {
-	buf    *memory.Buffer
-	bytes  []byte
-	state  utf8State
-	faults *invalidBytes
+	buf     *memory.Buffer
+	bytes   []byte
+	state   utf8State
+	invalid *invalidBytes
 }
 
-// nextBuffer passes over the next buffer, which has n bytes and comes padded. The caller releases it.
+// nextBuffer consumes the next buffer, which has n bytes plus padding. The caller must release it.
 func (s *bufferSection) nextBuffer(n int) (*memory.Buffer, error) {
 	if n > s.end-s.at || alignToEight(n) > s.end-s.at {
-		return nil, fmt.Errorf("a buffer of %d bytes where %d are left", n, s.end-s.at)
+		return nil, fmt.Errorf("buffer needs %d bytes, but only %d remain", n, s.end-s.at)
 	}
 	if !isZero(s.from.Bytes()[s.at+n : s.at+alignToEight(n)]) {
-		return nil, errors.New("a buffer is not padded")
+		return nil, errors.New("buffer is not padded")
 	}
 	b := memory.SliceBuffer(s.from, s.at, n)
 	s.at += alignToEight(n)
@@ -222,7 +220,7 @@ func (s *bufferSection) readTexts() error {
 		var b *memory.Buffer
 		if err == nil {
 			if b, err = s.nextBuffer(size); err != nil {
-				err = fmt.Errorf("text: %w", err)
+				err = fmt.Errorf("string data: %w", err)
 			}
 		}
 		if err != nil {

@@ -7,34 +7,34 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// How many dictionaries, and bytes of them, each end remembers. The encoder
-// decides which are forgotten, and tells the decoder.
+// Limits on the number and total size of the dictionaries that each end caches. The encoder chooses
+// which ones to evict and notifies the decoder.
 const (
 	maxDictionaries    = 64
 	maxDictionaryBytes = 64 << 20
 )
 
-// sentDictionaries has the dictionaries that an encoder knows the other end to remember.
+// sentDictionaries is the encoder's view of the decoder's dictionary cache.
 type sentDictionaries struct {
 	all   []*sentDictionary
-	mass  int64
-	frame int64 // the number of the frame that is being made
+	bytes int64
+	frame int64 // sequence number of the frame being encoded
 }
 
-// sentDictionary is a dictionary that the encoder has met. It holds the values, so that
-// no other can come to lie where they are.
+// A sentDictionary is a dictionary that the encoder has seen. It retains the values, so that their
+// address cannot be reused by another dictionary.
 type sentDictionary struct {
 	values arrow.Array
-	slot   int // its number, at both ends
-	told   bool
-	rows   int // that could have been codes of it, until it was told
-	mass   int64
-	frame  int64 // that last had it
+	slot   int // cache slot, the same at both ends
+	sent   bool
+	rows   int // rows that used this dictionary before it was sent
+	bytes  int64
+	frame  int64 // last frame that used this dictionary
 }
 
-// find returns the dictionary of d, or nil if its rows should rather travel as
-// views: until they are as many as the dictionary has values, so that it costs
-// no more than twice what the better of both would have.
+// find returns the entry for d's dictionary, or nil if the rows should be sent as views. A
+// dictionary is sent only once as many rows have used it as it has values. This costs at most twice
+// as much as the better choice in hindsight.
 func (t *sentDictionaries) find(p *framePreparation, d *array.Dictionary) *sentDictionary {
 	values := d.Dictionary()
 	if d.Len() == 0 || values.Len() == 0 || countNulls(values) > 0 {
@@ -48,7 +48,7 @@ func (t *sentDictionaries) find(p *framePreparation, d *array.Dictionary) *sentD
 		return nil
 	}
 	k.frame = t.frame
-	if k.rows = min(k.rows+d.Len(), values.Len()); !k.told && k.rows < values.Len() {
+	if k.rows = min(k.rows+d.Len(), values.Len()); !k.sent && k.rows < values.Len() {
 		return nil
 	}
 	return k
@@ -63,15 +63,15 @@ func (t *sentDictionaries) lookup(values arrow.Array) *sentDictionary {
 	return nil
 }
 
-// add makes room for a dictionary that is new. It returns nil if there is none:
-// the dictionaries of the frame at hand must stay.
+// add adds a new dictionary, evicting others if necessary. It returns nil if there is not enough
+// space, because the dictionaries of the current frame cannot be evicted.
 func (t *sentDictionaries) add(p *framePreparation, values arrow.Array) *sentDictionary {
-	// No more than this many bytes of it can travel.
-	mass := vec.Bytes(values) + int64(values.Len())*16 + int64(len(values.Data().Buffers()))*8 + 64
-	if mass > maxDictionaryBytes || values.Len() > MaxRows {
+	// Compute an upper bound on the encoded size.
+	bytes := vec.Bytes(values) + int64(values.Len())*16 + int64(len(values.Data().Buffers()))*8 + 64
+	if bytes > maxDictionaryBytes || values.Len() > MaxRows {
 		return nil
 	}
-	for len(t.all) >= maxDictionaries || t.mass+mass > maxDictionaryBytes {
+	for len(t.all) >= maxDictionaries || t.bytes+bytes > maxDictionaryBytes {
 		oldest := -1
 		for i, k := range t.all {
 			if k.frame != t.frame && (oldest < 0 || k.frame < t.all[oldest].frame) {
@@ -82,20 +82,20 @@ func (t *sentDictionaries) add(p *framePreparation, values arrow.Array) *sentDic
 			return nil
 		}
 		k := t.all[oldest]
-		if k.told {
+		if k.sent {
 			p.forget = append(p.forget, k.slot)
 		}
-		t.mass -= k.mass
+		t.bytes -= k.bytes
 		k.values.Release()
 		t.all = append(t.all[:oldest], t.all[oldest+1:]...)
 	}
 	values.Retain()
-	k := &sentDictionary{values: values, slot: t.freeSlot(), mass: mass}
-	t.all, t.mass = append(t.all, k), t.mass+mass
+	k := &sentDictionary{values: values, slot: t.freeSlot(), bytes: bytes}
+	t.all, t.bytes = append(t.all, k), t.bytes+bytes
 	return k
 }
 
-// freeSlot returns a slot that no dictionary has.
+// freeSlot returns an unused slot.
 func (t *sentDictionaries) freeSlot() int {
 	var taken [maxDictionaries]bool
 	for _, k := range t.all {
@@ -115,14 +115,14 @@ func (t *sentDictionaries) release() {
 	*t = sentDictionaries{frame: t.frame}
 }
 
-// dictionaryCache has the dictionaries of a decoder: by slot, values that own their memory.
+// A dictionaryCache holds a decoder's dictionaries by slot. The values own their memory.
 type dictionaryCache struct {
 	slots [maxDictionaries]struct {
 		values *array.Data
-		of     *columnLayout // whose type the values have
-		mass   int64
+		of     *columnLayout // type of the values
+		bytes  int64
 	}
-	mass int64
+	bytes int64
 }
 
 func (h *dictionaryCache) forget(slot int) bool {
@@ -131,8 +131,8 @@ func (h *dictionaryCache) forget(slot int) bool {
 		return false
 	}
 	s.values.Release()
-	h.mass -= s.mass
-	s.values, s.of, s.mass = nil, nil, 0
+	h.bytes -= s.bytes
+	s.values, s.of, s.bytes = nil, nil, 0
 	return true
 }
 

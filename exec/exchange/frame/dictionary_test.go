@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// texts builds a column of views.
+// textsOf builds a column of string views.
 func textsOf(mem memory.Allocator, vals ...string) arrow.Array {
 	b := vec.NewViewBuilder(mem, arrow.BinaryTypes.StringView, len(vals))
 	for _, v := range vals {
@@ -23,7 +23,7 @@ func textsOf(mem memory.Allocator, vals ...string) arrow.Array {
 	return b.Finish()
 }
 
-// wordList is n texts that no other prefix has.
+// wordList returns n distinct strings with the given prefix.
 func wordList(mem memory.Allocator, prefix string, n int) arrow.Array {
 	vals := make([]string, n)
 	for i := range vals {
@@ -32,7 +32,7 @@ func wordList(mem memory.Allocator, prefix string, n int) arrow.Array {
 	return textsOf(mem, vals...)
 }
 
-// coded is a batch of a column of n rows over values.
+// coded returns a batch with one dictionary-encoded column of n rows.
 func coded(mem memory.Allocator, values arrow.Array, n int) *op.Batch {
 	codes := make([]int32, n)
 	for i := range codes {
@@ -48,7 +48,7 @@ func dictionaryOf(b *op.Batch) arrow.Array {
 	return nil
 }
 
-// TestDictionaryOnce sends many batches over one dictionary, which travels with the first.
+// A dictionary shared by many batches is sent only with the first.
 func TestDictionaryOnce(t *testing.T) {
 	mem := checked(t)
 	l := newLink(t, mem, types.STRING)
@@ -75,8 +75,8 @@ func TestDictionaryOnce(t *testing.T) {
 	}
 }
 
-// TestDictionaryWorth sends few rows at a time of a large dictionary: as text,
-// until they are as many as its values.
+// Small batches over a large dictionary are sent as strings until the row count reaches the
+// dictionary's size.
 func TestDictionaryWorth(t *testing.T) {
 	mem := checked(t)
 	l := newLink(t, mem, types.STRING)
@@ -103,7 +103,8 @@ func TestDictionaryWorth(t *testing.T) {
 	}
 }
 
-// TestForgetting goes through more dictionaries than are remembered, and comes back.
+// TestForgetting cycles through more dictionaries than the cache holds and then reuses earlier
+// ones.
 func TestForgetting(t *testing.T) {
 	mem := checked(t)
 	l := newLink(t, mem, types.STRING)
@@ -131,21 +132,21 @@ func TestForgetting(t *testing.T) {
 			}
 		}
 	}
-	if n := len(l.e.told.all); n != maxDictionaries {
+	if n := len(l.e.dicts.all); n != maxDictionaries {
 		t.Errorf("the encoder remembers %d", n)
 	}
 	heard := 0
-	for _, s := range l.d.heard.slots {
+	for _, s := range l.d.dicts.slots {
 		if s.values != nil {
 			heard++
 		}
 	}
-	if heard != maxDictionaries || l.d.heard.mass > l.e.told.mass || l.d.heard.mass <= 0 {
-		t.Errorf("the decoder remembers %d of %d bytes, the encoder %d bytes", heard, l.d.heard.mass, l.e.told.mass)
+	if heard != maxDictionaries || l.d.dicts.bytes > l.e.dicts.bytes || l.d.dicts.bytes <= 0 {
+		t.Errorf("the decoder remembers %d of %d bytes, the encoder %d bytes", heard, l.d.dicts.bytes, l.e.dicts.bytes)
 	}
 }
 
-// TestForgettingTheOldest uses the first dictionary again before there is one too many: the second is forgotten.
+// Dictionaries are evicted in LRU order.
 func TestForgettingTheOldest(t *testing.T) {
 	mem := checked(t)
 	l := newLink(t, mem, types.STRING)
@@ -174,7 +175,7 @@ func TestForgettingTheOldest(t *testing.T) {
 	}
 }
 
-// TestEmptyDictionary has no values, and only NULL refers to it.
+// TestEmptyDictionary sends an all-NULL column whose dictionary has no values.
 func TestEmptyDictionary(t *testing.T) {
 	mem := checked(t)
 	l := newLink(t, mem, types.STRING)
@@ -190,7 +191,7 @@ func TestEmptyDictionary(t *testing.T) {
 	}
 }
 
-// TestHeavyDictionaries keeps the bytes of what is remembered within bounds.
+// The total size of the cached dictionaries stays within the limit.
 func TestHeavyDictionaries(t *testing.T) {
 	mem := checked(t)
 	l := newLink(t, mem, types.STRING)
@@ -203,13 +204,13 @@ func TestHeavyDictionaries(t *testing.T) {
 			t.Errorf("batch %d comes as views", i)
 		}
 		m.Batch.Release()
-		if l.e.told.mass > maxDictionaryBytes || l.d.heard.mass > maxDictionaryBytes || len(l.e.told.all) > 6 {
-			t.Fatalf("%d and %d bytes are remembered", l.e.told.mass, l.d.heard.mass)
+		if l.e.dicts.bytes > maxDictionaryBytes || l.d.dicts.bytes > maxDictionaryBytes || len(l.e.dicts.all) > 6 {
+			t.Fatalf("%d and %d bytes are remembered", l.e.dicts.bytes, l.d.dicts.bytes)
 		}
 	}
 }
 
-// TestCrowdedFrame has more dictionaries in one batch than are remembered.
+// TestCrowdedFrame sends a batch with more dictionaries than the cache holds.
 func TestCrowdedFrame(t *testing.T) {
 	mem := checked(t)
 	ts := make([]types.Type, maxDictionaries+5)
@@ -232,7 +233,7 @@ func TestCrowdedFrame(t *testing.T) {
 	}
 }
 
-// TestNullInDictionary has NULL among the values, as other readers of Arrow may make it.
+// Other Arrow producers may put NULL among a dictionary's values.
 func TestNullInDictionary(t *testing.T) {
 	mem := checked(t)
 	l := newLink(t, mem, types.STRING)
@@ -249,7 +250,7 @@ func TestNullInDictionary(t *testing.T) {
 	}
 }
 
-// TestNarrowCodes has codes of a byte each.
+// TestNarrowCodes uses one-byte dictionary codes.
 func TestNarrowCodes(t *testing.T) {
 	mem := checked(t)
 	l := newLink(t, mem, types.STRING)

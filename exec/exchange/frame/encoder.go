@@ -11,19 +11,19 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Encoder makes the frames of one stream of one edge. The frames must reach one
-// Decoder, all of them, in the order in which they were made: the two remember
-// the same dictionaries. It is used by one goroutine at a time.
+// An Encoder encodes the frames of one stream of an edge. All of its frames must reach the same
+// Decoder in order, because both ends cache the same dictionaries. It is not safe for concurrent
+// use.
 type Encoder struct {
-	mem  memory.Allocator
-	cols []*columnLayout
-	told sentDictionaries
-	err  error
+	mem   memory.Allocator
+	cols  []*columnLayout
+	dicts sentDictionaries
+	err   error
 }
 
-// NewEncoder returns an encoder of batches whose columns are of types cols, in
-// any of the layouts that operators make. What a frame needs beside the batch's
-// own memory is allocated from mem. The caller releases the encoder.
+// NewEncoder returns an encoder for batches with the given column types, in any layout that
+// operators produce. Any memory that a frame needs in addition to the batch's own is allocated from
+// mem. The caller must release the encoder.
 func NewEncoder(mem memory.Allocator, cols []types.Type) (*Encoder, error) {
 	c, err := columnLayouts(cols)
 	if err != nil {
@@ -32,21 +32,20 @@ func NewEncoder(mem memory.Allocator, cols []types.Type) (*Encoder, error) {
 	return &Encoder{mem: mem, cols: c}, nil
 }
 
-// Held is how many bytes of dictionaries the encoder keeps in memory, at most 64 MB.
-func (e *Encoder) Held() int64 { return e.told.mass }
+// Held returns the size in bytes of the encoder's retained dictionaries, at most 64 MB.
+func (e *Encoder) Held() int64 { return e.dicts.bytes }
 
-// Release forgets the dictionaries. Frames that were made live on.
-func (e *Encoder) Release() { e.told.release() }
+// Release frees the retained dictionaries. Encoded frames remain valid.
+func (e *Encoder) Release() { e.dicts.release() }
 
-// Encode makes a frame of m, which the caller releases once it is sent. A batch
-// is borrowed: the frame holds references of its own, so that the caller may
-// release it at once, but must not change it. Arrays that other goroutines
-// use too must be settled, as op.Batch.Retain does. Where rows came from
-// (Origin) does not travel.
+// Encode encodes m as a frame, which the caller must release after sending it. The batch is
+// borrowed. The frame holds its own references, so the caller may release the batch immediately but
+// must not modify it. Arrays shared with other goroutines must have been prepared for sharing, as
+// op.Batch.Retain does. The batch's Origin is not sent.
 //
-// An error means a batch that has a selection, is not of the planned types or
-// is too large for a frame; the encoder is of no use after that, since the
-// other end no longer knows what it does.
+// Encode returns an error if the batch has a selection, does not have the planned types, or is too
+// large for a frame. After an error the encoder is unusable, because its dictionaries may be out of
+// sync with the decoder's.
 func (e *Encoder) Encode(m Message) (*Frame, error) {
 	if e.err != nil {
 		return nil, e.err
@@ -70,7 +69,7 @@ func (e *Encoder) encode(f *Frame, m *Message) error {
 			rest.Split = -1
 		}
 		if m.Kind == Credit && (m.Split < 1 || m.Split > MaxCredit) {
-			return fmt.Errorf("%d is no credit", m.Split)
+			return fmt.Errorf("invalid credit %d", m.Split)
 		}
 		b, err := appendHead(make([]byte, 0, headSize), &rest, 0, 0)
 		if err != nil {
@@ -82,10 +81,10 @@ func (e *Encoder) encode(f *Frame, m *Message) error {
 		f.pieces, f.size = [][]byte{b}, len(b)
 		return nil
 	}
-	return fmt.Errorf("there is no %s", m.Kind)
+	return fmt.Errorf("unknown frame %s", m.Kind)
 }
 
-// truncateText returns as much of an error's text as travels, as valid UTF-8.
+// truncateText truncates an error message to MaxText bytes of valid UTF-8.
 func truncateText(s string) string {
 	s = strings.ToValidUTF8(s, "\uFFFD")
 	if len(s) <= MaxText {
@@ -102,21 +101,21 @@ func (e *Encoder) batch(f *Frame, m *Message) error {
 	b := m.Batch
 	switch {
 	case b == nil:
-		return errors.New("there is no batch")
+		return errors.New("missing batch")
 	case b.Sel != nil:
 		return errors.New("a batch with a selection must be compacted before it is sent")
 	case len(b.Cols) != len(e.cols):
-		return fmt.Errorf("a batch of %d columns where %d are planned", len(b.Cols), len(e.cols))
+		return fmt.Errorf("batch has %d columns, expected %d", len(b.Cols), len(e.cols))
 	case b.Rows < 0 || b.Rows > MaxRows:
-		return fmt.Errorf("a batch of %d rows is too large to be sent", b.Rows)
+		return fmt.Errorf("batch of %d rows is too large to send", b.Rows)
 	}
 	p := framePreparation{e: e, f: f, texts: newTexts(f)}
-	e.told.frame++
+	e.dicts.frame++
 	parts := make([]*preparedColumn, len(b.Cols))
 	for i, a := range b.Cols {
 		c := e.cols[i]
 		if a.Len() != b.Rows {
-			return c.errorf("%d rows in a batch of %d", a.Len(), b.Rows)
+			return c.errorf("has %d rows, but the batch has %d", a.Len(), b.Rows)
 		}
 		a.Retain()
 		var err error

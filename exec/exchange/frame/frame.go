@@ -1,18 +1,17 @@
-// Package frame encodes and decodes the messages of a link between processes:
-// batches, ends of splits, the end of a producer, errors.
+// Package frame encodes and decodes the messages that processes exchange over a link: batches,
+// end-of-split markers, end-of-stream markers and errors.
 //
-// A frame is a head of 32 bytes, then for a batch a description of its columns
-// in variable-length numbers, then the columns' buffers, each from a position
-// that is a multiple of eight. Both ends know the types of the columns from the
-// plan, so the description says only how many rows are NULL, how long lists'
-// elements are, which texts views refer to, and whether a column of text comes
-// as views or as codes of a dictionary. Lengths that follow from these are not
-// sent. Numbers are little-endian, as the engine has them in memory.
+// A frame starts with a 32-byte header. A batch frame continues with a description of its columns,
+// encoded as varints, and then the column buffers, each aligned to eight bytes. Both ends know the
+// column types from the plan. The description therefore contains only null counts, list element
+// counts, the string buffers that views refer to, and whether each string column is sent as views
+// or as dictionary codes. Lengths that can be derived from these are not sent. Numbers are
+// little-endian, as they are in memory.
 //
-// Nothing is copied without need: an encoded frame is pieces of the arrays'
-// own memory, and the arrays of a decoded batch are slices of the received
-// bytes. Lengths from a peer are bounded before memory is allocated for them, and
-// values are checked before they are used: a malformed frame is an error.
+// Copying is avoided where possible. An encoded frame consists of slices of the arrays' own memory,
+// and the arrays of a decoded batch are slices of the received bytes. Lengths from a peer are
+// checked before memory is allocated, and values are validated before use, so a malformed frame
+// only causes an error.
 package frame
 
 import (
@@ -25,47 +24,45 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Frame is one message in bytes, either made by an Encoder, as pieces of the
-// memory of the batch, or received, in one buffer. It counts references: the
-// maker has the first. Bytes are never changed once they are there,
-// so that several goroutines may read them while each holds a reference.
+// A Frame is one encoded message. A frame from an Encoder consists of slices of the batch's memory,
+// and a received frame is a single buffer. Frames are reference counted, and the creator holds the
+// first reference. The bytes are immutable, so any goroutine that holds a reference may read them.
 type Frame struct {
 	mem  memory.Allocator
 	refs atomic.Int32
-	back releaseHook
+	hook releaseHook
 
-	pieces [][]byte // of an encoded frame, in order
+	pieces [][]byte // bytes of an encoded frame, in order
 	size   int
-	keep   []arrow.Array    // whose memory pieces refer to
-	own    []*memory.Buffer // made for the frame alone
+	keep   []arrow.Array    // arrays that pieces point into
+	own    []*memory.Buffer // buffers allocated for this frame
 
-	body *memory.Buffer // of a received frame
+	body *memory.Buffer // bytes of a received frame
 
-	flight *SentFrames // told when the frame is freed; may be nil
+	inFlight *SentFrames // notified when the frame is freed; may be nil
 }
 
-// New returns an empty frame to receive into. Its bytes will be allocated from
-// mem, aligned as Arrow has it, and freed when the frame and all arrays decoded
-// from it have been released.
+// New returns an empty frame to receive into. Its bytes are allocated from mem with Arrow's
+// alignment, and freed when the frame and all arrays decoded from it have been released.
 func New(mem memory.Allocator) *Frame {
 	f := &Frame{mem: mem}
-	f.back.f = f
+	f.hook.f = f
 	f.refs.Store(1)
 	return f
 }
 
-// FromBytes returns a frame as if it had been received, over bytes that it keeps: they must not be changed, and begin where a word of
-// eight bytes may, as those of a slice that was made do.
+// FromBytes returns a received frame backed by b. b must be 8-byte aligned, as a newly allocated
+// slice is, and must not be modified afterward.
 func FromBytes(b []byte) *Frame {
 	f := New(nil)
 	f.body, f.size = memory.NewBufferBytes(b), len(b)
 	return f
 }
 
-// Len is the number of bytes.
+// Len returns the size of the frame in bytes.
 func (f *Frame) Len() int { return f.size }
 
-// Pieces returns the bytes in their order. They are borrowed from the frame.
+// Pieces returns the frame's bytes as a sequence of slices, which are borrowed from the frame.
 func (f *Frame) Pieces() [][]byte {
 	if f.body != nil {
 		return [][]byte{f.body.Bytes()}
@@ -73,7 +70,8 @@ func (f *Frame) Pieces() [][]byte {
 	return f.pieces
 }
 
-// WriteTo implements io.WriterTo. It does not write where the frame ends: the reader must know that.
+// WriteTo implements io.WriterTo. It writes no length prefix, so the reader must know the frame's
+// size.
 func (f *Frame) WriteTo(w io.Writer) (n int64, err error) {
 	for _, p := range f.Pieces() {
 		k, err := w.Write(p)
@@ -85,8 +83,8 @@ func (f *Frame) WriteTo(w io.Writer) (n int64, err error) {
 	return n, nil
 }
 
-// Copy returns the frame as if it had been received: its bytes in one buffer of
-// mem, which the caller releases.
+// Copy returns a received frame with the same bytes in a single buffer from mem. The caller must
+// release it.
 func (f *Frame) Copy(mem memory.Allocator) *Frame {
 	c := New(mem)
 	at := c.resize(f.Len())
@@ -96,7 +94,8 @@ func (f *Frame) Copy(mem memory.Allocator) *Frame {
 	return c
 }
 
-// resize makes the frame a received one of n bytes, which the caller fills. What it held is released.
+// resize releases the frame's contents and turns it into a received frame of n bytes, which the
+// caller fills.
 func (f *Frame) resize(n int) []byte {
 	f.free()
 	f.body = memory.NewResizableBuffer(f.mem)
@@ -105,7 +104,8 @@ func (f *Frame) resize(n int) []byte {
 	return f.body.Bytes()
 }
 
-// grow adds room for the next n bytes of a received frame that will have all of them. It takes no more than twice what has come.
+// grow extends a received frame by n bytes. all is the frame's final size. The capacity never
+// exceeds twice the number of bytes received.
 func (f *Frame) grow(n, all int) []byte {
 	have := f.size
 	if need := have + n; need > f.body.Cap() {
@@ -119,9 +119,8 @@ func (f *Frame) grow(n, all int) []byte {
 // Retain adds a reference.
 func (f *Frame) Retain() { f.refs.Add(1) }
 
-// Release takes a reference back. With the last one an encoded frame lets go of
-// the batch it was made of, a received one of its bytes, which arrays decoded
-// from it go on to hold.
+// Release drops a reference. Dropping the last one releases the batch of an encoded frame, or the
+// buffer of a received frame. Decoded arrays hold their own references to that buffer.
 func (f *Frame) Release() {
 	if f.refs.Add(-1) == 0 {
 		f.end()
@@ -130,8 +129,8 @@ func (f *Frame) Release() {
 
 func (f *Frame) end() {
 	f.free()
-	if f.flight != nil {
-		f.flight.remove(f)
+	if f.inFlight != nil {
+		f.inFlight.remove(f)
 	}
 }
 
@@ -146,7 +145,7 @@ func (f *Frame) free() {
 	f.pieces, f.keep, f.own, f.body, f.size = nil, nil, nil, nil, 0
 }
 
-// scratch returns n bytes that live as long as the frame. What they hold is undefined.
+// scratch returns n uninitialized bytes that live as long as the frame.
 func (f *Frame) scratch(n int) []byte {
 	if n == 0 {
 		return nil
@@ -157,7 +156,7 @@ func (f *Frame) scratch(n int) []byte {
 	return b.Bytes()
 }
 
-// keepArray hands an array to the frame, which releases it.
+// keepArray transfers ownership of an array to the frame.
 func (f *Frame) keepArray(a arrow.Array) arrow.Array {
 	f.keep = append(f.keep, a)
 	return a

@@ -16,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// link is both ends of a stream.
+// A link holds both ends of a stream.
 type link struct {
 	mem memory.Allocator
 	e   *Encoder
@@ -40,7 +40,7 @@ func newLink(t testing.TB, mem memory.Allocator, ts ...types.Type) *link {
 	return &link{mem: mem, e: e, d: d}
 }
 
-// received encodes a message and returns its bytes as they arrive.
+// received encodes a message and returns it as a received frame.
 func (l *link) received(t testing.TB, m Message) *Frame {
 	t.Helper()
 	f, err := l.e.Encode(m)
@@ -51,7 +51,7 @@ func (l *link) received(t testing.TB, m Message) *Frame {
 	return f.Copy(l.mem)
 }
 
-// pass sends a message, releasing its batch, and returns what comes out and how many bytes travelled.
+// pass sends a message and releases its batch. It returns the decoded message and the frame's size.
 func (l *link) pass(t testing.TB, m Message) (Message, int) {
 	t.Helper()
 	f := l.received(t, m)
@@ -66,7 +66,7 @@ func (l *link) pass(t testing.TB, m Message) (Message, int) {
 	return out, f.Len()
 }
 
-// valuesOf reads a column in the form of literals.
+// valuesOf returns a column's values as Go literals.
 func valuesOf(a arrow.Array) []any {
 	out := make([]any, a.Len())
 	for i := range out {
@@ -75,7 +75,8 @@ func valuesOf(a arrow.Array) []any {
 	return out
 }
 
-// agreeInType compares the types that nested columns name with those of what is in them: text may be in a dictionary.
+// agreeInType checks that the declared types of nested columns match their children, which may be
+// dictionary-encoded.
 func agreeInType(t testing.TB, a arrow.Array) {
 	t.Helper()
 	inner := map[arrow.Array]arrow.DataType{}
@@ -114,7 +115,7 @@ func same(t testing.TB, got, want *op.Batch) {
 	}
 }
 
-// TestRandom sends batches of every type and layout, sliced and nested.
+// TestRandom sends batches of every type and layout, including sliced and nested arrays.
 func TestRandom(t *testing.T) {
 	for seed := range uint64(400) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -142,7 +143,7 @@ func TestRandom(t *testing.T) {
 	}
 }
 
-// TestEveryScalar makes sure that no type depends on chance.
+// TestEveryScalar covers every scalar type deterministically.
 func TestEveryScalar(t *testing.T) {
 	mem := checked(t)
 	r := rand.New(rand.NewPCG(7, 7))
@@ -199,7 +200,7 @@ func TestNoColumns(t *testing.T) {
 	}
 }
 
-// TestNullsOfAnyType sends the array of the type of NULL where another is planned.
+// TestNullsOfAnyType sends NULL-typed arrays for columns of other types.
 func TestNullsOfAnyType(t *testing.T) {
 	mem := checked(t)
 	l := newLink(t, mem, types.INT, types.STRING, types.ListOf(types.STRING))
@@ -236,7 +237,7 @@ func TestRefused(t *testing.T) {
 		if b != nil && b.Rows > MaxRows {
 			b.Cols = []arrow.Array{array.NewNull(b.Rows)}
 		}
-		for range 2 { // an encoder that has failed goes on failing
+		for range 2 { // the error is sticky
 			if _, err = e.Encode(Message{Kind: Batch, Batch: b}); err == nil || err.Error() != want {
 				t.Errorf("err = %v, want %s", err, want)
 			}
@@ -248,7 +249,7 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// TestRefusedTypes makes links of types that cannot be.
+// TestRefusedTypes creates links with invalid types.
 func TestRefusedTypes(t *testing.T) {
 	deep := types.INT
 	for range maxDepth {
@@ -272,7 +273,7 @@ func TestRefusedTypes(t *testing.T) {
 	}
 }
 
-// TestArraysOfAColumn tells which Arrow types may come for a type of the plan.
+// TestArraysOfAColumn checks which Arrow types are accepted for each plan type.
 func TestArraysOfAColumn(t *testing.T) {
 	codes := func(dt arrow.DataType) arrow.DataType {
 		return &arrow.DictionaryType{IndexType: arrow.PrimitiveTypes.Int32, ValueType: dt}
@@ -304,11 +305,11 @@ func TestArraysOfAColumn(t *testing.T) {
 	}
 }
 
-// TestTooLarge refuses what no frame holds, before anything is copied.
+// An oversized batch is rejected before anything is copied.
 func TestTooLarge(t *testing.T) {
 	mem := checked(t)
 	typ := types.DecimalOf(38, 0)
-	buf := memory.NewBufferBytes(make([]byte, MaxRows*16)) // never touched
+	buf := memory.NewBufferBytes(make([]byte, MaxRows*16)) // never accessed
 	data := array.NewData(typ.Arrow(), MaxRows, []*memory.Buffer{nil, buf}, nil, 0, 0)
 	defer data.Release()
 	b := &op.Batch{Rows: MaxRows}

@@ -12,14 +12,14 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// fuzzed is a batch with everything in it; a fuzzer changes bytes, not types.
+// fuzzed is a schema that covers every layout. The fuzzer mutates bytes, not types.
 var fuzzed = []types.Type{
 	types.INT, types.BOOL, types.STRING, types.BYTES, types.NULL, types.DecimalOf(20, 3), types.STRING,
 	types.ListOf(types.STRING), types.StructOf(types.Field{Name: "a", Type: types.ListOf(types.NULL)}, types.Field{Name: "b", Type: types.STRING}, types.Field{Name: "c", Type: types.StructOf()}),
 	types.ListOf(types.ListOf(types.BOOL)), types.INTERVAL, types.DATE, types.TIMESTAMP, types.FLOAT32,
 }
 
-// walk reads what a decoder gave, by several of the engine's ways.
+// walk reads a decoded array through several of the engine's access paths.
 func walk(t *testing.T, a arrow.Array) {
 	for i := range a.Len() {
 		vec.ValueAt(a, i)
@@ -51,8 +51,8 @@ func walk(t *testing.T, a arrow.Array) {
 	mem.AssertSize(t, 0)
 }
 
-// FuzzDecode damages good frames, two of one stream after each other. Whatever
-// comes out must be safe to read, and no memory may stay.
+// FuzzDecode corrupts two consecutive frames of a stream. Any decoded batch must be safe to read,
+// and no memory may leak.
 func FuzzDecode(f *testing.F) {
 	mem := checked(f)
 	for seed := range uint64(24) {
@@ -107,7 +107,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// FuzzReceive changes the messages of a long frame, and cuts them.
+// FuzzReceive mutates and truncates the messages of a multi-message frame.
 func FuzzReceive(f *testing.F) {
 	f.Add(announce(MaxMessage+8), uint32(MaxMessage), uint32(8))
 	f.Add(announce(2*MaxMessage), uint32(MaxMessage), uint32(MaxMessage))

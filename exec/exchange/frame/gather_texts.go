@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// viewHeader is a view as two numbers: length and prefix, then the number of a
-// buffer and where in it the text begins; or a length and up to twelve bytes.
+// A viewHeader is an Arrow string view as two words. It holds either a length, a prefix, a buffer
+// index and an offset, or a length and up to twelve inline bytes.
 type viewHeader [2]uint64
 
 func (h *viewHeader) size() uint32   { return uint32(h[0]) }
@@ -22,39 +22,39 @@ func (h *viewHeader) off() uint32    { return uint32(h[1] >> 32) }
 
 func (h *viewHeader) setPosition(buf, off int) { h[1] = uint64(uint32(buf)) | uint64(uint32(off))<<32 }
 
-// textGatherer is the bytes that the views of a frame refer to, or those of a
-// dictionary. A chunk of a file that several columns refer to is sent once; one
-// of which they use less than half is not sent, but what they use of it: what
-// travels is at most twice what is needed, and 1 KB for each buffer.
+// A textGatherer collects the string data that the views of a frame or dictionary refer to. A
+// buffer shared by several columns is sent once. If the views use less than half of a buffer, only
+// the used bytes are copied and sent. The data sent is therefore at most twice the data needed,
+// plus 1 KB per buffer.
 type textGatherer struct {
 	f     *Frame
 	all   []viewedMemory
-	at    map[*byte]int // in all, by where the memory begins
+	at    map[*byte]int // index in all, by the buffer's start address
 	views []viewColumn
 	sent  [][]byte
 }
 
-// viewedMemory is memory that views refer to.
+// A viewedMemory is a buffer that views refer to.
 type viewedMemory struct {
 	bytes  []byte
-	lo, hi int // what is referred to lies between
-	need   int // how much that is, repetitions one after the other counted once
-	number int // of the text it is sent as, from 1; 0: it is gathered
+	lo, hi int // bounds of the referenced bytes
+	need   int // referenced bytes, counting consecutive repeats once
+	number int // 1-based index in sent; 0 if the used bytes are copied instead
 }
 
 // viewColumn is a column of views.
 type viewColumn struct {
 	to    *preparedColumn
 	heads []viewHeader
-	from  []int32 // for each of its buffers the source, or -1
-	named int     // buffers that are referred to
+	from  []int32 // index in all for each of the column's buffers, or -1
+	named int     // number of referenced buffers
 	valid vec.Validity
-	dirty bool // there are views under NULL that are not empty
+	dirty bool // some NULL rows have non-empty views
 }
 
 func newTexts(f *Frame) *textGatherer { return &textGatherer{f: f} }
 
-// add looks at a column of views.
+// add records the string data that a column of views refers to.
 func (t *textGatherer) add(to *preparedColumn, a arrow.Array) {
 	v := viewColumn{to: to, valid: vec.ValidityOf(a)}
 	d := a.Data()
@@ -109,7 +109,7 @@ func (t *textGatherer) source(b []byte) int32 {
 	return int32(len(t.all) - 1)
 }
 
-// chooseSentBytes decides what is sent of each source, and makes the views refer to that.
+// chooseSentBytes decides which bytes of each buffer to send, and rewrites the views accordingly.
 func (t *textGatherer) chooseSentBytes() error {
 	whole := len(t.all) < maxTexts
 	gather := 0
@@ -117,7 +117,7 @@ func (t *textGatherer) chooseSentBytes() error {
 		s := &t.all[i]
 		switch {
 		case whole && (s.hi <= 2*s.need || s.hi <= smallPiece):
-			s.lo = 0 // so that views need not change
+			s.lo = 0 // keep the offsets, so that the views need no rewriting
 		case whole && s.hi-s.lo <= 2*s.need:
 		default:
 			gather += s.need
@@ -127,7 +127,7 @@ func (t *textGatherer) chooseSentBytes() error {
 		s.number = len(t.sent)
 	}
 	if gather > MaxBytes {
-		return fmt.Errorf("a batch of %d bytes of text is too large to be sent", gather)
+		return fmt.Errorf("batch with %d bytes of string data is too large to send", gather)
 	}
 	gathered := t.f.scratch(gather)
 	if gather > 0 {
@@ -138,13 +138,13 @@ func (t *textGatherer) chooseSentBytes() error {
 		used = t.views[i].rewriteViews(t, gathered, used)
 	}
 	if gather > 0 {
-		t.sent[len(t.sent)-1] = gathered[:used] // what lies behind is not ours to show
+		t.sent[len(t.sent)-1] = gathered[:used] // do not leak the uninitialized tail
 	}
 	return nil
 }
 
-// rewriteViews makes the views of a column refer to what is sent. Where they need not
-// change they are sent as they are. It returns how much of gathered is in use.
+// rewriteViews makes a column's views refer to the data that is sent. Views that need no change are
+// sent without copying. It returns the number of bytes used in gathered.
 func (v *viewColumn) rewriteViews(t *textGatherer, gathered []byte, used int) int {
 	same := !v.dirty && len(v.from) <= 8+2*v.named && len(v.from) <= maxTexts
 	for _, i := range v.from {
@@ -161,7 +161,7 @@ func (v *viewColumn) rewriteViews(t *textGatherer, gathered []byte, used int) in
 	}
 	v.to.values = t.f.scratch(len(v.heads) * recast.ViewSize)
 	heads := recast.Slice[viewHeader](v.to.values)
-	buf := make([]int32, len(t.sent)) // of each text, from 1
+	buf := make([]int32, len(t.sent)) // 1-based column buffer index for each sent buffer
 	refer := func(text int) int {
 		if buf[text-1] == 0 {
 			v.to.refs = append(v.to.refs, text)
@@ -170,7 +170,7 @@ func (v *viewColumn) rewriteViews(t *textGatherer, gathered []byte, used int) in
 		return int(buf[text-1]) - 1
 	}
 	null := v.to.nulls > 0
-	var was, became viewHeader // the last that was gathered: joins repeat rows
+	var was, became viewHeader // the last copied view; joins often repeat rows
 	for i := range v.heads {
 		h := v.heads[i]
 		switch {

@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// chunk is the text of 1000 rows in one buffer, as a scan of a file holds it.
+// chunk returns 1000 strings that share one buffer, as a file scan produces them.
 func chunk(mem memory.Allocator) arrow.Array {
 	vals := make([]string, 1000)
 	for i := range vals {
@@ -29,7 +29,7 @@ func chunk(mem memory.Allocator) arrow.Array {
 	return one
 }
 
-// TestSparseViews takes rows of a chunk: little travels besides what they need.
+// Sending a few rows of a large buffer sends little more than those rows.
 func TestSparseViews(t *testing.T) {
 	mem := checked(t)
 	all := chunk(mem)
@@ -61,8 +61,7 @@ func TestSparseViews(t *testing.T) {
 	}
 }
 
-// TestSharedChunk has several columns of views into one buffer: it travels once,
-// from where it is, and so do the views.
+// A buffer shared by several columns is sent once, and neither the buffer nor the views are copied.
 func TestSharedChunk(t *testing.T) {
 	mem := checked(t)
 	all := chunk(mem)
@@ -99,7 +98,7 @@ func TestSharedChunk(t *testing.T) {
 	m.Batch.Release()
 }
 
-// TestManyBuffers joins more chunks than a frame may refer to.
+// TestManyBuffers concatenates more buffers than a frame may refer to.
 func TestManyBuffers(t *testing.T) {
 	mem := checked(t)
 	var parts []arrow.Array
@@ -120,7 +119,7 @@ func TestManyBuffers(t *testing.T) {
 	same(t, m.Batch, want)
 }
 
-// TestCutNulls: a column of text that is NULL all over may have no text at all, which is no fault.
+// An all-NULL string column may have a nil data buffer.
 func TestCutNulls(t *testing.T) {
 	headers := memory.NewBufferBytes(make([]byte, 16*20))
 	nulls := memory.NewBufferBytes(make([]byte, 8))

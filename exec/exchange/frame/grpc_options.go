@@ -7,18 +7,17 @@ import (
 	"google.golang.org/grpc/experimental"
 )
 
-// Sizes of connections that carry frames, in bytes. gRPC's own are made for many
-// small messages: with them a frame of 1 MB is sixteen waits for the peer and
-// thirty-two calls of the system. Both buffers are there only while bytes are
-// on their way.
+// Window and buffer sizes, in bytes, for connections that carry frames. gRPC's defaults are tuned
+// for many small messages. With them, a 1 MB frame takes sixteen round trips and thirty-two system
+// calls. Both buffers are allocated only while data is in flight.
 const (
-	streamWindow = 4 << 20 // may be on its way in one stream
+	streamWindow = 4 << 20 // bytes in flight per stream
 	connWindow   = 16 << 20
-	writeBuffer  = 1 << 20 // written to the network at once
+	writeBuffer  = 1 << 20 // bytes per network write
 	readBuffer   = 256 << 10
 )
 
-// DialOptions are those of a connection whose streams carry frames.
+// DialOptions returns the gRPC options for a connection that carries frames.
 func DialOptions() []grpc.DialOption {
 	return []grpc.DialOption{
 		grpc.WithInitialWindowSize(streamWindow), grpc.WithInitialConnWindowSize(connWindow),
@@ -27,7 +26,8 @@ func DialOptions() []grpc.DialOption {
 	}
 }
 
-// ServerWindowOptions are those of a server with streams that carry frames, but for how long messages may be.
+// ServerWindowOptions returns the gRPC options for a server that handles frames, except for the
+// message size limits.
 func ServerWindowOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.InitialWindowSize(streamWindow), grpc.InitialConnWindowSize(connWindow),
@@ -36,29 +36,29 @@ func ServerWindowOptions() []grpc.ServerOption {
 	}
 }
 
-// ServerOptions are those of a server that has nothing but streams that carry frames.
+// ServerOptions returns the gRPC options for a server that handles only frames.
 func ServerOptions() []grpc.ServerOption {
 	return append(ServerWindowOptions(), grpc.MaxRecvMsgSize(MaxBytes), grpc.MaxSendMsgSize(MaxBytes))
 }
 
-// CallOptions are those of a stream of frames: the codec, frames as long as they
-// may be, and none that gRPC keeps to send it again.
+// CallOptions returns the gRPC options for a stream of frames. They select the codec, allow the
+// maximum frame size, and disable buffering for retries.
 func CallOptions() []grpc.CallOption {
 	return []grpc.CallOption{
 		grpc.CallContentSubtype(CodecName), grpc.MaxCallRecvMsgSize(MaxBytes), grpc.MaxCallSendMsgSize(MaxBytes), grpc.MaxRetryRPCBufferSize(0),
 	}
 }
 
-// buffers are the read buffers of HTTP/2 frames. Unlike gRPC's own pool it does
-// not clear them, since they are written before they are read.
+// buffers is the pool of HTTP/2 read buffers. Unlike gRPC's default pool it does not clear them,
+// because they are always written before they are read.
 var buffers = &bufferPool{}
 
-// bufferPool holds buffers of the most that one HTTP/2 frame of gRPC has.
+// A bufferPool holds buffers with the maximum size of a gRPC HTTP/2 frame.
 type bufferPool struct{ pool sync.Pool }
 
 const (
 	pooledBytes = 16 << 10
-	unpooled    = 1 << 10 // what is shorter is not worth a whole one, of which a peer could make us hold many
+	unpooled    = 1 << 10 // smaller requests bypass the pool, or a peer could make us hold many full-size buffers
 )
 
 // Get implements mem.BufferPool.

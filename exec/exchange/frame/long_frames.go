@@ -7,19 +7,19 @@ import (
 	"google.golang.org/grpc/mem"
 )
 
-// MaxMessage is the most bytes of one message on a stream: what a server takes of any request (2 MB) is more. A frame that is
-// longer, because it has a row that is, travels as several: first a head that says how long the frame is, then its bytes,
-// MaxMessage in each message but the last.
+// MaxMessage is the maximum size of one message on a stream. It is below the server's 2 MB request
+// limit. A longer frame, caused by a very long row, is sent as several messages: a header with the
+// frame's length, and then its bytes in chunks of MaxMessage.
 const MaxMessage = 3 << 19
 
-// framePieces is a message of a longer frame.
+// A framePieces is one message of a multi-message frame.
 type framePieces struct {
 	of     *Frame
 	pieces [][]byte
 }
 
-// Send sends a frame, which it borrows as SendMsg does, in as many messages as it takes. No other message may come between:
-// the caller sees to that.
+// Send sends a frame in as many messages as necessary. Like SendMsg, it borrows the frame. The
+// caller must ensure that no other message is sent concurrently.
 func Send(st interface{ SendMsg(m any) error }, f *Frame) error {
 	if f.Len() <= MaxMessage {
 		return st.SendMsg(f)
@@ -28,13 +28,13 @@ func Send(st interface{ SendMsg(m any) error }, f *Frame) error {
 	if err != nil {
 		return err
 	}
-	announced := New(nil) // holds nothing that is to be freed
+	announced := New(nil) // has nothing to free
 	announced.pieces, announced.size = [][]byte{head}, len(head)
 	if err := st.SendMsg(announced); err != nil {
 		return err
 	}
 	rest := f.Pieces()
-	skip := 0 // of the first of rest
+	skip := 0 // bytes of rest[0] already sent
 	for left := f.Len(); left > 0; {
 		s := &framePieces{of: f}
 		room := min(left, MaxMessage)
@@ -57,33 +57,36 @@ func Send(st interface{ SendMsg(m any) error }, f *Frame) error {
 	return nil
 }
 
-// ReceivedMessage is a received message: a frame, or a part of one. RecvMsg fills it. It holds gRPC's memory until it is released.
+// A ReceivedMessage holds a frame or part of a frame. RecvMsg fills it. It retains gRPC's buffers
+// until it is released.
 type ReceivedMessage struct{ data mem.BufferSlice }
 
-// Release gives the memory back. It may be called again.
+// Release frees the buffers. It is idempotent.
 func (p *ReceivedMessage) Release() {
 	p.data.Free()
 	p.data = nil
 }
 
-// FrameAssembler makes frames of parcels. It is used by one goroutine at a time.
+// A FrameAssembler assembles frames from received messages. It is not safe for concurrent use.
 type FrameAssembler struct {
 	mem memory.Allocator
-	f   *Frame // the long one that is coming; may be nil
-	all int    // bytes that it will have
+	f   *Frame // the incomplete multi-message frame, or nil
+	all int    // final size of f
 }
 
-// NewFrameAssembler returns an assembly whose frames are allocated from mem. The caller releases it.
+// NewFrameAssembler returns an assembler that allocates frames from mem. The caller must release
+// it.
 func NewFrameAssembler(mem memory.Allocator) *FrameAssembler { return &FrameAssembler{mem: mem} }
 
-// Add takes the next message over. The caller owns the frame that it completes, if it does: nil means that more is to come. Memory is allocated
-// as bytes come, not for those that are only announced. An error means a message that is not right.
+// Add takes ownership of the next message. If the message completes a frame, Add returns the frame,
+// which the caller then owns. Otherwise it returns nil. Memory is allocated as bytes arrive, not
+// according to the announced size. An error means that the message is malformed.
 func (a *FrameAssembler) Add(p ReceivedMessage) (*Frame, error) {
 	defer p.Release()
 	n := p.data.Len()
 	if a.f != nil {
 		if want := min(a.all-a.f.size, MaxMessage); n != want {
-			return nil, fmt.Errorf("frame: a message of %d bytes where %d of a frame are to come", n, want)
+			return nil, fmt.Errorf("frame: continuation message has %d bytes, expected %d", n, want)
 		}
 		p.data.CopyTo(a.f.grow(n, a.all))
 		if a.f.size < a.all {
@@ -94,7 +97,7 @@ func (a *FrameAssembler) Add(p ReceivedMessage) (*Frame, error) {
 		return f, nil
 	}
 	if n < headSize || n > MaxMessage {
-		return nil, fmt.Errorf("frame: no frame comes in a message of %d bytes", n)
+		return nil, fmt.Errorf("frame: invalid message size %d", n)
 	}
 	f := New(a.mem)
 	b := f.resize(n)
@@ -112,10 +115,10 @@ func (a *FrameAssembler) Add(p ReceivedMessage) (*Frame, error) {
 	return nil, nil
 }
 
-// Pending tells whether a frame has begun and is not complete.
+// Pending reports whether a frame is partially assembled.
 func (a *FrameAssembler) Pending() bool { return a.f != nil }
 
-// Release gives up a frame that is not complete.
+// Release discards any incomplete frame.
 func (a *FrameAssembler) Release() {
 	if a.f != nil {
 		a.f.Release()

@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// messages is a stream to itself.
+// messages is a loopback stream.
 type messages struct {
 	t    testing.TB
 	list [][]byte
@@ -61,7 +61,7 @@ func (s *messages) receive(mem memory.Allocator) (*Frame, error) {
 	}
 }
 
-// textOfSize encodes one row whose frame has so many bytes.
+// textOfSize encodes a row whose frame has the given size.
 func textOfSize(t testing.TB, mem memory.Allocator, size int, more ...string) *Frame {
 	t.Helper()
 	l := newLink(t, mem, types.STRING)
@@ -81,7 +81,7 @@ func textOfSize(t testing.TB, mem memory.Allocator, size int, more ...string) *F
 	}
 }
 
-// TestLong sends frames as long as a message, and longer ones.
+// TestLong sends frames at and above the message size limit.
 func TestLong(t *testing.T) {
 	mem := checked(t)
 	more := []string{strings.Repeat("x", 20<<10), strings.Repeat("y", 1<<20)}
@@ -121,7 +121,7 @@ func TestLong(t *testing.T) {
 	}
 }
 
-// announce is the head of a long frame.
+// announce returns the header of a multi-message frame.
 func announce(size int) []byte {
 	b, err := appendHead(nil, &Message{Kind: inPieces, Split: size}, 0, 0)
 	if err != nil {
@@ -162,7 +162,7 @@ func TestLongDamaged(t *testing.T) {
 	}
 }
 
-// TestLongProportion announces the most that there is: memory comes with the bytes.
+// Memory is allocated as bytes arrive, even if the maximum size is announced.
 func TestLongProportion(t *testing.T) {
 	mem := &counting{Allocator: memory.NewGoAllocator()}
 	s := &messages{list: [][]byte{announce(MaxBytes)}}
@@ -193,7 +193,7 @@ func TestFlight(t *testing.T) {
 		t.Error("all are given back")
 	}
 	l.Free()
-	g.Release() // comes too late to mean anything
+	g.Release() // a late release has no effect
 	if !l.Wait(0) {
 		t.Error("some are left")
 	}

@@ -22,7 +22,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec/recycle"
 )
 
-// childEnv makes this test binary the receiving process of BenchmarkLoopback: it
+// childEnv, if set, makes the test binary act as the receiver for BenchmarkLoopback. Its value
 // names the types to decode.
 const childEnv = "RAINSQL_FRAME_CHILD"
 
@@ -37,7 +37,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// child decodes what it is sent, as a consumer would, until its stdin ends.
+// child decodes incoming frames like a consumer until its stdin is closed.
 func child(kind string) error {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -90,7 +90,7 @@ func consume(st grpc.ServerStream, ts []types.Type) error {
 	}
 }
 
-// cpuTime is what this process has used of the processors.
+// cpuTime returns the CPU time used by this process.
 func cpuTime(b *testing.B) time.Duration {
 	var u syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
@@ -99,8 +99,8 @@ func cpuTime(b *testing.B) time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkLoopback sends frames of about 1 MB to another process over TCP. The
-// seconds of processors that both use for 1 GB tell more than its speed where others use them too.
+// BenchmarkLoopback sends frames of about 1 MB to another process over TCP. On a busy machine, the
+// CPU seconds per GB are more meaningful than the throughput.
 func BenchmarkLoopback(b *testing.B) {
 	for _, kind := range benchKinds {
 		b.Run(kind, func(b *testing.B) {
@@ -158,7 +158,7 @@ func BenchmarkLoopback(b *testing.B) {
 			for b.Loop() {
 				send(Message{Kind: Batch, Batch: batch})
 			}
-			send(Message{Kind: Close}) // which is answered when all has been decoded
+			send(Message{Kind: Close}) // acknowledged once everything is decoded
 			f := New(memory.DefaultAllocator)
 			if err := st.RecvMsg(f); err != nil {
 				b.Fatal(err)

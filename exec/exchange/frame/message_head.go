@@ -14,22 +14,22 @@ type Kind uint8
 
 // The kinds of frames.
 const (
-	Batch    Kind = iota + 1 // rows
+	Batch    Kind = iota + 1 // a batch of rows
 	EndSplit                 // all rows of a split have been sent
-	Close                    // the producer sends no more
-	Error                    // why there are no more rows of a split, nor of those after it
-	Credit                   // from a consumer: it has taken so many batches and ends of splits
-	Enough                   // from a consumer: it wants no more
+	Close                    // the producer has finished
+	Error                    // an error that ends the stream at a split
+	Credit                   // from a consumer: it has consumed this many messages
+	Enough                   // from a consumer: it wants no more rows
 
-	inPieces // what follows are the messages of a frame of so many bytes; see Send
+	inPieces // header of a multi-message frame; see Send
 )
 
 var kindNames = [...]string{
-	Batch: "a batch", EndSplit: "the end of a split", Close: "the end", Error: "an error",
-	Credit: "credit", Enough: "enough", inPieces: "a frame in several messages",
+	Batch: "a batch", EndSplit: "an end-of-split marker", Close: "an end-of-stream marker", Error: "an error",
+	Credit: "credit", Enough: "enough", inPieces: "a multi-message header",
 }
 
-// String names the kind.
+// String describes the kind for error messages.
 func (k Kind) String() string {
 	if int(k) < len(kindNames) && k > 0 {
 		return kindNames[k]
@@ -37,34 +37,34 @@ func (k Kind) String() string {
 	return fmt.Sprintf("kind %d", uint8(k))
 }
 
-// Bounds of a frame, which both ends keep to.
+// Frame limits, which both ends enforce.
 const (
-	MaxBytes = 256 << 20 // of a frame
-	MaxRows  = 4 << 20   // of a batch, and of any array that takes no bytes
-	MaxText  = 16 << 10  // bytes of an error; what is longer is cut
+	MaxBytes = 256 << 20 // size of a frame
+	MaxRows  = 4 << 20   // rows in a batch, or in any zero-width array
+	MaxText  = 16 << 10  // bytes of error text; longer text is truncated
 
-	MaxCredit = 1 << 16 // given at once
+	MaxCredit = 1 << 16 // credit granted by one frame
 
-	maxTexts = 1024 // separate pieces of text in a frame or dictionary, and buffers of one column of views
-	maxDepth = 64   // of nested types
+	maxTexts = 1024 // string buffers per frame, dictionary or view column
+	maxDepth = 64   // nesting depth of types
 )
 
 // Message is the content of a frame.
 type Message struct {
-	Consumer, Producer int // tasks
+	Consumer, Producer int // task numbers
 	Kind               Kind
-	Split              int       // of Batch, EndSplit and Error; -1: none. Of Credit, how much of it
-	Batch              *op.Batch // of Batch, without a selection
-	Text               string    // of Error
+	Split              int       // for Batch, EndSplit and Error, the split or -1; for Credit, the amount
+	Batch              *op.Batch // for Batch; must not have a selection
+	Text               string    // for Error
 }
 
-// The head of a frame. Unlike what follows it has fixed places.
+// Layout of the frame header, whose fields are at fixed offsets.
 const (
 	magic    = "RF\x01" // the last byte is the version
 	headSize = 32
 
 	atKind     = 3
-	atDescribe = 4 // where the description ends
+	atDescribe = 4 // end offset of the description
 	atConsumer = 8
 	atProducer = 12
 	atSplit    = 16
@@ -72,22 +72,22 @@ const (
 	atColumns  = 28
 )
 
-// usesSplit reports whether frames of the kind use the place of the split.
+// usesSplit reports whether frames of this kind use the header's split field.
 func (k Kind) usesSplit() bool {
 	return k == Batch || k == EndSplit || k == Error || k == Credit || k == inPieces
 }
 
 func alignToEight(n int) int { return (n + 7) &^ 7 }
 
-// appendHead writes the head of m. The end of the description is set by the caller.
+// appendHead appends the header of m to b. The caller sets the end offset of the description.
 func appendHead(b []byte, m *Message, rows, columns int) ([]byte, error) {
 	for _, task := range []int{m.Consumer, m.Producer} {
 		if task < 0 || task > math.MaxInt32 {
-			return nil, fmt.Errorf("task %d cannot be named in a frame", task)
+			return nil, fmt.Errorf("task number %d is out of range", task)
 		}
 	}
 	if m.Split < -1 {
-		return nil, fmt.Errorf("split %d cannot be named in a frame", m.Split)
+		return nil, fmt.Errorf("split number %d is out of range", m.Split)
 	}
 	b = append(append(b, magic...), byte(m.Kind))
 	le := binary.LittleEndian
@@ -106,29 +106,29 @@ type head struct {
 	rows, columns int
 }
 
-// parseHead reads the first bytes of a frame and checks them.
+// parseHead parses and validates a frame header.
 func parseHead(b []byte) (h head, err error) {
 	if len(b) < headSize {
-		return h, fmt.Errorf("%d bytes are too few for a frame", len(b))
+		return h, fmt.Errorf("too short: %d bytes", len(b))
 	}
 	if len(b) > MaxBytes {
-		return h, fmt.Errorf("%d bytes are more than a frame may have", len(b))
+		return h, fmt.Errorf("too long: %d bytes", len(b))
 	}
 	if string(b[:len(magic)]) != magic {
-		return h, fmt.Errorf("it begins with %q, which no frame of this version does", b[:len(magic)])
+		return h, fmt.Errorf("invalid magic number or version %q", b[:len(magic)])
 	}
 	le := binary.LittleEndian
 	consumer, producer, split := le.Uint32(b[atConsumer:]), le.Uint32(b[atProducer:]), int64(le.Uint64(b[atSplit:]))
 	describe, rows, columns := le.Uint32(b[atDescribe:]), le.Uint32(b[atRows:]), le.Uint32(b[atColumns:])
 	switch {
 	case consumer > math.MaxInt32 || producer > math.MaxInt32:
-		return h, errors.New("it names a task that cannot be")
+		return h, errors.New("task number is out of range")
 	case split < -1 || split > math.MaxInt:
-		return h, errors.New("it names a split that cannot be")
+		return h, errors.New("split number is out of range")
 	case int64(describe) < headSize || int64(describe) > int64(len(b)):
-		return h, errors.New("its description ends outside of it")
+		return h, errors.New("description length is out of range")
 	case rows > MaxRows:
-		return h, fmt.Errorf("%d rows are more than a batch may have", rows)
+		return h, fmt.Errorf("too many rows in a batch: %d", rows)
 	}
 	h.Message = Message{Consumer: int(consumer), Producer: int(producer), Kind: Kind(b[atKind]), Split: int(split)}
 	h.describe, h.rows, h.columns = int(describe), int(rows), int(columns)
@@ -137,15 +137,15 @@ func parseHead(b []byte) (h head, err error) {
 		return h, nil
 	case EndSplit, Close, Error, Credit, Enough, inPieces:
 		if rows != 0 || columns != 0 || describe != headSize || h.Kind != Error && len(b) != headSize || !h.Kind.usesSplit() && split != -1 {
-			return h, fmt.Errorf("%s comes with more than belongs to it", h.Kind)
+			return h, fmt.Errorf("%s has unexpected data", h.Kind)
 		}
 		switch {
 		case h.Kind == Credit && (split < 1 || split > MaxCredit):
-			return h, fmt.Errorf("%d is no credit", split)
+			return h, fmt.Errorf("invalid credit %d", split)
 		case h.Kind == inPieces && (split <= MaxMessage || split > MaxBytes):
-			return h, fmt.Errorf("%d bytes are no frame in several messages", split)
+			return h, fmt.Errorf("invalid size %d for a multi-message frame", split)
 		}
 		return h, nil
 	}
-	return h, fmt.Errorf("there is no %s", h.Kind)
+	return h, fmt.Errorf("unknown frame %s", h.Kind)
 }

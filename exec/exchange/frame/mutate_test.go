@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestMutations changes single bytes of good frames of random types, and cuts them.
+// TestMutations corrupts single bytes of valid frames with random types, and truncates the frames.
 func TestMutations(t *testing.T) {
 	for seed := range uint64(60) {
 		mem := checked(t)

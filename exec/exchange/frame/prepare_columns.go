@@ -11,32 +11,32 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// preparedColumn is a column as it will be sent.
+// A preparedColumn is a column in the form in which it will be sent.
 type preparedColumn struct {
 	n, nulls int
-	valid    []byte // nil where nulls is 0
+	valid    []byte // validity bitmap; nil if nulls is 0
 	values   []byte // numbers, bits, offsets, views or codes
 	children []*preparedColumn
 
-	// Of text.
+	// The remaining fields apply to string columns.
 	as        uint8
-	refs      []int           // of views: for each buffer that they name, 1 + the text that it is, or 0
-	slot      int             // of codes: the dictionary
-	dict      *preparedColumn // the values of a dictionary that is sent along
+	refs      []int           // for views: 1-based index of the sent buffer for each column buffer, or 0
+	slot      int             // for codes: the dictionary's slot
+	dict      *preparedColumn // the dictionary's values, if this frame includes them
 	dictTexts *textGatherer
 }
 
-// framePreparation gathers what a frame is made of, before anything is written.
+// A framePreparation collects the contents of a frame before anything is written.
 type framePreparation struct {
 	e      *Encoder
 	f      *Frame
 	texts  *textGatherer
-	forget []int // slots that are given up before this frame is read
+	forget []int // dictionary slots to evict before this frame is decoded
 }
 
 // column prepares an array, which the frame keeps alive.
 func (p *framePreparation) column(c *columnLayout, a arrow.Array) (*preparedColumn, error) {
-	if a.DataType().ID() == arrow.NULL && c.layout != nothing { // nothing but NULL, in whatever type
+	if a.DataType().ID() == arrow.NULL && c.layout != nullLayout { // an all-NULL array may represent any type
 		full, err := vec.FromLiteral(p.e.mem, nil, c.typ, a.Len())
 		if err != nil {
 			return nil, err
@@ -44,16 +44,16 @@ func (p *framePreparation) column(c *columnLayout, a arrow.Array) (*preparedColu
 		a = p.f.keepArray(full)
 	}
 	if !c.matchesType(a.DataType()) {
-		return nil, c.errorf("it comes as Arrow %s", a.DataType())
+		return nil, c.errorf("unexpected Arrow type %s", a.DataType())
 	}
 	if c.layout == text {
 		return p.text(c, a)
 	}
 	s := &preparedColumn{n: a.Len()}
-	if s.n > MaxRows && (c.layout == nothing || c.layout == structure && len(c.children) == 0) {
-		return nil, c.errorf("%d rows are too many to be sent", s.n)
+	if s.n > MaxRows && (c.layout == nullLayout || c.layout == structure && len(c.children) == 0) {
+		return nil, c.errorf("too many rows to send: %d", s.n)
 	}
-	if c.layout == nothing {
+	if c.layout == nullLayout {
 		return s, nil
 	}
 	p.validity(s, a)
@@ -77,7 +77,7 @@ func (p *framePreparation) column(c *columnLayout, a arrow.Array) (*preparedColu
 	return s, nil
 }
 
-// values returns the bytes of the rows of d, each of width.
+// values returns the value bytes of d, whose values are width bytes each.
 func values(d arrow.ArrayData, width int) []byte {
 	if d.Len() == 0 {
 		return nil
@@ -85,7 +85,7 @@ func values(d arrow.ArrayData, width int) []byte {
 	return d.Buffers()[1].Bytes()[d.Offset()*width : (d.Offset()+d.Len())*width]
 }
 
-// bitmap returns a bitmap of d that begins with its first row.
+// bitmap returns one of d's bitmaps, shifted so that it starts at d's first row.
 func (p *framePreparation) bitmap(d arrow.ArrayData, buffer int) []byte {
 	if d.Len() == 0 {
 		return nil
@@ -100,7 +100,8 @@ func (p *framePreparation) bitmap(d arrow.ArrayData, buffer int) []byte {
 	return out
 }
 
-// validity counts: what a slice says of its NULLs may be unknown, and asking it would write to it.
+// validity sets the null count and bitmap of s. It counts the NULLs itself, because Arrow computes
+// a slice's null count lazily, which would write to the array.
 func (p *framePreparation) validity(s *preparedColumn, a arrow.Array) {
 	if s.nulls = countNulls(a); s.nulls > 0 {
 		s.valid = p.bitmap(a.Data(), 0)
@@ -135,7 +136,7 @@ func (p *framePreparation) list(c *columnLayout, s *preparedColumn, l *array.Lis
 	return s, err
 }
 
-// text prepares views and codes; what is plain becomes views over the same bytes.
+// text prepares a string column as views or codes. Plain strings become views of the same bytes.
 func (p *framePreparation) text(c *columnLayout, a arrow.Array) (*preparedColumn, error) {
 	if d, ok := a.(*array.Dictionary); ok {
 		return p.dictionary(c, d)
@@ -151,8 +152,8 @@ func (p *framePreparation) text(c *columnLayout, a arrow.Array) (*preparedColumn
 }
 
 func (p *framePreparation) dictionary(c *columnLayout, d *array.Dictionary) (*preparedColumn, error) {
-	known := p.e.told.find(p, d)
-	if known == nil { // its values are not worth sending, or cannot be remembered
+	known := p.e.dicts.find(p, d)
+	if known == nil { // the dictionary is not worth sending or cannot be cached
 		v, err := vec.Take(p.e.mem, d.Dictionary(), codesOfRows(d))
 		if err != nil {
 			return nil, c.errorf("%w", err)
@@ -166,11 +167,11 @@ func (p *framePreparation) dictionary(c *columnLayout, d *array.Dictionary) (*pr
 	} else {
 		s.values = codeBytes(vec.Codes(d))
 	}
-	if known.told {
+	if known.sent {
 		return s, nil
 	}
-	known.told = true
-	s.as = asCodesOver
+	known.sent = true
+	s.as = asCodesWithDict
 	q := framePreparation{e: p.e, f: p.f, texts: newTexts(p.f)}
 	var err error
 	if s.dict, err = q.text(c, known.values); err != nil {
@@ -184,7 +185,7 @@ func codeBytes(codes []int32) []byte {
 	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(codes))), len(codes)*4)
 }
 
-// codesOfRows returns for each row which value of the dictionary it has, -1 for none.
+// codesOfRows returns each row's dictionary index, or -1 for NULL.
 func codesOfRows(d *array.Dictionary) []int32 {
 	codes, null := vec.Codes(d), vec.ValidityOf(d)
 	if null.None() {

@@ -26,7 +26,7 @@ var scalars = []types.Type{
 	types.DecimalOf(38, 2), types.DecimalOf(9, 9), types.STRING, types.BYTES, types.DATE, types.TIMESTAMP, types.INTERVAL,
 }
 
-// randomType makes a type nested at most depth deep.
+// randomType returns a type with at most depth levels of nesting.
 func randomType(r *rand.Rand, depth int) types.Type {
 	switch k := r.IntN(len(scalars) + 4); {
 	case k < len(scalars) || depth == 0:
@@ -43,7 +43,7 @@ func randomType(r *rand.Rand, depth int) types.Type {
 
 var words = []string{"", "a", "four", "fünf!", "exactly 12 b", "thirteen byte", "a text that is too long for a view to hold", "日本語のとても長いテキスト", "😀", "some 🌧 rain falls on the sea, and no one is there"}
 
-// randomColumn makes a column of n rows in any layout, often a slice of a longer one.
+// randomColumn returns a column of n rows in a random layout, often a slice of a longer array.
 func randomColumn(t testing.TB, r *rand.Rand, mem memory.Allocator, typ types.Type, n int) arrow.Array {
 	t.Helper()
 	before, after := r.IntN(2)*r.IntN(20), r.IntN(2)*r.IntN(20)
@@ -56,7 +56,7 @@ func randomWhole(t testing.TB, r *rand.Rand, mem memory.Allocator, typ types.Typ
 	t.Helper()
 	nulls := vec.NewNulls(mem, n)
 	defer nulls.Release()
-	for most, i := r.IntN(3), 0; i < n; i++ { // none, some or mostly NULL
+	for most, i := r.IntN(3), 0; i < n; i++ { // no, some or mostly NULLs
 		if r.IntN(4) < most {
 			nulls.Set(i)
 		}
@@ -128,7 +128,7 @@ func fill[T vec.FixedWidth](_ *rand.Rand, mem memory.Allocator, dt arrow.DataTyp
 	return b.Finish()
 }
 
-// randomText makes views, plain text, or codes over either.
+// randomText returns views, plain strings, or dictionary codes over either.
 func randomText(t testing.TB, r *rand.Rand, mem memory.Allocator, typ types.Type, n int, nulls *vec.Nulls) arrow.Array {
 	t.Helper()
 	word := func() []byte {

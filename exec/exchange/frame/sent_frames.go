@@ -6,17 +6,18 @@ import (
 	"time"
 )
 
-// SentFrames is the frames of a stream that gRPC has been given and has not given back. When a stream ends it gives all of them back, except those
-// that it was about to write when a connection broke. It may be used concurrently.
+// SentFrames tracks the frames of a stream that gRPC has not released yet. When a stream ends, gRPC
+// releases all of them, except those that it was about to write when the connection broke. It is
+// safe for concurrent use.
 type SentFrames struct {
 	mu     sync.Mutex
 	frames map[*Frame]bool
-	none   chan struct{} // to be closed once there are none; nil: nothing waits for it
+	none   chan struct{} // closed when frames becomes empty; nil if there is no waiter
 }
 
-// Add counts a frame in, before it is sent.
+// Add starts tracking a frame. It must be called before the frame is sent.
 func (l *SentFrames) Add(f *Frame) {
-	f.flight = l
+	f.inFlight = l
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.frames == nil {
@@ -35,7 +36,8 @@ func (l *SentFrames) remove(f *Frame) {
 	}
 }
 
-// Wait waits until all frames have been given back, and returns false at the timeout. No more may be added.
+// Wait waits until gRPC has released all frames. It returns false on timeout. No frames may be
+// added afterward.
 func (l *SentFrames) Wait(timeout time.Duration) bool {
 	l.mu.Lock()
 	if len(l.frames) == 0 {
@@ -57,14 +59,14 @@ func (l *SentFrames) Wait(timeout time.Duration) bool {
 	}
 }
 
-// Free frees the frames that are left. They must not be read any more.
+// Free frees the remaining frames, which must not be read afterward.
 func (l *SentFrames) Free() {
 	l.mu.Lock()
 	left := l.frames
 	l.frames = nil
 	l.mu.Unlock()
 	for f := range left {
-		if f.refs.Swap(math.MinInt32/2) > 0 { // so that a reference that does come back means nothing
+		if f.refs.Swap(math.MinInt32/2) > 0 { // makes a late Release a no-op
 			f.free()
 		}
 	}

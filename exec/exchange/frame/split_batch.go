@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// SplitBatch gives the rows of a batch, which has no selection, in batches of about size bytes at most, or of one row. Nothing is copied, and what
-// is given is borrowed until the next.
+// SplitBatch splits a batch without a selection into batches of at most about size bytes, or of a
+// single row. It does not copy data. Each batch is valid only until the next iteration.
 func SplitBatch(b *op.Batch, size int) iter.Seq[*op.Batch] {
 	return func(yield func(*op.Batch) bool) { splitBatch(b, size, yield) }
 }
@@ -32,7 +32,7 @@ func splitBatch(b *op.Batch, size int, yield func(*op.Batch) bool) bool {
 		for k, c := range b.Cols {
 			part.Cols[k] = array.NewSlice(c, int64(from), int64(to))
 		}
-		more := splitBatch(part, size, yield) // again, since rows are not of one length
+		more := splitBatch(part, size, yield) // split again, because row sizes vary
 		part.Release()
 		if !more {
 			return false
@@ -41,8 +41,8 @@ func splitBatch(b *op.Batch, size int, yield func(*op.Batch) bool) bool {
 	return true
 }
 
-// estimateBytes estimates how many bytes of a frame n rows of an array take, from a position in its buffers. It may count a text twice that
-// several columns have, and does not count dictionaries.
+// estimateBytes estimates the encoded size of n rows of an array, starting at position from in its
+// buffers. It may count string data shared by several columns twice, and it ignores dictionaries.
 func estimateBytes(d arrow.ArrayData, from, n int) int {
 	if n == 0 {
 		return 0
@@ -74,15 +74,15 @@ func estimateBytes(d arrow.ArrayData, from, n int) int {
 	}
 }
 
-// viewedBytes is how many bytes views refer to.
+// viewedBytes returns the number of bytes that the views refer to.
 func viewedBytes(d arrow.ArrayData, from, n int) int {
 	most := 0
 	for _, b := range d.Buffers()[2:] {
-		if b != nil { // as of columns that are NULL all over
+		if b != nil { // may be nil in an all-NULL column
 			most += b.Len()
 		}
 	}
-	if most <= n { // as good as nothing
+	if most <= n { // negligible
 		return most
 	}
 	need := 0

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestCut cuts random batches: the rows are the same, and none of the pieces is much too long.
+// Splitting a random batch preserves its rows, and no part is much too large.
 func TestCut(t *testing.T) {
 	for seed := range uint64(200) {
 		mem := checked(t)
@@ -48,7 +48,7 @@ func TestCut(t *testing.T) {
 	}
 }
 
-// TestCutSizes compares the estimate to what frames have, and counts the pieces.
+// TestCutSizes compares the estimated sizes with the actual frame sizes, and counts the parts.
 func TestCutSizes(t *testing.T) {
 	mem := checked(t)
 	ints := vec.NewFixedBuilder[int64](mem, types.INT.Arrow(), 100_000)
@@ -74,7 +74,7 @@ func TestCutSizes(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if f.Len() > 2*aim { // of texts at most half is not needed
+			if f.Len() > 2*aim { // up to half of the string data may be unused
 				t.Errorf("%s: a frame of %d bytes", c.typ, f.Len())
 			}
 			f.Release()
@@ -93,7 +93,7 @@ func TestCutSizes(t *testing.T) {
 			t.Errorf("%d rows", p.Rows)
 		}
 	}
-	for range SplitBatch(few, 100) { // and one who has enough
+	for range SplitBatch(few, 100) { // stop the iteration early
 		n++
 		break
 	}

@@ -7,19 +7,19 @@ import (
 	"github.com/rainsql/rainsql/connect/arrowipc/recast"
 )
 
-// utf8State is the state of a text as a whole.
+// utf8State is the validity of an entire string buffer.
 type utf8State uint8
 
 const (
 	unseen utf8State = iota
 	ascii
 	valid
-	mixed // there are faults, maybe only between the values that are referred to
+	mixed // has invalid bytes, possibly only between the referenced values
 )
 
 const highBits = 0x8080808080808080
 
-// isASCII looks at 32 bytes at a time, as texts are long.
+// isASCII checks 32 bytes at a time, because string buffers are long.
 func isASCII(b []byte) bool {
 	w := recast.Slice[[4]uint64](b)
 	for i := range w {
@@ -38,15 +38,15 @@ func (t *receivedText) scanState() utf8State {
 		case utf8.Valid(t.bytes):
 			t.state = valid
 		default:
-			t.state, t.faults = mixed, findFaults(t.bytes)
+			t.state, t.invalid = mixed, findInvalidBytes(t.bytes)
 		}
 	}
 	return t.state
 }
 
-// isValidUTF8 reports whether a value of more than three bytes is valid UTF-8. The
-// text was looked at once, and only the value's ends are looked at again: a peer
-// that refers to the same text over and over has to be no burden.
+// isValidUTF8 reports whether a value of more than three bytes is valid UTF-8. The whole buffer is
+// scanned once, and after that only the ends of each value are checked. This keeps the cost low
+// even if a peer refers to the same bytes many times.
 func (t *receivedText) isValidUTF8(off, end int) bool {
 	if t.scanState() == ascii {
 		return true
@@ -54,23 +54,22 @@ func (t *receivedText) isValidUTF8(off, end int) bool {
 	if !utf8.RuneStart(t.bytes[off]) {
 		return false
 	}
-	last := end - 1 // where the last rune begins
+	last := end - 1 // start of the last rune
 	for last > end-utf8.UTFMax && !utf8.RuneStart(t.bytes[last]) {
 		last--
 	}
-	return utf8.Valid(t.bytes[last:end]) && (t.state == valid || t.faults.countBefore(last) == t.faults.countBefore(off))
+	return utf8.Valid(t.bytes[last:end]) && (t.state == valid || t.invalid.countBefore(last) == t.invalid.countBefore(off))
 }
 
-// invalidBytes is where a text is not UTF-8: a bit for each byte, and how many there
-// are before each group of eight words. Every byte that can begin a rune is one
-// at which the search arrives, however it began, so that what it finds between
-// two of them is what is wrong with the bytes between.
+// invalidBytes records the invalid UTF-8 in a buffer, with one bit per byte and a prefix count for
+// each group of eight words. A scan resynchronizes at every byte that can start a rune. The errors
+// found between two such bytes therefore do not depend on where the scan started.
 type invalidBytes struct {
 	words []uint64
 	sums  []uint32
 }
 
-func findFaults(b []byte) *invalidBytes {
+func findInvalidBytes(b []byte) *invalidBytes {
 	f := &invalidBytes{words: make([]uint64, len(b)/64+1)}
 	for i := 0; i < len(b); {
 		if b[i] < utf8.RuneSelf {
@@ -93,7 +92,7 @@ func findFaults(b []byte) *invalidBytes {
 	return f
 }
 
-// countBefore counts the faults before byte i.
+// countBefore returns the number of invalid bytes before offset i.
 func (f *invalidBytes) countBefore(i int) int {
 	w := i / 64
 	n := int(f.sums[w/8])

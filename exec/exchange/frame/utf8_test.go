@@ -6,7 +6,8 @@ import (
 	"unicode/utf8"
 )
 
-// TestUTF8 compares every value of many texts, valid and not, with what it is alone.
+// TestUTF8 compares isValidUTF8 with utf8.Valid for every substring of many valid and invalid
+// buffers.
 func TestUTF8(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 5))
 	scraps := []string{"a", "plain text", "é", "日本", "😀", "\x80", "\xff", "\xe6\x97", "\xf0\x9f\x98", "\xc0\x80", "\xed\xa0\x80", "\xf4\x90\x80\x80", "\uFFFD"}
@@ -15,7 +16,7 @@ func TestUTF8(t *testing.T) {
 		for range 1 + r.IntN(60) {
 			k := len(scraps)
 			if round%2 == 0 {
-				k = 5 // valid ones
+				k = 5 // only the valid fragments
 			}
 			b = append(b, scraps[r.IntN(k)]...)
 		}

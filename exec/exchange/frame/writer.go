@@ -5,18 +5,18 @@ import (
 	"fmt"
 )
 
-// frameWriter lays the parts of a batch one behind the other.
+// A frameWriter lays out the parts of a batch in sequence.
 type frameWriter struct {
 	f     *Frame
-	meta  []byte // the head and the description
+	meta  []byte // the header and the description
 	body  [][]byte
-	size  int    // of the body
-	small []byte // short buffers and what is between buffers, copied
-	done  int    // how much of small is in body
+	size  int    // size of the body
+	small []byte // copies of short buffers, and padding
+	done  int    // bytes of small already added to body
 }
 
-// smallPiece is the size up to which bytes are copied rather than sent from where they
-// are: a piece costs about as much as copying so many.
+// smallPiece is the size up to which buffers are copied rather than referenced. The overhead of a
+// separate slice is about the cost of copying this many bytes.
 const smallPiece = 1 << 10
 
 func (w *frameWriter) number(n int) { w.meta = binary.AppendUvarint(w.meta, uint64(n)) }
@@ -51,7 +51,7 @@ func (w *frameWriter) texts(t *textGatherer) {
 }
 
 func (w *frameWriter) column(c *columnLayout, p *preparedColumn) {
-	if c.layout == nothing {
+	if c.layout == nullLayout {
 		return
 	}
 	if c.layout == text {
@@ -78,11 +78,10 @@ func (w *frameWriter) column(c *columnLayout, p *preparedColumn) {
 
 func (w *frameWriter) text(c *columnLayout, p *preparedColumn) {
 	switch p.as {
-	case asCodesOver:
+	case asCodesWithDict:
 		w.number(p.slot)
 		w.number(p.dict.n)
-		// The size of what follows is not known before it is written, and its
-		// description comes after it.
+		// The dictionary's size precedes its description, but is known only after it is written.
 		outer, at := w.meta, w.size
 		w.meta = nil
 		w.texts(p.dictTexts)
@@ -102,14 +101,14 @@ func (w *frameWriter) text(c *columnLayout, p *preparedColumn) {
 	w.put(p.values)
 }
 
-// finish puts the description before the buffers.
+// finish assembles the frame from the description and the buffers.
 func (w *frameWriter) finish() error {
 	w.flush()
 	binary.LittleEndian.PutUint32(w.meta[atDescribe:], uint32(len(w.meta)))
 	w.meta = append(w.meta, zeros[:alignToEight(len(w.meta))-len(w.meta)]...)
 	size := len(w.meta) + w.size
 	if size > MaxBytes {
-		return fmt.Errorf("a batch of %d bytes is too large to be sent", size)
+		return fmt.Errorf("batch of %d bytes is too large to send", size)
 	}
 	w.f.pieces, w.f.size = append([][]byte{w.meta}, w.body...), size
 	return nil

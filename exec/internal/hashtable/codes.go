@@ -7,13 +7,15 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Keys that all are codes of dictionaries are joined to one number a row, below the product of the dictionaries' sizes. Where that is small, a row is
-// hashed only if its number is new. The batches of a row group have the same dictionaries, and so the same numbers.
+// If all keys are dictionary-encoded, their codes are combined into one number per row, which is
+// less than the product of the dictionary sizes. When that product is small, a row is hashed only
+// if its combined code is new. The batches of a row group share their dictionaries, and therefore
+// their combined codes.
 
-// codeGroups has the groups of joined codes.
+// codeGroups caches the group of each combined code.
 type codeGroups struct {
-	values []arrow.Array // of the dictionaries, held so that their addresses stay theirs
-	groups []uint32      // group + 1; 0: the code is new, or its key is not in the table
+	values []arrow.Array // the dictionaries, retained so that their addresses are not reused
+	groups []uint32      // group + 1; 0 if the code is new or its key is not in the table
 }
 
 func (c *codeGroups) reset() {
@@ -21,7 +23,7 @@ func (c *codeGroups) reset() {
 	c.values = nil
 }
 
-// groupsOfCodes returns the groups for the dictionaries of some keys.
+// groupsOfCodes returns the cache for the dictionaries of keys, resetting it if they have changed.
 func (c *codeGroups) groupsOfCodes(keys []arrow.Array, size int) []uint32 {
 	same := len(c.values) == len(keys)
 	for i, k := range keys {
@@ -44,10 +46,12 @@ func (c *codeGroups) groupsOfCodes(keys []arrow.Array, size int) []uint32 {
 	return c.groups
 }
 
-// maxJoinedCodes is how many joined codes there may be for each row of a batch: new dictionaries may come with the next one.
+// maxJoinedCodes limits the number of combined codes per row of a batch, because the next batch may
+// have different dictionaries.
 const maxJoinedCodes = 8
 
-// joinedCodeCount returns how many joined codes the keys of n rows may have; 0: some are no codes, or there may be too many.
+// joinedCodeCount returns the number of possible combined codes for n rows. It returns 0 if some
+// key is not dictionary-encoded or there are too many combinations.
 func joinedCodeCount(keys []arrow.Array, n int) int {
 	size := 1
 	for _, k := range keys {
@@ -55,14 +59,14 @@ func joinedCodeCount(keys []arrow.Array, n int) int {
 		if !ok {
 			return 0
 		}
-		if size *= d.Dictionary().Len() + 1; size > maxJoinedCodes*n { // the last code is NULL's
+		if size *= d.Dictionary().Len() + 1; size > maxJoinedCodes*n { // one extra code for NULL
 			return 0
 		}
 	}
 	return size
 }
 
-// groupCodes finds the groups of rows by their joined codes.
+// groupCodes finds the groups of rows by their combined codes.
 func (t *Table) groupCodes(keys []arrow.Array, size int, out []uint32) error {
 	clear(out)
 	for _, k := range keys {
@@ -73,23 +77,24 @@ func (t *Table) groupCodes(keys []arrow.Array, size int, out []uint32) error {
 	if done == len(out) {
 		return nil
 	}
-	var rows []int32 // one of each new code
+	var rows []int32 // one row for each new code
 	for i, code := range out[done:] {
 		if known[code] == 0 {
 			rows = append(rows, int32(done+i))
-			known[code] = Rejected // for now
+			known[code] = Rejected // placeholder until groupNew runs
 		}
 	}
 	if err := t.groupNew(keys, rows, out, known); err != nil {
 		return err
 	}
 	for i, code := range out[done:] {
-		out[done+i] = known[code] - 1 // missing where it is 0
+		out[done+i] = known[code] - 1 // 0 wraps around to Rejected
 	}
 	return nil
 }
 
-// mapKnownCodes replaces codes by their groups up to the first that is new, and returns its place, or how many there are.
+// mapKnownCodes replaces codes with their groups until it finds a new code. It returns the index of
+// that code, or len(codes).
 func mapKnownCodes(codes, groupOfCode []uint32) int {
 	for i, code := range codes {
 		group := groupOfCode[code]
@@ -101,7 +106,7 @@ func mapKnownCodes(codes, groupOfCode []uint32) int {
 	return len(codes)
 }
 
-// groupNew finds the groups of rows whose codes are new, and notes them.
+// groupNew finds and caches the groups of rows with new codes.
 func (t *Table) groupNew(keys []arrow.Array, rows []int32, codes, groupOfCode []uint32) error {
 	distinct := make([]arrow.Array, 0, len(keys))
 	defer func() { vec.ReleaseAll(distinct) }()
@@ -122,7 +127,7 @@ func (t *Table) groupNew(keys []arrow.Array, rows []int32, codes, groupOfCode []
 	return nil
 }
 
-// joinCodes adds the codes of one more key.
+// joinCodes combines the codes of one more key into out.
 func joinCodes(out []uint32, d *array.Dictionary) {
 	codes, null, values := vec.Codes(d), vec.ValidityOf(d), uint32(d.Dictionary().Len())
 	if null.None() {
@@ -140,7 +145,7 @@ func joinCodes(out []uint32, d *array.Dictionary) {
 	}
 }
 
-// valuesAt returns the values of some rows, without a dictionary.
+// valuesAt returns the decoded values of the given rows.
 func (t *Table) valuesAt(d *array.Dictionary, rows []int32) (arrow.Array, error) {
 	codes, null := vec.Codes(d), vec.ValidityOf(d)
 	at := make([]int32, len(rows))

@@ -9,21 +9,23 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// denseKeyTable finds the groups of one integer key in an array by its value, where the values lie close together, as numbers of rows, days and places do.
-// No key is hashed or compared, and the array is a fraction of a hash table.
+// A denseKeyTable maps a single integer key to its group by direct array indexing. It applies when
+// the values are close together, as row numbers, dates and IDs often are. It needs no hashing or
+// key comparison, and is much smaller than a hash table.
 type denseKeyTable struct {
-	on     bool
-	off    bool                    // the values lie too far apart
-	able   bool                    // the key is one integer
-	sparse sparseKeys              // of a finished table whose values lie too far apart
-	low    int64                   // the least value that the array has
-	groups vec.ZeroedSlice[uint32] // group + 1 of NULL, then of each value; 0: there is none
-	rows   int                     // seen so far
-	from   int64                   // the least and greatest value seen so far
-	to     int64
+	on        bool
+	off       bool                    // the values are too far apart
+	isInteger bool                    // the key is a single integer
+	sparse    sparseKeys              // used by a sealed table whose values are too far apart
+	low       int64                   // the smallest value that the array covers
+	groups    vec.ZeroedSlice[uint32] // group + 1 for NULL, then for each value; 0 if absent
+	rows      int                     // rows seen so far
+	from      int64                   // from and to are the minimum and maximum seen so far
+	to        int64
 }
 
-// maxTableSize limits the array: a larger one would take longer to clear than the rows to hash, or more memory than a hash table.
+// maxTableSize returns the size limit of the array. A larger array would take longer to clear than
+// hashing the rows, or use more memory than a hash table.
 func (d *denseKeyTable) maxTableSize(groups int) uint64 {
 	const least, some = 1 << 10, 1 << 18
 	return uint64(max(least, min(8*d.rows, max(some, 16*groups))))
@@ -37,7 +39,8 @@ func (d *denseKeyTable) release(mem memory.Allocator) {
 	*d = denseKeyTable{}
 }
 
-// addKeys notes the keys of a batch, and tells whether their groups are found by value from now on.
+// addKeys updates the value range with the keys of a batch, and reports whether the array is used
+// for that batch.
 func (d *denseKeyTable) addKeys(t *Table, keys []arrow.Array, n int) bool {
 	if d.off || len(keys) != 1 || t.full && !d.on {
 		return false
@@ -46,7 +49,7 @@ func (d *denseKeyTable) addKeys(t *Table, keys []arrow.Array, n int) bool {
 		return true
 	}
 	from, to, ok := IntegerBounds(keys[0])
-	if d.able = ok; !ok {
+	if d.isInteger = ok; !ok {
 		d.off = true
 		return false
 	}
@@ -58,9 +61,9 @@ func (d *denseKeyTable) addKeys(t *Table, keys []arrow.Array, n int) bool {
 	case from > to: // only NULLs so far
 		return false
 	case !d.on && !fits:
-		return false // there may be many rows still
+		return false // the array may pay off once there are more rows
 	case !fits:
-		d.on, d.off = false, true // the slots are made from the rows
+		d.on, d.off = false, true // the hash slots are rebuilt from the rows
 		d.groups.Release(t.mem)
 		return false
 	case !d.on:
@@ -86,7 +89,8 @@ func (d *denseKeyTable) fillFromTable(t *Table) {
 	t.slots.Release(t.mem)
 }
 
-// growRange makes room for all values seen so far, and for half as many more on the side where they grow.
+// growRange resizes the array to cover all values seen so far, plus 50% in the direction in which
+// they are growing.
 func (d *denseKeyTable) growRange(mem memory.Allocator) {
 	had := d.groups
 	low := min(d.from, d.low)
@@ -105,8 +109,8 @@ func (d *denseKeyTable) growRange(mem memory.Allocator) {
 	d.low = low
 }
 
-// IntegerBounds returns the minimum and maximum of an integer column; from > to if all values are
-// NULL. ok is false for other types.
+// IntegerBounds returns the minimum and maximum of an integer column. from is greater than to if
+// all values are NULL. ok is false for other types.
 func IntegerBounds(a arrow.Array) (from, to int64, ok bool) {
 	null := vec.ValidityOf(a)
 	switch a.DataType().ID() {
@@ -144,7 +148,7 @@ func boundsOf[T int8 | int16 | int32 | int64](v []T, null vec.Validity) (from, t
 	return int64(least), int64(most)
 }
 
-// groupDense finds the groups of rows in the array, and begins those that are new.
+// groupDense looks up the groups of rows in the array, creating groups for new keys.
 func (t *Table) groupDense(a arrow.Array, n int, out []uint32) {
 	switch a.DataType().ID() {
 	case arrow.INT8:
@@ -176,7 +180,7 @@ func groupDense[T int8 | int16 | int32 | int64](t *Table, v []T, null vec.Validi
 	}
 }
 
-// addDense begins the group of a row at its place in the array.
+// addDense creates a group for a row at index at of the array.
 func (t *Table) addDense(row int, at uint64) {
 	word, hash := uint64(0), vec.HashNull
 	if at > 0 {
@@ -188,7 +192,7 @@ func (t *Table) addDense(row int, at uint64) {
 	t.fresh = append(t.fresh, int32(row))
 }
 
-// find writes the groups of rows to out, or NotFound.
+// find writes the group of each row, or NotFound, to out.
 func (d *denseKeyTable) find(a arrow.Array, out []int32) {
 	switch a.DataType().ID() {
 	case arrow.INT8:
@@ -202,7 +206,8 @@ func (d *denseKeyTable) find(a arrow.Array, out []int32) {
 	}
 }
 
-// findDense writes the group of each row, where there is none NotFound or, which is the same in 32 bits, missing.
+// findDense writes the group of each row to out. For an absent key it writes NotFound or Rejected,
+// which have the same 32-bit representation.
 func findDense[T int8 | int16 | int32 | int64, G int32 | uint32](d *denseKeyTable, v []T, null vec.Validity, out []G) {
 	if d.sparse.isEnabled() {
 		findSparse(&d.sparse, v, null, out)

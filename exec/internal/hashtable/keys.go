@@ -11,13 +11,14 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// groupKeys remembers what the words of keys do not say, so that the columns can be made again: which values are NULL, and where values that differ
-// have the same words (0.0 and -0.0, a month and 30 days) those that came first.
+// groupKeys stores the information that key words lack, so that the key columns can be
+// reconstructed. It records which values are NULL. For types in which distinct values have the same
+// words (0.0 and -0.0, or a month and 30 days), it keeps the first value seen.
 type groupKeys struct {
-	types []arrow.DataType // nil: nothing is asked
-	nulls [][]uint32       // for each column the groups whose value is NULL, ascending
-	first [][]arrow.Array  // for each column the values, copied, if its words do not do
-	kept  int64            // bytes of first
+	types []arrow.DataType // nil if the keys need not be reconstructed
+	nulls [][]uint32       // per column, the sorted groups whose value is NULL
+	first [][]arrow.Array  // per column, copies of the values if the words are lossy
+	kept  int64            // size of first in bytes
 }
 
 func (k *groupKeys) bytes() int64 {
@@ -28,7 +29,8 @@ func (k *groupKeys) bytes() int64 {
 	return n
 }
 
-// add notes the rows that began groups, the first of which is next.
+// add records the keys of the rows that created new groups. next is the number of the first new
+// group.
 func (k *groupKeys) add(mem memory.Allocator, keys []arrow.Array, newRows []int32, next int) error {
 	if len(newRows) == 0 || k.types == nil {
 		return nil
@@ -57,7 +59,7 @@ func (k *groupKeys) add(mem memory.Allocator, keys []arrow.Array, newRows []int3
 	return nil
 }
 
-// isRestorable tells whether the words of a value give it back.
+// isRestorable reports whether a value of this type can be reconstructed from its words.
 func isRestorable(dt arrow.DataType) bool {
 	switch dt.ID() {
 	case arrow.BOOL, arrow.INT8, arrow.INT16, arrow.INT32, arrow.DATE32, arrow.INT64, arrow.TIMESTAMP, arrow.DECIMAL128, arrow.STRING_VIEW, arrow.BINARY_VIEW:
@@ -114,7 +116,7 @@ func (t *Table) Keys(from, to int) []arrow.Array {
 	return out
 }
 
-// wordsOfType is how many words keyWords makes of a value.
+// wordsOfType returns the number of key words per value.
 func wordsOfType(dt arrow.DataType) int {
 	switch dt.ID() {
 	case arrow.BOOL, arrow.INT8, arrow.INT16, arrow.INT32, arrow.DATE32, arrow.INT64, arrow.TIMESTAMP, arrow.FLOAT32, arrow.FLOAT64, arrow.NULL:
@@ -123,7 +125,7 @@ func wordsOfType(dt arrow.DataType) int {
 	return 2
 }
 
-// restoreColumn makes a column out of the words from at on.
+// restoreColumn reconstructs a key column from the words at offset at.
 func (t *Table) restoreColumn(i int, dt arrow.DataType, at, from, to int, nulls vec.Nulls) arrow.Array {
 	word := func(g int) uint64 { return t.rows.row(uint32(from + g))[at] }
 	switch dt.ID() {

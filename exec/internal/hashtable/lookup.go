@@ -5,7 +5,8 @@ import "github.com/apache/arrow-go/v18/arrow"
 // NotFound is the group that Find reports for a key that is not in the table.
 const NotFound = -1
 
-// FindOrInsert is Insert with results in the form of Find: NotFound replaces Rejected.
+// FindOrInsert is like Insert, but returns results in the same form as Find, with NotFound instead
+// of Rejected.
 func (t *Table) FindOrInsert(keys []arrow.Array, n int, out []int32) error {
 	groups := make([]uint32, n)
 	if err := t.Insert(keys, n, groups); err != nil {
@@ -42,7 +43,7 @@ func (t *Table) Find(keys []arrow.Array, n int, out []int32) {
 	}
 }
 
-// findHashed finds the groups of the rows written last, as probe does.
+// findHashed looks up the groups of the keys from the last call to writeWords.
 func (t *Table) findHashed(hashes []uint64, out []int32) {
 	slots := t.slots.V
 	mask := uint64(len(slots) - 1)
@@ -57,7 +58,7 @@ func (t *Table) findHashed(hashes []uint64, out []int32) {
 				at = (at + 1) & mask
 				s = slots[at]
 			}
-			out[from+i] = int32(uint32(s)) - 1 // NotFound where the slot is free
+			out[from+i] = int32(uint32(s)) - 1 // NotFound if the slot is empty
 		}
 	}
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// encodedNestedRows are the values of a LIST or STRUCT column as bytes, one behind the other: those of a run of rows.
+// encodedNestedRows holds the concatenated byte encodings of a range of LIST or STRUCT values.
 type encodedNestedRows struct {
 	write valueEncoder
-	first int // row of the run
+	first int // first row of the range
 	buf   []byte
 	ends  []int
 }
@@ -21,7 +21,8 @@ func encodeNested(a arrow.Array) *encodedNestedRows {
 	return &encodedNestedRows{write: encoderFor(a)}
 }
 
-// encode takes the place of the last run with rows from up to to, or fewer if they are long. It returns where it stopped.
+// encode replaces the contents with rows [from, to), or fewer if they are long. It returns the
+// index after the last encoded row.
 func (r *encodedNestedRows) encode(from, to int, null vec.Validity) int {
 	r.first, r.buf, r.ends = from, r.buf[:0], r.ends[:0]
 	for i := from; i < to; i++ {
@@ -44,7 +45,7 @@ func (r *encodedNestedRows) at(i int) []byte {
 	return r.buf[from:r.ends[k]]
 }
 
-// words writes the words of rows as vec.StringReader.Words does.
+// words writes the key words of the rows, like vec.StringReader.Words.
 func (r *encodedNestedRows) words(dst []uint64, stride, from, to int) (long bool) {
 	for i := from; i < to; i++ {
 		at := (i - from) * stride
@@ -56,11 +57,11 @@ func (r *encodedNestedRows) words(dst []uint64, stride, from, to int) (long bool
 	return long
 }
 
-// valueEncoder appends a value such that of two values of one type neither is the
-// beginning of the other, and both are alike only where they compare as equal.
+// A valueEncoder appends the encoding of a value. The encoding is prefix-free within a type, and
+// two values have the same encoding exactly if they compare equal.
 type valueEncoder func(dst []byte, i int) []byte
 
-// nullableEncoder writes what may be NULL: an element or a field.
+// nullableEncoder returns an encoder for list elements or struct fields, which may be NULL.
 func nullableEncoder(a arrow.Array) valueEncoder {
 	null, write := vec.ValidityOf(a), encoderFor(a)
 	return func(dst []byte, i int) []byte {

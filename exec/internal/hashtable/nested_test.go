@@ -12,8 +12,7 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// TestNestedKeys checks that values of lists and structs are one key exactly
-// where they compare as equal.
+// List and struct values form the same key exactly if they compare equal.
 func TestNestedKeys(t *testing.T) {
 	pair := func(a, b types.Type) types.Type {
 		return types.StructOf(types.Field{Name: "a", Type: a}, types.Field{Name: "b", Type: b})
@@ -25,7 +24,7 @@ func TestNestedKeys(t *testing.T) {
 		name   string
 		t      types.Type
 		values []any
-		keys   []int // equal numbers are one key
+		keys   []int // expected group of each value
 	}{
 		{"zeros and NaN", types.ListOf(types.FLOAT), []any{[]any{0.0}, []any{math.Copysign(0, -1)}, []any{math.NaN()}, []any{math.Float64frombits(0x7ff8000000000099)}, []any{nil}, []any{}, nil}, []int{0, 0, 1, 1, 2, 3, 4}},
 		{"intervals", types.ListOf(types.INTERVAL), []any{[]any{month}, []any{days}, []any{hours}, []any{arrow.MonthDayNanoInterval{}}}, []int{0, 0, 0, 1}},

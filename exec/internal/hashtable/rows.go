@@ -6,8 +6,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// groupRows are the keys of groups, each a row of words, of which the first is the hash of the key. They lie in blocks: one slice
-// would be copied whole as it grows.
+// groupRows stores the key of each group as a row of words, the first of which is the key's hash.
+// The rows are stored in blocks to avoid copying them all on growth.
 type groupRows struct {
 	mem    memory.Allocator
 	width  int
@@ -25,7 +25,7 @@ func (r *groupRows) row(g uint32) []uint64 {
 	return r.blocks[g>>blockBits].V[int(g&(blockRows-1))*r.width:][:r.width]
 }
 
-// add appends a row, whose words after the hash are key.
+// add appends a row that consists of hash followed by key.
 func (r *groupRows) add(hash uint64, key []uint64) []uint64 {
 	if at := r.n >> blockBits; at == len(r.blocks) || at == 0 && len(r.blocks[0].V) < (r.n+1)*r.width {
 		r.addBlock()
@@ -37,7 +37,8 @@ func (r *groupRows) add(hash uint64, key []uint64) []uint64 {
 	return row
 }
 
-// addBlock makes room for one row at least. The first block grows, as most tables are small.
+// addBlock adds capacity for at least one more row. The first block grows gradually, because most
+// tables are small.
 func (r *groupRows) addBlock() {
 	size := blockRows
 	if r.n < blockRows {

@@ -9,13 +9,14 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// sparseKeys finds the groups of one integer key by a bitmap of the values that a finished table has. The bits of most tables fit the processor's
-// cache where the slots of their hash table do not, and a value that is not there costs one look.
+// sparseKeys maps a single integer key to its group using a bitmap of the values in a sealed table.
+// The bitmap usually fits in the CPU cache when the hash slots do not, and a miss costs a single
+// memory access.
 type sparseKeys struct {
 	low    int64
-	bits   vec.ZeroedSlice[uint64] // 1 for each value that is there, from low on
-	before vec.ZeroedSlice[uint32] // for each word of bits: how many values come before it
-	groups vec.ZeroedSlice[uint32] // in order of their values
+	bits   vec.ZeroedSlice[uint64] // one bit per value, starting at low
+	before vec.ZeroedSlice[uint32] // number of set bits before each word of bits
+	groups vec.ZeroedSlice[uint32] // groups in key order
 }
 
 func (s *sparseKeys) isEnabled() bool { return len(s.bits.V) > 0 }
@@ -31,7 +32,7 @@ func (s *sparseKeys) release(mem memory.Allocator) {
 // Seal declares that only Find will be called from now on. If the keys are suitable integers, it
 // replaces the slots and rows with a bitmap.
 func (t *Table) Seal() {
-	if t.dense.on || !t.dense.able || t.Len() == 0 {
+	if t.dense.on || !t.dense.isInteger || t.Len() == 0 {
 		return
 	}
 	from, to := int64(math.MaxInt64), int64(math.MinInt64)
@@ -42,9 +43,9 @@ func (t *Table) Seal() {
 		}
 		from, to = min(from, int64(row[1])), max(to, int64(row[1]))
 	}
-	const some = 1 << 17 // words, which hold the keys of eight million rows that were numbered
+	const some = 1 << 17 // in words; covers eight million consecutive keys
 	words := (uint64(to)-uint64(from))/64 + 1
-	if words > uint64(max(some, 4*t.Len())) { // it would take more memory than slots and rows do
+	if words > uint64(max(some, 4*t.Len())) { // the bitmap would be larger than the slots and rows
 		return
 	}
 	s := &t.dense.sparse
@@ -69,7 +70,7 @@ func (t *Table) Seal() {
 	t.rows.n = len(s.groups.V)
 }
 
-// valuesBefore is how many values come before one that is there.
+// valuesBefore returns the rank of a value that is present.
 func (s *sparseKeys) valuesBefore(at uint64) int {
 	return int(s.before.V[at/64]) + bits.OnesCount64(s.bits.V[at/64]&(1<<(at%64)-1))
 }

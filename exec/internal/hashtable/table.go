@@ -1,10 +1,10 @@
 // Package hashtable numbers the distinct keys of aggregates, joins and DISTINCT. Callers keep their
 // per-key state in slices indexed by group number. A Table uses the first method that applies:
 //
-//   - small dictionaries: an array indexed by the combined codes of a row (codes.go)
-//   - one integer key with a narrow range: an array indexed by value (dense.go)
-//   - one integer key in a sealed table: a bitmap of the values (sparse.go)
-//   - otherwise: open addressing, with keys compared as machine words (words.go)
+//   - For small dictionaries, an array indexed by the combined codes of a row (codes.go).
+//   - For one integer key with a narrow range, an array indexed by value (dense.go).
+//   - For one integer key in a sealed table, a bitmap of the values (sparse.go).
+//   - Otherwise, open addressing with keys compared as machine words (words.go).
 package hashtable
 
 import (
@@ -25,34 +25,36 @@ type Table struct {
 	slots vec.ZeroedSlice[groupSlot]
 	rows  groupRows
 	dense denseKeyTable
-	texts []vec.TextHeap // long texts, for each column
+	texts []vec.TextHeap // long strings, per column
 	keys  groupKeys
 	full  bool // set by Freeze
 
 	lookupBuffers
 	codes codeGroups
-	fresh []int32 // rows of this batch that began a group
+	fresh []int32 // rows of the current batch that created a group
 }
 
-// lookupBuffers is what a look at a batch writes; a table that several tasks read has one for each.
+// lookupBuffers is the scratch space for looking up a batch. Each task that reads a shared table
+// has its own.
 type lookupBuffers struct {
 	rowHashes []uint64
 	sum       uint64
 	keyWords
 }
 
-// groupSlot is a place for a group: its number + 1, or 0, and above that the upper half of its hash. The lower bits of that half say
-// where the search for it begins, the others tell nearly all other keys apart without a look at them.
+// A groupSlot is a hash table slot. Its low 32 bits are the group number plus 1, or 0 if the slot
+// is empty. Its high 32 bits are the upper half of the key's hash. The low bits of that half
+// determine where probing starts, and the rest rule out most other keys without comparing them.
 type groupSlot uint64
 
 func slotOf(group uint32, hash uint64) groupSlot {
 	return groupSlot(hash&(math.MaxUint32<<32) | uint64(group) + 1)
 }
 
-// group is valid if the slot is taken.
+// group returns the slot's group. The slot must not be empty.
 func (s groupSlot) group() uint32 { return uint32(s) - 1 }
 
-// mayHaveHash reports whether the slot's key may have the hash.
+// mayHaveHash reports whether the slot's key may have the given hash.
 func (s groupSlot) mayHaveHash(hash uint64) bool { return (uint64(s)^hash)>>32 == 0 }
 
 // Rejected is the group that Insert reports for a key that a frozen table does not contain.
@@ -66,7 +68,7 @@ func New(mem memory.Allocator, keyTypes []arrow.DataType) *Table {
 // Len returns the number of groups.
 func (t *Table) Len() int { return t.rows.n }
 
-// Bytes returns the memory that the table holds. The caller accounts for it.
+// Bytes returns the table's memory usage. The caller accounts for it.
 func (t *Table) Bytes() int64 {
 	n := t.slots.Bytes() + t.rows.bytes() + t.dense.bytes() + t.keys.bytes()
 	for i := range t.texts {
@@ -96,7 +98,7 @@ func (t *Table) groupRows(keys []arrow.Array, n int, out []uint32) error {
 	before := t.Len()
 	t.keyWords.setColumns(keys)
 	if t.rows.width = 1 + t.width; t.rows.width == 3 {
-		t.rows.width = 4 // or a third of the rows would lie in two lines of the processor's cache
+		t.rows.width = 4 // pad, or a third of the rows would span two cache lines
 	}
 	if t.dense.addKeys(t, keys, n) {
 		t.groupDense(keys[0], n, out)
@@ -114,7 +116,7 @@ func (t *Table) groupRows(keys []arrow.Array, n int, out []uint32) error {
 	return t.keys.add(t.mem, keys, t.fresh, before)
 }
 
-// hash returns the hashes of n keys, until the next call.
+// hash returns the hashes of n keys. The result is valid until the next call.
 func (t *Table) hash(keys []arrow.Array, n int) []uint64 {
 	t.rowHashes = vec.Scratch(t.rowHashes, n)
 	for i, k := range keys {
@@ -123,7 +125,7 @@ func (t *Table) hash(keys []arrow.Array, n int) []uint64 {
 	return t.rowHashes
 }
 
-// reserve makes room for n more groups at a load of at most one half.
+// reserve grows the table to fit n more groups at a load factor of at most one half.
 func (t *Table) reserve(n int) {
 	if t.full && len(t.slots.V) > 0 {
 		return
@@ -136,13 +138,13 @@ func (t *Table) reserve(n int) {
 	defer old.Release(t.mem)
 	t.slots = vec.ZeroedSlice[groupSlot]{}
 	t.slots.Resize(t.mem, max(1024, 1<<bits.Len(uint(need))))
-	if len(old.V) == 0 { // as after denseKeyTable
+	if len(old.V) == 0 { // for example, after switching from denseKeyTable
 		for g := range t.Len() {
 			t.insertSlot(slotOf(uint32(g), t.rows.row(uint32(g))[0]))
 		}
 		return
 	}
-	for _, s := range old.V { // in this order the new places are neighbours, too
+	for _, s := range old.V { // this order keeps the writes nearly sequential
 		if s != 0 {
 			t.insertSlot(s)
 		}
@@ -160,11 +162,12 @@ func (t *Table) insertSlot(s groupSlot) {
 	slots[at] = s
 }
 
-// prefetchedSlots is for how many keys the first slot is read before any is compared: the processor waits for many of them at once where the table is larger than
-// its cache.
+// prefetchedSlots is the number of keys whose first slot is loaded before any key is compared. This
+// overlaps the cache misses when the table is larger than the CPU cache.
 const prefetchedSlots = 64
 
-// findOrAddHashed finds the groups of the rows written last, from row first on, and begins those that are new.
+// findOrAddHashed looks up the groups of the keys from the last call to writeWords, which start at
+// row first, and creates groups for new keys.
 func (t *Table) findOrAddHashed(first int, hashes []uint64, out []uint32) error {
 	slots := t.slots.V
 	mask := uint64(len(slots) - 1)
@@ -176,7 +179,7 @@ func (t *Table) findOrAddHashed(first int, hashes []uint64, out []uint32) error 
 		for i, h := range some {
 			key := t.words[(from+i)*t.width:][:t.width]
 			s, at := seen[i], h>>32&mask
-			if s == 0 { // it may be taken by now
+			if s == 0 { // may have been filled since the prefetch
 				s = slots[at]
 			}
 			for s != 0 && !(s.mayHaveHash(h) && t.isSameKey(t.rows.row(s.group()), key, h)) {
@@ -189,18 +192,18 @@ func (t *Table) findOrAddHashed(first int, hashes []uint64, out []uint32) error 
 				size := t.addGroup(key, h)
 				t.fresh = append(t.fresh, int32(first+from+i))
 				if asked += size; size > 0 {
-					if err := vec.RequestMemory(t.mem, asked); err != nil { // the operator's account has it after the batch only
+					if err := vec.RequestMemory(t.mem, asked); err != nil { // the operator's account is updated only after the batch
 						return err
 					}
 				}
 			}
-			out[from+i] = uint32(s) - 1 // missing if the slot is free
+			out[from+i] = uint32(s) - 1 // Rejected if the slot is empty
 		}
 	}
 	return nil
 }
 
-// prefetchSlots reads the first slot of each hash, and the first word of its group.
+// prefetchSlots loads the first slot for each hash, and the first word of that slot's group.
 func (t *Table) prefetchSlots(hashes []uint64, seen *[prefetchedSlots]groupSlot) {
 	slots := t.slots.V
 	mask := uint64(len(slots) - 1)
@@ -213,10 +216,10 @@ func (t *Table) prefetchSlots(hashes []uint64, seen *[prefetchedSlots]groupSlot)
 			sum += t.rows.row(s.group())[0]
 		}
 	}
-	t.sum = sum // else the compiler leaves the reads out
+	t.sum = sum // keeps the compiler from eliminating the loads
 }
 
-// isSameKey compares a key with that of a group.
+// isSameKey reports whether key equals the key in a group's row.
 func (t *Table) isSameKey(row, key []uint64, hash uint64) bool {
 	if row[0] != hash {
 		return false
@@ -249,7 +252,7 @@ func (t *Table) hasSameTexts(row, key []uint64) bool {
 	return true
 }
 
-// addGroup begins a group, and returns the bytes of its long texts.
+// addGroup creates a group and returns the size of its long strings in bytes.
 func (t *Table) addGroup(key []uint64, hash uint64) (size int64) {
 	row := t.rows.add(hash, key)
 	if !t.long {
@@ -290,5 +293,5 @@ func (t *Table) Reset() {
 	t.full = false
 }
 
-// Freeze stops the table from taking new keys, until Reset or Release.
+// Freeze makes the table reject new keys until Reset or Release is called.
 func (t *Table) Freeze() { t.full = true }

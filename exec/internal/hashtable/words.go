@@ -7,31 +7,33 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// A key is compared as words: one or two for each of its columns. Equal values have the same words. NULL has zeros, and is told apart by the
-// hash of the key. Texts are as vec.StringReader.Words has them, and values of nested types are texts of what nested.go writes.
+// Keys are compared as machine words, one or two per column. Equal values have the same words. NULL
+// is all zeros and is distinguished by the key's hash. Strings use the representation of
+// vec.StringReader.Words. Nested values are encoded as bytes (see nested.go) and then treated as
+// strings.
 
-// keyWords turns the key columns of a batch into words.
+// keyWords converts the key columns of a batch to words.
 type keyWords struct {
 	columns []wordColumn
-	width   int  // words of a key
-	long    bool // the rows written last have a long text
+	width   int  // words per key
+	long    bool // the last written rows include a long string
 	words   []uint64
 }
 
-// wordColumn is one column of a batch.
+// A wordColumn is one key column of a batch.
 type wordColumn struct {
-	at    int // its first word in the key
+	at    int // index of the column's first word in the key
 	width int
 	null  vec.Validity
-	write func(dst []uint64, stride, from, to int) // nil: texts or nested values
+	write func(dst []uint64, stride, from, to int) // nil for strings and nested values
 	text  vec.StringReader
 	rows  *encodedNestedRows
 }
 
-// isText tells whether the words are those of a text.
+// isText reports whether the column uses the string representation.
 func (c *wordColumn) isText() bool { return c.write == nil }
 
-// value is the text of a row.
+// value returns the bytes of a row's string or encoded nested value.
 func (c *wordColumn) value(row int) []byte {
 	if c.rows != nil {
 		return c.rows.at(row)
@@ -39,7 +41,7 @@ func (c *wordColumn) value(row int) []byte {
 	return c.text.At(row)
 }
 
-// setColumns has it read other columns.
+// setColumns sets the key columns to read.
 func (w *keyWords) setColumns(keys []arrow.Array) {
 	w.columns, w.width = w.columns[:0], 0
 	for _, k := range keys {
@@ -60,13 +62,15 @@ func (w *keyWords) setColumns(keys []arrow.Array) {
 }
 
 const (
-	// wordRows is how many keys are written at once, which then are in the processor's cache.
+	// wordRows is the number of keys converted at a time, chosen so that they stay in the CPU
+	// cache.
 	wordRows = 1024
-	// maxEncodedBytes is how many bytes of nested values are written at once: rows may share a long one, of which each gets a copy.
+	// maxEncodedBytes limits the bytes of nested values encoded at a time. Rows may share one long
+	// value, and each gets its own copy.
 	maxEncodedBytes = 4 << 20
 )
 
-// writeWords writes the words of some rows from one on, of n, and returns where it stopped.
+// writeWords converts a chunk of the rows in [from, n) to words. It returns the end of the chunk.
 func (w *keyWords) writeWords(from, n int) (to int) {
 	to = min(from+wordRows, n)
 	for i := range w.columns {
@@ -98,7 +102,8 @@ func (w *keyWords) writeWords(from, n int) (to int) {
 	return to
 }
 
-// fixedWidthWords returns what writes the words of a column with values of fixed width; nil: it has others.
+// fixedWidthWords returns a function that writes the words of a fixed-width column, or nil for
+// other columns.
 func fixedWidthWords(a arrow.Array) func(dst []uint64, stride, from, to int) {
 	switch a.DataType().ID() {
 	case arrow.BOOL:
@@ -160,8 +165,8 @@ func eachPair(f func(i int) (uint64, uint64)) func(dst []uint64, stride, from, t
 	}
 }
 
-// intervalKey makes intervals alike that compare as equal: a month is 30 days,
-// a day 24 hours.
+// intervalKey normalizes an interval so that equal intervals have the same key. A month is 30 days,
+// and a day is 24 hours.
 func intervalKey(v arrow.MonthDayNanoInterval) (days, nanos uint64) {
 	const day = 24 * 60 * 60 * 1_000_000_000
 	d := int64(v.Months)*30 + int64(v.Days) + v.Nanoseconds/day

@@ -114,8 +114,9 @@ func (r *Buffer) Release() {
 	r.chunks, r.rows, r.bytes = nil, 0, 0
 }
 
-// RowsPerBatch returns how many rows of columns to emit at once. It keeps batches of long strings and
-// lists near vec.MaxBatchBytes, because later operators and exchanges copy them without an account.
+// RowsPerBatch returns how many rows of cols to emit per batch. It keeps batches of long strings
+// and lists near vec.MaxBatchBytes, because downstream operators and exchanges copy them without
+// accounting for the memory.
 func RowsPerBatch(env *op.Env, cols []arrow.Array) int {
 	var bytes int64
 	for _, c := range cols {

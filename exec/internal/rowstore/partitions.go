@@ -16,15 +16,15 @@ import (
 type Partitions struct {
 	env     *op.Env
 	account *op.Account
-	level   int // of how many partitions these are a part
+	level   int // recursion depth of the partitioning
 	file    *spill.File
 	parts   [PartitionCount]spilledPartition
 	hashes  []uint64
 }
 
 type spilledPartition struct {
-	rows   Buffer  // those that wait for more
-	places []int64 // of batches in the file
+	rows    Buffer  // rows not yet written
+	offsets []int64 // file offsets of the partition's batches
 }
 
 const (
@@ -33,12 +33,14 @@ const (
 	PartitionCount = 1 << partitionBits
 	// WriteBytes is how much a partition buffers before it writes a batch.
 	WriteBytes = 128 << 10
-	// MaxLevel is the deepest level of partitioning. Rows that are still together share a hash.
+	// MaxLevel is the deepest level of partitioning. Rows that are still in the same partition at
+	// this level most likely have the same hash.
 	MaxLevel = 5
 )
 
-// NewPartitions creates the temporary file. level is how often the rows have been partitioned
-// before, at most MaxLevel; each level uses different bits of the hash.
+// NewPartitions creates partitions backed by a new temporary file. level is the number of times
+// that the rows have already been partitioned, at most MaxLevel. Each level uses different bits of
+// the hash.
 func NewPartitions(env *op.Env, account *op.Account, level int) (*Partitions, error) {
 	f, err := spill.New()
 	if err != nil {
@@ -55,8 +57,8 @@ func partitionsIn(f *spill.File, env *op.Env, account *op.Account, level int) *P
 	return p
 }
 
-// WriteSibling returns partitions for rows of another schema, which fill adds. They share the file
-// of p and hold no memory afterwards, so they need not be closed.
+// WriteSibling returns partitions for rows of another schema, which fill adds. The new partitions
+// share p's file and hold no memory afterward, so they need not be closed.
 func (p *Partitions) WriteSibling(fill func(*Partitions) error) (*Partitions, error) {
 	s := partitionsIn(p.file, p.env, p.account, p.level)
 	err := fill(s)
@@ -70,8 +72,8 @@ func (p *Partitions) WriteSibling(fill func(*Partitions) error) (*Partitions, er
 	return s, err
 }
 
-// PartitionOf returns the partition of a hash. It uses the lower half, because exchanges and hash
-// tables use the upper half.
+// PartitionOf returns the partition for a hash. It uses the lower half of the hash, because
+// exchanges and hash tables use the upper half.
 func (p *Partitions) PartitionOf(hash uint64) int {
 	return int(hash>>(28-partitionBits*p.level)) & (PartitionCount - 1)
 }
@@ -89,7 +91,7 @@ func (p *Partitions) Add(b *op.Batch, keys []arrow.Array, wanted func(i int) boo
 // Hashes returns the key hashes that the last Add computed. They are valid until the next Add.
 func (p *Partitions) Hashes() []uint64 { return p.hashes }
 
-// AddHashed is Add for rows whose keys are already hashed.
+// AddHashed is like Add for rows whose keys are already hashed.
 func (p *Partitions) AddHashed(b *op.Batch, hashes []uint64, wanted func(i int) bool) error {
 	var rows [PartitionCount][]int32
 	for i, h := range hashes {
@@ -117,7 +119,7 @@ func (p *Partitions) AddHashed(b *op.Batch, hashes []uint64, wanted func(i int) 
 	return nil
 }
 
-// write moves the waiting rows of a partition to the file.
+// write flushes the buffered rows of a partition to the file.
 func (p *Partitions) write(part *spilledPartition) error {
 	cols, err := part.rows.Merge()
 	if err != nil || cols == nil {
@@ -128,23 +130,24 @@ func (p *Partitions) write(part *spilledPartition) error {
 		return err
 	}
 	p.account.Spill(p.file.Size() - at)
-	part.places = append(part.places, at)
+	part.offsets = append(part.offsets, at)
 	part.rows.Release()
 	return nil
 }
 
 // IsEmpty reports whether partition i has no rows.
 func (p *Partitions) IsEmpty(i int) bool {
-	return len(p.parts[i].places) == 0 && p.parts[i].rows.rows == 0
+	return len(p.parts[i].offsets) == 0 && p.parts[i].rows.rows == 0
 }
 
-// EachBatch lends each batch of partition i to f, until f returns Enough or an error.
+// EachBatch calls f for each batch of partition i, until f returns Enough or an error. f borrows
+// the batch.
 func (p *Partitions) EachBatch(i int, f func(*op.Batch) (op.Flow, error)) error {
 	part := &p.parts[i]
 	if err := p.write(part); err != nil {
 		return err
 	}
-	for _, at := range part.places {
+	for _, at := range part.offsets {
 		_, b, _, err := p.file.Read(p.env.Alloc, at)
 		if err != nil {
 			return err

@@ -5,15 +5,15 @@ package rowstore
 
 import "github.com/rainsql/rainsql/exec/op"
 
-// MinBytesBeforeSpill returns how much an operator may hold even when others have used up the
-// budget. Without this minimum it would spill after every batch.
+// MinBytesBeforeSpill returns the number of bytes that an operator may hold even when other
+// operators have exhausted the budget. Without this minimum it would spill after every batch.
 func MinBytesBeforeSpill(env *op.Env) int64 {
 	const least, most = 64 << 10, 4 << 20
 	return max(least, min(most, env.Memory.Limit()/32))
 }
 
-// AccountAndCheckSpill records that an operator holds bytes, and reports whether it should spill.
-// It does so before the limit is reached, to leave room for operators that cannot spill.
+// AccountAndCheckSpill sets an operator's memory usage to bytes and reports whether the operator
+// should spill. Spilling starts below the limit, to leave memory for operators that cannot spill.
 func AccountAndCheckSpill(env *op.Env, a *op.Account, bytes int64) bool {
 	err := a.Set(bytes)
 	if env.SpillAt > 0 {

@@ -10,12 +10,13 @@ import (
 )
 
 // Prefixes returns a function that maps a row to a 64-bit prefix of its value. A row with a smaller
-// prefix sorts first in order o; equal prefixes decide nothing.
+// prefix sorts first in order o. Rows with equal prefixes must be compared in full.
 func Prefixes(a arrow.Array, o vec.SortOrder) func(row int32) uint64 {
 	return sortPrefixesAfter(0, a, o)
 }
 
-// sortPrefixesAfter is like Prefixes, but skips the first bytes of strings, which all rows share.
+// sortPrefixesAfter is like Prefixes, but skips the given number of leading string bytes, which all
+// rows share.
 func sortPrefixesAfter(same int, a arrow.Array, o vec.SortOrder) func(row int32) uint64 {
 	value := ValuePrefixes(a)
 	if same > 0 {
@@ -69,7 +70,7 @@ func textPrefixes(a arrow.Array, from int) func(int) uint64 {
 	}
 }
 
-// commonPrefixLength returns how many bytes all texts of a column begin with alike.
+// commonPrefixLength returns the length of the longest prefix shared by all strings in a column.
 func commonPrefixLength(a arrow.Array) int {
 	if id := a.DataType().ID(); id != arrow.STRING_VIEW && id != arrow.STRING {
 		return 0
@@ -95,7 +96,8 @@ func commonPrefixLength(a arrow.Array) int {
 	return len(first)
 }
 
-// floatPrefix orders floats as they compare: -0.0 with 0.0, NaN above all.
+// floatPrefix maps floats to integers in sort order. -0.0 equals 0.0, and NaN is the greatest
+// value.
 func floatPrefix(f float64) uint64 {
 	bits := vec.FloatBits(f)
 	if f != f {

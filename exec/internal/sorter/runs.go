@@ -20,7 +20,7 @@ type Runs struct {
 	env     *op.Env
 	keys    []dag.SortKey
 	account *op.Account
-	file    *spill.File // nil: there are none
+	file    *spill.File // nil until the first run is written
 	all     []sortedRun
 }
 
@@ -32,15 +32,16 @@ func NewRuns(env *op.Env, account *op.Account, keys []dag.SortKey) Runs {
 // IsEmpty reports whether nothing has been written.
 func (r *Runs) IsEmpty() bool { return r.file == nil }
 
-// sortedRun is a part of the file.
+// A sortedRun is a byte range of the file.
 type sortedRun struct{ from, to int64 }
 
 const (
-	runBatchBytes = 128 << 10 // bytes of a batch: a merge holds one of each run
-	maxMergedRuns = 128       // that are merged at once
+	runBatchBytes = 128 << 10 // target batch size; a merge holds one batch per run
+	maxMergedRuns = 128       // maximum fan-in of a merge
 )
 
-// Add writes the given rows of cols, which are in order and occupy bytes, as the next run.
+// Add writes the given rows of cols as the next run. The rows must be in sort order, and bytes is
+// their total size.
 func (r *Runs) Add(cols []arrow.Array, rows []int32, bytes int64) error {
 	return r.Write(func(put func(*op.Batch) error) error {
 		src := &op.Batch{Cols: cols, Split: -1}
@@ -77,7 +78,7 @@ func (r *Runs) Write(fill func(put func(*op.Batch) error) error) (err error) {
 	return nil
 }
 
-// mergeRuns calls f with the rows of some runs in order, until it has enough.
+// mergeRuns merges the given runs and passes the batches to f, until f returns Enough.
 func (r *Runs) mergeRuns(ctx context.Context, of []sortedRun, f func(*op.Batch) (op.Flow, error)) error {
 	at := append([]sortedRun(nil), of...)
 	m := merge.New(len(at), r.keys, r.env.Alloc, func(_ context.Context, p int) (b *op.Batch, err error) {
@@ -118,7 +119,7 @@ func (r *Runs) EmitMerged(ctx context.Context, out op.Output) error {
 		if err != nil {
 			return err
 		}
-		last := len(r.all) - 1 // the new run has the first rows, which go first where others are equal
+		last := len(r.all) - 1 // move the merged run to the front, to keep the sort stable
 		r.all = append([]sortedRun{r.all[last]}, r.all[:last]...)
 	}
 	return r.mergeRuns(ctx, r.all, func(b *op.Batch) (op.Flow, error) { return out.Push(ctx, b) })

@@ -25,11 +25,11 @@ func Order(ctx context.Context, progress *op.SortProgress, cols []arrow.Array, n
 
 // Sorter sorts row indexes. It can be reused for several sets of rows of the same columns.
 type Sorter struct {
-	prefix   func(row int32) uint64 // a smaller one sorts before, equal ones decide nothing
+	prefix   func(row int32) uint64 // see Prefixes
 	compare  func(i, j int) int
 	rank     []prefixedRow
 	spare    []prefixedRow
-	stop     <-chan struct{}  // closed when the order is no longer needed; nil: never
+	stop     <-chan struct{}  // closed to cancel the sort; may be nil
 	progress *op.SortProgress // may be nil
 	stopped  bool
 	done     func(rows int)
@@ -53,14 +53,14 @@ func New(ctx context.Context, progress *op.SortProgress, cols []arrow.Array, key
 	}
 }
 
-// Sort sorts rows in place. They must be ascending, which makes the sort stable.
+// Sort sorts rows in place. The indexes must initially be ascending, which makes the sort stable.
 func (s *Sorter) Sort(rows []int32) {
 	s.rank, s.spare = vec.Scratch(s.rank, len(rows)), vec.Scratch(s.spare, len(rows))
 	for i, r := range rows {
 		s.rank[i] = prefixedRow{prefix: s.prefix(r), row: r}
 	}
 	s.done = func(int) {}
-	if len(rows) >= rowsPerCheck { // of fewer there is nothing to see, and there may be a million such sorts
+	if len(rows) >= rowsPerCheck { // do not report small sorts, of which there may be millions
 		s.done = s.progress.Start(len(rows))
 	}
 	s.sortByPrefix(s.rank, s.spare, len(rows))
@@ -71,13 +71,14 @@ func (s *Sorter) Sort(rows []int32) {
 }
 
 const (
-	// rowsPerCheck is how many rows are sorted between two looks at stop.
+	// rowsPerCheck is the number of rows sorted between cancellation checks.
 	rowsPerCheck = 1 << 16
 	// MaxInsertionRows is the size up to which insertion sort beats radix sort.
 	MaxInsertionRows = 24
 )
 
-// sortByPrefix orders a part of the rows, behind which there are left-len(part) more. spare is as long as part.
+// sortByPrefix radix sorts part. left is the number of rows from the start of part to the end of
+// the whole sort. spare is scratch space with the same length as part.
 func (s *Sorter) sortByPrefix(part, spare []prefixedRow, left int) {
 	if len(part) <= MaxInsertionRows {
 		s.insertionSort(part)
@@ -125,7 +126,7 @@ func (s *Sorter) sortByPrefix(part, spare []prefixedRow, left int) {
 	}
 }
 
-// checkStopped notes whether the order is still wanted.
+// checkStopped sets s.stopped if the sort has been canceled.
 func (s *Sorter) checkStopped() {
 	select {
 	case <-s.stop:
@@ -134,7 +135,6 @@ func (s *Sorter) checkStopped() {
 	}
 }
 
-// insertionSort orders a few rows.
 func (s *Sorter) insertionSort(part []prefixedRow) {
 	for i := 1; i < len(part); i++ {
 		r, at := part[i], i
@@ -146,7 +146,7 @@ func (s *Sorter) insertionSort(part []prefixedRow) {
 	}
 }
 
-// isBefore compares a row with one that came before it.
+// isBefore reports whether a sorts strictly before b.
 func (s *Sorter) isBefore(a, b prefixedRow) bool {
 	if a.prefix != b.prefix {
 		return a.prefix < b.prefix
@@ -154,7 +154,7 @@ func (s *Sorter) isBefore(a, b prefixedRow) bool {
 	return s.compare(int(a.row), int(b.row)) < 0
 }
 
-// sortByKeys orders rows whose prefixes are equal.
+// sortByKeys sorts rows whose prefixes are equal.
 func (s *Sorter) sortByKeys(part []prefixedRow) {
 	compared := 0
 	slices.SortFunc(part, func(a, b prefixedRow) int {

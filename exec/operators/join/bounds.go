@@ -9,29 +9,30 @@ import (
 	"github.com/rainsql/rainsql/exec/internal/hashtable"
 )
 
-// KeyBounds tell a scan on the probe side between which values the build side has an integer key.
+// KeyBounds passes the range of an integer key on the build side to a scan on the probe side.
 type KeyBounds struct {
-	Key         int // of the join
+	Key         int // index of the join key
 	Least, Most *connect.Bound
 }
 
-// keyBoundsBuilder is a KeyBounds while the build side comes in.
+// A keyBoundsBuilder accumulates a KeyBounds while the build side is read.
 type keyBoundsBuilder struct {
 	*KeyBounds
 	from, to int64
 }
 
-// SetKeyBounds has the join set bounds once it has read its build side, which must be all of it. It is called before Open.
+// SetKeyBounds makes the join set the bounds once it has read its build side. The join must receive
+// the entire build side. SetKeyBounds must be called before Open.
 func (j *Join) SetKeyBounds(bounds []*KeyBounds) {
 	for _, b := range bounds {
-		j.told = append(j.told, keyBoundsBuilder{b, math.MaxInt64, math.MinInt64})
+		j.keyBounds = append(j.keyBounds, keyBoundsBuilder{b, math.MaxInt64, math.MinInt64})
 	}
 }
 
-// noteKeyRange sees the keys of build rows.
-func (j *Join) noteKeyRange(keys []arrow.Array) {
-	for i := range j.told {
-		r := &j.told[i]
+// recordKeyRange extends the key ranges with a batch of build keys.
+func (j *Join) recordKeyRange(keys []arrow.Array) {
+	for i := range j.keyBounds {
+		r := &j.keyBounds[i]
 		if from, to, ok := hashtable.IntegerBounds(keys[r.Key]); ok {
 			r.from, r.to = min(r.from, from), max(r.to, to)
 		} else {
@@ -40,10 +41,11 @@ func (j *Join) noteKeyRange(keys []arrow.Array) {
 	}
 }
 
-// publishKeyBounds sets the bounds. Without build rows there are none: the join needs no probe rows then.
+// publishKeyBounds sets the bounds. It sets none for an empty build side, because the join then
+// needs no probe rows.
 func (j *Join) publishKeyBounds() {
-	for _, r := range j.told {
-		if j.aside == nil && r.from <= r.to {
+	for _, r := range j.keyBounds {
+		if j.spilled == nil && r.from <= r.to {
 			r.Least.Tighten(r.from)
 			r.Most.Tighten(r.to)
 		}

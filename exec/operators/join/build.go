@@ -12,20 +12,19 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// buildSide is the build side of a join: its rows, found by key. A row with a NULL
-// in a key that NULL does not equal has no partner, and is held only where
-// rows without partner are yielded.
+// buildSide holds the build rows of a join, indexed by key. A row with a NULL in a key that is not
+// null-safe never matches, and is stored only if the join emits unmatched build rows.
 type buildSide struct {
 	env     *op.Env
 	table   *hashtable.Table
 	buffer  rowstore.Buffer
-	group   []int32 // of each row held, until finish
+	group   []int32 // group of each stored row; freed by finish
 	columns []arrow.Array
-	from    []int32 // where a group's rows begin in order
-	order   []int32 // rows, group by group
-	single  bool    // each group has one row
-	matched []bool  // rows that had a partner, where that is asked
-	seen    int     // rows with a key, held or not
+	from    []int32 // start of each group in order
+	order   []int32 // row indexes, sorted by group
+	single  bool    // every group has exactly one row
+	matched []bool  // whether each row has matched, if tracked
+	seen    int     // rows that were indexed by key but not stored
 }
 
 func (t *buildSide) open(env *op.Env) {
@@ -33,15 +32,15 @@ func (t *buildSide) open(env *op.Env) {
 	t.table = hashtable.New(env.Alloc, nil)
 }
 
-// rowCount is how many there are to find.
+// rowCount returns the number of build rows.
 func (t *buildSide) rowCount() int { return t.seen + t.buffer.Len() }
 
 func (t *buildSide) bytes() int64 {
 	return t.table.Bytes() + t.buffer.Bytes() + 4*int64(cap(t.group)+cap(t.from)+cap(t.order)) + int64(cap(t.matched))
 }
 
-// add takes the rows of b that count; keys are theirs. Without keep only the
-// keys are held; all asks for rows without a key too.
+// add adds the selected rows of b, whose keys are given. If keep is false, only the keys are
+// stored. If all is set, rows with NULL keys are stored too.
 func (t *buildSide) add(b *op.Batch, keys []arrow.Array, nullSafe []bool, keep, all bool) error {
 	n := b.Len()
 	usable := rowsWithKey(keys, nullSafe, n)
@@ -90,7 +89,7 @@ func (t *buildSide) add(b *op.Batch, keys []arrow.Array, nullSafe []bool, keep, 
 	return t.buffer.AddRows(b, rows)
 }
 
-// rowsWithKey lists the rows whose keys can have a partner; nil: all.
+// rowsWithKey returns the rows whose keys can match, or nil if all can.
 func rowsWithKey(keys []arrow.Array, nullSafe []bool, n int) []int32 {
 	some := false
 	for i, k := range keys {
@@ -117,7 +116,7 @@ func hasKey(keys []arrow.Array, nullSafe []bool, row int) bool {
 	return true
 }
 
-// finish orders the rows by group, once all are there.
+// finish sorts the rows by group. It is called after the last row is added.
 func (t *buildSide) finish() (err error) {
 	if t.columns, err = t.buffer.Merge(); err != nil {
 		return err
@@ -144,11 +143,12 @@ func (t *buildSide) finish() (err error) {
 		}
 	}
 	t.group = nil
-	t.single = len(t.order) == t.table.Len() && t.mostPartners() == 1
+	t.single = len(t.order) == t.table.Len() && t.maxGroupSize() == 1
 	return nil
 }
 
-// compactTexts puts texts that lie in many buffers into few: each column that is made of them refers to all.
+// compactTexts compacts string columns that span many buffers, because every output column gathered
+// from them would refer to all of those buffers.
 func (t *buildSide) compactTexts() error {
 	const many = 16
 	for i, c := range t.columns {
@@ -165,10 +165,10 @@ func (t *buildSide) compactTexts() error {
 	return nil
 }
 
-// trackMatches begins to note which rows have had a partner.
+// trackMatches starts recording which rows have matched.
 func (t *buildSide) trackMatches() { t.matched = make([]bool, t.buffer.Len()) }
 
-// Find writes the group of each of n probe rows to out, or hashtable.NotFound.
+// findGroups writes the group of each of n probe rows, or hashtable.NotFound, to out.
 func (t *buildSide) findGroups(keys []arrow.Array, n int, nullSafe []bool, out []int32) {
 	t.table.Find(keys, n, out)
 	for i, k := range keys {
@@ -182,16 +182,16 @@ func (t *buildSide) findGroups(keys []arrow.Array, n int, nullSafe []bool, out [
 	}
 }
 
-// partners are the rows of a group, in the order in which they came.
-func (t *buildSide) partners(g int32) []int32 {
+// groupRows returns the rows of a group in input order.
+func (t *buildSide) groupRows(g int32) []int32 {
 	if g == hashtable.NotFound || int(g) >= len(t.from)-1 {
 		return nil
 	}
 	return t.order[t.from[g]:t.from[g+1]]
 }
 
-// mostPartners is how many rows the largest group has.
-func (t *buildSide) mostPartners() int32 {
+// maxGroupSize returns the number of rows in the largest group.
+func (t *buildSide) maxGroupSize() int32 {
 	var most int32
 	for g := range len(t.from) - 1 {
 		most = max(most, t.from[g+1]-t.from[g])
@@ -199,7 +199,7 @@ func (t *buildSide) mostPartners() int32 {
 	return most
 }
 
-// gatherColumn gathers rows of a column; -1 gives NULL.
+// gatherColumn gathers rows of a column. An index of -1 produces NULL.
 func (t *buildSide) gatherColumn(all []types.Type, column int, rows []int32) (arrow.Array, error) {
 	if t.columns == nil {
 		return nullColumn(t.env, all[column], len(rows)), nil
@@ -215,8 +215,8 @@ func (t *buildSide) close() {
 	}
 }
 
-// rowPairs are rows of both sides that may belong together: probe rows as
-// positions among those that count, build rows or -1.
+// rowPairs holds candidate pairs of rows. Probe entries are indexes among the selected rows. Build
+// entries are row indexes, or -1 for no match.
 type rowPairs struct {
 	probe, build []int32
 	rows         []int32 // see probeRows
@@ -227,11 +227,12 @@ func (p *rowPairs) add(probe, build int32) {
 	p.probe, p.build = append(p.probe, probe), append(p.build, build)
 }
 
-// addSingle adds the pairs of rows whose groups have one row each, those of order.
+// addSingle sets the pairs for a build side in which every group has one row. order maps each group
+// to its row.
 func (p *rowPairs) addSingle(groups, order []int32) {
 	p.probe, p.build = vec.Scratch(p.probe, len(groups)), vec.Scratch(p.build, len(groups))
 	k := 0
-	for i, g := range groups { // without a branch that is hard to foresee: the next pair takes the place of one without partner
+	for i, g := range groups { // branch-free: the next pair overwrites an unmatched one
 		none := g >> 31
 		p.probe[k], p.build[k] = int32(i), order[g&^none]
 		k += 1 + int(none)
@@ -243,7 +244,7 @@ func (p *rowPairs) len() int { return len(p.probe) }
 
 func (p *rowPairs) reset() { p.probe, p.build = p.probe[:0], p.build[:0] }
 
-// keep leaves the pairs at the given positions.
+// keep retains only the pairs at the given positions.
 func (p *rowPairs) keep(sel []int32) {
 	for i, s := range sel {
 		p.probe[i], p.build[i] = p.probe[s], p.build[s]
@@ -251,7 +252,8 @@ func (p *rowPairs) keep(sel []int32) {
 	p.probe, p.build = p.probe[:len(sel)], p.build[:len(sel)]
 }
 
-// addUnmatched puts the unmatched probe rows of a range in their places among the pairs, with -1 for a partner.
+// addUnmatched inserts the unmatched probe rows in [from, end) among the pairs, in order, with a
+// build index of -1.
 func (p *rowPairs) addUnmatched(matched []bool, from, end int) {
 	if !slices.Contains(matched[from:end], false) {
 		return
@@ -270,7 +272,8 @@ func (p *rowPairs) addUnmatched(matched []bool, from, end int) {
 	p.old = [2][]int32{probe, build}
 }
 
-// probeRows are the probe rows as rows of their batch. The slice is valid until the next call.
+// probeRows returns the probe rows as indexes into their batch. The slice is valid until the next
+// call.
 func (p *rowPairs) probeRows(sel []int32) []int32 {
 	if sel == nil {
 		return p.probe

@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// inListKeys knows what x IN (…) needs beyond whether x was found: per value of
-// the other keys, whether the list has rows, and whether one of them is NULL.
+// inListKeys tracks what is needed for the NULL semantics of x IN (…). For each value of the other
+// keys, it records whether the list has any rows and whether one of them is NULL.
 type inListKeys struct {
 	table   *hashtable.Table
 	hasNull []bool
@@ -17,7 +17,7 @@ type inListKeys struct {
 
 func (k *inListKeys) open(env *op.Env) { k.table = hashtable.New(env.Alloc, nil) }
 
-// add notes rows of the list; the first key is the one compared with x.
+// add records rows of the list. The first key is the one compared with x.
 func (k *inListKeys) add(keys []arrow.Array, n int) error {
 	groups := make([]uint32, n)
 	if err := k.table.Insert(keys[1:], n, groups); err != nil {
@@ -35,8 +35,8 @@ func (k *inListKeys) add(keys []arrow.Array, n int) error {
 	return nil
 }
 
-// nullResults tells the rows for which x IN (…) is NULL if x was not found: x is
-// NULL, or the list has a NULL, and the list is not empty.
+// nullResults reports, for each row, whether x IN (…) is NULL when x is not found. That is the case
+// if the list is not empty and either x is NULL or the list contains a NULL.
 func (k *inListKeys) nullResults(keys []arrow.Array, n int) []bool {
 	groups := make([]int32, n)
 	k.table.Find(keys[1:], n, groups)

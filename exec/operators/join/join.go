@@ -47,34 +47,35 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// Join joins its first input, the probe side, with its second, the build side,
-// which it reads first: into a hash table by the key columns, or a list where
-// there are none. Where the residual condition compares the order of both sides,
-// an index of the build rows finds the partners; else each is tried. Probe rows
-// keep their order, and their partners the order in which they came. If the
-// build rows do not fit into memory, those of both sides are divided on disk.
+// Join joins its first input, the probe side, with its second input, the build side. It first reads
+// the build side into a hash table on the key columns, or into a list if there are no keys.
+//
+// If the residual condition has inequalities between the sides, an index over the build rows finds
+// the matches. Otherwise every candidate is tested. Probe rows keep their order, and the matches of
+// each probe row are in build order. If the build rows do not fit in memory, both sides are
+// partitioned on disk.
 type Join struct {
 	spec     *dag.Join
 	env      *op.Env
 	ranges   *dag.JoinRange
-	residual *pairCondition // nil: there is none
-	rest     *pairCondition // what the index leaves of it
+	residual *pairCondition // may be nil
+	rest     *pairCondition // the part of residual that the index does not check
 	account  *op.Account
 
 	scattered bool            // the order of the probe rows does not matter
-	level     int             // how often the rows were divided before they came here
-	aside     *rowstore.Sides // nil: all build rows are in memory
+	level     int             // recursion depth of spilling
+	spilled   *rowstore.Sides // nil while all build rows are in memory
 
-	build   buildSide
-	told    []keyBoundsBuilder // of keys that a scan asks about
-	shared  *SharedBuild       // nil: the build side is this join's alone
-	makes   bool               // it makes what is shared
-	in      inListKeys
-	index   *rangeIndex // nil: there is none
-	groups  []int32     // of the probe rows at hand
-	pairs   rowPairs
-	matched []bool // probe rows at hand that have a partner
-	through int    // those before it were yielded, with a partner or, where the kind keeps them, without
+	build     buildSide
+	keyBounds []keyBoundsBuilder // key ranges to publish to probe-side scans
+	shared    *SharedBuild       // nil if the build side is not shared
+	isBuilder bool               // this join builds the shared build side
+	in        inListKeys
+	index     *rangeIndex // may be nil
+	groups    []int32     // groups of the current probe batch
+	pairs     rowPairs
+	matched   []bool // whether each row of the current probe batch has matched
+	through   int    // probe rows before this index are fully emitted
 }
 
 // New returns the join that spec describes. scattered means that the order of the probe rows does
@@ -106,11 +107,11 @@ func (j *Join) Push(ctx context.Context, input int, b *op.Batch, out op.Output) 
 	switch {
 	case input == 1 && j.usesSharedBuild():
 		return op.More, nil
-	case input == 1 && j.aside != nil:
+	case input == 1 && j.spilled != nil:
 		return op.More, j.spillBuildRows(b)
 	case input == 1:
 		return op.More, j.addBuild(b)
-	case j.aside != nil:
+	case j.spilled != nil:
 		b, err := j.spillProbeRows(b)
 		if err != nil || b.Len() == 0 {
 			return op.More, err
@@ -120,7 +121,7 @@ func (j *Join) Push(ctx context.Context, input int, b *op.Batch, out op.Output) 
 	return j.probeBatch(ctx, b, out)
 }
 
-// keepsBuildRows reports that build rows are held, not only their keys.
+// keepsBuildRows reports whether the join stores build rows, as opposed to only their keys.
 func (j *Join) keepsBuildRows() bool { return j.spec.Kind.Pairs() || j.residual != nil }
 
 func (j *Join) addBuild(b *op.Batch) error {
@@ -129,7 +130,7 @@ func (j *Join) addBuild(b *op.Batch) error {
 		return err
 	}
 	defer func() { vec.ReleaseAll(keys) }()
-	j.noteKeyRange(keys)
+	j.recordKeyRange(keys)
 	if j.spec.In {
 		if err := j.in.add(keys, b.Len()); err != nil {
 			return err
@@ -146,7 +147,7 @@ func (j *Join) Finish(ctx context.Context, input int, out op.Output) error {
 	if input == 1 && j.usesSharedBuild() {
 		return j.waitForBuild(ctx)
 	}
-	if input == 0 && j.aside != nil {
+	if input == 0 && j.spilled != nil {
 		return j.joinSpilled(ctx, out)
 	}
 	if input == 1 {
@@ -172,13 +173,13 @@ func (j *Join) Finish(ctx context.Context, input int, out op.Output) error {
 	return nil
 }
 
-// minPartnersForIndex are tried one by one sooner than looked up.
-const minPartnersForIndex = 4
+// minMatchesForIndex is the group size up to which testing each row is faster than an index lookup.
+const minMatchesForIndex = 4
 
-// buildRangeIndex makes the index, once all build rows are there.
+// buildRangeIndex builds the range index after all build rows have arrived.
 func (j *Join) buildRangeIndex(ctx context.Context) (err error) {
 	held := j.build.bytes() + j.in.table.Bytes()
-	if j.ranges != nil && j.build.mostPartners() > minPartnersForIndex {
+	if j.ranges != nil && j.build.maxGroupSize() > minMatchesForIndex {
 		if err := j.recordMemory(held + indexBytesPerRow*int64(j.build.buffer.Len())); err != nil {
 			return err
 		}
@@ -191,8 +192,8 @@ func (j *Join) buildRangeIndex(ctx context.Context) (err error) {
 
 // probeBatch joins a batch of probe rows.
 func (j *Join) probeBatch(ctx context.Context, b *op.Batch, out op.Output) (op.Flow, error) {
-	if j.aside == nil && j.build.rowCount() == 0 && (j.spec.Kind == dag.InnerJoin || j.spec.Kind == dag.SemiJoin || j.spec.Kind == dag.RightJoin) {
-		return op.Enough, nil // there is nothing to find
+	if j.spilled == nil && j.build.rowCount() == 0 && (j.spec.Kind == dag.InnerJoin || j.spec.Kind == dag.SemiJoin || j.spec.Kind == dag.RightJoin) {
+		return op.Enough, nil // no probe row can match
 	}
 	keys, err := b.DenseColumns(j.env.Alloc, j.spec.Probe)
 	if err != nil {
@@ -217,15 +218,15 @@ func (j *Join) probeBatch(ctx context.Context, b *op.Batch, out op.Output) (op.F
 	if cond == nil && !j.spec.Kind.Pairs() {
 		j.matched = vec.Scratch(j.matched, b.Len())
 		for i, g := range j.groups {
-			j.matched[i] = g != hashtable.NotFound && (index == nil || index.hasPartner(g, i))
+			j.matched[i] = g != hashtable.NotFound && (index == nil || index.hasMatch(g, i))
 		}
 		return j.emitProbeRows(ctx, b, keys, out)
 	}
 	return j.findPairs(ctx, b, keys, index, cond, out)
 }
 
-// findPairs goes through the pairs of a batch that the index finds, or all, some at
-// a time, and keeps those for which cond holds.
+// findPairs enumerates the candidate pairs for a probe batch in chunks, using the index if there is
+// one, and keeps the pairs that satisfy cond.
 func (j *Join) findPairs(ctx context.Context, b *op.Batch, keys []arrow.Array, index *rangeIndex, cond *pairCondition, out op.Output) (op.Flow, error) {
 	n := b.Len()
 	j.matched = vec.Scratch(j.matched, n)
@@ -238,11 +239,11 @@ func (j *Join) findPairs(ctx context.Context, b *op.Batch, keys []arrow.Array, i
 		j.pairs.addSingle(j.groups[:n], j.build.order)
 	}
 	for i := 0; i < n && !single; i++ {
-		partners := j.build.partners(j.groups[i])
+		matches := j.build.groupRows(j.groups[i])
 		if index != nil {
-			partners = index.partners(j.groups[i], i)
+			matches = index.matches(j.groups[i], i)
 		}
-		for _, r := range partners {
+		for _, r := range matches {
 			j.pairs.add(int32(i), r)
 			if j.pairs.len() == batchRows {
 				if flow, err := j.emitMatchingPairs(ctx, b, i, cond, out); err != nil || flow == op.Enough {
@@ -260,7 +261,8 @@ func (j *Join) findPairs(ctx context.Context, b *op.Batch, keys []arrow.Array, i
 	return op.More, nil
 }
 
-// emitMatchingPairs checks the pairs at hand and yields those that hold. The probe rows before end have no others.
+// emitMatchingPairs filters the pending pairs and emits the matches. The probe rows before end have
+// no further pairs.
 func (j *Join) emitMatchingPairs(ctx context.Context, b *op.Batch, end int, cond *pairCondition, out op.Output) (op.Flow, error) {
 	turns.Of(ctx).Yield(ctx)
 	if err := ctx.Err(); err != nil {
@@ -294,12 +296,12 @@ func (j *Join) emitMatchingPairs(ctx context.Context, b *op.Batch, end int, cond
 	return j.emitPairs(ctx, b, out)
 }
 
-var errMoreThanOne = errkind.TooManyRows.New("a subquery that is a value gave more than one row; AGGREGATE it, or add LIMIT 1")
+var errMoreThanOne = errkind.TooManyRows.New("a scalar subquery returned more than one row; AGGREGATE it or add LIMIT 1")
 
 // pairCondition is a condition over the columns of both sides.
 type pairCondition struct {
 	eval  *expr.Evaluator
-	reads []int // the columns
+	reads []int // the columns that the condition reads
 }
 
 func newPairCondition(e expr.Expr, env *op.Env) (*pairCondition, error) {
@@ -341,7 +343,8 @@ func (j *Join) filterPairs(b *op.Batch, cond *pairCondition) error {
 	return nil
 }
 
-// dropRowFromError is for rows that are in no file.
+// dropRowFromError strips the row number from err, because joined rows do not correspond to a line
+// of a file.
 func dropRowFromError(err error) error {
 	var re *expr.RowError
 	if errors.As(err, &re) {
@@ -350,7 +353,8 @@ func dropRowFromError(err error) error {
 	return err
 }
 
-// gatherColumn gathers a column of the pairs: of the probe's columns, then the build's.
+// gatherColumn gathers one column for the pending pairs. at indexes the probe columns followed by
+// the build columns.
 func (j *Join) gatherColumn(b *op.Batch, at int) (arrow.Array, error) {
 	if at < len(j.spec.ProbeTypes) {
 		return vec.Take(j.env.Alloc, b.Cols[at], j.pairs.probeRows(b.Sel))
@@ -358,13 +362,14 @@ func (j *Join) gatherColumn(b *op.Batch, at int) (arrow.Array, error) {
 	return j.build.gatherColumn(j.spec.BuildTypes, at-len(j.spec.ProbeTypes), j.pairs.build)
 }
 
-// emitPairs yields the pairs at hand and forgets them.
+// emitPairs emits and clears the pending pairs.
 func (j *Join) emitPairs(ctx context.Context, b *op.Batch, out op.Output) (op.Flow, error) {
 	n := j.pairs.len()
 	if n == 0 {
 		return op.More, nil
 	}
-	// When each probe row has one partner, as in a join on a foreign key, its columns need no copy.
+	// If each probe row has exactly one match, as in a foreign key join, the probe columns need not
+	// be copied.
 	unchanged := b.Sel == nil && j.pairs.hasEachProbeRowOnce(b.Rows)
 	next := &op.Batch{Cols: make([]arrow.Array, len(j.spec.Out)), Rows: n, Split: b.Split}
 	var gathered []arrow.Array
@@ -384,7 +389,8 @@ func (j *Join) emitPairs(ctx context.Context, b *op.Batch, out op.Output) (op.Fl
 	return out.Push(ctx, next)
 }
 
-// emitProbeRows yields probe rows as they are: those with a partner, those without, or all with a mark.
+// emitProbeRows emits the matched probe rows for a semi join, the unmatched rows for an anti join,
+// or all rows with a mark column for a mark join.
 func (j *Join) emitProbeRows(ctx context.Context, b *op.Batch, keys []arrow.Array, out op.Output) (op.Flow, error) {
 	next := &op.Batch{Rows: b.Rows, Sel: b.Sel, Split: b.Split}
 	cols := b.Cols
@@ -414,7 +420,7 @@ func (j *Join) emitProbeRows(ctx context.Context, b *op.Batch, keys []arrow.Arra
 	return out.Push(ctx, next)
 }
 
-// markColumn makes the column that says which of the batch's rows have a partner.
+// markColumn builds the column that indicates whether each row of the batch has a match.
 func (j *Join) markColumn(b *op.Batch, keys []arrow.Array) (arrow.Array, error) {
 	values := vec.NewBools(j.env.Alloc, b.Rows)
 	var unknown []bool
@@ -433,7 +439,7 @@ func (j *Join) markColumn(b *op.Batch, keys []arrow.Array) (arrow.Array, error) 
 	return values.Finish(), nil
 }
 
-// emitUnmatchedBuildRows yields the build rows that no probe row was a partner of.
+// emitUnmatchedBuildRows emits the build rows that matched no probe row.
 func (j *Join) emitUnmatchedBuildRows(ctx context.Context, out op.Output) error {
 	var rows []int32
 	for r, m := range j.build.matched {
@@ -482,7 +488,7 @@ func (j *Join) Close() error {
 	}
 	j.in.close()
 	j.account.Close()
-	err := j.aside.Close()
-	j.aside = nil
+	err := j.spilled.Close()
+	j.spilled = nil
 	return err
 }

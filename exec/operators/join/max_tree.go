@@ -1,11 +1,11 @@
 package join
 
-// maxTree is a list of numbers in which those that are large enough are found
-// without looking at each. levels[0] is the list; a number of the next level is
-// the greatest of maxTreeFan of the one below.
+// A maxTree finds the elements of a list that are at least a given value, without scanning the
+// whole list. levels[0] is the list. Each element of a higher level is the maximum of maxTreeFan
+// elements of the level below.
 type maxTree struct{ levels [][]int32 }
 
-// maxTreeFan numbers fill a line of the processor's cache.
+// maxTreeFan is the fan-out of the tree, chosen so that one node fills a cache line.
 const maxTreeFan = 16
 
 func newMaxTree(list []int32) maxTree {
@@ -24,9 +24,10 @@ func newMaxTree(list []int32) maxTree {
 	return t
 }
 
-// nextAtLeast is the first position from at on whose number is at least minValue; end if there is none.
+// nextAtLeast returns the first position in [at, end) whose value is at least minValue, or end if
+// there is no such position.
 func (t maxTree) nextAtLeast(at, end int, minValue int32) int {
-	level, span := 0, 1 // a number of the level stands for span positions
+	level, span := 0, 1 // each element of the level covers span positions
 	for at*span < end {
 		if t.levels[level][at] >= minValue {
 			if level == 0 {

@@ -13,22 +13,22 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// rangeBound holds the values of the build side that one bound of a range
-// compares, in order, and looks up those of the probe side.
+// A rangeBound holds the sorted build-side values for one bound of a range, and searches them for
+// probe-side values.
 type rangeBound struct {
 	env      *op.Env
-	after    bool        // a search ends behind equal values, not before them
-	values   arrow.Array // of each build row
-	computed int64       // bytes of values, where they are no column of the build side
+	after    bool        // search returns the position after equal values, not before
+	values   arrow.Array // value of each build row
+	computed int64       // size of values, unless it is a build side column
 	null     vec.Validity
-	rows     []int32  // group by group, in the order of their values
-	prefixes []uint64 // of those values, see sorter.ValuePrefixes; the sorter's own leave out what all texts begin with
+	rows     []int32  // row indexes, sorted by group and then by value
+	prefixes []uint64 // sorter.ValuePrefixes of rows, without common-prefix stripping
 
-	probe   *expr.Evaluator
-	asked   arrow.Array // of each probe row at hand
-	missing vec.Validity
-	prefix  func(int) uint64 // nil: the type has none
-	compare func(probe, build int) int
+	probe       *expr.Evaluator
+	probeValues arrow.Array // value of each row of the current probe batch
+	missing     vec.Validity
+	prefix      func(int) uint64 // nil if the type has no prefixes
+	compare     func(probe, build int) int
 }
 
 func (b *rangeBound) open(spec *dag.JoinBound, probeColumns int, t *buildSide) (err error) {
@@ -49,7 +49,7 @@ func (b *rangeBound) open(spec *dag.JoinBound, probeColumns int, t *buildSide) (
 	return err
 }
 
-// decodeDictionary takes a column out of its dictionary, whose codes are in no order.
+// decodeDictionary decodes a dictionary-encoded column, because dictionary codes are not ordered.
 func (b *rangeBound) decodeDictionary(a arrow.Array, err error) (arrow.Array, error) {
 	if _, ok := a.(*array.Dictionary); !ok || err != nil {
 		return a, err
@@ -58,7 +58,7 @@ func (b *rangeBound) decodeDictionary(a arrow.Array, err error) (arrow.Array, er
 	return vec.WithoutDictionaries(b.env.Alloc, a)
 }
 
-// sort orders the rows of each group, which are ascending, by value.
+// sort sorts the rows of each group by value. The row indexes must initially be ascending.
 func (b *rangeBound) sort(ctx context.Context, rows, from []int32) error {
 	b.rows, b.prefixes = append([]int32(nil), rows...), make([]uint64, len(rows))
 	s := sorter.New(ctx, nil, []arrow.Array{b.values}, []dag.SortKey{{}})
@@ -75,18 +75,18 @@ func (b *rangeBound) sort(ctx context.Context, rows, from []int32) error {
 	return context.Cause(ctx)
 }
 
-// computeProbeValues computes the values of the rows of a probe batch that count.
+// computeProbeValues evaluates the bound for the selected rows of a probe batch.
 func (b *rangeBound) computeProbeValues(batch *op.Batch) error {
 	asked, err := b.decodeDictionary(b.probe.Eval(batch.Input(), batch.Sel))
 	if err != nil {
 		return err
 	}
-	b.asked, b.missing, b.prefix, b.compare = asked, vec.ValidityOf(asked), sorter.ValuePrefixes(asked), vec.Comparer(asked, b.values)
+	b.probeValues, b.missing, b.prefix, b.compare = asked, vec.ValidityOf(asked), sorter.ValuePrefixes(asked), vec.Comparer(asked, b.values)
 	return nil
 }
 
-// search returns the first position between from and to whose value is greater
-// than that of a probe row, or as great if after is not set.
+// search returns the first position in [from, to) whose value is greater than the probe row's
+// value, or greater or equal if after is not set.
 func (b *rangeBound) search(from, to, probe int) int {
 	var prefix uint64
 	if b.prefix != nil {
@@ -117,9 +117,9 @@ func (b *rangeBound) bytes() int64 {
 }
 
 func (b *rangeBound) releaseProbeValues() {
-	if b.asked != nil {
-		b.asked.Release()
-		b.asked = nil
+	if b.probeValues != nil {
+		b.probeValues.Release()
+		b.probeValues = nil
 	}
 }
 

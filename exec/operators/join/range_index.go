@@ -13,26 +13,25 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// rangeIndex finds the build rows of a group that lie within the bounds of a
-// probe row. Those that the lower bound allows are the first ones in its order;
-// among them a tree leads to those that the upper bound allows. So wide and
-// overlapping ranges cost no more than what is found. A row with a NULL in a
-// bound is in no range.
+// A rangeIndex finds the build rows of a group that satisfy the bounds of a probe row. The rows
+// that satisfy the lower bound form a prefix in that bound's order. Within the prefix, a maxTree
+// finds the rows that satisfy the upper bound. The cost is therefore proportional to the number of
+// matches, even for wide and overlapping ranges. A row with a NULL bound never matches.
 type rangeIndex struct {
-	low, high *rangeBound // nil: there is none
+	low, high *rangeBound // either may be nil
 	bounds    []*rangeBound
-	from      []int32 // where each group begins in rows
-	rows      []int32 // group by group, in the order of low, or as they came
-	places    maxTree // of each of rows, in the order of high
+	from      []int32 // start of each group in rows
+	rows      []int32 // sorted by group, then by low or in input order
+	ranks     maxTree // rank of each of rows in the order of high
 	found     []int32
 	marks     []uint64
 }
 
-// indexBytesPerRow is about how many bytes a rangeIndex takes for a row while it is made.
+// indexBytesPerRow is the approximate memory per row needed to build a rangeIndex.
 const indexBytesPerRow = 64
 
-// newRangeIndex returns an index of the build side. It is nil where a bound
-// cannot be computed for some row: that is an error only if the row comes to be compared.
+// newRangeIndex returns an index over the build side. It returns nil if evaluating a bound fails
+// for some row, because that is an error only if the row is actually compared.
 func newRangeIndex(ctx context.Context, env *op.Env, r *dag.JoinRange, probeColumns int, t *buildSide) (*rangeIndex, error) {
 	x := &rangeIndex{}
 	add := func(spec *dag.JoinBound, after bool) (*rangeBound, error) {
@@ -65,7 +64,7 @@ func (x *rangeIndex) sortGroups(ctx context.Context, t *buildSide) error {
 	x.from = make([]int32, len(t.from))
 	x.rows = make([]int32, 0, len(t.order))
 	for g := range len(t.from) - 1 {
-		for _, r := range t.partners(int32(g)) {
+		for _, r := range t.groupRows(int32(g)) {
 			if !slices.ContainsFunc(x.bounds, func(b *rangeBound) bool { return b.null.Null(int(r)) }) {
 				x.rows = append(x.rows, r)
 			}
@@ -91,11 +90,12 @@ func (x *rangeIndex) sortGroups(ctx context.Context, t *buildSide) error {
 	for at, r := range x.rows {
 		list[at] = place[r]
 	}
-	x.places = newMaxTree(list)
+	x.ranks = newMaxTree(list)
 	return nil
 }
 
-// computeProbeBounds computes the bounds of the rows of b that count. It is false where one cannot be. forget must follow.
+// computeProbeBounds evaluates the bounds for the selected rows of b. It returns false if
+// evaluation fails for some row. The caller must call releaseProbeBounds.
 func (x *rangeIndex) computeProbeBounds(b *op.Batch) (bool, error) {
 	for _, bound := range x.bounds {
 		if err := bound.computeProbeValues(b); err != nil {
@@ -108,15 +108,15 @@ func (x *rangeIndex) computeProbeBounds(b *op.Batch) (bool, error) {
 	return true, nil
 }
 
-// releaseProbeBounds releases the bounds that ask has computed.
+// releaseProbeBounds releases the values from computeProbeBounds.
 func (x *rangeIndex) releaseProbeBounds() {
 	for _, b := range x.bounds {
 		b.releaseProbeValues()
 	}
 }
 
-// candidateRange narrows a group to the positions in rows that low allows, and says
-// which place in the order of high is the first that is enough.
+// candidateRange returns the range of positions in rows that satisfy low, and the minimum rank that
+// satisfies high.
 func (x *rangeIndex) candidateRange(group int32, probe int) (from, to int, least int32) {
 	if group == hashtable.NotFound || int(group) >= len(x.from)-1 {
 		return 0, 0, 0
@@ -140,21 +140,21 @@ func (x *rangeIndex) candidateRange(group int32, probe int) (from, to int, least
 	return from, to, least
 }
 
-// hasPartner reports whether a probe row has a partner in a group.
-func (x *rangeIndex) hasPartner(group int32, probe int) bool {
+// hasMatch reports whether a probe row matches any row of a group.
+func (x *rangeIndex) hasMatch(group int32, probe int) bool {
 	from, to, least := x.candidateRange(group, probe)
-	return from < to && (x.high == nil || x.places.nextAtLeast(from, to, least) < to)
+	return from < to && (x.high == nil || x.ranks.nextAtLeast(from, to, least) < to)
 }
 
-// partners are the rows of a group within the bounds of a probe row, in the
-// order in which they came. They are valid until the next call.
-func (x *rangeIndex) partners(group int32, probe int) []int32 {
+// matches returns the rows of a group that match a probe row, in input order. The result is valid
+// until the next call.
+func (x *rangeIndex) matches(group int32, probe int) []int32 {
 	from, to, least := x.candidateRange(group, probe)
 	x.found = x.found[:0]
 	if x.high == nil {
 		x.found = append(x.found, x.rows[from:to]...)
 	} else {
-		for at := x.places.nextAtLeast(from, to, least); at < to; at = x.places.nextAtLeast(at+1, to, least) {
+		for at := x.ranks.nextAtLeast(from, to, least); at < to; at = x.ranks.nextAtLeast(at+1, to, least) {
 			x.found = append(x.found, x.rows[at])
 		}
 	}
@@ -164,7 +164,8 @@ func (x *rangeIndex) partners(group int32, probe int) []int32 {
 	return x.found
 }
 
-// sortFound orders what was found: many rows by marking them, as that takes a look at each word of marks.
+// sortFound sorts x.found. If there are many rows, it uses a bitmap, which costs one pass over the
+// words of marks.
 func (x *rangeIndex) sortFound() {
 	if len(x.found) < 2 {
 		return
@@ -187,12 +188,12 @@ func (x *rangeIndex) sortFound() {
 	}
 }
 
-// bytes is the memory held, with what found and marks may grow to.
+// bytes returns the memory used, including the maximum sizes of found and marks.
 func (x *rangeIndex) bytes() int64 {
 	if x == nil {
 		return 0
 	}
-	n := 4*int64(cap(x.from)+2*cap(x.rows)) + int64(cap(x.rows)/8) + x.places.bytes()
+	n := 4*int64(cap(x.from)+2*cap(x.rows)) + int64(cap(x.rows)/8) + x.ranks.bytes()
 	for _, b := range x.bounds {
 		n += b.bytes()
 	}

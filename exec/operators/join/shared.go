@@ -6,23 +6,24 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// SharedBuild is the build side of a join that all tasks of a stage get whole:
-// those of a process hold it once. One of them makes it; the others leave its
-// rows alone and wait. Closing the maker ends it for all.
+// A SharedBuild is the build side of a broadcast join, shared by all tasks of the stage in one
+// process. One task builds it, and the others discard their build rows and wait. Closing the
+// building task's join frees it for all tasks.
 type SharedBuild struct {
 	ready chan struct{}
 	build buildSide
 }
 
-// NewSharedBuild returns one that is to be made.
+// NewSharedBuild returns an empty SharedBuild.
 func NewSharedBuild() *SharedBuild { return &SharedBuild{ready: make(chan struct{})} }
 
-// ShareBuild has the join hold its build side together with others, before Open. It must have no range and no In.
-func (j *Join) ShareBuild(s *SharedBuild, buildsTable bool) { j.shared, j.makes = s, buildsTable }
+// ShareBuild makes the join use a shared build side. It must be called before Open. The join must
+// not have a range condition or implement IN.
+func (j *Join) ShareBuild(s *SharedBuild, buildsTable bool) { j.shared, j.isBuilder = s, buildsTable }
 
-func (j *Join) usesSharedBuild() bool { return j.shared != nil && !j.makes }
+func (j *Join) usesSharedBuild() bool { return j.shared != nil && !j.isBuilder }
 
-// publishBuild gives the others the build side, which does not change any more.
+// publishBuild makes the finished, immutable build side available to the other tasks.
 func (j *Join) publishBuild() {
 	if j.shared != nil {
 		for _, c := range j.build.columns {
@@ -33,14 +34,14 @@ func (j *Join) publishBuild() {
 	}
 }
 
-// viewForTask returns the build side for another task, with buffers of its own for lookups.
+// viewForTask returns a view of the build side with separate lookup buffers.
 func (t *buildSide) viewForTask() buildSide {
 	out := *t
 	out.table = t.table.View()
 	return out
 }
 
-// waitForBuild waits for the build side.
+// waitForBuild waits until the shared build side is ready.
 func (j *Join) waitForBuild(ctx context.Context) error {
 	select {
 	case <-j.shared.ready:

@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// memoryNeeded is the memory that it takes to find partners: the build rows twice, one column at a time, and the index of their ranges.
+// memoryNeeded returns the memory needed to finish the build side: up to two copies of the rows,
+// plus the range index.
 func (j *Join) memoryNeeded() int64 {
 	n := 2*j.build.bytes() + j.in.table.Bytes()
 	if j.ranges != nil {
@@ -20,13 +21,15 @@ func (j *Join) memoryNeeded() int64 {
 	return n
 }
 
-// canPartition tells whether rows of the join may go to disk: there are keys to divide them by, and the order of the probe rows does not matter.
-// What x IN (…) gives depends on the rows of all parts.
+// canPartition reports whether the join can spill. That requires keys to partition by, and the
+// order of the probe rows must not matter. An IN join cannot spill, because its result depends on
+// the rows of all partitions.
 func (j *Join) canPartition() bool {
 	return j.scattered && len(j.spec.Build) > 0 && !j.spec.In && j.level <= rowstore.MaxLevel
 }
 
-// recordMemory returns no error if the join could have spilled: it then holds little, and others have taken the memory.
+// recordMemory sets the join's memory usage. It ignores an exceeded budget if the join could have
+// spilled, because the join then holds little and other operators are using the memory.
 func (j *Join) recordMemory(bytes int64) error {
 	if err := j.account.Set(bytes); !j.canPartition() {
 		return err
@@ -34,7 +37,8 @@ func (j *Join) recordMemory(bytes int64) error {
 	return nil
 }
 
-// spillIfShort is called after each batch of build rows. Where memory is short, they go to disk. If only their keys are held, those in memory stay there.
+// spillIfShort is called after each build batch, and spills the build rows if memory is short. If
+// the join stores only keys, the keys already in memory stay there.
 func (j *Join) spillIfShort() (err error) {
 	if !j.canPartition() {
 		return j.recordMemory(j.build.bytes() + j.in.table.Bytes())
@@ -42,7 +46,7 @@ func (j *Join) spillIfShort() (err error) {
 	if !rowstore.AccountAndCheckSpill(j.env, j.account, j.memoryNeeded()) {
 		return nil
 	}
-	if j.aside, err = rowstore.NewSides(j.env, j.account, j.level); err != nil {
+	if j.spilled, err = rowstore.NewSides(j.env, j.account, j.level); err != nil {
 		return err
 	}
 	if !j.keepsBuildRows() {
@@ -61,17 +65,17 @@ func (j *Join) spillIfShort() (err error) {
 	return j.account.Set(0)
 }
 
-// spillBuildRows writes build rows to disk, but those whose key is in memory.
+// spillBuildRows spills build rows, except those whose key is already in memory.
 func (j *Join) spillBuildRows(b *op.Batch) error {
 	keys, err := b.DenseColumns(j.env.Alloc, j.spec.Build)
 	if err != nil {
 		return err
 	}
 	defer vec.ReleaseAll(keys)
-	return j.aside.Build.Add(b, keys, j.rowsToSpill(keys, b.Len()))
+	return j.spilled.Build.Add(b, keys, j.rowsToSpill(keys, b.Len()))
 }
 
-// rowsToSpill tells which rows have to go to disk.
+// rowsToSpill returns a function that reports whether a row must be spilled.
 func (j *Join) rowsToSpill(keys []arrow.Array, n int) func(i int) bool {
 	if j.keepsBuildRows() {
 		return func(int) bool { return true }
@@ -81,7 +85,8 @@ func (j *Join) rowsToSpill(keys []arrow.Array, n int) func(i int) bool {
 	return func(i int) bool { return j.groups[i] == hashtable.NotFound }
 }
 
-// spillProbeRows writes probe rows to disk whose partners may be there, and returns the others.
+// spillProbeRows spills the probe rows whose matches may be on disk, and returns the remaining
+// rows.
 func (j *Join) spillProbeRows(b *op.Batch) (*op.Batch, error) {
 	keys, err := b.DenseColumns(j.env.Alloc, j.spec.Probe)
 	if err != nil {
@@ -96,23 +101,23 @@ func (j *Join) spillProbeRows(b *op.Batch) (*op.Batch, error) {
 			known.Sel = append(known.Sel, b.Row(i))
 		}
 	}
-	return &known, j.aside.Probe.Add(b, keys, unmet)
+	return &known, j.spilled.Probe.Add(b, keys, unmet)
 }
 
-// joinSpilled joins the rows on disk, part by part.
+// joinSpilled joins the spilled rows, one partition at a time.
 func (j *Join) joinSpilled(ctx context.Context, out op.Output) error {
 	j.build.close()
 	j.build = buildSide{}
 	j.build.open(j.env)
-	_ = j.account.Set(0) // less than before never fails
+	_ = j.account.Set(0) // shrinking cannot fail
 	to := &op.FlowTracker{Output: out}
 	for i := range rowstore.PartitionCount {
-		if j.aside.Probe.IsEmpty(i) && !j.spec.Kind.KeepsBuild() {
+		if j.spilled.Probe.IsEmpty(i) && !j.spec.Kind.KeepsBuild() {
 			continue
 		}
 		part := New(j.spec, true)
 		part.level = j.level + 1
-		if err := j.aside.Replay(ctx, i, part, to); err != nil || to.Enough {
+		if err := j.spilled.Replay(ctx, i, part, to); err != nil || to.Enough {
 			return err
 		}
 	}

@@ -10,14 +10,13 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// windowAggregate is an aggregate over frames. How it is computed depends on the
-// function and the frames alone, never on what else is in the task, so that
-// rounding does not either.
+// A windowAggregate computes an aggregate over window frames. The algorithm depends only on the
+// function and the frames, never on the task's other rows, so that rounding is deterministic.
 type windowAggregate struct {
 	*windowRows
 	call *expr.AggCall
-	args []arrow.Array // of all rows, in order: AggCall.Inputs
-	mask []bool        // rows that count: FILTER, and DISTINCT where a row is the first of its kind; nil: all
+	args []arrow.Array // AggCall.Inputs for all rows, in window order
+	mask []bool        // rows that pass FILTER and DISTINCT; nil means all
 	*rowFrames
 }
 
@@ -54,7 +53,7 @@ func (r *windowRows) aggregate(it *dag.WindowItem) (arrow.Array, error) {
 	return vec.Take(r.w.env.Alloc, values, f.id)
 }
 
-// resultsOfFrames are the results of the distinct frames.
+// resultsOfFrames returns the result for each distinct frame.
 func (a *windowAggregate) resultsOfFrames() (arrow.Array, error) {
 	plain := !a.call.Distinct && len(a.call.OrderBy) == 0
 	switch fn := a.call.Fn; {
@@ -76,7 +75,8 @@ func (a *windowAggregate) resultsOfFrames() (arrow.Array, error) {
 	return a.aggregateEachFrame()
 }
 
-// isExact reports a sum or mean of whole numbers, whose parts can be taken away again.
+// isExact reports whether the aggregate is an integer or decimal sum or mean, from which values can
+// be subtracted exactly.
 func (a *windowAggregate) isExact() bool {
 	if a.call.Fn != "sum" && a.call.Fn != "avg" {
 		return false
@@ -85,7 +85,7 @@ func (a *windowAggregate) isExact() bool {
 	return k != types.Float64 && k != types.Interval
 }
 
-// startsAtPartition reports that every frame begins where its partition does.
+// startsAtPartition reports whether every frame starts at the start of its partition.
 func (a *windowAggregate) startsAtPartition() bool {
 	for i, from := range a.from {
 		if from != a.parts[a.inPart[i]] {
@@ -95,7 +95,7 @@ func (a *windowAggregate) startsAtPartition() bool {
 	return true
 }
 
-// isIncluded reports whether a row counts.
+// isIncluded reports whether a row contributes to the aggregate.
 func (a *windowAggregate) isIncluded(at int) bool { return a.mask == nil || a.mask[at] }
 
 func (a *windowAggregate) computeFilter() error {
@@ -115,9 +115,9 @@ func (a *windowAggregate) computeFilter() error {
 	return nil
 }
 
-// maskRepeatedValues makes an aggregate of DISTINCT values one of all values, of rows
-// that are the first of their kind in the partition. It holds where frames only
-// grow: a row is in a frame if the first of its kind is.
+// maskRepeatedValues turns a DISTINCT aggregate into a plain aggregate over the first occurrence of
+// each value in the partition. This is valid only for frames that start at the start of the
+// partition, which contain a value exactly if they contain its first occurrence.
 func (a *windowAggregate) maskRepeatedValues() error {
 	kinds, _, err := a.numberDistinctValues()
 	if err != nil {
@@ -127,7 +127,7 @@ func (a *windowAggregate) maskRepeatedValues() error {
 	plain.Distinct = false
 	a.call = &plain
 	mask := make([]bool, a.n)
-	seen := make([]int32, 0, a.n) // of each kind: 1 + the last partition it was met in
+	seen := make([]int32, 0, a.n) // per value: 1 + the last partition that contained it
 	for at, k := range kinds {
 		if !a.isIncluded(at) {
 			continue
@@ -143,7 +143,8 @@ func (a *windowAggregate) maskRepeatedValues() error {
 	return nil
 }
 
-// numberDistinctValues numbers the rows by their arguments: equal rows alike.
+// numberDistinctValues assigns a number to each row, such that rows with equal arguments get the
+// same number.
 func (a *windowAggregate) numberDistinctValues() (of []uint32, n int, err error) {
 	t := hashtable.New(a.w.env.Alloc, nil)
 	defer t.Release()
@@ -152,7 +153,7 @@ func (a *windowAggregate) numberDistinctValues() (of []uint32, n int, err error)
 	return of, t.Len(), err
 }
 
-// counts is count(*) or count(x): the difference of two running counts.
+// counts computes count(*) or count(x) as the difference of two running counts.
 func (a *windowAggregate) counts() arrow.Array {
 	running := a.runningCounts()
 	b := vec.NewFixedBuilder[int64](a.w.env.Alloc, types.INT.Arrow(), len(a.from))
@@ -162,7 +163,7 @@ func (a *windowAggregate) counts() arrow.Array {
 	return b.Finish()
 }
 
-// runningCounts is the number of rows with a value before each row, and in all.
+// runningCounts returns the number of non-NULL rows before each row, followed by the total.
 func (a *windowAggregate) runningCounts() []int32 {
 	var null vec.Validity
 	if len(a.args) > 0 {

@@ -7,10 +7,10 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// maxRowsPerUpdate is how many rows an aggregate gets at once.
+// maxRowsPerUpdate is the maximum number of rows passed to an accumulator in one call.
 const maxRowsPerUpdate = 1 << 16
 
-// frameFeeder gives an aggregate the rows of frames, many at a time.
+// A frameFeeder passes the rows of frames to an accumulator in batches.
 type frameFeeder struct {
 	a      *windowAggregate
 	acc    expr.Accumulator
@@ -18,7 +18,7 @@ type frameFeeder struct {
 	groups []uint32
 }
 
-// add gives the rows from one up to but without another to a group.
+// add adds rows [from, to) to a group.
 func (f *frameFeeder) add(group uint32, from, to int32) error {
 	for at := from; at < to; at++ {
 		if !f.a.isIncluded(int(at)) {
@@ -55,8 +55,8 @@ func (f *frameFeeder) flush() error {
 	return err
 }
 
-// aggregateEachFrame gives each frame's rows to the aggregate, for functions that need to
-// see all of them: what is a row of several frames is read several times.
+// aggregateEachFrame aggregates each frame from scratch, for functions that need to see all rows. A
+// row is read once for every frame that contains it.
 func (a *windowAggregate) aggregateEachFrame() (arrow.Array, error) {
 	var parts []arrow.Array
 	defer func() { vec.ReleaseAll(parts) }()

@@ -6,12 +6,12 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// pickingFunctions are the aggregates whose result is the first argument of one of the rows.
+// pickingFunctions are the aggregates that return their first argument from a single row.
 var pickingFunctions = map[string]bool{
 	"first": true, "last": true, "any_value": true, "min": true, "max": true, "arg_min": true, "arg_max": true,
 }
 
-// pickedValues finds the row of each frame and takes its value.
+// pickedValues picks one row from each frame and returns its value.
 func (a *windowAggregate) pickedValues() (arrow.Array, error) {
 	idx := make([]int32, len(a.from))
 	var err error
@@ -32,9 +32,9 @@ func (a *windowAggregate) pickedValues() (arrow.Array, error) {
 	return vec.Take(a.w.env.Alloc, a.args[0], idx)
 }
 
-// findNearest finds the first or last row of each frame that is wanted.
+// findNearest finds the first or last row of each frame for which wanted is true.
 func (a *windowAggregate) findNearest(idx []int32, wanted func(at int) bool, last bool) {
-	near := make([]int32, a.n) // of each row: itself, or the next one (before or behind) that is wanted
+	near := make([]int32, a.n) // nearest wanted row to each row, in the search direction
 	none := int32(a.n)
 	if last {
 		none = -1
@@ -66,9 +66,9 @@ func (a *windowAggregate) findNearest(idx []int32, wanted func(at int) bool, las
 	}
 }
 
-// findExtremes finds the row of the least or greatest key in each frame, of equal
-// ones the first. As frames never go back, it keeps a queue of the rows that may
-// still become the best: each is better than all behind it.
+// findExtremes finds the row with the minimum or maximum key in each frame. Ties go to the first
+// row. Frames never move backward, so it keeps a monotonic queue of the rows that can still become
+// the extreme.
 func (a *windowAggregate) findExtremes(idx []int32) error {
 	key := a.args[0]
 	if len(a.args) > 1 {

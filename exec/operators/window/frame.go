@@ -8,17 +8,17 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// rowFrames are the rows that each row's functions see: those from lo up to but
-// without hi. Neither goes back from one row to the next.
+// rowFrames holds the frame [lo, hi) of each row. Neither bound decreases from one row to the next.
 type rowFrames struct {
 	lo, hi []int32
-	// Rows with the same frame, one behind the other, share an entry here.
-	id       []int32 // of each row
-	from, to []int32 // of each distinct frame
-	inPart   []int32 // of each distinct frame: its partition
+	// Consecutive rows with the same frame share one entry in the fields below.
+	id       []int32 // index of each row's distinct frame
+	from, to []int32 // bounds of each distinct frame
+	inPart   []int32 // partition of each distinct frame
 }
 
-// framesOf computes a frame for every row, once for all functions that have it.
+// framesOf computes the frame of every row. The result is cached for all functions with the same
+// frame.
 func (r *windowRows) framesOf(f dag.Frame) (*rowFrames, error) {
 	key := frameKey(f)
 	if have := r.known[key]; have != nil {
@@ -47,7 +47,7 @@ func (r *windowRows) framesOf(f dag.Frame) (*rowFrames, error) {
 	return out, r.w.account.Add(int64(cap(out.from)) * 12)
 }
 
-// frameKey tells frames apart.
+// frameKey returns a cache key that identifies a frame specification.
 func frameKey(f dag.Frame) string {
 	key := f.Unit
 	for _, b := range []dag.Bound{f.Start, f.End} {
@@ -59,15 +59,16 @@ func frameKey(f dag.Frame) string {
 	return key
 }
 
-// setCountedEnds are the ends of ROWS and GROUPS.
+// setCountedEnds computes the bounds of ROWS and GROUPS frames.
 func (r *windowRows) setCountedEnds(f dag.Frame, out *rowFrames) {
 	rows := f.Unit == "rows"
 	for at := range r.n {
 		from, to := r.partitionBounds(at)
-		first, last := int(r.peer[from]), int(r.peer[to-1]) // peers of the partition
+		first, last := int(r.peer[from]), int(r.peer[to-1]) // first and last peer group of the partition
 		here := int(r.peer[at])
-		// end is where a frame that reaches k rows or peers on begins, or ends if behind is 1.
-		end := func(b dag.Bound, behind int) int32 {
+		// end returns the position of bound b. after is 0 for the start of a frame and 1 for its
+		// end.
+		end := func(b dag.Bound, after int) int32 {
 			k := int(min(b.Offset, int64(r.n)))
 			switch b.Kind {
 			case dag.UnboundedPreceding:
@@ -80,21 +81,21 @@ func (r *windowRows) setCountedEnds(f dag.Frame, out *rowFrames) {
 				k = 0
 			}
 			if rows {
-				return int32(min(max(at+k+behind, from), to))
+				return int32(min(max(at+k+after, from), to))
 			}
-			return r.peers[min(max(here+k+behind, first), last+1)]
+			return r.peers[min(max(here+k+after, first), last+1)]
 		}
 		out.lo[at], out.hi[at] = end(f.Start, 0), end(f.End, 1)
 	}
 }
 
-// setRangeEnds are the ends of RANGE.
+// setRangeEnds computes the bounds of RANGE frames.
 func (r *windowRows) setRangeEnds(f dag.Frame, out *rowFrames) error {
 	for at := range r.n {
 		from, to := r.partitionBounds(at)
 		out.lo[at], out.hi[at] = int32(from), int32(to)
 		if f.Start.Kind != dag.UnboundedPreceding {
-			out.lo[at] = r.peers[r.peer[at]] // what has a limit goes on from here
+			out.lo[at] = r.peers[r.peer[at]] // adjusted below if the bound has an offset
 		}
 		if f.End.Kind != dag.UnboundedFollowing {
 			out.hi[at] = r.peers[r.peer[at]+1]
@@ -111,9 +112,9 @@ func (r *windowRows) setRangeEnds(f dag.Frame, out *rowFrames) error {
 	return nil
 }
 
-// moveEndsToLimit moves ends to where the key passes the limit of each row: to the first
-// key that is not before it, or, with beyond, to the first behind it. Rows whose
-// key is NULL keep their end, and are reached by no limit.
+// moveEndsToLimit moves each row's bound to the first key that is at or after the row's limit, or
+// strictly after it if beyond is set. Rows with a NULL key keep their bound, and no limit reaches
+// them.
 func (r *windowRows) moveEndsToLimit(column int, beyond bool, ends []int32) error {
 	key := r.w.spec.Order[0]
 	compare := vec.Comparer(r.cols[key.Column], r.cols[column])

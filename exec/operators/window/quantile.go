@@ -11,14 +11,14 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// quantileFunctions are the aggregates that pick values by their rank.
+// quantileFunctions are the aggregates that select values by rank.
 var quantileFunctions = map[string]bool{"median": true, "quantile_cont": true, "quantile_disc": true}
 
-// rankTree is the rows of a frame by rank: a binary indexed tree (Fenwick) over
-// the rows of a partition in order of their values, which counts those inside.
+// A rankTree finds the rows of a frame by rank. It is a Fenwick tree over a partition's rows in
+// value order, and counts the rows that are in the frame.
 type rankTree struct {
-	rows   []int32 // in order of their values
-	count  []int32 // the tree, from 1
+	rows   []int32 // rows in value order
+	count  []int32 // the tree, indexed from 1
 	inside int
 }
 
@@ -26,7 +26,7 @@ func newRanking(rows []int32) *rankTree {
 	return &rankTree{rows: rows, count: make([]int32, len(rows)+1)}
 }
 
-// add puts the row of a rank into the frame, or takes it out with by -1.
+// add adds the row with the given rank to the frame if by is 1, or removes it if by is -1.
 func (k *rankTree) add(rank int32, by int32) {
 	k.inside += int(by)
 	for i := int(rank) + 1; i < len(k.count); i += i & -i {
@@ -34,7 +34,7 @@ func (k *rankTree) add(rank int32, by int32) {
 	}
 }
 
-// rowOfRank is the row with so many of the frame's before it.
+// rowOfRank returns the row with the given 0-based rank within the frame.
 func (k *rankTree) rowOfRank(before int) int32 {
 	pos := 0
 	for step := 1 << 30; step > 0; step >>= 1 {
@@ -47,7 +47,7 @@ func (k *rankTree) rowOfRank(before int) int32 {
 
 // quantilesOfFrames computes median, quantile_cont and quantile_disc.
 func (a *windowAggregate) quantilesOfFrames() (arrow.Array, error) {
-	check, err := expr.NewAccumulator(a.call, a.w.env.Alloc) // refuses what is no part of 1
+	check, err := expr.NewAccumulator(a.call, a.w.env.Alloc) // rejects a fraction outside [0, 1]
 	if err != nil {
 		return nil, err
 	}
@@ -88,13 +88,13 @@ func (a *windowAggregate) quantilesOfFrames() (arrow.Array, error) {
 		case part == 0 || lo == hi:
 			return lo
 		case math.IsInf(lo, 0) || math.IsInf(hi, 0):
-			return float64(lo*(1-part)) + float64(hi*part) // the difference of infinities is no number
+			return float64(lo*(1-part)) + float64(hi*part) // hi-lo could be NaN
 		}
 		return lo + float64((hi-lo)*part)
 	}), nil
 }
 
-// interpolate makes a value between those of two rows for each frame.
+// interpolate computes, for each frame, a value between the values of two rows.
 func interpolate[T vec.FixedWidth](a *windowAggregate, lower, upper []int32, part []float64, mix func(lo, hi T, part float64) T) arrow.Array {
 	values := vec.Values[T](a.args[0])
 	b := vec.NewFixedBuilder[T](a.w.env.Alloc, a.call.T.Arrow(), len(lower))
@@ -113,7 +113,7 @@ func interpolate[T vec.FixedWidth](a *windowAggregate, lower, upper []int32, par
 // eachRankedFrame calls f with the rows of each frame.
 func (a *windowAggregate) eachRankedFrame(f func(frame int, k *rankTree)) error {
 	compare, null := vec.Comparer(a.args[0], a.args[0]), vec.ValidityOf(a.args[0])
-	rank := make([]int32, a.n) // of each row, among those of its partition; -1: it has no value
+	rank := make([]int32, a.n) // rank of each row within its partition; -1 if NULL or excluded
 	var k *rankTree
 	from, to := int32(0), int32(0)
 	for i := range a.from {

@@ -11,8 +11,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// compute returns the results of a function, in the order of the windows. The
-// caller releases them.
+// compute returns the results of a window function, in window order. The caller must release them.
 func (r *windowRows) compute(it *dag.WindowItem) (arrow.Array, error) {
 	if it.Agg != nil {
 		return r.aggregate(it)
@@ -40,7 +39,7 @@ func (r *windowRows) compute(it *dag.WindowItem) (arrow.Array, error) {
 	case "first_value", "last_value", "nth_value":
 		return r.nthValue(it)
 	}
-	return nil, errkind.Internal.Errorf("internal: no window function %q", it.Fn)
+	return nil, errkind.Internal.Errorf("internal: unknown window function %q", it.Fn)
 }
 
 func (r *windowRows) rank(at, from int) int64 { return int64(r.peers[r.peer[at]]) - int64(from) + 1 }
@@ -63,7 +62,7 @@ func (r *windowRows) fractions(f func(at, from, to int) float64) (arrow.Array, e
 	return b.Finish(), nil
 }
 
-// ntile deals a partition into n parts; the first ones get what is left over.
+// ntile divides each partition into n buckets. The first buckets get the remainder.
 func (r *windowRows) ntile(it *dag.WindowItem) (arrow.Array, error) {
 	n, err := r.eval(it.Args[0].Expr)
 	if err != nil {
@@ -80,7 +79,7 @@ func (r *windowRows) ntile(it *dag.WindowItem) (arrow.Array, error) {
 		}
 		if parts[at] < 1 {
 			b.Release()
-			return nil, errors.New("ntile divides into a number of parts of at least 1")
+			return nil, errors.New("argument of ntile must be greater than zero")
 		}
 		from, to := r.partitionBounds(at)
 		size, more := int64(to-from)/parts[at], int64(to-from)%parts[at]
@@ -94,8 +93,8 @@ func (r *windowRows) ntile(it *dag.WindowItem) (arrow.Array, error) {
 	return b.Finish(), nil
 }
 
-// lagOrLead computes lag and lead: the value so many rows before or behind, or the
-// default where the partition ends before.
+// lagOrLead computes lag and lead: the value at the given offset before or after each row, or the
+// default if that is outside the partition.
 func (r *windowRows) lagOrLead(it *dag.WindowItem) (arrow.Array, error) {
 	args := make([]arrow.Array, 0, 4)
 	defer func() { vec.ReleaseAll(args) }()
@@ -128,7 +127,7 @@ func (r *windowRows) lagOrLead(it *dag.WindowItem) (arrow.Array, error) {
 			continue
 		}
 		from, to := r.partitionBounds(at)
-		room := int64(at - from) // rows before, and behind
+		room := int64(at - from) // number of rows before and after this row
 		ahead := int64(to - 1 - at)
 		if it.Fn == "lead" {
 			room, ahead = ahead, room
@@ -146,7 +145,7 @@ func (r *windowRows) lagOrLead(it *dag.WindowItem) (arrow.Array, error) {
 	return vec.Take(r.w.env.Alloc, values, idx)
 }
 
-// nthValue computes the first, last or n-th value of a frame.
+// nthValue computes first_value, last_value and nth_value.
 func (r *windowRows) nthValue(it *dag.WindowItem) (arrow.Array, error) {
 	f, err := r.framesOf(it.Frame)
 	if err != nil {

@@ -15,13 +15,13 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// spilledWindow is the rows of a window on disk, divided by the hash of their partition. Each part is worked on alone, and the results are
-// merged by the position of the rows.
+// A spilledWindow holds a window's rows on disk, partitioned by the hash of their PARTITION BY key.
+// Each spill partition is processed separately, and the results are merged by row position.
 type spilledWindow struct {
 	rows     *rowstore.Partitions
-	spec     dag.Window // of the parts: with a position
-	numbered bool       // the position is a last column that the input does not have
-	next     int64      // position
+	spec     dag.Window // spec for the spill partitions; always has a position
+	numbered bool       // a position column was appended to the input
+	next     int64      // next position to assign
 	results  sorter.Runs
 }
 
@@ -32,15 +32,16 @@ func (a *spilledWindow) close() error {
 	return errors.Join(a.rows.Close(), a.results.Close())
 }
 
-// resultBytesPerRow is what a row takes beside its columns: the sort, partitions, peers and frames.
+// resultBytesPerRow is the per-row overhead for sorting, partitions, peers and frames.
 const resultBytesPerRow = 16 + 7*4
 
-// memoryNeeded is the memory that it takes to compute, with the columns twice, one at a time, and about what the results take.
+// memoryNeeded estimates the memory needed to compute the results: up to two copies of the columns,
+// plus the per-row overhead and the results.
 func (w *Window) memoryNeeded() int64 {
 	return 2*w.buffer.Bytes() + int64(w.buffer.Len())*int64(resultBytesPerRow+8*len(w.spec.Items))
 }
 
-// spillIfShort is called after each batch. Where memory is short, all rows go to disk.
+// spillIfShort is called after each batch. If memory is short, it spills all rows to disk.
 func (w *Window) spillIfShort() error {
 	if len(w.spec.Partition) == 0 || w.level > rowstore.MaxLevel {
 		return w.account.Set(w.buffer.Bytes())
@@ -52,12 +53,12 @@ func (w *Window) spillIfShort() error {
 	if err != nil {
 		return err
 	}
-	w.aside = &spilledWindow{rows: rows, spec: *w.spec}
+	w.spilled = &spilledWindow{rows: rows, spec: *w.spec}
 	if w.spec.Position == nil {
 		last := len(w.buffer.Chunks()[0])
-		w.aside.numbered, w.aside.spec.Position = true, &last
+		w.spilled.numbered, w.spilled.spec.Position = true, &last
 	}
-	w.aside.results = sorter.NewRuns(w.env, w.account, positionKey(&w.aside.spec))
+	w.spilled.results = sorter.NewRuns(w.env, w.account, positionKey(&w.spilled.spec))
 	for _, cols := range w.buffer.Chunks() {
 		if err := w.spillRows(&op.Batch{Cols: cols, Rows: cols[0].Len()}); err != nil {
 			return err
@@ -67,9 +68,8 @@ func (w *Window) spillIfShort() error {
 	return w.account.Set(0)
 }
 
-// spillRows writes rows to disk.
 func (w *Window) spillRows(b *op.Batch) error {
-	a := w.aside
+	a := w.spilled
 	if a.numbered {
 		position := vec.Sequence(w.env.Alloc, a.next, b.Rows)
 		defer position.Release()
@@ -86,9 +86,9 @@ func (w *Window) spillRows(b *op.Batch) error {
 	return a.rows.Add(b, keys, func(int) bool { return true })
 }
 
-// finishSpilled computes the windows part by part, and yields the rows in order.
+// finishSpilled processes one spill partition at a time and emits the rows in order.
 func (w *Window) finishSpilled(ctx context.Context, out op.Output) error {
-	a := w.aside
+	a := w.spilled
 	for i := range rowstore.PartitionCount {
 		if a.rows.IsEmpty(i) {
 			continue
@@ -104,7 +104,7 @@ func (w *Window) finishSpilled(ctx context.Context, out op.Output) error {
 }
 
 func (w *Window) finishPartition(ctx context.Context, i int, put func(*op.Batch) error) (err error) {
-	part := New(&w.aside.spec)
+	part := New(&w.spilled.spec)
 	part.level = w.level + 1
 	turn := turns.Of(ctx)
 	turn.Release()
@@ -119,11 +119,11 @@ func (w *Window) finishPartition(ctx context.Context, i int, put func(*op.Batch)
 	if err := part.Open(ctx, w.env); err != nil {
 		return err
 	}
-	if err := w.aside.rows.EachBatch(i, func(b *op.Batch) (op.Flow, error) { return part.Push(ctx, 0, b, nil) }); err != nil {
+	if err := w.spilled.rows.EachBatch(i, func(b *op.Batch) (op.Flow, error) { return part.Push(ctx, 0, b, nil) }); err != nil {
 		return err
 	}
-	if part.aside != nil {
-		endReload() // its rows are on disk again, and each of its parts is a reload of its own
+	if part.spilled != nil {
+		endReload() // spilled again; each subpartition is a separate reload
 	}
 	return part.Finish(ctx, 0, op.OutputFunc(put))
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// wideSum is a sum of whole numbers of up to 128 bits, in 192: more of them than
-// there can be rows do not overflow it, so that sums can be taken away again.
+// A wideSum is a 192-bit sum of integers of up to 128 bits. It cannot overflow for any possible
+// number of rows, so prefix sums can be subtracted exactly.
 type wideSum struct{ lo, mid, hi uint64 }
 
 func (s wideSum) plus(v decimal128.Num) wideSum {
@@ -34,13 +34,13 @@ func (s wideSum) minus(o wideSum) wideSum {
 	return s
 }
 
-// num is the sum in 128 bits, if it fits.
+// num returns the sum as a 128-bit number and reports whether it fits.
 func (s wideSum) num() (decimal128.Num, bool) {
 	return decimal128.New(int64(s.mid), s.lo), s.hi == uint64(int64(s.mid)>>63)
 }
 
-// wholeNumbers reads a column of INT or DECIMAL.
-func wholeNumbers(a arrow.Array) (func(at int) decimal128.Num, error) {
+// integerReader returns a function that reads an INT or DECIMAL column as 128-bit integers.
+func integerReader(a arrow.Array) (func(at int) decimal128.Num, error) {
 	switch a.DataType().ID() {
 	case arrow.INT64:
 		v := vec.Values[int64](a)
@@ -51,12 +51,12 @@ func wholeNumbers(a arrow.Array) (func(at int) decimal128.Num, error) {
 	case arrow.NULL:
 		return func(int) decimal128.Num { return decimal128.Num{} }, nil
 	}
-	return nil, fmt.Errorf("cannot add up a column of Arrow %s", a.DataType())
+	return nil, fmt.Errorf("cannot sum a column of Arrow type %s", a.DataType())
 }
 
-// exactSums computes sum and avg of whole numbers: the difference of two running sums.
+// exactSums computes sum and avg of integers and decimals as the difference of two running sums.
 func (a *windowAggregate) exactSums() (arrow.Array, error) {
-	value, err := wholeNumbers(a.args[0])
+	value, err := integerReader(a.args[0])
 	if err != nil {
 		return nil, err
 	}
@@ -78,8 +78,8 @@ func (a *windowAggregate) exactSums() (arrow.Array, error) {
 	})
 }
 
-// distinctSums computes count, sum and avg of the distinct values of frames: it
-// knows how often each value is in the frame as that moves on.
+// distinctSums computes count, sum and avg over the distinct values of each frame. It maintains the
+// number of occurrences of each value as the frame slides.
 func (a *windowAggregate) distinctSums() (arrow.Array, error) {
 	kinds, n, err := a.numberDistinctValues()
 	if err != nil {
@@ -88,7 +88,7 @@ func (a *windowAggregate) distinctSums() (arrow.Array, error) {
 	null := vec.ValidityOf(a.args[0])
 	value := func(int) decimal128.Num { return decimal128.Num{} }
 	if a.call.Fn != "count" {
-		if value, err = wholeNumbers(a.args[0]); err != nil {
+		if value, err = integerReader(a.args[0]); err != nil {
 			return nil, err
 		}
 	}
@@ -124,7 +124,7 @@ func (a *windowAggregate) distinctSums() (arrow.Array, error) {
 	return a.resultsOfSums(step)
 }
 
-// resultsOfSums makes results of sum or avg, of the sum and number of each frame's values.
+// resultsOfSums computes sum or avg from the sum and count of each frame's values.
 func (a *windowAggregate) resultsOfSums(of func(frame int) (wideSum, int64)) (arrow.Array, error) {
 	plain := *a.call
 	plain.Distinct = false
@@ -137,7 +137,7 @@ func (a *windowAggregate) resultsOfSums(of func(frame int) (wideSum, int64)) (ar
 		if !ok {
 			sums.Release()
 			counts.Release()
-			return nil, errkind.OutOfRange.Errorf("%s: the sum of a window does not fit 128 bits: CAST the values to FLOAT", a.call.Fn)
+			return nil, errkind.OutOfRange.Errorf("%s: window sum overflows 128 bits; cast the values to FLOAT", a.call.Fn)
 		}
 		sums.Values[i], counts.Values[i] = v, n
 		if n == 0 {
@@ -149,7 +149,7 @@ func (a *windowAggregate) resultsOfSums(of func(frame int) (wideSum, int64)) (ar
 	return a.resultsOfStates(&plain, states[:len(st)])
 }
 
-// resultsOfStates makes results of a state for each frame.
+// resultsOfStates computes the results from one aggregate state per frame.
 func (a *windowAggregate) resultsOfStates(call *expr.AggCall, states []arrow.Array) (arrow.Array, error) {
 	acc, err := expr.NewAccumulator(call, a.w.env.Alloc)
 	if err != nil {
@@ -167,8 +167,8 @@ func (a *windowAggregate) resultsOfStates(call *expr.AggCall, states []arrow.Arr
 	return acc.Result()
 }
 
-// runningSums computes sum and avg of FLOATs over frames that only grow, with
-// the error of each addition kept as the aggregate does (Neumaier).
+// runningSums computes sum and avg of FLOATs over frames that start at the start of the partition.
+// Like the plain aggregate, it uses Neumaier's compensated summation.
 func (a *windowAggregate) runningSums() (arrow.Array, error) {
 	st := a.call.StateTypes()
 	values, null := vec.Values[float64](a.args[0]), vec.ValidityOf(a.args[0])

@@ -7,12 +7,12 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// leafRows is how many rows a leaf of the tree sums up.
+// leafRows is the number of rows in a leaf of the tree.
 const leafRows = 32
 
-// aggregateByTree computes aggregates whose states can be merged. Over each partition lies
-// a tree of states: a leaf is that of 32 rows, a node that of two below it. A
-// frame is some rows at its ends and few nodes between them.
+// aggregateByTree computes aggregates with mergeable states, using a segment tree over each
+// partition. A leaf holds the state of 32 rows, and an inner node merges its two children. A frame
+// consists of a few rows at each end and a few nodes in between.
 func (a *windowAggregate) aggregateByTree() (arrow.Array, error) {
 	acc, err := expr.NewAccumulator(a.call, a.w.env.Alloc)
 	if err != nil {
@@ -31,7 +31,7 @@ func (a *windowAggregate) aggregateByTree() (arrow.Array, error) {
 		vec.ReleaseAll(level.states)
 		_ = a.w.account.Add(-held)
 	}()
-	// What is left of each frame, in nodes of the level at hand.
+	// lo and hi are the remaining range of each frame, in nodes of the current level.
 	lo, hi := make([]int32, len(a.from)), make([]int32, len(a.from))
 	any := false
 	for i := range lo {
@@ -74,8 +74,8 @@ func (a *windowAggregate) aggregateByTree() (arrow.Array, error) {
 	return acc.Result()
 }
 
-// wholeLeaves are the leaves that lie in a frame entirely, counted from the
-// partition's first; none where it is better to read all rows.
+// wholeLeaves returns the range of leaves that lie entirely within a frame, relative to the
+// partition's first leaf. The range is empty if the frame contains no complete leaf.
 func (a *windowAggregate) wholeLeaves(frame int) (lo, hi int32) {
 	base := a.parts[a.inPart[frame]]
 	lo = (a.from[frame] - base + leafRows - 1) / leafRows
@@ -86,7 +86,7 @@ func (a *windowAggregate) wholeLeaves(frame int) (lo, hi int32) {
 	return lo, hi
 }
 
-// addFrameEnds gives the aggregate those rows of the frames that are in no whole leaf.
+// addFrameEnds adds the rows of each frame that are not in a complete leaf to the accumulator.
 func (a *windowAggregate) addFrameEnds(acc expr.Accumulator) error {
 	f := &frameFeeder{a: a, acc: acc}
 	for i := range a.from {
@@ -108,13 +108,14 @@ func (a *windowAggregate) addFrameEnds(acc expr.Accumulator) error {
 	return f.flush()
 }
 
-// treeLevel is the states of all nodes of a height, partition by partition.
+// A treeLevel holds the states of all nodes at one height, ordered by partition.
 type treeLevel struct {
 	states []arrow.Array
-	start  []int32 // of each partition: its first node, and behind the last their number
+	start  []int32 // first node of each partition, then the total node count
 }
 
-// newLeaves sums up the rows, and returns the memory that this takes too.
+// newLeaves computes the leaf level. It also returns the number of bytes that it added to the
+// account.
 func (a *windowAggregate) newLeaves() (*treeLevel, int64, error) {
 	l := &treeLevel{start: make([]int32, len(a.parts))}
 	for p := range len(a.parts) - 1 {
@@ -146,7 +147,7 @@ func (a *windowAggregate) newLeaves() (*treeLevel, int64, error) {
 	return l, held, err
 }
 
-// parentLevel merges the nodes of a level two by two.
+// parentLevel merges the nodes of a level pairwise.
 func (a *windowAggregate) parentLevel(l *treeLevel) (*treeLevel, error) {
 	up := &treeLevel{start: make([]int32, len(l.start))}
 	var groups []uint32
@@ -170,7 +171,7 @@ func (a *windowAggregate) parentLevel(l *treeLevel) (*treeLevel, error) {
 	return up, err
 }
 
-// mergeNodes gives nodes to the frames that are made of them, some at a time.
+// mergeNodes merges nodes into the frames that contain them, in batches.
 func (a *windowAggregate) mergeNodes(acc expr.Accumulator, states []arrow.Array, nodes []int32, groups []uint32) error {
 	for from := 0; from < len(nodes); from += maxRowsPerUpdate {
 		if err := a.checkStopped(0); err != nil {

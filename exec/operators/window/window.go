@@ -1,15 +1,15 @@
-// Package window implements functions with OVER. The operator holds the partitions of its task,
+// Package window implements functions with OVER. The operator buffers the partitions of its task,
 // sorts them once and finds each row's frame.
 //
 // The algorithm (aggregate.go) depends only on the function and the frame, so rounding does not
-// depend on parallelism: differences of running sums where they are exact, a queue for minimum and
-// maximum, a Fenwick tree for quantiles, and otherwise a tree of merged states. list, string_agg,
-// mode and DISTINCT over FLOAT read every row of each sliding frame.
+// depend on parallelism. It uses differences of running sums where they are exact, a queue for
+// minimum and maximum, a Fenwick tree for quantiles, and otherwise a tree of merged states. list,
+// string_agg, mode and DISTINCT over FLOAT read every row of each sliding frame.
 //
 // Partitions are distributed by hash. Each row carries its position in the source, which orders
-// peers and is used to merge the rows back (planner/dag/build_window.go). Event-time windows are
-// not operators: they are planned as arithmetic, UNNEST and, for sessions, window functions
-// (planner/analyze/event_window.go).
+// peers and is used to merge the rows back together (planner/dag/build_window.go). Event-time
+// windows are not operators. They are planned as arithmetic, UNNEST and, for sessions, window
+// functions (planner/analyze/event_window.go).
 package window
 
 import (
@@ -29,15 +29,14 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// Window holds all rows until its input ends, then appends to each what
-// functions make of the rows around it. Rows come out as they came in, or in the
-// order of their position.
+// Window buffers all input rows and then appends the results of the window functions to each row.
+// Rows are emitted in input order, or in the order of their position column if there is one.
 type Window struct {
 	spec    *dag.Window
 	env     *op.Env
 	buffer  rowstore.Buffer
-	aside   *spilledWindow // nil: all rows are in the buffer
-	level   int            // how often the rows were divided before they came here
+	spilled *spilledWindow // nil while all rows are in buffer
+	level   int            // recursion depth of spilling
 	account *op.Account
 }
 
@@ -55,7 +54,7 @@ func (w *Window) Push(_ context.Context, _ int, b *op.Batch, _ op.Output) (op.Fl
 	if b.Len() == 0 {
 		return op.More, nil
 	}
-	if w.aside != nil {
+	if w.spilled != nil {
 		dense, err := b.Compact(w.env.Alloc)
 		if err != nil {
 			return op.Enough, err
@@ -71,7 +70,7 @@ func (w *Window) Push(_ context.Context, _ int, b *op.Batch, _ op.Output) (op.Fl
 
 // Finish implements op.Operator.
 func (w *Window) Finish(ctx context.Context, _ int, out op.Output) error {
-	if w.aside != nil {
+	if w.spilled != nil {
 		return w.finishSpilled(ctx, out)
 	}
 	if err := w.account.Set(w.memoryNeeded()); err != nil && w.buffer.Bytes() > rowstore.MinBytesBeforeSpill(w.env) {
@@ -81,7 +80,7 @@ func (w *Window) Finish(ctx context.Context, _ int, out op.Output) error {
 	if err != nil || cols == nil {
 		return err
 	}
-	_ = w.account.Set(w.buffer.Bytes() + int64(w.buffer.Len())*resultBytesPerRow) // less than before never fails
+	_ = w.account.Set(w.buffer.Bytes() + int64(w.buffer.Len())*resultBytesPerRow) // shrinking cannot fail
 	rows, err := newWindowRows(ctx, w, cols)
 	if err != nil {
 		return err
@@ -101,10 +100,9 @@ func (w *Window) Finish(ctx context.Context, _ int, out op.Output) error {
 	return w.emitResults(ctx, rows, results, out)
 }
 
-// emitResults pushes the rows with their results, which are in the order of the
-// windows.
+// emitResults pushes the rows together with their results, which are in window order.
 func (w *Window) emitResults(ctx context.Context, rows *windowRows, results []arrow.Array, out op.Output) error {
-	rank := make([]int32, rows.n) // of each row: where its results are
+	rank := make([]int32, rows.n) // index of each row's results
 	for at, row := range rows.order {
 		rank[row] = int32(at)
 	}
@@ -144,7 +142,7 @@ func (w *Window) emitResults(ctx context.Context, rows *windowRows, results []ar
 	return nil
 }
 
-// emitBatchWithResults adds results to a batch, which it releases, and hands it on.
+// emitBatchWithResults appends the results to b, pushes it and releases it.
 func (w *Window) emitBatchWithResults(ctx context.Context, b *op.Batch, results []arrow.Array, at []int32, out op.Output) (op.Flow, error) {
 	defer b.Release()
 	for _, r := range results {
@@ -165,27 +163,27 @@ func (w *Window) emitBatchWithResults(ctx context.Context, b *op.Batch, results 
 func (w *Window) Close() error {
 	w.buffer.Release()
 	w.account.Close()
-	err := w.aside.close()
-	w.aside = nil
+	err := w.spilled.close()
+	w.spilled = nil
 	return err
 }
 
-// windowRows is all rows of a task, ordered by partition and within it. What
-// follows counts rows in that order.
+// windowRows holds all rows of a task in window order: by partition, and then by the ORDER BY keys.
+// Except for the values in order, row indexes refer to window order.
 type windowRows struct {
 	ctx   context.Context
 	w     *Window
 	cols  []arrow.Array
 	n     int
-	order []int32 // the rows of cols, in order
-	parts []int32 // where partitions begin, and n
-	peers []int32 // where peers begin, and n; peers are rows of a partition with equal keys
-	part  []int32 // of each row: its partition
-	peer  []int32 // of each row: its peers
+	order []int32 // row indexes into cols, in window order
+	parts []int32 // start of each partition, then n
+	peers []int32 // start of each group of rows with equal keys, then n
+	part  []int32 // partition of each row
+	peer  []int32 // peer group of each row
 	known map[string]*rowFrames
 }
 
-// newWindowRows finds the partitions by their hash, and sorts within each.
+// newWindowRows groups the rows into partitions by hashing, and sorts each partition.
 func newWindowRows(ctx context.Context, w *Window, cols []arrow.Array) (*windowRows, error) {
 	r := &windowRows{ctx: ctx, w: w, cols: cols, n: w.buffer.Len(), known: map[string]*rowFrames{}}
 	groups, err := r.groupByPartition()
@@ -201,7 +199,7 @@ func newWindowRows(ctx context.Context, w *Window, cols []arrow.Array) (*windowR
 			}
 			s.Sort(r.order[r.parts[p]:r.parts[p+1]])
 		}
-		if ctx.Err() != nil { // the last may have stopped half-way
+		if ctx.Err() != nil { // the last sort may have been interrupted
 			return nil, context.Cause(ctx)
 		}
 	}
@@ -219,8 +217,8 @@ func newWindowRows(ctx context.Context, w *Window, cols []arrow.Array) (*windowR
 	return r, nil
 }
 
-// groupByPartition numbers the partitions in the order in which they appear, and puts
-// the rows of each together.
+// groupByPartition numbers the partitions in order of first appearance and groups their rows
+// together.
 func (r *windowRows) groupByPartition() ([]uint32, error) {
 	keys := make([]arrow.Array, len(r.w.spec.Partition))
 	for i, c := range r.w.spec.Partition {
@@ -255,7 +253,7 @@ func positionKey(spec *dag.Window) []dag.SortKey {
 	return []dag.SortKey{{Column: *spec.Position}}
 }
 
-// eval computes an expression over all rows, in order. The caller releases it.
+// eval evaluates an expression over all rows, in window order. The caller must release the result.
 func (r *windowRows) eval(e expr.Expr) (arrow.Array, error) {
 	ev, err := expr.NewEvaluator(e, r.w.env.Alloc, r.w.env.Eval)
 	if err != nil {
@@ -271,7 +269,7 @@ func (r *windowRows) eval(e expr.Expr) (arrow.Array, error) {
 	return vec.Take(r.w.env.Alloc, col, r.order)
 }
 
-// evalAll is eval of several.
+// evalAll calls eval for each expression.
 func (r *windowRows) evalAll(list []expr.Expr) ([]arrow.Array, error) {
 	out := make([]arrow.Array, 0, len(list))
 	for _, e := range list {
@@ -285,7 +283,7 @@ func (r *windowRows) evalAll(list []expr.Expr) ([]arrow.Array, error) {
 	return out, nil
 }
 
-// checkStopped reports, now and then, that the query is to end.
+// checkStopped yields the CPU slot and checks for cancellation once every 65,536 values of at.
 func (r *windowRows) checkStopped(at int) error {
 	if at&0xffff != 0 {
 		return nil
@@ -297,7 +295,7 @@ func (r *windowRows) checkStopped(at int) error {
 	return nil
 }
 
-// partitionBounds are where the partition of a row begins and ends.
+// partitionBounds returns the start and end of a row's partition.
 func (r *windowRows) partitionBounds(at int) (from, to int) {
 	p := r.part[at]
 	return int(r.parts[p]), int(r.parts[p+1])

@@ -27,7 +27,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// quoted is rows of a number and a text in quotes, in every third of which lines end.
+// quoted returns CSV rows with a number and a quoted string. Every third string contains newlines.
 func quoted(rows int) string {
 	var b strings.Builder
 	b.WriteString("n,\"the\ntext\"\n")
@@ -41,7 +41,7 @@ func quoted(rows int) string {
 	return b.String()
 }
 
-// opener opens the same bytes for each part, and counts what each reads.
+// opener opens the same data for each part and counts the bytes that each part reads.
 type opener struct {
 	task.Opener
 	data []byte
@@ -71,7 +71,8 @@ func (*opener) Commit(context.Context) error { return nil }
 
 var stored = types.Schema{{Name: "n", Type: types.INT}, {Name: "the\ntext", Type: types.STRING}}
 
-// scanOf is a scan in so many tasks, whose numbers and lines go to the caller.
+// scanOf returns a graph that scans with the given number of tasks and returns the numbers and line
+// numbers.
 func scanOf(tasks int, kind dag.Kind, middle ...dag.Spec) *dag.Graph {
 	columns := []connect.Column{{Index: 0}, {Index: -1, Pseudo: connect.PseudoLine}}
 	scan := &dag.Stage{ID: 0, Tasks: tasks, Outputs: []dag.Edge{{ID: 0, To: 1, Kind: kind}}}
@@ -85,7 +86,7 @@ func scanOf(tasks int, kind dag.Kind, middle ...dag.Spec) *dag.Graph {
 	return &dag.Graph{Stages: []*dag.Stage{scan, last}, Schema: types.Schema{{Name: "n", Type: types.INT}, {Name: "l", Type: types.INT}}}
 }
 
-// run runs a graph in three parts and gives the numbers and lines that come.
+// run runs a graph in three parts and returns the numbers and line numbers.
 func run(t *testing.T, g *dag.Graph, o *opener, splitBytes int64, enough int) (got [][2]int64, err error) {
 	t.Helper()
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
@@ -106,7 +107,7 @@ func run(t *testing.T, g *dag.Graph, o *opener, splitBytes int64, enough int) (g
 	return got, err
 }
 
-// check holds rows of quoted against what they are.
+// check compares rows with the output of quoted.
 func check(t *testing.T, got [][2]int64, rows int) {
 	t.Helper()
 	slices.SortFunc(got, func(a, b [2]int64) int { return int(a[0] - b[0]) })
@@ -124,7 +125,7 @@ func check(t *testing.T, got [][2]int64, rows int) {
 	}
 }
 
-// TestQuotesInParts: rows with lines in quotes come out right, wherever splits begin, and however they are spread over parts.
+// Quoted newlines are parsed correctly, wherever the splits start and however they are distributed.
 func TestQuotesInParts(t *testing.T) {
 	data := []byte(quoted(300))
 	for _, size := range []int64{1, 7, 16, 100, 1000, 100_000} {
@@ -141,7 +142,7 @@ func TestQuotesInParts(t *testing.T) {
 	}
 }
 
-// TestReadOnce: no part reads what others do, to count in it.
+// No part reads another part's splits just to count them.
 func TestReadOnce(t *testing.T) {
 	const rows, split = 200_000, 64 << 10
 	data := []byte(quoted(rows))
@@ -156,14 +157,15 @@ func TestReadOnce(t *testing.T) {
 		t.Logf("%d bytes of %d", n.Load(), len(data))
 		total += n.Load()
 	}
-	// Of a split some bytes more are read, for its last row, and of the file its head, by each part; the first split is counted by itself.
+	// Allow for overread at the end of each split, the file's head in each part, and a separate
+	// count of the first split.
 	splits := int64(len(data)/split + 1)
 	if most := int64(len(data)) + splits*4200 + split + 3*(300<<10); total > most || len(o.read) != 3 {
 		t.Errorf("%d bytes of %d were read, want %d at most", total, len(data), most)
 	}
 }
 
-// TestEnoughOfQuotes: parts end although some of them, or some of their tasks, want no more rows while others wait for their counts.
+// All parts finish even if some tasks stop early while others are waiting for their counts.
 func TestEnoughOfQuotes(t *testing.T) {
 	data := []byte(quoted(3000))
 	for i := range 30 {
@@ -180,7 +182,7 @@ func TestEnoughOfQuotes(t *testing.T) {
 	}
 }
 
-// TestStrayQuote: the first fault is told, and its line, whichever part comes to which first.
+// The first error and its line are reported, regardless of which part finds an error first.
 func TestStrayQuote(t *testing.T) {
 	data := quoted(3000)
 	at := strings.Index(data, "\n2000,") + len("\n2000,\"it")

@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// OnDisk runs a graph whose operators keep as much as they can on disk.
+// OnDisk runs a graph whose operators spill as much as possible.
 func OnDisk(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
 	own, env := *rt, *rt.Env
 	env.SpillAt, own.Env = 1, &env

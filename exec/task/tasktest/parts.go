@@ -1,4 +1,5 @@
-// Package tasktest runs graphs for tests as a cluster would: cut into parts that are connected only by their links.
+// Package tasktest runs graphs in tests the way a cluster would, split into parts that communicate
+// only through links.
 package tasktest
 
 import (
@@ -17,8 +18,8 @@ import (
 	"github.com/rainsql/rainsql/planner/dag"
 )
 
-// InParts runs graphs as task.RunGraph does, in n parts within this process. It does not add up the measurements of operators: a graph with these runs
-// as a whole.
+// InParts returns a function that runs a graph like task.RunGraph, but in n parts within this
+// process. It cannot combine operator measurements, so a measured graph runs as a single part.
 func InParts(n int) func(context.Context, *dag.Graph, *task.Runtime, *task.Stats) (*task.Report, error) {
 	return func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
 		if rt.Measure {
@@ -28,16 +29,16 @@ func InParts(n int) func(context.Context, *dag.Graph, *task.Runtime, *task.Stats
 	}
 }
 
-// partitionedRun is a graph in parts.
+// A partitionedRun is a graph that runs in several parts.
 type partitionedRun struct {
-	ctx    context.Context // of the query
+	ctx    context.Context // the query's context
 	fail   context.CancelCauseFunc
-	base   []int // by stage: the part of its first task; the others follow in turn
+	base   []int // part of each stage's first task; the rest are round-robin
 	n      int
 	parts  []*task.Running
-	ready  chan struct{} // closed once all parts are there
+	ready  chan struct{} // closed once all parts have started
 	splits map[[2]int]*task.SplitCoordinator
-	types  map[int][]types.Type // of the columns, by edge
+	types  map[int][]types.Type // column types, by edge
 	mem    memory.Allocator
 	wires  sync.WaitGroup
 }
@@ -81,7 +82,7 @@ func run(outer context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stat
 	return rt.Opener.Commit(outer)
 }
 
-// runParts runs all parts to their ends; the first error ends the others.
+// runParts runs all parts to completion. The first error stops the others.
 func (c *partitionedRun) runParts() error {
 	var work sync.WaitGroup
 	for _, p := range c.parts {
@@ -98,7 +99,8 @@ func (c *partitionedRun) runParts() error {
 	return err
 }
 
-// assignStages gives each stage the part of its first task. Stages joined by a forward edge have the same.
+// assignStages chooses the part for each stage's first task. Stages connected by a forward edge get
+// the same part.
 func assignStages(g *dag.Graph) []int {
 	base := make([]int, len(g.Stages))
 	for i := range base {
@@ -136,7 +138,7 @@ func (c *partitionedRun) part(k int) task.Part {
 	}
 }
 
-// splitsInRuns takes several splits at once, as a process does that has to ask another server.
+// splitsInRuns claims several splits at a time, like a process with a remote coordinator.
 type splitsInRuns struct{ *task.SplitCoordinator }
 
 // Take implements task.Splits.
@@ -151,17 +153,17 @@ func (r splitsInRuns) Take(ctx context.Context, maxSplits int) (all task.TakenSp
 	return all, nil
 }
 
-// partLink is a way between two parts.
+// A partLink connects a producer in one part to a consumer in another.
 type partLink struct {
 	c      *partitionedRun
 	types  []types.Type
-	way    chan exchange.Message // closed: the producer is done
+	way    chan exchange.Message // closed when the producer is done
 	credit chan struct{}
-	inlet  *exchange.Inlet // once there
+	inlet  *exchange.Inlet // valid once the there channel is closed
 	there  chan struct{}
 }
 
-// maxCredit is more than any edge gives.
+// maxCredit exceeds the credit of any edge.
 const maxCredit = 100
 
 func (c *partitionedRun) newLink(edge, producer, consumer int) exchange.RemoteOutput {
@@ -182,7 +184,7 @@ func (c *partitionedRun) newLink(edge, producer, consumer int) exchange.RemoteOu
 			}
 		}
 		if w.inlet == nil {
-			c.fail(errors.New("nobody has the consumer"))
+			c.fail(errors.New("no part has the consumer"))
 			return
 		}
 		close(w.there)
@@ -191,7 +193,7 @@ func (c *partitionedRun) newLink(edge, producer, consumer int) exchange.RemoteOu
 	return w
 }
 
-// forwardMessages passes on the messages of a producer, until it is done.
+// forwardMessages forwards a producer's messages until the producer is done.
 func (w *partLink) forwardMessages() {
 	enc, err := frame.NewEncoder(w.c.mem, w.types)
 	dec, err2 := frame.NewDecoder(w.c.mem, w.types)
@@ -225,7 +227,8 @@ func (w *partLink) forwardMessages() {
 	}
 }
 
-// encodeAndDecode encodes a message and decodes it again. It keeps the origin of the rows, which frames do not have.
+// encodeAndDecode round-trips a message through a frame. It preserves the origin of the rows, which
+// frames do not carry.
 func (w *partLink) encodeAndDecode(m exchange.Message, enc *frame.Encoder, dec *frame.Decoder) (exchange.Message, error) {
 	if m.Batch == nil {
 		return m, nil
@@ -247,7 +250,8 @@ func (w *partLink) encodeAndDecode(m exchange.Message, enc *frame.Encoder, dec *
 	return exchange.Message{Batch: b, Split: m.Split}, nil
 }
 
-// releaseMessages releases the messages on the way, until the producer is done, as it is at the latest when its part is closed.
+// releaseMessages discards messages until the producer is done, which happens at the latest when
+// its part is closed.
 func (w *partLink) releaseMessages() {
 	for m := range w.way {
 		m.Release()
@@ -264,7 +268,7 @@ func (w *partLink) Send(ctx context.Context, m exchange.Message) (op.Flow, error
 	}
 	select {
 	case <-w.credit:
-		w.way <- m // has room for all credit
+		w.way <- m // never blocks: the capacity covers the credit
 		return op.More, nil
 	case <-w.inlet.Stopped():
 		m.Release()
@@ -293,7 +297,7 @@ func (w *partLink) Stopped() bool {
 // Done implements exchange.RemoteOutput.
 func (w *partLink) Done() { close(w.way) }
 
-// openerWithoutCommit leaves the commit after all sinks to the code that runs the parts.
+// openerWithoutCommit defers the final commit to the code that runs the parts.
 type openerWithoutCommit struct{ task.Opener }
 
 func (openerWithoutCommit) Commit(context.Context) error { return nil }
