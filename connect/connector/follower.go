@@ -11,38 +11,39 @@ import (
 
 // Followable is a Connector whose tables can be read with FOLLOW.
 type Followable interface {
-	// Follow starts to look for new rows. It runs in the process that drives the stream.
+	// Follow starts watching for new rows. It runs in the process that drives the stream.
 	Follow(ctx context.Context, r FollowRequest) (Follower, error)
 }
 
-// Position is how far a table has been read, as JSON. Checkpoints store it, so later versions of
-// the connector must be able to read it.
+// A Position records how far a table has been read, encoded as JSON. Positions are stored in
+// checkpoints, so later versions of the connector must be able to decode them.
 type Position = json.RawMessage
 
-// FollowRequest specifies what to follow, and from where.
+// A FollowRequest specifies the table to follow and the position to start from.
 type FollowRequest struct {
 	Path    string
-	Table   Table    // from Describe
-	From    Position // of the checkpoint; nil if the stream starts
+	Table   Table    // the result of Describe
+	From    Position // position from the checkpoint; nil for a new stream
 	FromEnd bool     // skip the rows that exist now; never set together with From
-	// Checkpointed means that Advance and Position are called before an epoch reads its splits.
+	// Checkpointed indicates that Advance and Position are called before an epoch reads its splits.
 	Checkpointed bool
 	Notice       func(string) // shows a warning to the user
 }
 
 // Follower finds the rows that are added to a table. Its methods are not called concurrently.
 type Follower interface {
-	// Next returns splits with the rows after the position, without waiting and without moving the
-	// position. It returns io.EOF if no more rows will ever come.
+	// Next returns splits that cover the rows after the current position. It does not block or move
+	// the position. It returns io.EOF if the table will never have more rows.
 	Next(ctx context.Context) ([]connect.TableSplit, error)
-	// Advance moves the position past the splits of the latest Next. It must not acknowledge them to
-	// the system: the epoch can still fail, and the stream then restarts from its last checkpoint.
+	// Advance moves the position past the splits returned by the last call to Next. It must not
+	// acknowledge them to the source system, because the epoch can still fail and the stream then
+	// restarts from its last checkpoint.
 	Advance()
-	// Position returns the position, for FollowRequest.From.
+	// Position returns the current position, for use as FollowRequest.From.
 	Position() (Position, error)
-	// Wait blocks until Next may find rows, or ctx ends.
+	// Wait blocks until Next is likely to find rows or ctx is done.
 	Wait(ctx context.Context) error
-	// Lag returns the number of unread bytes and of active partitions, as far as they are known.
+	// Lag returns the number of unread bytes and the number of active partitions, where known.
 	Lag() (bytes int64, partitions int)
 	Close() error
 }
@@ -52,14 +53,15 @@ type StreamDescriber interface {
 	DescribeStream(ctx context.Context, path string, o connect.Options, earlier Resumed) (*Table, error)
 }
 
-// Resumed is what a checkpoint records about a table. It is zero if the stream starts.
+// Resumed holds a checkpoint's information about a table. It is zero for a new stream.
 type Resumed struct {
 	Columns types.Schema
 	Reading *connect.Reading
-	Edited  bool // the query has changed since, and so may its options
+	Edited  bool // the query, and possibly its options, changed after the checkpoint
 }
 
-// Pinner is a Follower that passes the current splits to Open by itself, not in Options.Splits.
+// A Pinner is a Follower that passes the current splits to Open directly instead of through
+// Options.Splits.
 type Pinner interface {
 	// Pin is called each time an epoch is planned.
 	Pin()
@@ -67,12 +69,13 @@ type Pinner interface {
 
 // Drainer is a Follower that holds back incomplete rows.
 type Drainer interface {
-	// Drain makes Next return those rows too. It reports whether Next should be called again.
+	// Drain makes Next also return incomplete rows. It reports whether Next should be called again.
 	Drain() bool
 }
 
-// ResumeColumns returns the columns of a stream whose query was edited: the earlier ones, with the
-// types of the columns that the options now declare. If one of them is gone, it returns now.
+// ResumeColumns returns the schema of a stream whose query was edited. It keeps the earlier
+// columns, and takes the types of the explicitly declared (given) columns from now. If an earlier
+// column no longer exists, it returns now unchanged.
 func ResumeColumns(earlier, now, given types.Schema) types.Schema {
 	if earlier == nil {
 		return now

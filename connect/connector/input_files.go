@@ -9,27 +9,27 @@ import (
 // files, each up to its size, so all tasks read the same bytes even if the files change. A file
 // that several paths match is the same slice for all of them.
 type Input struct {
-	Path  string      `json:"path"`  // as the scan has it
-	Files []InputFile `json:"files"` // in the order of their rows
+	Path  string      `json:"path"`  // the path as written in the scan
+	Files []InputFile `json:"files"` // in row order
 
-	// Looks has what planning learned about each file, so that workers need not open all files before
-	// they read the first. It may be nil.
+	// Looks holds the metadata that planning collected for each file, so that workers can start
+	// reading without opening every file first. It may be nil.
 	Looks []*multi.FileMetadata `json:"looks,omitempty"`
 }
 
-// InputFile is one version of a file, or the slice of it that starts with the row at From. Formats
-// whose rows depend on earlier bytes, such as Parquet, have no slices.
+// An InputFile is one version of a file, or the slice of it that starts with the row at offset
+// From. Formats whose rows depend on earlier bytes, such as Parquet, cannot be sliced.
 type InputFile struct {
 	Name       string `json:"name"`
 	ID         uint64 `json:"id"`
-	Generation uint64 `json:"generation"` // within one, bytes are only appended
-	Size       int64  `json:"size"`       // bytes, from the beginning of the file
+	Generation uint64 `json:"generation"` // a file is append-only within a generation
+	Size       int64  `json:"size"`       // size in bytes, measured from the start of the file
 	From       int64  `json:"from,omitempty"`
-	Lines      int64  `json:"lines,omitempty"`   // before From; 0: counted on demand
-	Left       bool   `json:"left,omitempty"`    // it has been replaced or removed since
-	Version    string `json:"version,omitempty"` // replaces ID and Generation: see Capabilities.Versioned
+	Lines      int64  `json:"lines,omitempty"`   // number of lines before From; if 0, counted on demand
+	Left       bool   `json:"left,omitempty"`    // the file has since been replaced or removed
+	Version    string `json:"version,omitempty"` // used instead of ID and Generation; see Capabilities.Versioned
 }
 
-// ErrChanged is found by errors.Is if the rows that a query was planned for are no longer there.
-// The engine then plans the query again.
+// ErrChanged indicates that the rows a query was planned for no longer exist. The engine then
+// replans the query. Test for it with errors.Is.
 var ErrChanged = errkind.Conflict.New("a file was replaced or removed after the query was planned")

@@ -16,12 +16,14 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// ReadFunc yields the rows of a split in batches of at most scan.BatchRows, allocated from
-// scan.Alloc. A batch has all columns of the table, and belongs to the consumer once it is yielded.
+// A ReadFunc yields the rows of a split in batches of at most scan.BatchRows rows, allocated from
+// scan.Alloc. Each batch contains all columns of the table and is owned by the consumer once
+// yielded.
 type ReadFunc func(ctx context.Context, split connect.TableSplit, scan connect.Scan) iter.Seq2[*connect.Batch, error]
 
-// NewSource returns a source for Connector.Open. It selects the columns that a scan needs and adds
-// the pseudo-columns: _file is the split's partition, and the others are NULL.
+// NewSource returns a source for Connector.Open. The source selects the columns that a scan needs
+// and adds the pseudo-columns. _file is the split's partition, and the other pseudo-columns are
+// NULL.
 func NewSource(schema types.Schema, splits []connect.TableSplit, read ReadFunc) connect.Source {
 	return &source{schema, splits, read}
 }
@@ -68,13 +70,13 @@ func (r *reader) Next() (*connect.Batch, error) {
 		defer all.Release()
 	}
 	switch {
-	case r.ctx.Err() != nil: // a ReadFunc that stops on cancellation has not reached the end
+	case r.ctx.Err() != nil: // don't mistake a canceled ReadFunc for the end of the split
 		return nil, context.Cause(r.ctx)
 	case !ok:
 		r.stats.Bytes = r.split.Length
 		return nil, io.EOF
 	case all.Rows > vec.MaxBatchRows:
-		return nil, errkind.Internal.Errorf("internal: %s yields a batch of %d rows", r.split.File, all.Rows)
+		return nil, errkind.Internal.Errorf("internal: %s returned an oversized batch of %d rows", r.split.File, all.Rows)
 	}
 	b := &connect.Batch{Rows: all.Rows, Columns: make([]arrow.Array, len(r.scan.Columns))}
 	for i, c := range r.scan.Columns {

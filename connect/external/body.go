@@ -7,7 +7,8 @@ import (
 	"io"
 )
 
-// fill reads the bytes of a file from off on into b. If a response ends early, it requests the rest.
+// fill fills b with the file's bytes starting at off. If a response ends early, it requests the
+// rest.
 func (f *File) fill(ctx context.Context, b []byte, off int64) error {
 	for len(b) > 0 {
 		err := Retry(ctx, func() (bool, error) {
@@ -15,12 +16,12 @@ func (f *File) fill(ctx context.Context, b []byte, off int64) error {
 			if err != nil {
 				return false, err
 			}
-			defer body.Close() //nolint:errcheck // it was only read
+			defer body.Close() //nolint:errcheck // read-only
 			n, err := io.ReadFull(body, b)
 			if b, off = b[n:], off+int64(n); n > 0 {
-				return true, nil // without a pause: servers may limit the length of every range
+				return true, nil // don't back off, since servers may cap the length of a range
 			}
-			return false, brokenAnswer(err)
+			return false, truncatedResponse(err)
 		})
 		if err != nil {
 			return err
@@ -29,16 +30,16 @@ func (f *File) fill(ctx context.Context, b []byte, off int64) error {
 	return nil
 }
 
-// brokenAnswer is the error of an answer that ended too early.
-func brokenAnswer(err error) error {
+// truncatedResponse returns the error for a response that ended prematurely.
+func truncatedResponse(err error) error {
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
 	}
-	return &TemporaryError{Err: fmt.Errorf("the answer broke off: %w", err)}
+	return &TemporaryError{Err: fmt.Errorf("the response was interrupted: %w", err)}
 }
 
-// bodyReader reads a file that comes in one piece, from its beginning. Where the answer breaks off, the file is asked for anew,
-// and what was read of it is passed over, as long as it is still the same version.
+// A bodyReader reads a file sequentially from a single response. If the response is interrupted and
+// the file's version is unchanged, it requests the file again and skips the bytes already read.
 type bodyReader struct {
 	ctx  context.Context
 	file *File
@@ -71,31 +72,31 @@ func (r *bodyReader) Read(p []byte) (n int, err error) {
 		}
 		_ = r.body.Close()
 		r.body = nil
-		return false, brokenAnswer(err)
+		return false, truncatedResponse(err)
 	})
 	if n > 0 {
-		err = nil // it comes again with the next call
+		err = nil // the next call will hit the error again
 	}
 	return n, err
 }
 
-// reopen asks for the file anew, and passes over what was read.
+// reopen requests the file again and skips the bytes already read.
 func (r *bodyReader) reopen() error {
 	if r.off > 0 && r.file.Version == "" {
-		return errors.New("the answer broke off, and the server neither sends parts of a file nor says whether it has changed")
+		return errors.New("the response was interrupted and cannot be resumed, because the server supports neither range requests nor change detection")
 	}
 	body, err := r.file.Fetch(r.ctx, 0, -1)
 	if err != nil {
 		return err
 	}
 	if _, err := io.CopyN(io.Discard, body, r.off); err != nil {
-		return errors.Join(brokenAnswer(err), body.Close())
+		return errors.Join(truncatedResponse(err), body.Close())
 	}
 	r.body = body
 	return nil
 }
 
-// Close ends the answer.
+// Close closes the response body.
 func (r *bodyReader) Close() error {
 	if r.body == nil {
 		return nil

@@ -5,14 +5,15 @@ import (
 	"github.com/rainsql/rainsql/internal/lru"
 )
 
-// DefaultCacheBytes is how much of the files that a process has read stays in memory.
+// DefaultCacheBytes is the default size of the in-memory cache of downloaded data.
 const DefaultCacheBytes = 128 << 20
 
-// Cache keeps pieces of files for the next query that reads them, by version. Safe for concurrent use.
-type Cache struct{ lru *lru.Cache[pieceKey, []byte] }
+// A Cache holds chunks of downloaded files, keyed by version, for reuse by later queries. It is
+// safe for concurrent use.
+type Cache struct{ lru *lru.Cache[chunkKey, []byte] }
 
-// pieceKey is a part of one version of a file.
-type pieceKey struct {
+// A chunkKey identifies a byte range in one version of a file.
+type chunkKey struct {
 	address, version string
 	off, size        int64
 }
@@ -21,10 +22,10 @@ type pieceKey struct {
 func NewCache() *Cache { return NewCacheOfSize(DefaultCacheBytes) }
 
 // NewCacheOfSize returns an empty cache that holds up to maxBytes.
-func NewCacheOfSize(maxBytes int) *Cache { return &Cache{lru.New[pieceKey, []byte](int64(maxBytes))} }
+func NewCacheOfSize(maxBytes int) *Cache { return &Cache{lru.New[chunkKey, []byte](int64(maxBytes))} }
 
-// find returns a piece, whose bytes stay as they are; nil: it is not there.
-func (c *Cache) find(key pieceKey) []byte {
+// find returns the cached chunk, or nil on a miss. The caller must not modify the chunk.
+func (c *Cache) find(key chunkKey) []byte {
 	if c == nil || !connect.IsExactVersion(key.version) {
 		return nil
 	}
@@ -32,8 +33,8 @@ func (c *Cache) find(key pieceKey) []byte {
 	return data
 }
 
-// add takes over a piece.
-func (c *Cache) add(key pieceKey, data []byte) {
+// add inserts a chunk into the cache, taking ownership of data.
+func (c *Cache) add(key chunkKey, data []byte) {
 	if c == nil || !connect.IsExactVersion(key.version) {
 		return
 	}

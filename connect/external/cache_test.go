@@ -7,14 +7,15 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// TestCache keeps the pieces that were used last, up to a bound, and only those of versions that no other content has.
+// TestCache checks that the cache evicts the least recently used chunks and stores only exact
+// versions.
 func TestCache(t *testing.T) {
 	const size = 16 << 20
 	data, c := make([]byte, size), NewCache()
-	key := func(i int) pieceKey { return pieceKey{fmt.Sprint("a", i), "v", 0, size} }
+	key := func(i int) chunkKey { return chunkKey{fmt.Sprint("a", i), "v", 0, size} }
 	for i := range DefaultCacheBytes/size + 2 {
 		c.add(key(i), data)
-		c.add(key(i), data) // which is there
+		c.add(key(i), data) // duplicate add
 		if c.find(key(0)) == nil {
 			t.Errorf("the first piece, which is used each time, is gone behind %d", i)
 		}
@@ -28,7 +29,7 @@ func TestCache(t *testing.T) {
 		t.Errorf("%d MB are kept", c.lru.Cost()>>20)
 	}
 	for _, version := range []string{"", connect.InexactVersion + "x"} {
-		other := pieceKey{"b", version, 0, 1}
+		other := chunkKey{"b", version, 0, 1}
 		if c.add(other, data[:1]); c.find(other) != nil {
 			t.Errorf("a piece of version %q is kept", version)
 		}

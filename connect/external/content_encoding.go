@@ -17,11 +17,12 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// maxEncodings bounds the decoders, and so the memory, that one response can demand.
+// maxEncodings limits the number of decoders, and thus the memory, that one response can require.
 const maxEncodings = 2
 
-// encodingsOf returns the compressions in Content-Encoding, in the order in which they were applied.
-// It skips other values, since uploaders store anything there, such as UTF-8 or aws-chunked.
+// encodingsOf returns the compression methods listed in Content-Encoding, in the order they were
+// applied. It ignores other values, because uploaders often store unrelated ones, such as UTF-8 or
+// aws-chunked.
 func encodingsOf(h http.Header) (list []string) {
 	for name := range strings.SplitSeq(strings.ToLower(strings.Join(h.Values("Content-Encoding"), ",")), ",") {
 		switch name = strings.TrimPrefix(strings.TrimSpace(name), "x-"); name {
@@ -32,8 +33,8 @@ func encodingsOf(h http.Header) (list []string) {
 	return list
 }
 
-// decodingReader removes the Content-Encoding of a body. It starts on the first Read, because
-// decoders read a header when they are created.
+// A decodingReader decodes a body according to its Content-Encoding. It creates its decoders on the
+// first Read, because creating a decoder reads a header.
 type decodingReader struct {
 	r         io.Reader
 	encodings []string
@@ -82,7 +83,7 @@ func newDecoder(r *bufio.Reader, encoding string) (io.Reader, error) {
 		return flate.NewReader(r), nil
 	}
 	kind := compress.Detect(head)
-	if kind == "" { // mislabelled, or already decoded by a proxy
+	if kind == "" { // mislabeled, or already decoded by a proxy
 		return r, nil
 	}
 	if err := compress.ClaimWindow(kind, head); err != nil {

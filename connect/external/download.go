@@ -12,24 +12,25 @@ import (
 // maxDownloadBytes bounds the temporary file, because a small encoded body can expand without limit.
 const maxDownloadBytes = 64 << 30
 
-// Download implements formats.streamedInput: the file comes whole, into a temporary file, which is removed when the input is closed.
+// Download implements formats.streamedInput. It downloads the entire file to a temporary file,
+// which is removed when the input is closed.
 func (in *streamInput) Download() (scan.Input, error) {
 	f, err := os.CreateTemp("", "rainsql-*")
 	if err != nil {
 		return nil, err
 	}
-	d := &downloadedInput{File: f, removed: os.Remove(f.Name()) == nil} // where the system can remove an open file, none is left by a killed process
+	d := &downloadedInput{File: f, removed: os.Remove(f.Name()) == nil} // unlink now if the OS allows it, so a crash leaves no file behind
 	d.size, err = io.Copy(f, io.NewSectionReader(forgetfulReader{in.BufferedStream}, 0, maxDownloadBytes+1))
 	if d.size > maxDownloadBytes {
-		err = fmt.Errorf("it is larger than %d GB; download it first", maxDownloadBytes>>30)
+		err = fmt.Errorf("the file is larger than %d GB; download it first", maxDownloadBytes>>30)
 	}
 	if err = errors.Join(err, in.Close()); err != nil {
-		return nil, errors.Join(fmt.Errorf("loading it whole, as its server sends no parts: %w", err), d.Close())
+		return nil, errors.Join(fmt.Errorf("downloading the entire file because the server does not support range requests: %w", err), d.Close())
 	}
 	return d, nil
 }
 
-// forgetfulReader reads a stream once, from its beginning to its end.
+// A forgetfulReader reads a stream once, discarding buffered data as it goes.
 type forgetfulReader struct{ *scan.BufferedStream }
 
 // ReadAt implements io.ReaderAt.
@@ -39,7 +40,7 @@ func (r forgetfulReader) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// downloadedInput is a file that was loaded whole.
+// A downloadedInput is a temporary local copy of a remote file.
 type downloadedInput struct {
 	*os.File
 	size    int64
@@ -49,7 +50,7 @@ type downloadedInput struct {
 // Size implements scan.Input.
 func (d *downloadedInput) Size() int64 { return d.size }
 
-// Forget implements scan.Input: any part can be read again.
+// Forget implements scan.Input. It does nothing, because the file supports random access.
 func (*downloadedInput) Forget(int64) {}
 
 // Close removes the file.

@@ -1,8 +1,9 @@
-// Package external is what systems outside of this machine and its cluster have in common, such as web servers and object
-// stores: their files are read in ranges, many at once, and a read that broke goes on where it ended.
+// Package external contains the code shared by remote storage systems, such as web servers and
+// object stores. It reads files with concurrent range requests and resumes interrupted reads.
 //
-// A system has a package of its own with a System in it, and a line in connect/registry. It opens, lists and writes
-// files; this package repeats what failed for a while, reads ahead, and keeps secrets out of messages.
+// Each storage system has its own package, which defines a [System] and is listed in
+// connect/registry. That package opens, lists and writes files. This package retries temporary
+// failures, reads ahead, and keeps secrets out of messages.
 package external
 
 import (
@@ -16,54 +17,60 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// System describes the systems that addresses of some schemes lead to.
+// A System describes a kind of remote storage and the URL schemes that refer to it.
 type System struct {
-	Schemes  []string // such as "https"
-	Example  string   // an address, for help and messages
-	CanWrite bool     // files can be written there
-	CanList  bool     // patterns find files, and FOLLOW finds new ones
-	// New returns a client, which reaches nothing before it is asked to.
+	Schemes  []string // URL schemes, such as "https"
+	Example  string   // sample URL for help text and messages
+	CanWrite bool     // supports writing files
+	CanList  bool     // supports listing, which globs and FOLLOW require
+	// New returns a client. The client makes no connections until it is used.
 	New func(Access) Client
 }
 
-// Access says what a client may reach, and with what secrets.
+// Access specifies what a client may connect to and which credentials it uses.
 type Access struct {
-	// CheckAddress refuses an address that a query names, or that an answer leads to; nil: all are allowed.
+	// CheckAddress returns an error if a URL from a query or a redirect is not allowed. If nil, all
+	// URLs are allowed.
 	CheckAddress func(address string) error
-	// CheckIP refuses an IP address before a connection is made; nil: all are allowed.
+	// CheckIP is called before connecting and returns an error if the IP address is not allowed. If
+	// nil, all addresses are allowed.
 	CheckIP func(netip.Addr) error
-	// Getenv returns the settings and secrets of the process, which are named as the users of each system know them.
+	// Getenv looks up a setting or secret by the environment variable name that is conventional for
+	// the storage system.
 	Getenv func(name string) string
-	// RootCAs are the trusted certificate authorities; nil: those of the system.
+	// RootCAs holds the trusted certificate authorities. If nil, the system roots are used.
 	RootCAs *x509.CertPool
-	// CacheBytes is the size of the cache of downloaded data; 0: DefaultCacheBytes.
+	// CacheBytes is the size of the cache of downloaded data. If zero, DefaultCacheBytes is used.
 	CacheBytes int
 }
 
-// HeadBytes is how much the first request for a file asks for: enough for a small one, and for a look at the first rows of others.
+// HeadBytes is the size of the first range requested from a file. It is enough to hold a small
+// file, or to sample the first rows of a larger one.
 const HeadBytes = 64 << 10
 
-// Client reaches the files of a system. It is safe for concurrent use.
+// A Client provides access to the files of a storage system. It is safe for concurrent use.
 type Client interface {
-	// Open begins to read a file. Where version is given, any other one is an error that matches ErrChanged; a file that is not there is one that matches
-	// fs.ErrNotExist.
+	// Open opens a file for reading. If version is not empty and the file has a different version,
+	// the error matches ErrChanged. If the file does not exist, the error matches fs.ErrNotExist.
 	Open(ctx context.Context, address, version string) (*File, error)
-	// List returns the files whose addresses a pattern matches, in their order. Systems without listings return errors.ErrUnsupported.
+	// List returns the files that match a glob, sorted by URL. Systems that do not support listing
+	// return errors.ErrUnsupported.
 	List(ctx context.Context, pattern string) ([]FileInfo, error)
-	// Create begins to write a file.
+	// Create opens a file for writing.
 	Create(ctx context.Context, address string, mode connect.WriteMode) (Output, error)
 }
 
-// Output is a file that is written in two steps, so that several appear together as far as that is possible.
+// An Output is a file being written. It is committed in two phases, so that several files can
+// become visible at nearly the same time.
 type Output interface {
 	io.Writer
-	// Prepare ends the content. The system has all of it then, and shows none.
+	// Prepare finishes uploading the content without making it visible.
 	Prepare() error
 	// Require makes Commit fail with an error that matches ErrChanged unless p holds at that time.
 	Require(p Precondition)
-	// Commit makes the file visible, whole. After it, Abort does nothing.
+	// Commit makes the file visible atomically. After Commit, Abort does nothing.
 	Commit() error
-	// Abort drops the file. It is idempotent.
+	// Abort discards the file. It is idempotent.
 	Abort() error
 }
 
@@ -75,18 +82,19 @@ type VersionedOutput interface {
 
 // DirectoryLocker is a Client that can exclude other rainsql writers from a directory.
 type DirectoryLocker interface {
-	// LockDirectory waits for the lock of a directory, whose URL ends with a slash. held ends if the
-	// lock is lost. The error is errors.ErrUnsupported if the store or the credentials allow no lock.
+	// LockDirectory blocks until it acquires the lock on a directory, whose URL ends with a slash.
+	// held is canceled if the lock is lost. The error is errors.ErrUnsupported if the store or the
+	// credentials do not permit locking.
 	LockDirectory(ctx context.Context, address string) (held context.Context, unlock func(), err error)
 }
 
-// Precondition is the state in which a read-modify-write found the file that it replaces.
+// A Precondition is the state of a file at the time a read-modify-write operation read it.
 type Precondition struct {
 	Absent  bool   // the file did not exist
-	Version string // otherwise, the version that was read
+	Version string // the version that was read, if the file existed
 }
 
-// FileInfo is a file as a listing has it.
+// FileInfo describes a file in a listing.
 type FileInfo struct {
 	Address  string
 	Size     int64
@@ -94,47 +102,52 @@ type FileInfo struct {
 	Modified time.Time
 }
 
-// File is one version of a file, as the first answer about it tells.
+// A File is one version of a remote file, as described by the first response.
 type File struct {
-	Size    int64  // -1: not known
-	Version string // another content has another one; "": the system does not tell
-	// Ranges says that Fetch can begin anywhere. Otherwise it gives the whole file.
+	Size    int64  // size in bytes; -1 if unknown
+	Version string // changes whenever the content does; "" if not available
+	// Ranges reports whether Fetch can start at any offset. If false, Fetch returns the entire
+	// file.
 	Ranges bool
-	Head   []byte        // the first bytes, which have come already
-	Rest   io.ReadCloser // without Ranges: what follows Head; nil: nothing has been asked for
-	// Fetch requests the bytes from off up to end, of this very version. It may return fewer.
+	Head   []byte        // the first bytes of the file, already received
+	Rest   io.ReadCloser // the body after Head if Ranges is false; nil if not yet requested
+	// Fetch requests the byte range [off, end) of this version of the file. It may return fewer
+	// bytes.
 	Fetch func(ctx context.Context, off, end int64) (io.ReadCloser, error)
-	// Encodings are the compressions of Content-Encoding. Sizes and offsets count encoded bytes.
+	// Encodings lists the compression methods in Content-Encoding. Sizes and offsets refer to the
+	// encoded bytes.
 	Encodings []string
 	Labels    Labels
 }
 
-// ErrChanged is found by errors.Is in the error of a file that has another content than before.
-var ErrChanged = errkind.Conflict.New("it has changed since it was opened")
+// ErrChanged indicates that a file's content changed after it was opened. Test for it with
+// errors.Is.
+var ErrChanged = errkind.Conflict.New("the file has changed since it was opened")
 
-// TemporaryError is an error that may be gone after a while.
+// A TemporaryError is a failure that may succeed on retry.
 type TemporaryError struct {
 	Err   error
-	After time.Duration // how long the system asks to wait; 0: it does not say
+	After time.Duration // retry delay requested by the server; 0 if unspecified
 }
 
-// Error returns the text of the cause.
+// Error returns the message of the underlying error.
 func (e *TemporaryError) Error() string { return e.Err.Error() }
 
-// Unwrap returns the cause.
+// Unwrap returns the underlying error.
 func (e *TemporaryError) Unwrap() error { return e.Err }
 
-// ErrNotAllowed is found by errors.Is in the error of an address that the operator of a server lets no query reach.
-var ErrNotAllowed = errkind.Denied.New("queries of this cluster may not reach it")
+// ErrNotAllowed indicates that the server's operator does not allow queries to access an address.
+// Test for it with errors.Is.
+var ErrNotAllowed = errkind.Denied.New("queries on this cluster are not allowed to access this address")
 
-// Browser is a Client that completes addresses.
+// A Browser is a Client that supports URL completion.
 type Browser interface {
-	// Browse returns what the next part of an address may be.
+	// Browse returns the candidates for the next path element of a partially typed URL.
 	Browse(ctx context.Context, typed string) ([]Entry, error)
 }
 
-// Entry is a folder, whose address ends with a slash, or a file.
+// An Entry is a file or a directory. A directory's URL ends with a slash.
 type Entry struct {
 	Address string
-	Size    int64 // of a file
+	Size    int64 // size in bytes; set only for files
 }

@@ -8,8 +8,8 @@ import (
 // maxRequestsPerHost bounds the concurrent requests to one host.
 const maxRequestsPerHost = 16
 
-// hostLimit counts the requests to each host. http.Transport.MaxConnsPerHost would also count files
-// that are streamed, so a query with many of them open would wait for itself forever.
+// hostLimit limits the concurrent requests to each host. http.Transport.MaxConnsPerHost is not
+// suitable because it also counts streamed files, so a query with many of them open would deadlock.
 type hostLimit struct {
 	mu    sync.Mutex
 	hosts map[string]*hostSlots
@@ -17,7 +17,7 @@ type hostLimit struct {
 
 type hostSlots struct {
 	taken chan struct{}
-	users int // holders and waiters
+	users int // number of goroutines holding or waiting for a slot
 }
 
 // acquire waits for a slot. release may be called more than once.

@@ -18,7 +18,7 @@ import (
 	"github.com/rainsql/rainsql/internal/secrets"
 )
 
-// IsTemporary tells whether a server that answers with a status may answer otherwise after a while.
+// IsTemporary reports whether a request that failed with the given HTTP status is worth retrying.
 func IsTemporary(status int) bool {
 	switch status {
 	case http.StatusRequestTimeout, http.StatusTooEarly, http.StatusTooManyRequests:
@@ -29,9 +29,10 @@ func IsTemporary(status int) bool {
 	return status >= 500
 }
 
-// RetryAfter returns how long an answer asks to wait; 0: it does not say.
-func RetryAfter(answer *http.Response) time.Duration {
-	text := answer.Header.Get("Retry-After")
+// RetryAfter returns the delay in the response's Retry-After header, or 0 if there is no such
+// header.
+func RetryAfter(response *http.Response) time.Duration {
+	text := response.Header.Get("Retry-After")
 	if n, err := strconv.Atoi(text); err == nil {
 		return max(0, time.Duration(n)*time.Second)
 	}
@@ -41,7 +42,9 @@ func RetryAfter(answer *http.Response) time.Duration {
 	return 0
 }
 
-// TransportError is the error of a request without an answer. Go's own has the whole address in its text, secrets too.
+// TransportError converts the error from a request that got no response. It strips the url.Error
+// wrapper, whose message contains the full URL including secrets, and marks retryable errors as
+// temporary.
 func TransportError(ctx context.Context, err error) error {
 	for {
 		outer, ok := errors.AsType[*url.Error](err)
@@ -62,7 +65,9 @@ func TransportError(ctx context.Context, err error) error {
 	return err
 }
 
-// WithoutRetryOfDial has a server that refuses connections told at once when a file is opened: the address may be wrong.
+// WithoutRetryOfDial makes a dial error other than a timeout permanent. When a file is first
+// opened, a refused connection may mean that the URL is wrong, so it should be reported
+// immediately.
 func WithoutRetryOfDial(err error) error {
 	if call, ok := errors.AsType[*net.OpError](err); ok && call.Op == "dial" && !call.Timeout() {
 		return call
@@ -70,7 +75,8 @@ func WithoutRetryOfDial(err error) error {
 	return err
 }
 
-// isResponseTimeout reports whether a server accepted a request and then took too long.
+// isResponseTimeout reports whether err is a timeout that occurred after the server accepted the
+// request.
 func isResponseTimeout(err error) bool {
 	timeout, ok := errors.AsType[net.Error](err)
 	return errors.Is(err, ErrSilence) || ok && timeout.Timeout() && !errors.As(err, new(*net.OpError))
@@ -80,7 +86,7 @@ func isCertificateError(err error) bool {
 	return errors.As(err, new(*tls.CertificateVerificationError)) || errors.As(err, new(x509.UnknownAuthorityError)) || errors.As(err, new(tls.RecordHeaderError))
 }
 
-// ExplainTransport makes an error for users of a request without an answer from a host.
+// ExplainTransport returns a user-facing error for a request that got no response from host.
 func ExplainTransport(err error, address, host string) *connect.Error {
 	e := &connect.Error{File: secrets.Mask(address), Msg: fmt.Sprintf("%s: %s", host, err), Err: err}
 	call, ok := errors.AsType[*net.OpError](err)
@@ -91,9 +97,9 @@ func ExplainTransport(err error, address, host string) *connect.Error {
 			e.Msg = call.Err.Error()
 		}
 	case errors.As(err, &lookup) && lookup.IsNotFound:
-		e.Msg, e.Hint = "there is no host "+lookup.Name, "check the address, and whether this machine reaches the internet"
+		e.Msg, e.Hint = "unknown host "+lookup.Name, "check the URL and this machine's internet connection"
 	case isCertificateError(err):
-		e.Hint = "the connection is not safe: check the address; SSL_CERT_FILE names further authorities to trust"
+		e.Hint = "the connection is not secure; check the URL, or set SSL_CERT_FILE to trust additional certificate authorities"
 	case isResponseTimeout(err) && !errors.Is(err, ErrSilence):
 		e.Hint = timeoutHint
 	case ok && call.Op == "dial":
@@ -101,7 +107,7 @@ func ExplainTransport(err error, address, host string) *connect.Error {
 		if inner, ok := errors.AsType[*os.SyscallError](err); ok {
 			cause = inner.Err
 		}
-		e.Msg, e.Hint = fmt.Sprintf("%s cannot be reached: %s", host, cause), "check the address, and whether this machine reaches it"
+		e.Msg, e.Hint = fmt.Sprintf("cannot connect to %s: %s", host, cause), "check the URL and that the host is reachable from this machine"
 	}
 	return e
 }

@@ -17,7 +17,7 @@ import (
 	"time"
 )
 
-// TestAnswers reads what headers and statuses say.
+// TestAnswers checks the parsing of response statuses and headers.
 func TestAnswers(t *testing.T) {
 	for status, want := range map[int]bool{200: false, 400: false, 404: false, 408: true, 425: true, 429: true, 499: false, 500: true, 501: false, 503: true, 505: false, 599: true} {
 		if IsTemporary(status) != want {
@@ -44,7 +44,7 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// TestTransportErrors has what can go wrong before there is an answer: whether it may pass, and what a user is told.
+// TestTransportErrors checks which transport errors are temporary and how they are reported.
 func TestTransportErrors(t *testing.T) {
 	refused := &net.OpError{Op: "dial", Net: "tcp", Err: os.NewSyscallError("connect", syscall.ECONNREFUSED)}
 	late := &net.OpError{Op: "dial", Net: "tcp", Err: os.ErrDeadlineExceeded}
@@ -55,20 +55,20 @@ func TestTransportErrors(t *testing.T) {
 	for name, c := range map[string]struct {
 		err        error
 		passes     bool
-		atOpen     bool // told at once when a file is opened
+		atOpen     bool // not retried when opening a file
 		told, hint string
 	}{
-		"refused":     {refused, true, true, "h cannot be reached: connection refused", "check the address, and whether this machine reaches it"},
-		"late":        {late, true, false, "h cannot be reached: i/o timeout", "check the address, and whether this machine reaches it"},
+		"refused":     {refused, true, true, "h cannot be reached: connection refused", "check the URL and that the host is reachable from this machine"},
+		"late":        {late, true, false, "h cannot be reached: i/o timeout", "check the URL and that the host is reachable from this machine"},
 		"not allowed": {forbidden, false, true, forbidden.Err.Error(), ""},
 		"reset":       {reset, true, false, "h: read tcp: connection reset by peer", ""},
-		"unknown":     {unknown, false, false, "there is no host h.invalid", "check the address, and whether this machine reaches the internet"},
+		"unknown":     {unknown, false, false, "there is no host h.invalid", "check the URL and this machine's internet connection"},
 		"busy":        {busy, true, false, "h: " + busy.Error(), ""},
 		"cut":         {io.ErrUnexpectedEOF, true, false, "h: unexpected EOF", ""},
 		"closed":      {io.EOF, true, false, "h: EOF", ""},
-		"certificate": {x509.UnknownAuthorityError{}, false, false, "h: x509: certificate signed by unknown authority", "the connection is not safe: check the address; SSL_CERT_FILE names further authorities to trust"},
+		"certificate": {x509.UnknownAuthorityError{}, false, false, "h: x509: certificate signed by unknown authority", "the connection is not secure; check the URL, or set SSL_CERT_FILE to trust additional certificate authorities"},
 		"no TLS": {tls.RecordHeaderError{Msg: "no handshake"}, false, false, "h: tls: no handshake",
-			"the connection is not safe: check the address; SSL_CERT_FILE names further authorities to trust"},
+			"the connection is not secure; check the URL, or set SSL_CERT_FILE to trust additional certificate authorities"},
 		"other": {errors.New("odd"), false, false, "h: odd", ""},
 	} {
 		address := "https://h/a?key=secret"

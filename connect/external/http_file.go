@@ -16,16 +16,16 @@ import (
 // HTTPFile reads a file with GET requests. It checks the offset, length and version of every
 // response, because servers ignore conditions and mislabel partial responses.
 type HTTPFile struct {
-	// Get requests the bytes from off up to end, or the whole file if end is negative. If version
-	// is not empty, the request is conditional on it. Get returns responses with status 200, 206
-	// or 416, and an error for all others.
+	// Get requests the byte range [off, end), or the entire file if end is negative. If version is
+	// not empty, the request is conditional on that version. Get returns an error for any status
+	// other than 200, 206 or 416.
 	Get func(ctx context.Context, off, end int64, version string) (*http.Response, error)
 	// VersionOf returns the version in a response, or "" if it has none.
 	VersionOf func(http.Header) string
 }
 
-// Open requests the first bytes of the file. If version is not empty, any other version is an error
-// that matches ErrChanged.
+// Open requests the first bytes of the file. If version is not empty and the file has a different
+// version, the error matches ErrChanged.
 func (h HTTPFile) Open(ctx context.Context, version string) (f *File, err error) {
 	err = Retry(ctx, func() (bool, error) {
 		f, err = h.open(ctx, version)
@@ -56,7 +56,7 @@ func (h HTTPFile) open(ctx context.Context, version string) (*File, error) {
 			return nil, err
 		}
 		if part, err = partOf(response); err == nil && !part.isWhole() {
-			err = errors.New("it sends only a part of the file")
+			err = errors.New("the server sent only part of the file")
 		}
 		if err != nil {
 			_ = response.Body.Close()
@@ -77,33 +77,34 @@ func (h HTTPFile) open(ctx context.Context, version string) (*File, error) {
 		f.Rest = response.Body
 		return f, nil
 	}
-	defer response.Body.Close() //nolint:errcheck // it was only read
+	defer response.Body.Close() //nolint:errcheck // read-only
 	f.Head = make([]byte, min(part.end, HeadBytes))
 	if _, err := io.ReadFull(response.Body, f.Head); err != nil {
-		return nil, brokenAnswer(err)
+		return nil, truncatedResponse(err)
 	}
 	return f, nil
 }
 
-// canContinue reports whether the response to the first range request is a safe start of the file.
-// If it is not, the file is requested again without a range.
+// canContinue reports whether the response to the first range request can safely be used as the
+// start of the file. If not, the file is requested again without a range.
 func (h HTTPFile) canContinue(response *http.Response, pinned string) bool {
 	part, err := partOf(response)
 	switch {
 	case err != nil, response.StatusCode == http.StatusRequestedRangeNotSatisfiable:
 		return false
 	case !part.ranged:
-		// A body of exactly the requested length may be a range that is not labelled as one.
+		// A body of exactly the requested length may be a partial response that is not labeled as
+		// such.
 		return part.size != HeadBytes && response.Header.Get("Content-Range") == ""
 	case part.from != 0, part.size < 0:
 		return false
 	case len(encodingsOf(response.Header)) > 0 && response.ContentLength < 0:
-		return false // a proxy may have compressed the range on its own
+		return false // a proxy may have compressed the range independently
 	case part.isWhole() && part.size <= HeadBytes:
 		return true
 	}
-	// Ranges can be combined only if a change between two requests would be noticed. A pinned
-	// version skips the test of its age, so that all workers of a query split the file alike.
+	// Ranges can be combined only if a change between two requests is detectable. The age check is
+	// skipped for a pinned version, so that all workers of a query split the file the same way.
 	version := h.VersionOf(response.Header)
 	return connect.IsExactVersion(version) || version != "" && (pinned != "" || !wasJustModified(response.Header))
 }
@@ -132,10 +133,10 @@ func (h HTTPFile) fetch(ctx context.Context, f *File, off, end int64) (io.ReadCl
 	case h.VersionOf(response.Header) != f.Version:
 		err = ErrChanged
 	case !slices.Equal(encodingsOf(response.Header), f.Encodings):
-		err = errors.New("its Content-Encoding differs between responses")
-	case part.from != off: // caches ignore Range at times
+		err = errors.New("the Content-Encoding differs between responses")
+	case part.from != off: // caches sometimes ignore Range
 		if _, err = io.CopyN(io.Discard, response.Body, off); err != nil {
-			err = brokenAnswer(err)
+			err = truncatedResponse(err)
 		}
 	}
 	if err != nil {
@@ -151,18 +152,19 @@ func (h HTTPFile) fetch(ctx context.Context, f *File, off, end int64) (io.ReadCl
 	}{io.LimitReader(response.Body, part.end-part.from), response.Body}, nil
 }
 
-var errOtherPart = errors.New("it sent another part of the file than was asked for")
+var errOtherPart = errors.New("the server sent a different byte range than requested")
 
-// filePart is the part of a file that the body of a response holds.
+// A filePart describes the byte range contained in a response body.
 type filePart struct {
-	from, end int64 // end is exclusive; -1: unknown
-	size      int64 // of the whole file; -1: unknown
+	from, end int64 // end is exclusive, or -1 if unknown
+	size      int64 // size of the entire file; -1 if unknown
 	ranged    bool  // the response has a Content-Range
 }
 
 func (p filePart) isWhole() bool { return p.from == 0 && p.end == p.size }
 
-// partOf uses Content-Range whatever the status is: some servers send a range with status 200.
+// partOf returns the byte range contained in a response. It uses Content-Range regardless of the
+// status, because some servers send a range with status 200.
 func partOf(response *http.Response) (filePart, error) {
 	part, ok := parseContentRange(response.Header)
 	switch {
@@ -170,13 +172,13 @@ func partOf(response *http.Response) (filePart, error) {
 		if response.Header.Get("Content-Range") == "bytes */0" {
 			return filePart{}, nil
 		}
-		return part, fmt.Errorf("answered %s", response.Status)
+		return part, fmt.Errorf("the server returned %s", response.Status)
 	case !ok && response.StatusCode == http.StatusOK:
 		return filePart{end: response.ContentLength, size: response.ContentLength}, nil
 	case !ok:
 		return part, errOtherPart
 	case response.ContentLength >= 0 && response.ContentLength != part.end-part.from:
-		return part, errors.New("the Content-Length of its response contradicts the Content-Range")
+		return part, errors.New("the response's Content-Length does not match its Content-Range")
 	}
 	return part, nil
 }

@@ -10,16 +10,17 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// How much is asked for at once, read ahead, and kept of a file.
+// Request sizes and readahead limits for a single file.
 const (
-	pieceBytes  = 2 << 20
-	firstAhead  = 4        // pieces, of a part that was announced; few, as the query may want a few rows
-	maxAhead    = 8        // pieces
-	maxKept     = 96 << 20 // bytes of pieces, read or to be read
-	singleBytes = 64 << 10 // asked for at least where nothing was announced
+	chunkBytes  = 2 << 20
+	firstAhead  = 4        // chunks prefetched at first; small in case the query stops early
+	maxAhead    = 8        // maximum readahead, in chunks
+	maxKept     = 96 << 20 // maximum bytes of chunks in memory or in flight
+	singleBytes = 64 << 10 // minimum request size outside prefetched ranges
 )
 
-// NewInput returns the input that reads a file. Its reads last until ctx ends. cache may have parts of it; nil: there is none. explain makes an error of the system one for users.
+// NewInput returns an input that reads f until ctx is done. cache may be nil. explain converts
+// errors from the storage system to user-facing errors.
 func NewInput(ctx context.Context, f *File, address string, cache *Cache, explain func(error) error) scan.Input {
 	ctx, cancel := context.WithCancel(ctx)
 	if f.Ranges && f.Size >= 0 {
@@ -27,7 +28,7 @@ func NewInput(ctx context.Context, f *File, address string, cache *Cache, explai
 		if len(f.Encodings) == 0 {
 			return in
 		}
-		in.explain = func(err error) error { return err } // the stream explains it
+		in.explain = func(err error) error { return err } // the stream wrapper converts errors instead
 		in.Prefetch(0, f.Size)
 		return newStreamInput(io.NopCloser(io.NewSectionReader(in, 0, f.Size)), f, cancel, explain)
 	}
@@ -52,17 +53,17 @@ func newStreamInput(body io.ReadCloser, f *File, cancel context.CancelFunc, expl
 // Compression implements formats.packedInput.
 func (in *streamInput) Compression() string {
 	head := make([]byte, compress.HeadBytes)
-	n, _ := in.ReadAt(head, 0) // an error comes again with the next read
+	n, _ := in.ReadAt(head, 0) // the next read will hit any error again
 	return compress.Detect(head[:n])
 }
 
-// Interrupt ends a read that waits.
+// Interrupt cancels a blocked read.
 func (in *streamInput) Interrupt() { in.cancel() }
 
-// Close ends the answer.
+// Close closes the response body.
 func (in *streamInput) Close() error {
 	in.cancel()
-	_ = in.body.Close() // it was only read
+	_ = in.body.Close() // read-only, so the error does not matter
 	return nil
 }
 
@@ -79,7 +80,8 @@ func (r explainingReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// rangedInput reads a file in pieces, those ahead meanwhile. It implements scan.PrefetchingInput.
+// A rangedInput reads a file in chunks, with background readahead. It implements
+// scan.PrefetchingInput.
 type rangedInput struct {
 	ctx     context.Context
 	cancel  context.CancelFunc
@@ -90,25 +92,25 @@ type rangedInput struct {
 	head    []byte
 
 	mu    sync.Mutex
-	parts []*announcedPart // the latest first
-	clock int64            // counts uses of pieces
-	kept  int64            // bytes of all pieces
+	parts []*prefetchRange // most recent first
+	clock int64            // logical clock, incremented on each chunk access
+	kept  int64            // total size of all chunks, in bytes
 
-	single     []byte // what was read last without an announcement
+	single     []byte // result of the last read outside the prefetched ranges
 	singleFrom int64
 }
 
-// announcedPart is a part of the file that is read from its beginning to its end.
-type announcedPart struct {
+// A prefetchRange is a range passed to Prefetch. It is expected to be read sequentially.
+type prefetchRange struct {
 	from, to int64
-	pieces   []*piece // nil: not asked for, or dropped
+	chunks   []*chunk // an element is nil if not yet requested or evicted
 }
 
-// piece is a part that comes with one request.
-type piece struct {
+// A chunk is a byte range fetched with a single request.
+type chunk struct {
 	size int64
 	data []byte
-	done chan struct{} // closed when data is there, or err
+	done chan struct{} // closed once data or err is set
 	err  error
 	used int64
 }
@@ -119,10 +121,10 @@ func (in *rangedInput) Size() int64 { return in.file.Size }
 // Compression implements formats.packedInput.
 func (in *rangedInput) Compression() string { return compress.Detect(in.head) }
 
-// Forget does nothing: any part of the file can be read again.
+// Forget does nothing, because the file supports random access.
 func (*rangedInput) Forget(int64) {}
 
-// Close ends the requests under way.
+// Close cancels in-flight requests.
 func (in *rangedInput) Close() error {
 	in.cancel()
 	return nil
@@ -135,23 +137,23 @@ func (in *rangedInput) Prefetch(from, to int64) {
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	p := &announcedPart{from: from, to: min(to, in.file.Size)}
-	p.pieces = make([]*piece, (p.to-p.from+pieceBytes-1)/pieceBytes)
+	p := &prefetchRange{from: from, to: min(to, in.file.Size)}
+	p.chunks = make([]*chunk, (p.to-p.from+chunkBytes-1)/chunkBytes)
 	if len(in.parts) == maxParts {
-		for _, dropped := range in.parts[maxParts-1].pieces {
+		for _, dropped := range in.parts[maxParts-1].chunks {
 			if dropped != nil {
 				in.kept -= dropped.size
 			}
 		}
 		in.parts = in.parts[:maxParts-1]
 	}
-	in.parts = append([]*announcedPart{p}, in.parts...)
-	for k := range min(len(p.pieces), firstAhead) {
+	in.parts = append([]*prefetchRange{p}, in.parts...)
+	for k := range min(len(p.chunks), firstAhead) {
 		in.request(p, k, false)
 	}
 }
 
-// maxParts bounds the announced parts that are remembered.
+// maxParts is the maximum number of prefetch ranges tracked per file.
 const maxParts = 4096
 
 // ReadAt implements scan.Input.
@@ -171,7 +173,7 @@ func (in *rangedInput) ReadAt(b []byte, off int64) (n int, err error) {
 	return n, err
 }
 
-// read reads some of the bytes from off on.
+// read reads up to len(b) bytes starting at off.
 func (in *rangedInput) read(b []byte, off int64) (int, error) {
 	if off < int64(len(in.head)) {
 		return copy(b, in.head[off:]), nil
@@ -181,16 +183,16 @@ func (in *rangedInput) read(b []byte, off int64) (int, error) {
 		defer in.mu.Unlock()
 		return copy(b, in.single[at:]), nil
 	}
-	next := in.file.Size // where an announced part begins
+	next := in.file.Size // start of the next prefetch range
 	for _, p := range in.parts {
 		if off >= p.from && off < p.to {
-			k := int((off - p.from) / pieceBytes)
+			k := int((off - p.from) / chunkBytes)
 			wanted := in.request(p, k, true)
-			for i := k + 1; k > 0 && i < min(len(p.pieces), k+1+maxAhead); i++ {
+			for i := k + 1; k > 0 && i < min(len(p.chunks), k+1+maxAhead); i++ {
 				in.request(p, i, false)
 			}
 			in.mu.Unlock()
-			return in.await(wanted, b, off-p.from-int64(k)*pieceBytes)
+			return in.await(wanted, b, off-p.from-int64(k)*chunkBytes)
 		}
 		if p.from > off {
 			next = min(next, p.from)
@@ -200,22 +202,23 @@ func (in *rangedInput) read(b []byte, off int64) (int, error) {
 	return in.readSingle(b, off, next)
 }
 
-// request asks for a piece unless that was done. One that is not needed yet waits for room. Called with the lock held.
-func (in *rangedInput) request(p *announcedPart, k int, needed bool) *piece {
+// request returns chunk k of p, starting to fetch it if necessary. It returns nil if the chunk is
+// not needed yet and would exceed maxKept. in.mu must be held.
+func (in *rangedInput) request(p *prefetchRange, k int, needed bool) *chunk {
 	in.clock++
-	if have := p.pieces[k]; have != nil {
+	if have := p.chunks[k]; have != nil {
 		have.used = in.clock
 		return have
 	}
-	from := p.from + int64(k)*pieceBytes
-	size := min(p.to-from, pieceBytes)
+	from := p.from + int64(k)*chunkBytes
+	size := min(p.to-from, chunkBytes)
 	if in.kept+size > maxKept && !in.dropOldest(size) && !needed {
 		return nil
 	}
-	got := &piece{size: size, done: make(chan struct{}), used: in.clock}
-	p.pieces[k] = got
+	got := &chunk{size: size, done: make(chan struct{}), used: in.clock}
+	p.chunks[k] = got
 	in.kept += size
-	key := pieceKey{in.address, in.file.Version, from, size}
+	key := chunkKey{in.address, in.file.Version, from, size}
 	if got.data = in.cache.find(key); got.data != nil {
 		close(got.done)
 		return got
@@ -230,14 +233,15 @@ func (in *rangedInput) request(p *announcedPart, k int, needed bool) *piece {
 	return got
 }
 
-// dropOldest makes room by dropping pieces that were not used for long, and tells whether there is enough. Called with the lock held.
+// dropOldest evicts the least recently used chunks and reports whether size more bytes now fit.
+// in.mu must be held.
 func (in *rangedInput) dropOldest(size int64) bool {
 	for in.kept+size > maxKept {
-		var oldest **piece
+		var oldest **chunk
 		for _, p := range in.parts {
-			for i := range p.pieces {
-				if have := p.pieces[i]; have != nil && have.isDone() && have.used < in.clock-4*maxAhead && (oldest == nil || have.used < (*oldest).used) {
-					oldest = &p.pieces[i]
+			for i := range p.chunks {
+				if have := p.chunks[i]; have != nil && have.isDone() && have.used < in.clock-4*maxAhead && (oldest == nil || have.used < (*oldest).used) {
+					oldest = &p.chunks[i]
 				}
 			}
 		}
@@ -250,7 +254,7 @@ func (in *rangedInput) dropOldest(size int64) bool {
 	return true
 }
 
-func (p *piece) isDone() bool {
+func (p *chunk) isDone() bool {
 	select {
 	case <-p.done:
 		return true
@@ -259,8 +263,8 @@ func (p *piece) isDone() bool {
 	}
 }
 
-// await waits for a piece, and copies of it from at on.
-func (in *rangedInput) await(p *piece, b []byte, at int64) (int, error) {
+// await waits for p to arrive and copies its data, starting at offset at, into b.
+func (in *rangedInput) await(p *chunk, b []byte, at int64) (int, error) {
 	select {
 	case <-p.done:
 	case <-in.ctx.Done():
@@ -272,7 +276,8 @@ func (in *rangedInput) await(p *piece, b []byte, at int64) (int, error) {
 	return copy(b, p.data[at:]), nil
 }
 
-// readSingle reads what was not announced, such as a footer. It is kept until the next such read, as footers are read bit by bit.
+// readSingle reads data outside the prefetched ranges, such as a footer. The data is cached until
+// the next such read, because footers are parsed with many small reads.
 func (in *rangedInput) readSingle(b []byte, off, next int64) (int, error) {
 	data := make([]byte, min(max(int64(len(b)), singleBytes), next-off))
 	if err := in.file.fill(in.ctx, data, off); err != nil {

@@ -16,7 +16,7 @@ import (
 	"testing/synctest"
 )
 
-// numberedBytes is content in which each place tells itself.
+// numberedBytes is a reader in which each byte is derived from its offset.
 type numberedBytes struct{ at, end int64 }
 
 func byteAt(off int64) byte { return byte(off ^ off>>8 ^ off>>16) }
@@ -42,10 +42,10 @@ func checkBytes(t *testing.T, in io.ReaderAt, off int64, length int) {
 	}
 }
 
-// TestKeptPieces reads a file that is larger than what is kept of one, from its beginning to its end and back: each piece is asked for once on the way, and the
-// memory for them is bounded.
+// TestKeptPieces reads a file larger than maxKept. It checks that a sequential read requests each
+// chunk once and that memory use is bounded.
 func TestKeptPieces(t *testing.T) {
-	const size = maxKept + 20*pieceBytes
+	const size = maxKept + 20*chunkBytes
 	var requests atomic.Int64
 	f := &File{Size: size, Ranges: true, Fetch: func(_ context.Context, off, end int64) (io.ReadCloser, error) {
 		requests.Add(1)
@@ -55,7 +55,7 @@ func TestKeptPieces(t *testing.T) {
 	defer in.Close()
 	in.Prefetch(0, size)
 	most := int64(0)
-	for off := int64(0); off < size; off += pieceBytes {
+	for off := int64(0); off < size; off += chunkBytes {
 		if n, err := in.ReadAt(make([]byte, 10), off); n != 10 || err != nil {
 			t.Fatal(n, err)
 		}
@@ -63,10 +63,10 @@ func TestKeptPieces(t *testing.T) {
 		most = max(most, in.kept)
 		in.mu.Unlock()
 	}
-	if n := requests.Load(); n != size/pieceBytes || most > maxKept {
-		t.Errorf("%d requests for %d pieces, %d MB are kept", n, size/pieceBytes, most>>20)
+	if n := requests.Load(); n != size/chunkBytes || most > maxKept {
+		t.Errorf("%d requests for %d pieces, %d MB are kept", n, size/chunkBytes, most>>20)
 	}
-	if n, err := in.ReadAt(make([]byte, 10), 0); n != 10 || err != nil || requests.Load() == size/pieceBytes {
+	if n, err := in.ReadAt(make([]byte, 10), 0); n != 10 || err != nil || requests.Load() == size/chunkBytes {
 		t.Errorf("the first piece, which was dropped: %d bytes, %v", n, err)
 	}
 }
@@ -75,7 +75,8 @@ type zeros struct{}
 
 func (zeros) Read(p []byte) (int, error) { return len(p), nil }
 
-// TestBrokenAnswers reads files at random places while answers fail or break off, whether the system sends parts of files or not.
+// TestBrokenAnswers reads at random offsets while responses fail or are truncated, with and without
+// range support.
 func TestBrokenAnswers(t *testing.T) {
 	for seed := range uint64(60) {
 		synctest.Test(t, func(t *testing.T) {
@@ -97,7 +98,7 @@ func TestBrokenAnswers(t *testing.T) {
 				case faults > 6 || r.IntN(2) == 0:
 				case r.IntN(2) == 0:
 					return nil, &TemporaryError{Err: errors.New("busy")}
-				case f.Size >= 0: // else its end cannot be told from a broken answer
+				case f.Size >= 0: // truncation is undetectable if the size is unknown
 					end = off + r.Int64N(end-off+1)
 				}
 				return io.NopCloser(&numberedBytes{off, end}), nil
@@ -124,12 +125,13 @@ func TestBrokenAnswers(t *testing.T) {
 	}
 }
 
-// TestLastingFaults: an error that does not pass is told at once, one that does not end after some tries, and a file without a version is not read on.
+// TestLastingFaults checks that permanent errors are not retried, that retries are limited, and
+// that a download without a version is not resumed.
 func TestLastingFaults(t *testing.T) {
 	errLost := errors.New("lost")
 	for name, c := range map[string]struct {
 		err    error
-		within bool // the answer breaks off within the file
+		within bool // the response is truncated mid-file
 		calls  int
 	}{
 		"refused": {errLost, false, 1}, "busy for ever": {&TemporaryError{Err: errLost}, false, maxAttempts}, "no version": {errLost, true, 1},
@@ -152,7 +154,8 @@ func TestLastingFaults(t *testing.T) {
 	}
 }
 
-// TestSilentAnswers: a part that never comes is asked for some times. An answer with a byte of it is a step forward, and does not count.
+// TestSilentAnswers checks that empty responses are retried a limited number of times, and that a
+// response with at least one byte counts as progress.
 func TestSilentAnswers(t *testing.T) {
 	for _, steps := range []int{0, 3, 2 * maxAttempts} {
 		synctest.Test(t, func(t *testing.T) {
@@ -174,7 +177,8 @@ func TestSilentAnswers(t *testing.T) {
 	}
 }
 
-// TestDownload loads a file whole whose server sends no parts, and leaves nothing on the disk.
+// TestDownload checks that downloading from a server without range support leaves no temporary
+// files.
 func TestDownload(t *testing.T) {
 	folder := t.TempDir()
 	t.Setenv("TMPDIR", folder)
@@ -206,7 +210,8 @@ func TestDownload(t *testing.T) {
 	}
 }
 
-// TestResumedStream reads a file of unknown size whose first answer breaks off behind its head. The second breaks off while the known bytes are passed over.
+// TestResumedStream reads a file of unknown size. The first response is truncated after the head,
+// and the second is truncated while the reader skips the bytes it already has.
 func TestResumedStream(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const size = 100
@@ -227,7 +232,8 @@ func TestResumedStream(t *testing.T) {
 	})
 }
 
-// TestRangesWithoutSize: a file of unknown size is read from its beginning to its end, even if its system sends parts.
+// TestRangesWithoutSize checks that a file of unknown size is read sequentially even if the server
+// supports ranges.
 func TestRangesWithoutSize(t *testing.T) {
 	in := NewInput(t.Context(), &File{Size: -1, Ranges: true, Rest: io.NopCloser(&numberedBytes{0, 100})}, "a", nil, func(err error) error { return err })
 	defer in.Close()

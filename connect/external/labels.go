@@ -7,12 +7,12 @@ import (
 	"strings"
 )
 
-// Labels are what a server states about the content of a file. Servers are often wrong, so the
-// content takes precedence where it is conclusive.
+// Labels holds the server's description of a file's content. Servers are often wrong, so the
+// content itself takes precedence when it is conclusive.
 type Labels struct {
-	MediaType   string // of Content-Type, in lowercase
-	Charset     string // in lowercase
-	Name        string // of Content-Disposition, or else of the URL after redirects
+	MediaType   string // media type from Content-Type, in lowercase
+	Charset     string // character set, in lowercase
+	Name        string // file name from Content-Disposition or the final URL
 	HasNextPage bool   // the response is one page of a longer result
 }
 

@@ -14,14 +14,14 @@ import (
 	"github.com/rainsql/rainsql/internal/secrets"
 )
 
-// AllowOthers is AllowAllBut without knowledge of the machine's interfaces.
+// AllowOthers is like AllowAllBut, but does not check the machine's interface addresses.
 //
 // Deprecated: Use AllowAllBut.
 func AllowOthers(ip netip.Addr) error { return AllowAllBut(nil)(ip) }
 
-// AllowAllBut returns the default rule for a server's queries. It refuses the server's own machine,
-// link-local addresses and cloud metadata services, since services there trust local clients. own
-// returns the machine's addresses other than loopback, and may be nil.
+// AllowAllBut returns the default IP check for a server's queries. It rejects the server's own
+// machine, link-local addresses and cloud metadata services, because services at those addresses
+// trust local clients. own returns the machine's non-loopback addresses, and may be nil.
 func AllowAllBut(own func() ([]netip.Addr, error)) func(netip.Addr) error {
 	return func(ip netip.Addr) error {
 		ip = ip.Unmap().WithZone("")
@@ -30,33 +30,34 @@ func AllowAllBut(own func() ([]netip.Addr, error)) func(netip.Addr) error {
 		if !isLocal && own != nil {
 			list, err := own()
 			if err != nil {
-				return fmt.Errorf("%w: the server cannot list its own addresses (%v); its operator can name the allowed URLs with --allow-places", ErrNotAllowed, err)
+				return fmt.Errorf("%w: the server cannot list its own IP addresses (%v); ask the operator to list the allowed URLs with --allow-places", ErrNotAllowed, err)
 			}
 			isLocal = slices.Contains(list, ip)
 		}
 		if isLocal {
-			return fmt.Errorf("%w: %s is an address of the server's own machine; its operator can allow it with --allow-places", ErrNotAllowed, ip)
+			return fmt.Errorf("%w: %s is an address of the server's own machine; ask the operator to allow it with --allow-places", ErrNotAllowed, ip)
 		}
 		return nil
 	}
 }
 
-// isMetadataService reports the metadata addresses that are not link-local: those of AWS and Google
-// Cloud over IPv6, and that of Alibaba Cloud.
+// isMetadataService reports whether ip is a cloud metadata address that is not link-local. These
+// are the IPv6 addresses used by AWS and Google Cloud, and the address used by Alibaba Cloud.
 func isMetadataService(ip netip.Addr) bool {
 	return slices.Contains([]string{"fd00:ec2::254", "fd00:ec2::23", "fd20:ce::254", "100.100.100.200"}, ip.String())
 }
 
-// MachineAddresses returns a function that lists the addresses of this machine's interfaces, which can
-// change while a server runs, and those of the hosts under which it is advertised, as behind NAT.
-// Each of advertised is a host, a host with a port, or empty.
+// MachineAddresses returns a function that lists this machine's IP addresses. The list contains the
+// interface addresses, which can change while a server runs, and the addresses of the advertised
+// hosts, which can differ behind NAT. Each element of advertised is a host, a host:port pair, or
+// empty.
 func MachineAddresses(advertised ...string) func() ([]netip.Addr, error) {
 	resolved := sync.OnceValue(func() (list []net.IP) {
 		for _, host := range advertised {
 			if name, _, err := net.SplitHostPort(host); err == nil {
 				host = name
 			}
-			found, _ := net.LookupIP(host) // a server whose name does not resolve fails to start
+			found, _ := net.LookupIP(host) // ignore errors; an unresolvable name already prevents startup
 			list = append(list, found...)
 		}
 		return list
@@ -78,11 +79,12 @@ func MachineAddresses(advertised ...string) func() ([]netip.Addr, error) {
 	}
 }
 
-// AllowList returns a check of addresses that allows those which begin like one of the list, such as s3://logs or https://*.example.org/public/.
+// AllowList returns a function that allows only URLs that start with one of the prefixes in list,
+// such as s3://logs or https://*.example.org/public/.
 func AllowList(list []string) (func(address string) error, error) {
 	for _, entry := range list {
 		if u, err := url.Parse(entry); err != nil || u.Scheme == "" || u.Host == "" {
-			return nil, fmt.Errorf("%q is not the beginning of an address, such as https://*.example.org or s3://logs", entry)
+			return nil, fmt.Errorf("%q is not a URL prefix, such as https://*.example.org or s3://logs", entry)
 		}
 	}
 	return func(address string) error {
@@ -91,7 +93,7 @@ func AllowList(list []string) (func(address string) error, error) {
 				return nil
 			}
 		}
-		return &connect.Error{File: secrets.Mask(address), Msg: "is not among the places that this cluster's queries may reach", Hint: "its operator lists them with --allow-places", Err: ErrNotAllowed}
+		return &connect.Error{File: secrets.Mask(address), Msg: "queries on this cluster are not allowed to access this URL", Hint: "ask the operator to allow it with --allow-places", Err: ErrNotAllowed}
 	}, nil
 }
 
@@ -109,8 +111,9 @@ func allows(entry, address string) bool {
 	if end, ok := strings.CutPrefix(wanted, "*"); ok && !strings.HasSuffix(host, end) || !ok && host != wanted {
 		return false
 	}
-	folder := strings.TrimSuffix(e.Path, "/")
-	isBelow := func(p string) bool { return p == folder || strings.HasPrefix(p, folder+"/") }
-	// Web servers and some object stores resolve "..", and S3 itself does not, so both readings must be inside.
-	return folder == "" || isBelow(path.Clean("/"+a.Path)) && (a.Scheme != "s3" || isBelow(a.Path))
+	dir := strings.TrimSuffix(e.Path, "/")
+	isBelow := func(p string) bool { return p == dir || strings.HasPrefix(p, dir+"/") }
+	// Web servers and some object stores resolve "..", but S3 itself does not, so the path must be
+	// under the prefix in both interpretations.
+	return dir == "" || isBelow(path.Clean("/"+a.Path)) && (a.Scheme != "s3" || isBelow(a.Path))
 }

@@ -9,16 +9,16 @@ import (
 	"github.com/rainsql/rainsql/internal/backoff"
 )
 
-// How long a failing call is repeated: about half a minute in all.
+// Retry limits. A failing call is retried for about 30 seconds in total.
 const (
 	maxAttempts = 10
-	maxTimeouts = 3 // each has taken long already
+	maxTimeouts = 3 // low because each timeout is itself a long wait
 	firstPause  = 50 * time.Millisecond
 	maxPause    = 30 * time.Second
 )
 
-// Retry repeats a call while its error is a TemporaryError, with pauses that grow, or that the system asks for. The call reports whether
-// it got further than before: only calls that did not are counted.
+// Retry repeats call while it returns a TemporaryError, using exponential backoff or the delay that
+// the server requested. The attempt count is reset whenever call reports progress.
 func Retry(ctx context.Context, call func() (progress bool, err error)) error {
 	timeouts := 0
 	for attempt := 1; ; attempt++ {

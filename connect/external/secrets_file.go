@@ -8,8 +8,9 @@ import (
 	"strings"
 )
 
-// ReadSecrets reads a file of lines NAME=VALUE, named as the variables that each system's own tools read, such as AWS_ACCESS_KEY_ID. It returns
-// a function that has them, and nothing of the process's environment.
+// ReadSecrets reads a file of NAME=VALUE lines. The names are the environment variables used by
+// each storage system's own tools, such as AWS_ACCESS_KEY_ID. The returned function looks up names
+// in that file only, never in the process environment.
 func ReadSecrets(file string) (getenv func(string) string, err error) {
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -24,7 +25,7 @@ func ReadSecrets(file string) (getenv func(string) string, err error) {
 		}
 		name, value, ok := strings.Cut(line, "=")
 		if name = strings.TrimSpace(name); !ok || name == "" {
-			return nil, fmt.Errorf("%s:%d: a line is NAME=VALUE", file, n) // without the line, which may be a secret
+			return nil, fmt.Errorf("%s:%d: expected NAME=VALUE", file, n) // don't quote the line, which may contain a secret
 		}
 		value = strings.TrimSpace(value)
 		if len(value) >= 2 && (value[0] == '"' || value[0] == '\'') && value[len(value)-1] == value[0] {

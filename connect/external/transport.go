@@ -17,25 +17,25 @@ import (
 
 const (
 	dialTimeout = 10 * time.Second
-	// defaultTimeout bounds the wait for a response and each pause within it. It is long because
-	// servers generate exports before they send the first byte.
+	// defaultTimeout limits both the wait for a response and each stall within its body. It is long
+	// because some servers generate an export before sending the first byte.
 	defaultTimeout  = 2 * time.Minute
 	timeoutVariable = "RAINSQL_HTTP_TIMEOUT"
 )
 
-// ErrSilence is matched by the error of a response that stalled.
+// ErrSilence indicates that a response stalled. Test for it with errors.Is.
 var ErrSilence = errors.New("the response stalled; " + timeoutHint)
 
-const timeoutHint = "set " + timeoutVariable + " to wait longer, such as 10m"
+const timeoutHint = "set " + timeoutVariable + " to a longer timeout, such as 10m"
 
-// NewTransport returns an HTTP transport that connects only to what access allows. It cancels a
-// response that stalls, and does not decompress bodies, so that offsets refer to the stored bytes.
+// NewTransport returns an HTTP transport that connects only to addresses that access allows. It
+// cancels stalled responses. It does not decompress bodies, so offsets refer to the stored bytes.
 func NewTransport(access Access) http.RoundTripper {
 	d := &dialer{access: access}
 	t := &limitedTransport{timeout: defaultTimeout}
 	if access.Getenv != nil && access.Getenv(timeoutVariable) != "" {
 		if t.timeout, _ = time.ParseDuration(access.Getenv(timeoutVariable)); t.timeout <= 0 {
-			t.err = errors.New(timeoutVariable + " is not a duration such as 90s or 10m")
+			t.err = errors.New(timeoutVariable + " must be a duration, such as 90s or 10m")
 		}
 	}
 	t.next = &http.Transport{
@@ -47,10 +47,11 @@ func NewTransport(access Access) http.RoundTripper {
 	return t
 }
 
-// dialer makes connections to what access allows, and to the proxy that the operator has set, wherever that is.
+// A dialer connects only to addresses that access allows, and to the operator's proxy, which is
+// always allowed.
 type dialer struct {
 	access  Access
-	proxies sync.Map // HOST:PORT of those that requests go to
+	proxies sync.Map // set of host:port addresses of the proxies in use
 }
 
 func (d *dialer) findProxy(r *http.Request) (*url.URL, error) {
@@ -58,7 +59,7 @@ func (d *dialer) findProxy(r *http.Request) (*url.URL, error) {
 	if proxy == nil || err != nil || d.access.CheckIP == nil {
 		return proxy, err
 	}
-	if ip, err := netip.ParseAddr(r.URL.Hostname()); err == nil { // the proxy finds the addresses of names, and is to refuse those of its own
+	if ip, err := netip.ParseAddr(r.URL.Hostname()); err == nil { // the proxy resolves host names, so it must filter those itself
 		if err := d.access.CheckIP(ip.Unmap()); err != nil {
 			return nil, err
 		}
@@ -71,7 +72,7 @@ func (d *dialer) findProxy(r *http.Request) (*url.URL, error) {
 func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	to := &net.Dialer{Timeout: dialTimeout, KeepAlive: 30 * time.Second}
 	if _, isProxy := d.proxies.Load(address); d.access.CheckIP != nil && !isProxy {
-		to.Control = func(_, address string, _ syscall.RawConn) error { // after names were looked up
+		to.Control = func(_, address string, _ syscall.RawConn) error { // runs after DNS resolution
 			found, err := netip.ParseAddrPort(address)
 			if err != nil {
 				return err
@@ -82,11 +83,11 @@ func (d *dialer) dial(ctx context.Context, network, address string) (net.Conn, e
 	return to.DialContext(ctx, network, address)
 }
 
-// limitedTransport limits the concurrent requests to a host, and the pauses within a response.
+// A limitedTransport limits the concurrent requests per host and cancels stalled responses.
 type limitedTransport struct {
 	next    http.RoundTripper
 	timeout time.Duration
-	err     error // of the configuration
+	err     error // configuration error, returned by every request
 	hosts   hostLimit
 }
 
@@ -100,17 +101,17 @@ func (t *limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	ctx, cancel := context.WithCancelCause(r.Context())
-	answer, err := t.next.RoundTrip(r.WithContext(ctx))
+	response, err := t.next.RoundTrip(r.WithContext(ctx))
 	if err != nil {
 		release()
 		cancel(nil)
 		return nil, err
 	}
-	if answer.StatusCode != http.StatusPartialContent || r.Header.Get("Range") == "" {
-		release() // a whole file stays open for as long as the query wants
+	if response.StatusCode != http.StatusPartialContent || r.Header.Get("Range") == "" {
+		release() // a streamed file may stay open for the entire query
 	}
-	answer.Body = &limitedBody{ReadCloser: answer.Body, ctx: ctx, cancel: cancel, timeout: t.timeout, release: release}
-	return answer, nil
+	response.Body = &limitedBody{ReadCloser: response.Body, ctx: ctx, cancel: cancel, timeout: t.timeout, release: release}
+	return response, nil
 }
 
 type limitedBody struct {
@@ -132,7 +133,7 @@ func (b *limitedBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Close ends the request.
+// Close cancels the request and releases its slot.
 func (b *limitedBody) Close() error {
 	defer b.release()
 	b.cancel(nil)

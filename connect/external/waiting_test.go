@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// stoppedServer answers, and sends nothing more.
+// stoppedServer sends response headers and then stalls.
 type stoppedServer struct{}
 
 func (stoppedServer) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -66,7 +66,7 @@ func TestRetry(t *testing.T) {
 			t.Errorf("%v after %d calls in %v", err, calls, time.Since(began))
 		}
 		calls = 0
-		err = Retry(t.Context(), func() (bool, error) { calls++; return calls < 100, busy }) // as long as it gets on
+		err = Retry(t.Context(), func() (bool, error) { calls++; return calls < 100, busy }) // progress resets the attempt count
 		if !errors.Is(err, busy.Err) || calls < 100 {
 			t.Errorf("%v after %d calls", err, calls)
 		}
@@ -129,7 +129,7 @@ func TestInvalidAddressIsNotAllowed(t *testing.T) {
 	}
 }
 
-// The rule is evaluated for each address of this machine; nothing is connected to.
+// This test only evaluates the check for each local address. It makes no connections.
 func TestOwnAddressesAreRefused(t *testing.T) {
 	check := AllowAllBut(MachineAddresses("", "198.51.100.7:7400"))
 	addresses, err := net.InterfaceAddrs()

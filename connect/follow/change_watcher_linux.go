@@ -12,18 +12,18 @@ import (
 )
 
 const (
-	heard = unix.IN_MODIFY | unix.IN_ATTRIB | unix.IN_CREATE | unix.IN_DELETE | unix.IN_MOVED_FROM | unix.IN_MOVED_TO |
+	watchMask = unix.IN_MODIFY | unix.IN_ATTRIB | unix.IN_CREATE | unix.IN_DELETE | unix.IN_MOVED_FROM | unix.IN_MOVED_TO |
 		unix.IN_DELETE_SELF | unix.IN_MOVE_SELF
-	unsure = unix.IN_Q_OVERFLOW | unix.IN_IGNORED | unix.IN_MOVE_SELF | unix.IN_UNMOUNT // a watch is lost, or on a folder of another name
+	watchLostMask = unix.IN_Q_OVERFLOW | unix.IN_IGNORED | unix.IN_MOVE_SELF | unix.IN_UNMOUNT // a watch was lost or its directory was renamed
 )
 
-// changeWatcher hears of changes in folders by inotify. It misses some when its queue
-// overflows or the system has no watches left: looks at intervals find those.
+// A changeWatcher watches directories with inotify. It misses events if the queue overflows or the
+// system runs out of watches, so periodic polling is still needed.
 type changeWatcher struct {
-	f *os.File // nil where the system has no inotify left
+	f *os.File // nil if no inotify instance was available
 
 	mu      sync.Mutex
-	watched map[string]int // watch descriptors, by folder
+	watched map[string]int // watch descriptors by directory
 }
 
 func newChangeWatcher() *changeWatcher {
@@ -34,8 +34,8 @@ func newChangeWatcher() *changeWatcher {
 	return a
 }
 
-// watch makes these the folders that are listened to.
-func (a *changeWatcher) watch(folders map[string]bool) {
+// watch replaces the set of watched directories.
+func (a *changeWatcher) watch(dirs map[string]bool) {
 	if a.f == nil {
 		return
 	}
@@ -45,24 +45,24 @@ func (a *changeWatcher) watch(folders map[string]bool) {
 	if err != nil {
 		return
 	}
-	_ = conn.Control(func(fd uintptr) { // it fails when the follower is closed
-		for folder, wd := range a.watched {
-			if !folders[folder] {
-				_, _ = unix.InotifyRmWatch(int(fd), uint32(wd)) // the folder may be gone
-				delete(a.watched, folder)
+	_ = conn.Control(func(fd uintptr) { // fails only after the follower is closed
+		for dir, wd := range a.watched {
+			if !dirs[dir] {
+				_, _ = unix.InotifyRmWatch(int(fd), uint32(wd)) // the directory may no longer exist
+				delete(a.watched, dir)
 			}
 		}
-		for folder := range folders {
-			if _, ok := a.watched[folder]; !ok {
-				if wd, err := unix.InotifyAddWatch(int(fd), folder, heard|unix.IN_ONLYDIR); err == nil {
-					a.watched[folder] = wd
+		for dir := range dirs {
+			if _, ok := a.watched[dir]; !ok {
+				if wd, err := unix.InotifyAddWatch(int(fd), dir, watchMask|unix.IN_ONLYDIR); err == nil {
+					a.watched[dir] = wd
 				}
 			}
 		}
 	})
 }
 
-// wait returns as soon as the window allows, given what is heard.
+// wait blocks until the earliest time that w allows for the events received.
 func (a *changeWatcher) wait(ctx context.Context, w waitWindow) error {
 	if a.f == nil {
 		return sleep(ctx, w.latest)
@@ -81,7 +81,7 @@ func (a *changeWatcher) wait(ctx context.Context, w waitWindow) error {
 		if err := a.f.SetReadDeadline(began.Add(until)); err != nil {
 			return err
 		}
-		if ctx.Err() != nil { // the deadline may have come after that of ctx
+		if ctx.Err() != nil { // SetReadDeadline may have overwritten the cancellation
 			break
 		}
 		moved := false
@@ -99,8 +99,8 @@ func (a *changeWatcher) wait(ctx context.Context, w waitWindow) error {
 	return ctx.Err()
 }
 
-// drain takes all that was heard, and tells whether that was anything, and
-// whether there was more to it than growth.
+// drain consumes all pending events. It reports whether there were any, and whether any of them was
+// something other than a write.
 func (a *changeWatcher) drain(fd int) (any, moved bool) {
 	var b [16 << 10]byte
 	for {
@@ -115,9 +115,9 @@ func (a *changeWatcher) drain(fd int) (any, moved bool) {
 		for at := 0; at+unix.SizeofInotifyEvent <= n; {
 			mask := binary.NativeEndian.Uint32(b[at+4:])
 			moved = moved || mask&^unix.IN_MODIFY != 0
-			if mask&unsure != 0 {
+			if mask&watchLostMask != 0 {
 				a.mu.Lock()
-				clear(a.watched) // the next look sets all watches again
+				clear(a.watched) // the next poll adds all watches again
 				a.mu.Unlock()
 			}
 			at += unix.SizeofInotifyEvent + int(binary.NativeEndian.Uint32(b[at+12:]))

@@ -4,7 +4,7 @@ package follow
 
 import "context"
 
-// changeWatcher hears nothing here: looks at intervals find all changes.
+// changeWatcher is a no-op on this platform, so changes are found only by polling.
 type changeWatcher struct{}
 
 func newChangeWatcher() *changeWatcher       { return &changeWatcher{} }

@@ -6,46 +6,45 @@ import (
 	"time"
 )
 
-// tick is how long a file may be written without its time of writing changing. Some file systems keep whole seconds, FAT every other.
+// Resolution of file modification times. Some file systems store whole seconds, and FAT has a
+// resolution of two seconds.
 const (
 	tick       = 20 * time.Millisecond
 	coarseTick = 2 * time.Second
 )
 
-// isSettled reports whether another change would show in the time of the last one.
+// isSettled reports whether the modification time is old enough that another write would change it.
 func isSettled(s fileStat, now time.Time) bool {
 	age := now.Sub(time.Unix(0, s.mod)).Abs()
 	return age > coarseTick || age > tick && s.mod%int64(time.Second) != 0
 }
 
-// hole is how long a file is at least whose beginning may be left out where it was
-// never written: after copy and truncate a writer may go on at its old place.
-const hole = 1 << 20
+// minSparseSize is the minimum file size at which a leading hole is skipped. Such a hole appears
+// when a writer continues at its old offset after a copy-and-truncate rotation.
+const minSparseSize = 1 << 20
 
-// hasContent reports whether a file still has the content c, to which it may have
-// added. One that was truncated may have grown past all that was read of it
-// since the last look, so bytes are compared.
+// hasContent reports whether the file still starts with the content c. It compares bytes, because a
+// truncated file may have grown past the read offset since the last poll.
 func (f *Follower) hasContent(c *content, s fileStat) bool {
 	if s.size < c.read {
 		return false
 	}
 	unchanged := s.size == c.size && s.mod == c.mod
-	if unchanged && c.sure && s.changed == c.meta {
+	if unchanged && c.settled && s.changed == c.meta {
 		return true
 	}
-	if c.whole && c.told && !unchanged {
-		return false // it was written anew, perhaps between its first and last bytes only
+	if c.whole && c.endReported && !unchanged {
+		return false // rewritten, possibly with the same first and last bytes
 	}
 	h, err := f.reopen(c)
 	if err != nil {
-		return true // as far as can be told
+		return true // assume that the content is unchanged
 	}
 	return c.isIntact(h.f)
 }
 
-// isIntact compares the bytes that are known of c. Where something was read for
-// good, what comes behind it may change: some writers take back a row that they
-// had not finished.
+// isIntact reports whether in matches the fingerprints of c. Bytes after the committed read offset
+// may change, because some writers roll back an unfinished row.
 func (c *content) isIntact(in io.ReaderAt) bool {
 	return c.head.matches(in) && c.endFingerprint().matches(in)
 }
@@ -57,7 +56,7 @@ func (c *content) endFingerprint() FileFingerprint {
 	return c.tail
 }
 
-// takeFingerprints reports whether c can be read, and takes its fingerprints.
+// takeFingerprints updates the fingerprints of c and reports whether c is readable.
 func (f *Follower) takeFingerprints(c *content) bool {
 	if c.gone {
 		return true
@@ -67,15 +66,15 @@ func (f *Follower) takeFingerprints(c *content) bool {
 		f.notice(c.path, err)
 		return false
 	}
-	if !c.isReported() && !c.whole && c.size >= hole {
+	if !c.isReported() && !c.whole && c.size >= minSparseSize {
 		if c.read = endOfHole(h.f, c.size); c.read == c.size {
 			c.read = 0
-			return false // until there is something
+			return false // the file has no data yet
 		}
 	}
 	head := c.head
 	if head.Len < fingerprintBytes {
-		sure := c.size // what is behind the bytes that were read may change
+		sure := c.size // bytes after the read offset may still change
 		if c.read > 0 {
 			sure = c.read
 		}
@@ -89,19 +88,19 @@ func (f *Follower) takeFingerprints(c *content) bool {
 		c.first = c.first[:n]
 	}
 	last, ok := fingerprintAt(h.f, c.size)
-	if !ok || !c.isIntact(h.f) || !head.matches(h.f) { // it was truncated since this look saw it, or cannot be read
+	if !ok || !c.isIntact(h.f) || !head.matches(h.f) { // truncated since the stat, or unreadable
 		f.noticeUnreadable(c, h.f)
-		c.sure = false
+		c.settled = false
 		f.pacing.pause = 0
 		return false
 	}
-	delete(f.told, c.path)
+	delete(f.notified, c.path)
 	c.head = head
 	c.last = last
 	return true
 }
 
-// noticeUnreadable reports the error of a file whose first or last byte the disk does not give.
+// noticeUnreadable issues a notice if reading the first or last byte of the file fails.
 func (f *Follower) noticeUnreadable(c *content, in io.ReaderAt) {
 	for _, at := range []int64{0, max(0, c.size-1)} {
 		if _, err := in.ReadAt(make([]byte, 1), at); err != nil && !errors.Is(err, io.EOF) {
@@ -111,8 +110,8 @@ func (f *Follower) noticeUnreadable(c *content, in io.ReaderAt) {
 	}
 }
 
-// advance moves the place up to which c was read. If it was truncated while it
-// was read, the fingerprints that tell so stay, and the next look sees it.
+// advance moves the read offset of c. If the file was truncated during the read, it keeps the old
+// fingerprints so that the next poll detects the truncation.
 func (f *Follower) advance(c *content, to int64) {
 	to = min(to, c.listed)
 	if c.gone {
@@ -125,10 +124,10 @@ func (f *Follower) advance(c *content, to int64) {
 		if ok && c.isIntact(h.f) {
 			c.tail = tail
 			if c.head.End > to {
-				c.head = tail // of all that was read
+				c.head = tail // limit the head fingerprint to bytes that were read
 			}
 		} else {
-			c.sure = false
+			c.settled = false
 			c.tail = c.endFingerprint()
 		}
 	}

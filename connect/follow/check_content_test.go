@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// badSector is a file of ten bytes, one of which the disk does not give.
+// badSector is a ten-byte file with one unreadable byte.
 type badSector int64
 
 func (bad badSector) ReadAt(p []byte, off int64) (int, error) {
@@ -16,7 +16,8 @@ func (bad badSector) ReadAt(p []byte, off int64) (int, error) {
 	return strings.NewReader("some text\n").ReadAt(p, off)
 }
 
-// TestNoticeUnreadable: a first or last byte that the disk does not give is told. A file that has merely become shorter is not.
+// TestNoticeUnreadable checks that an unreadable first or last byte causes a notice, but a file
+// that has only shrunk does not.
 func TestNoticeUnreadable(t *testing.T) {
 	for _, tt := range []struct {
 		bad     badSector
@@ -35,14 +36,15 @@ func TestNoticeUnreadable(t *testing.T) {
 	}
 }
 
-// TestContentOfUnopenedFile: a file that cannot be opened just now does not count as truncated, or its rows would be read again.
+// TestContentOfUnopenedFile checks that a file that temporarily cannot be opened is not treated as
+// truncated, which would cause its rows to be read again.
 func TestContentOfUnopenedFile(t *testing.T) {
 	l := newLogger(t)
 	f, look := l.followByLooks()
 	l.write("app.log", "one\n")
 	look()
 	l.write("app.log", "two\n")
-	stat, err := pathFacts(l.path("app.log"))
+	stat, err := statPath(l.path("app.log"))
 	l.check(err)
 	c := f.all[1]
 	f.open.drop(c)

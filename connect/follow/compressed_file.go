@@ -11,9 +11,9 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-const step = 1 << 20 // unpacked at a time
+const step = 1 << 20 // bytes decompressed per read
 
-// compressedFile is a compressed file as an input. The follower closes it.
+// compressedFile adapts a compressed file to scan.Input. The follower owns and closes the file.
 type compressedFile struct {
 	*os.File
 	size int64
@@ -23,42 +23,42 @@ func (p compressedFile) Size() int64  { return p.size }
 func (p compressedFile) Forget(int64) {}
 func (p compressedFile) Close() error { return nil }
 
-// unpack opens a compressed file, which can then be read from its beginning on.
-func unpack(file *os.File, size int64, ending string) (scan.Input, error) {
+// decompress opens a compressed file for sequential reading.
+func decompress(file *os.File, size int64, ending string) (scan.Input, error) {
 	return compress.Open(compressedFile{file, size}, strings.TrimPrefix(ending, "."), file.Name())
 }
 
-// firstBytes returns the first bytes of a file, unpacked if its name says that it
-// is compressed.
+// firstBytes returns the first bytes of a file, decompressing it if its extension indicates
+// compression.
 func firstBytes(file *os.File, size int64, path string) []byte {
 	b := make([]byte, min(size, fingerprintBytes))
-	if compressionEnding(path) == "" {
+	if compressionExt(path) == "" {
 		n, _ := file.ReadAt(b, 0)
 		return b[:n]
 	}
-	in, err := unpack(file, size, compressionEnding(path))
+	in, err := decompress(file, size, compressionExt(path))
 	if err != nil {
 		return nil
 	}
-	defer in.Close() //nolint:errcheck // it was only read
+	defer in.Close() //nolint:errcheck // read-only
 	b = make([]byte, fingerprintBytes)
 	n, _ := in.ReadAt(b, 0)
 	return b[:n]
 }
 
-// isInCompressedFile reports whether a compressed file has the bytes of c that were read.
+// isInCompressedFile reports whether the compressed file contains the bytes already read from c.
 func (c *content) isInCompressedFile(file *os.File, size int64, ending string) bool {
-	in, err := unpack(file, size, ending)
+	in, err := decompress(file, size, ending)
 	if err != nil {
 		return false
 	}
-	defer in.Close() //nolint:errcheck // it was only read
+	defer in.Close() //nolint:errcheck // read-only
 	end := c.endFingerprint()
 	if c.head.Len == 0 || !c.head.matches(in) {
 		return false
 	}
 	var b [1]byte
-	for at := int64(step); at < end.End-int64(end.Len); at += step { // nothing of what is before is kept
+	for at := int64(step); at < end.End-int64(end.Len); at += step { // skip ahead without buffering
 		if _, err := in.ReadAt(b[:], at); err != nil {
 			return false
 		}
@@ -67,28 +67,29 @@ func (c *content) isInCompressedFile(file *os.File, size int64, ending string) b
 	return end.matches(in)
 }
 
-// unpackUnread unpacks the unread part of c into a file without a name, each byte at its own place: the part before is a hole, but for the beginning,
-// where a header may be.
-func (c *content) unpackUnread(file *os.File, size int64, ending string) (*os.File, int64, error) {
-	in, err := unpack(file, size, ending)
+// decompressUnread decompresses the unread part of c into an unnamed temporary file, preserving
+// offsets. The part already read becomes a hole, except for the start of the file, which may hold a
+// header.
+func (c *content) decompressUnread(file *os.File, size int64, ending string) (*os.File, int64, error) {
+	in, err := decompress(file, size, ending)
 	if err != nil {
 		return nil, 0, err
 	}
-	defer in.Close() //nolint:errcheck // it was only read
+	defer in.Close() //nolint:errcheck // read-only
 	rest, err := vfs.CreateUnnamed("rainsql-follow-")
 	if err != nil {
 		return nil, 0, err
 	}
-	n, err := unpackTo(rest, in, c.read-fingerprintBytes)
+	n, err := decompressTo(rest, in, c.read-fingerprintBytes)
 	if err != nil {
 		return nil, 0, errors.Join(err, rest.Close())
 	}
 	return rest, n, nil
 }
 
-// unpackTo writes what in holds from a place on, and its beginning. It returns
-// how long in is.
-func unpackTo(out io.WriterAt, in scan.Input, from int64) (size int64, err error) {
+// decompressTo copies the first block of in, and everything starting at offset from, to out. It
+// returns the total size of in.
+func decompressTo(out io.WriterAt, in scan.Input, from int64) (size int64, err error) {
 	b := make([]byte, step)
 	for {
 		n, err := in.ReadAt(b, size)
@@ -103,7 +104,7 @@ func unpackTo(out io.WriterAt, in scan.Input, from int64) (size int64, err error
 		size += int64(n)
 		in.Forget(size)
 		if err != nil {
-			return size, nil //nolint:nilerr // it is the end
+			return size, nil //nolint:nilerr // io.EOF is the normal end
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/connect/internal/conntest"
 )
 
-// failingFile fails at one of its reads or writes.
+// failingFile fails one chosen read or write.
 type failingFile struct {
 	conntest.File
 	out       map[int64]byte
@@ -39,13 +39,14 @@ func (f *failingFile) WriteAt(p []byte, off int64) (int, error) {
 	if err := f.call(); err != nil {
 		return 0, err
 	}
-	for i := 0; i < len(p); i += 1000 { // enough to tell which parts are there
+	for i := 0; i < len(p); i += 1000 { // sample enough bytes to identify the ranges written
 		f.out[off+int64(i)] = p[i]
 	}
 	return len(p), nil
 }
 
-// TestUnpackTo: what comes from a place on is unpacked, and the first piece, where a header may be. A read or write that fails is told.
+// TestUnpackTo checks that the first block and everything after the given offset are decompressed,
+// and that I/O errors are returned.
 func TestUnpackTo(t *testing.T) {
 	text := make([]byte, 7*step/2)
 	for i := range text {
@@ -55,7 +56,7 @@ func TestUnpackTo(t *testing.T) {
 		calls := 0
 		for at := 0; at <= calls; at++ {
 			f := &failingFile{File: conntest.File{Data: text}, out: map[int64]byte{}, at: at}
-			size, err := unpackTo(f, f, from)
+			size, err := decompressTo(f, f, from)
 			if at > 0 {
 				if !errors.Is(err, syscall.EIO) {
 					t.Errorf("from %d, call %d of %d fails: %v", from, at, calls, err)
@@ -76,7 +77,8 @@ func TestUnpackTo(t *testing.T) {
 	}
 }
 
-// TestCompressedCopy tells a compressed copy of a file that was read from other files, and from one that is cut off.
+// TestCompressedCopy checks that a compressed copy is distinguished from unrelated and truncated
+// files.
 func TestCompressedCopy(t *testing.T) {
 	var text strings.Builder
 	for i := 0; text.Len() < 5*step/2; i++ {
@@ -112,8 +114,8 @@ func TestCompressedCopy(t *testing.T) {
 		{pack(own[:len(own)-2] + "x\n"), content{head: head, tail: tail}, own, false, true},
 		{pack(own[:step/2]), content{head: head, tail: tail}, own, false, true},
 		{whole[:len(whole)/3], content{head: head, tail: tail}, own, false, false},
-		{[]byte(own), content{head: head, tail: tail}, "", false, false}, // which is not compressed
-		{whole, content{tail: tail}, own, false, true},                   // of which too little is known
+		{[]byte(own), content{head: head, tail: tail}, "", false, false}, // not actually compressed
+		{whole, content{tail: tail}, own, false, true},                   // no head fingerprint
 	} {
 		path, size := filepath.Join(t.TempDir(), "app.log.1.gz"), int64(len(c.data))
 		if err := os.WriteFile(path, c.data, 0o600); err != nil {
@@ -134,7 +136,7 @@ func TestCompressedCopy(t *testing.T) {
 			t.Errorf("%d: read as it is, it begins with %.30q", i, got)
 		}
 		c.known.read = int64(len(own)) - 100
-		rest, n, err := c.known.unpackUnread(file, size, ".gz")
+		rest, n, err := c.known.decompressUnread(file, size, ".gz")
 		if c.isWhole != (err == nil) {
 			t.Errorf("%d: it is unpacked: %v", i, err)
 		}
@@ -155,7 +157,8 @@ func TestCompressedCopy(t *testing.T) {
 	}
 }
 
-// TestNoRoomForUnpackedCopy: where the unread rows of a compressed copy cannot be unpacked, the content has that error and does not go on.
+// TestNoRoomForUnpackedCopy checks that a failure to decompress the unread rows of a copy is
+// recorded and ends the content.
 func TestNoRoomForUnpackedCopy(t *testing.T) {
 	const text = "one\ntwo\n"
 	var packed bytes.Buffer
@@ -175,7 +178,7 @@ func TestNoRoomForUnpackedCopy(t *testing.T) {
 	c := &content{read: 4, head: head, tail: head, gone: true}
 	t.Setenv("TMPDIR", filepath.Join(dir, "missing"))
 	t.Setenv("TMP", filepath.Join(dir, "missing"))
-	if (&Follower{}).continueInCompressed(c, file, int64(packed.Len()), ".gz") || !c.gone || c.trouble == nil {
-		t.Errorf("gone: %t, %v", c.gone, c.trouble)
+	if (&Follower{}).continueInCompressed(c, file, int64(packed.Len()), ".gz") || !c.gone || c.lostErr == nil {
+		t.Errorf("gone: %t, %v", c.gone, c.lostErr)
 	}
 }

@@ -6,48 +6,48 @@ import (
 	"time"
 )
 
-// content is the content of a file since it was made or last truncated. Only the
-// follower changes it, under its lock.
+// A content tracks the data in a file since the file was created or last truncated. Only the
+// follower modifies it, while holding its lock.
 type content struct {
-	id    uint64
-	name  string // as first seen, in the form of the pattern
-	home  string // where the pattern first led to it
-	spot  string // home without links: where rotation begins
-	path  string // where the pattern last led to it
-	file  string // where it lies: path without links
-	key   Key
-	whole bool // can only be read whole
+	id       uint64
+	name     string // name when first seen, in the same form as the glob
+	home     string // path at which the glob first matched
+	realHome string // home with symlinks resolved; the origin for rotation
+	path     string // path at which the glob last matched
+	file     string // path with symlinks resolved
+	key      Key
+	whole    bool // the file can be read only in its entirety
 
-	read int64           // the bytes before were taken for good
-	size int64           // at the last look
-	mod  int64           // when it was last written, as the file system says; only ever compared for equality
-	meta int64           // when the system last changed the file's record
-	sure bool            // mod is old enough that another write would have changed it
-	head FileFingerprint // of its first bytes; grows with the file
-	tail FileFingerprint // of the last bytes before read
-	last FileFingerprint // of its last bytes when it was last listed
+	read    int64           // offset up to which the caller has committed
+	size    int64           // size at the last poll
+	mod     int64           // modification time; compared only for equality
+	meta    int64           // inode change time
+	settled bool            // mod is old enough that another write would have changed it
+	head    FileFingerprint // fingerprint of the first bytes; grows with the file
+	tail    FileFingerprint // fingerprint of the bytes just before the read offset
+	last    FileFingerprint // fingerprint of the last bytes when last listed
 
-	first       []byte    // its first bytes, if this process has read them
-	predecessor *content  // the earlier content of this path, until it is known whether c goes on with it
-	since       time.Time // the look that found it first
-	deferredAt  uint64    // the last look that left it out, as another file may go on with it
+	first       []byte    // the first bytes, if this process has read them
+	predecessor *content  // previous content at this path, which c may turn out to continue
+	since       time.Time // time of the poll that first found the file
+	deferredAt  uint64    // last poll that deferred c because another file may continue it
 
-	round   uint64    // the last look that found it in the pattern
-	changed time.Time // when a look last found it changed
-	away    time.Time // when a look first missed it where it had been; zero if it is there
-	missed  time.Time // since when no look has found it by the pattern; zero: the last one did
-	listed  int64     // its size when it was last listed
-	again   bool      // the caller could not read the listed bytes
-	ended   bool      // nothing is expected any more
-	told    bool      // it was listed as ended
-	resumed bool      // it was followed by another process, and was not found yet
-	removed bool      // the file has no name any more
-	gone    bool      // its bytes cannot be had any more
-	trouble error     // why they cannot
-	late    int       // how often it grew after it seemed to have ended
+	round       uint64    // last poll in which the glob matched the file
+	changed     time.Time // time of the last poll that saw a change
+	away        time.Time // when the file left its home path; zero if still there
+	missed      time.Time // when the glob stopped matching; zero if it still matches
+	listed      int64     // size when last listed
+	retry       bool      // the caller could not read the listed bytes
+	ended       bool      // no more data is expected
+	endReported bool      // the caller has been notified of the end
+	resumed     bool      // restored from a checkpoint and not yet found
+	removed     bool      // the file has been unlinked
+	gone        bool      // the data is no longer accessible
+	lostErr     error     // why the data is inaccessible
+	late        int       // number of times the file grew after it appeared to end
 }
 
-// setPath notes that the pattern leads to c by this path.
+// setPath records the path at which the glob matched c.
 func (c *content) setPath(path string, now time.Time) {
 	if path == c.home {
 		c.away = time.Time{}
@@ -61,40 +61,40 @@ func (c *content) setPath(path string, now time.Time) {
 	if file, err := filepath.EvalSymlinks(path); err == nil {
 		c.file = file
 	}
-	if c.spot == "" {
-		c.spot = c.file
+	if c.realHome == "" {
+		c.realHome = c.file
 	}
 }
 
-// update notes the facts of a look, and reports whether they are news.
+// update records the result of a stat and reports whether the size or modification time changed.
 func (c *content) update(s fileStat, now time.Time) bool {
 	news := s.size != c.size || s.mod != c.mod
 	c.removed, c.resumed, c.meta = s.removed, false, s.changed
-	c.sure = isSettled(s, now)
+	c.settled = isSettled(s, now)
 	if news {
 		if c.ended && !c.whole {
 			c.late++
 		}
 		c.size, c.mod, c.changed = s.size, s.mod, now
-		c.ended, c.told = false, false
+		c.ended, c.endReported = false, false
 	}
 	return news
 }
 
-// markLost notes that no more can be read than was.
+// markLost records that the unread data is no longer accessible.
 func (c *content) markLost() { c.gone, c.ended, c.size = true, true, c.read }
 
-// hasNews reports whether there is something that the caller has not heard of c.
-func (c *content) hasNews() bool {
+// hasUpdates reports whether c has data or an end that has not been reported to the caller.
+func (c *content) hasUpdates() bool {
 	if c.whole && !c.ended {
 		return false
 	}
-	return c.size > max(c.listed, c.read) || c.again && c.size > c.read || c.ended && !c.told && (c.isReported() || c.size > c.read)
+	return c.size > max(c.listed, c.read) || c.retry && c.size > c.read || c.ended && !c.endReported && (c.isReported() || c.size > c.read)
 }
 
-// endsAt returns when c will count as ended if it does not change before; ok is
-// false for a file that may grow for ever. A writer that pauses for longer than
-// was thought gets more time.
+// endsAt returns the time at which c is considered ended unless it changes first. ok is false for a
+// file that may grow indefinitely. The timeout increases each time the file grows after appearing
+// to end.
 func (c *content) endsAt(idleTime time.Duration) (at time.Time, ok bool) {
 	idleTime <<= min(3*c.late, 12)
 	switch {
@@ -108,12 +108,12 @@ func (c *content) endsAt(idleTime time.Duration) (at time.Time, ok bool) {
 	return c.changed.Add(idleTime), true
 }
 
-// isReported reports whether the caller has been told of c.
+// isReported reports whether c has ever been returned to the caller.
 func (c *content) isReported() bool { return c.listed > 0 || c.read > 0 }
 
-// canBeForgotten reports whether a content that the pattern does not lead to can be
-// forgotten. Until then a compressed copy of it is known as one. One look may miss a
-// file that is renamed meanwhile.
+// canBeForgotten reports whether a content that no longer matches the glob can be dropped. It is
+// retained for a while to recognize compressed copies, and because a poll can miss a file that is
+// being renamed.
 func (c *content) canBeForgotten(now time.Time) bool {
 	return c.ended && c.read >= c.size && now.Sub(c.changed) > endedFileTime && now.Sub(cmp.Or(c.missed, c.away)) > endedFileTime
 }

@@ -6,10 +6,11 @@ import (
 	"time"
 )
 
-// ago is a time before those of the tests, or behind it.
+// ago returns the time d before the tests' fixed reference time.
 func ago(d time.Duration) time.Time { return time.Unix(1e9, 0).Add(-d) }
 
-// TestHasNews: a caller is told of bytes that it has not heard of, once, and of the end of a file that it knows.
+// TestHasNews checks that new bytes are reported once, and that the end of a file is reported only
+// if the caller knows the file.
 func TestHasNews(t *testing.T) {
 	for i, tt := range []struct {
 		c    content
@@ -21,28 +22,28 @@ func TestHasNews(t *testing.T) {
 		{content{size: 5, read: 5}, false},
 		{content{size: 6, listed: 5, read: 3}, true},
 		{content{size: 5, listed: 4, read: 5}, false},
-		{content{size: 5, listed: 5, again: true}, true}, // it could not be read
-		{content{size: 5, listed: 5, read: 5, again: true}, false},
+		{content{size: 5, listed: 5, retry: true}, true}, // the previous read failed
+		{content{size: 5, listed: 5, read: 5, retry: true}, false},
 		{content{size: 5, listed: 5, read: 5, ended: true}, true},
-		{content{size: 5, listed: 5, read: 5, ended: true, told: true}, false},
-		{content{size: 5, read: 5, ended: true}, true}, // it was read by an earlier process
-		{content{ended: true}, false},                  // it was not reported
+		{content{size: 5, listed: 5, read: 5, ended: true, endReported: true}, false},
+		{content{size: 5, read: 5, ended: true}, true}, // read by an earlier process
+		{content{ended: true}, false},                  // never reported
 		{content{size: 5, whole: true}, false},
 		{content{size: 5, whole: true, ended: true}, true},
-		{content{size: 5, listed: 5, whole: true, ended: true, told: true}, false},
+		{content{size: 5, listed: 5, whole: true, ended: true, endReported: true}, false},
 	} {
-		if got := tt.c.hasNews(); got != tt.want {
+		if got := tt.c.hasUpdates(); got != tt.want {
 			t.Errorf("%d: %t", i, got)
 		}
 	}
 }
 
-// TestEndsAt: a file under its own name never ends, another some time after it was written last, or renamed. Each time that it grew after all it gets eight times
-// as long.
+// TestEndsAt checks that a file at its original path never ends, and that any other file ends some
+// time after its last write or rename. Each late write multiplies the timeout by eight.
 func TestEndsAt(t *testing.T) {
 	for i, tt := range []struct {
 		c    content
-		want time.Duration // before the test's time
+		want time.Duration // before the reference time
 		ok   bool
 	}{
 		{content{changed: ago(time.Hour)}, 0, false},
@@ -50,7 +51,7 @@ func TestEndsAt(t *testing.T) {
 		{content{changed: ago(time.Minute), away: ago(time.Hour)}, 50 * time.Second, true},
 		{content{changed: ago(time.Hour), away: ago(time.Hour), late: 1}, time.Hour - 80*time.Second, true},
 		{content{changed: ago(24 * time.Hour), away: ago(48 * time.Hour), late: 4}, 24*time.Hour - 40960*time.Second, true},
-		{content{changed: ago(24 * time.Hour), away: ago(48 * time.Hour), late: 9}, 24*time.Hour - 40960*time.Second, true}, // and no longer
+		{content{changed: ago(24 * time.Hour), away: ago(48 * time.Hour), late: 9}, 24*time.Hour - 40960*time.Second, true}, // the timeout is capped
 		{content{changed: ago(time.Hour), whole: true, late: 3}, time.Hour - Still, true},
 	} {
 		at, ok := tt.c.endsAt(10 * time.Second)
@@ -60,7 +61,8 @@ func TestEndsAt(t *testing.T) {
 	}
 }
 
-// TestCanBeForgotten: a content is kept for a while after it has ended, was read, and was found by no look.
+// TestCanBeForgotten checks that a content is retained for a while after it has ended, been read,
+// and stopped matching the glob.
 func TestCanBeForgotten(t *testing.T) {
 	old, young := ago(2*endedFileTime), ago(endedFileTime/2)
 	for i, tt := range []struct {
@@ -81,7 +83,8 @@ func TestCanBeForgotten(t *testing.T) {
 	}
 }
 
-// TestUpdate: other bytes or another time of writing are news, by which a file that seemed to have ended goes on.
+// TestUpdate checks that a change in size or modification time revives a file that appeared to have
+// ended.
 func TestUpdate(t *testing.T) {
 	for i, tt := range []struct {
 		stat  fileStat
@@ -94,19 +97,20 @@ func TestUpdate(t *testing.T) {
 		{fileStat{size: 5, mod: 8}, false, true, 1},
 		{fileStat{size: 6, mod: 8}, true, true, 0},
 	} {
-		c := content{size: 5, mod: 7, ended: true, told: true, resumed: true, whole: tt.whole}
+		c := content{size: 5, mod: 7, ended: true, endReported: true, resumed: true, whole: tt.whole}
 		news := c.update(tt.stat, ago(0))
-		if news != tt.news || c.late != tt.late || c.ended == news || c.told == news || c.resumed || c.size != tt.stat.size || c.mod != tt.stat.mod || news != c.changed.Equal(ago(0)) {
+		if news != tt.news || c.late != tt.late || c.ended == news || c.endReported == news || c.resumed || c.size != tt.stat.size || c.mod != tt.stat.mod || news != c.changed.Equal(ago(0)) {
 			t.Errorf("%d: news: %t, %+v", i, news, c)
 		}
 	}
 }
 
-// TestIsSettled: a change shows in the time of writing if that is older than the tick of the file system, which may be two seconds where times are whole ones.
+// TestIsSettled checks that a modification time is settled once it is older than the file system's
+// resolution, which may be two seconds for whole-second timestamps.
 func TestIsSettled(t *testing.T) {
 	now := time.Unix(1000, 500_000_000)
 	for mod, want := range map[time.Time]bool{
-		now: false, now.Add(-tick): false, now.Add(-tick - 1): true, now.Add(tick + 1): true, // by another clock
+		now: false, now.Add(-tick): false, now.Add(-tick - 1): true, now.Add(tick + 1): true, // clock skew
 		time.Unix(1000, 0): false, time.Unix(999, 0): false, time.Unix(998, 500_000_000): true, time.Unix(998, 0): true,
 	} {
 		if got := isSettled(fileStat{mod: mod.UnixNano()}, now); got != want {
@@ -115,7 +119,8 @@ func TestIsSettled(t *testing.T) {
 	}
 }
 
-// TestContinuedIn: a file goes on with a content if it has its first bytes, and the last ones that are known as far as it reaches.
+// TestContinuedIn checks that a file continues a content if it matches the head fingerprint and
+// every later fingerprint within its size.
 func TestContinuedIn(t *testing.T) {
 	text := strings.Repeat("a line of a log\n", 200)
 	in := strings.NewReader(text)
@@ -130,7 +135,7 @@ func TestContinuedIn(t *testing.T) {
 	}{
 		"the same":                         {known, text, true},
 		"with more":                        {known, text + "more\n", true},
-		"shorter than it was":              {known, text[:2500], true}, // some writers take back what was not read
+		"shorter than it was":              {known, text[:2500], true}, // some writers roll back unread data
 		"shorter than what was read":       {known, text[:1999], false},
 		"with another end":                 {known, text[:3199] + "x", false},
 		"with another line behind":         {known, text[:2500] + "x" + text[2501:], false},
@@ -142,14 +147,15 @@ func TestContinuedIn(t *testing.T) {
 			t.Errorf("%s: %t", name, got)
 		}
 	}
-	for first, want := range map[string]bool{"": false, "x": true, text[:1024]: true, "x" + text[1:1024]: false, text[:1023]: true} { // a short one may become it
+	for first, want := range map[string]bool{"": false, "x": true, text[:1024]: true, "x" + text[1:1024]: false, text[:1023]: true} { // a short file may still grow to match
 		if got := known.canBeginWith([]byte(first)); got != want {
 			t.Errorf("%.10q, %d bytes: %t", first, len(first), got)
 		}
 	}
 }
 
-// TestWhenToLook: pauses grow while nothing happens, up to a bound, and looks that take long are made seldom.
+// TestWhenToLook checks that the poll delay grows up to a limit while idle, and that slow polls run
+// less often.
 func TestWhenToLook(t *testing.T) {
 	const ms = time.Millisecond
 	for i, tt := range []struct {

@@ -1,27 +1,32 @@
-// Package follow finds the local files that a path or pattern names, and reports
-// the bytes added to them: through rotation by rename or by copy and truncate,
-// removal, links that move, folders that appear later. It knows bytes, not rows.
+// Package follow watches the local files that match a path or glob and reports the bytes appended
+// to them. It handles rotation by rename or by copy and truncate, removed files, retargeted
+// symlinks, and directories created later. It works with bytes and has no notion of rows.
 //
-// The caller asks in a loop: Look lists the files that have news, Read tells the
-// follower how far the caller is done with a file, Wait returns when another look may pay.
+// The caller runs a loop. FindChanges polls for files with new data, Read records how much of a file the
+// caller has consumed, and Wait blocks until it is worth polling again.
 //
-// Rotation by copy and truncate loses the rows written between the two; no reader
-// can help that. Rotation by rename loses nothing. A link that moves twice between
-// two looks hides the file between.
+// Rotation by rename loses no data. Rotation by copy and truncate loses the rows written between
+// the two steps, which no reader can prevent. If a symlink is retargeted twice between polls, the
+// intermediate file is missed.
 //
-// # Files that rotate
+// # File rotation
 //
 // A file is identified by its content, not by its name or age.
 //
-//   - rotation by rename: the old file is read to its end, later rows included, then the new one
-//   - rotation by copy and truncate: rows written between the two steps are lost
-//   - compression of a rotated file: it is recognised, and not read again
-//   - a new file matches the pattern: it is read as it appears
-//   - a file is written anew with its old rows and more, as by rsync, cp or rainsql fs put -f: the new rows are read
-//   - it is written anew with other rows: all its rows count as new; a notice says so if it happens again
-//   - Parquet, Arrow or a compressed file is written anew: all its rows are read, and a notice says so
-//   - a last row without a line end: it counts once its file is rotated away or removed; in the store, which still takes
-//     appends, when the job is drained
-//   - in the store of a cluster, a file is replaced, renamed or removed: its old content is still read to the end. The
-//     servers keep the last 128 such contents; a job that is paused or fails may miss some, and a notice says so
+//   - After rotation by rename, the old file is read to its end, including rows written later, and
+//     then the new file is read.
+//   - After rotation by copy and truncate, rows written between the two steps are lost.
+//   - A compressed copy of a rotated file is recognized and not read again.
+//   - A new file that matches the glob is read when it appears.
+//   - If a file is rewritten with its old rows plus new ones, as by rsync, cp or rainsql fs put -f,
+//     only the new rows are read.
+//   - If a file is rewritten with different rows, all of its rows count as new. A notice is issued
+//     if this happens again.
+//   - If a Parquet, Arrow or compressed file is rewritten, all of its rows are read and a notice is
+//     issued.
+//   - A final row without a newline is read once its file is rotated or removed. In the store,
+//     where the file can still be appended to, the row is read when the job is drained.
+//   - If a file in a cluster's store is replaced, renamed or removed, its old content is still read
+//     to the end. The servers keep the last 128 such contents, so a paused or failing job may miss
+//     some, which a notice reports.
 package follow

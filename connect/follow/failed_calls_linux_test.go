@@ -16,13 +16,14 @@ import (
 	"github.com/rainsql/rainsql/test/syscalls"
 )
 
-// lineReader reads each line that a follower finds, and counts it.
+// lineReader counts each line that a follower finds.
 type lineReader struct {
 	got    map[string]int
 	unread []File
 }
 
-// look reads until the follower finds nothing more. A file that could not be read comes first the next time, unless it was truncated.
+// look reads until the follower finds nothing more. A file that could not be read is retried first
+// on the next call, unless it was truncated.
 func (r *lineReader) look(t *testing.T, f *Follower) error {
 	for still := 0; still < 2 || f.holdsBack(); still++ {
 		list, err := f.FindChanges(t.Context())
@@ -66,8 +67,9 @@ func (r *lineReader) take(f *Follower, x File) (err error) {
 	return nil
 }
 
-// TestFailedCalls has each system call of a follower fail once, while logs grow and are rotated. The call may return the error; reading on, with the same
-// follower or another, gives every line once.
+// TestFailedCalls fails each of a follower's system calls once while logs grow and rotate. The
+// error may be returned, but continuing with the same follower or a resumed one must yield every
+// line exactly once.
 func TestFailedCalls(t *testing.T) {
 	for at, more := 1, true; more; at++ {
 		resumed := at%2 == 0

@@ -1,22 +1,21 @@
 package follow
 
-// A Key tells a file from all others that exist. A file system gives the numbers
-// of removed files to new ones; the time of birth tells those apart, where the
-// system has one.
+// A Key uniquely identifies an existing file. File systems reuse inode numbers, so the key includes
+// the birth time where available.
 type Key struct {
 	Dev, Ino uint64
 	Born     int64
 }
 
-// local is the key within a file system, whose number may change when it is mounted.
+// local returns the key without the device number, which can change on remount.
 func (k Key) local() Key { return Key{Ino: k.Ino, Born: k.Born} }
 
-// fileStat has the system's metadata of a file.
+// fileStat holds a file's metadata.
 type fileStat struct {
 	key     Key
 	size    int64
-	mod     int64 // last written, in ns
-	changed int64 // when the system last changed the record, which programs cannot set back; 0 where it is not known
+	mod     int64 // modification time in nanoseconds
+	changed int64 // inode change time, which cannot be forged; 0 if unknown
 	regular bool
-	removed bool // it has no name any more
+	removed bool // the file has been unlinked
 }

@@ -8,11 +8,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func pathFacts(path string) (fileStat, error) {
+func statPath(path string) (fileStat, error) {
 	return statx(unix.AT_FDCWD, path, 0)
 }
 
-func fileFacts(f *os.File) (fileStat, error) {
+func statFile(f *os.File) (fileStat, error) {
 	return statx(int(f.Fd()), "", unix.AT_EMPTY_PATH)
 }
 

@@ -7,7 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestBirthTimeInKey: a key has the birth time of its file where the file system keeps one, since a new file may get the inode of a removed one.
+// TestBirthTimeInKey checks that a key includes the birth time if the file system records it, since
+// a new file may reuse the inode of a removed one.
 func TestBirthTimeInKey(t *testing.T) {
 	l := newLogger(t)
 	l.write("app.log", "a line\n")
@@ -17,7 +18,7 @@ func TestBirthTimeInKey(t *testing.T) {
 	if raw.Mask&unix.STATX_BTIME != 0 {
 		want = time.Unix(raw.Btime.Sec, int64(raw.Btime.Nsec)).UnixNano()
 	}
-	s, err := pathFacts(l.path("app.log"))
+	s, err := statPath(l.path("app.log"))
 	l.check(err)
 	if s.key.Born != want {
 		t.Errorf("born at %d, not %d", s.key.Born, want)

@@ -8,12 +8,12 @@ import (
 	"syscall"
 )
 
-func pathFacts(path string) (fileStat, error) {
+func statPath(path string) (fileStat, error) {
 	info, err := os.Stat(path)
 	return factsOf(info, err)
 }
 
-func fileFacts(f *os.File) (fileStat, error) {
+func statFile(f *os.File) (fileStat, error) {
 	info, err := f.Stat()
 	return factsOf(info, err)
 }

@@ -8,16 +8,16 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-func pathFacts(path string) (fileStat, error) {
+func statPath(path string) (fileStat, error) {
 	f, err := openFile(path)
 	if err != nil {
 		return fileStat{}, err
 	}
-	s, err := fileFacts(f)
+	s, err := statFile(f)
 	return s, errors.Join(err, f.Close())
 }
 
-func fileFacts(f *os.File) (fileStat, error) {
+func statFile(f *os.File) (fileStat, error) {
 	var s windows.ByHandleFileInformation
 	if err := windows.GetFileInformationByHandle(windows.Handle(f.Fd()), &s); err != nil {
 		return fileStat{}, &fs.PathError{Op: "stat", Path: f.Name(), Err: err}
@@ -34,7 +34,8 @@ func fileFacts(f *os.File) (fileStat, error) {
 	}, nil
 }
 
-// openFile opens a file or folder to read, and lets others rename and remove it meanwhile.
+// openFile opens a file or directory for reading without preventing other processes from renaming
+// or removing it.
 func openFile(path string) (*os.File, error) {
 	name, err := windows.UTF16PtrFromString(path)
 	if err != nil {

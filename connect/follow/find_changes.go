@@ -8,30 +8,30 @@ import (
 	"time"
 )
 
-// scanState is the state of one look.
+// scanState holds the state of one poll.
 type scanState struct {
-	began   time.Time
-	before  time.Time // when the look before this one began, or this one if it is the first
-	news    bool
-	matched map[Key]bool    // the files of the pattern
-	fresh   []matchedFile   // those of them that were not known
-	turned  int             // how many are no longer where they were
-	spots   map[string]bool // the names under which rotation began, of all that was known before
-	cut     []*content      // contents truncated, or gone without having been held open
+	began     time.Time
+	before    time.Time // start of the previous poll, or of this one if it is the first
+	changed   bool
+	matched   map[Key]bool    // files that match the glob
+	fresh     []matchedFile   // matching files that were not previously known
+	moved     int             // number of files that moved or disappeared
+	realHomes map[string]bool // unrotated names of all previously known files
+	cut       []*content      // contents that were truncated, or vanished while not open
 
-	// These are nil until they are needed. Where many files go at once, their folder
-	// is not read for each.
-	kin    map[string][]*content               // all that is followed, by the name that rotation began with
-	files  map[string]map[Key]string           // where the files of a folder lie
-	beside map[string]map[string][]matchedFile // the rotated files of a folder, by the name that rotation began with
+	// These caches are filled on demand, so that a directory is not read once per file when many
+	// files disappear at the same time.
+	siblings map[string][]*content               // all followed contents, by unrotated name
+	files    map[string]map[Key]string           // file paths, by directory and key
+	beside   map[string]map[string][]matchedFile // rotated files, by directory and unrotated name
 }
 
-// FindChanges lists the files that have bytes which were not listed yet, or that have
-// ended since, the older content of a name before the newer.
+// FindChanges returns the files that have grown or ended since they were last listed. Contents that
+// share a name are returned oldest first.
 func (f *Follower) FindChanges(ctx context.Context) ([]File, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if err := ctx.Err(); err != nil { // later it would leave things half done
+	if err := ctx.Err(); err != nil { // checked only here, so that a poll is never left half done
 		return nil, err
 	}
 	if f.closed {
@@ -42,34 +42,34 @@ func (f *Follower) FindChanges(ctx context.Context) ([]File, error) {
 	now := time.Now()
 	f.look = scanState{began: now, before: cmp.Or(f.looked, now)}
 	f.looked = now
-	for pass, known := 0, 0; pass < 3; pass++ { // files that are renamed meanwhile may be missed
+	for pass, known := 0, 0; pass < 3; pass++ { // one pass can miss a file that is being renamed
 		found, err := f.matchingFiles()
 		if err != nil {
 			return nil, err
 		}
 		f.compareFiles(found)
 		f.checkMissingFiles()
-		if known == f.look.turned+len(f.look.fresh) {
+		if known == f.look.moved+len(f.look.fresh) {
 			break
 		}
-		known = f.look.turned + len(f.look.fresh)
+		known = f.look.moved + len(f.look.fresh)
 	}
 	fresh := append(f.findMissedFiles(), f.look.fresh...)
 	slices.SortStableFunc(fresh, func(a, b matchedFile) int { return ByAge(a.path, b.path) })
 	for _, p := range fresh {
 		f.followContent(p)
 	}
-	f.look.kin = nil // it lacks those
+	f.look.siblings = nil // invalidate the cache, which lacks the new contents
 	f.noteOlderRotated(fresh)
 	f.findCopiesOfLost()
-	f.alerts.watch(f.watchedFolders())
+	f.alerts.watch(f.watchedDirs())
 	list := f.changedFiles()
-	f.pacing.setPause(f.look.began, f.look.news || len(fresh)+len(list) > 0)
+	f.pacing.setPause(f.look.began, f.look.changed || len(fresh)+len(list) > 0)
 	f.look = scanState{}
 	return list, nil
 }
 
-// compareFiles compares the known contents with the files of the pattern.
+// compareFiles compares the known contents with the files that match the glob.
 func (f *Follower) compareFiles(found []matchedFile) {
 	at := make(map[string]Key, len(found))
 	for _, p := range found {
@@ -79,7 +79,7 @@ func (f *Follower) compareFiles(found []matchedFile) {
 	for _, p := range found {
 		c := f.current[p.key]
 		if f.look.matched[p.key] || c != nil && p.path != c.path && at[c.path] == c.key {
-			continue // a file with two names is read once, under the one that it had first
+			continue // a file with two names is read once, under its first name
 		}
 		f.look.matched[p.key] = true
 		if c != nil && !f.hasContent(c, p.fileStat) {
@@ -94,13 +94,13 @@ func (f *Follower) compareFiles(found []matchedFile) {
 		there := c.away.IsZero()
 		c.setPath(p.path, f.look.began)
 		if there && !c.away.IsZero() {
-			f.look.turned++
+			f.look.moved++
 		}
 		f.update(c, p.fileStat)
 	}
 }
 
-// checkMissingFiles looks after the files that the pattern no longer leads to.
+// checkMissingFiles updates the contents whose files no longer match the glob.
 func (f *Follower) checkMissingFiles() {
 	for _, c := range f.current {
 		if c.round == f.round {
@@ -109,15 +109,15 @@ func (f *Follower) checkMissingFiles() {
 		c.missed = cmp.Or(c.missed, f.look.began)
 		if c.away.IsZero() {
 			c.away = f.look.began
-			f.look.turned++
+			f.look.moved++
 		}
 		var s fileStat
 		h, err := f.reopen(c)
 		if err == nil {
-			s, err = fileFacts(h.f)
+			s, err = statFile(h.f)
 		}
 		if err != nil || !f.hasContent(c, s) {
-			c.trouble = err
+			c.lostErr = err
 			f.markEnded(c)
 		} else {
 			f.update(c, s)
@@ -127,7 +127,7 @@ func (f *Follower) checkMissingFiles() {
 
 func (f *Follower) update(c *content, s fileStat) {
 	if c.update(s, f.look.began) {
-		f.look.news = true
+		f.look.changed = true
 		f.open.markUsed(c)
 	}
 	if at, ends := c.endsAt(f.o.Quiet); ends && !c.ended {
@@ -137,10 +137,10 @@ func (f *Follower) update(c *content, s fileStat) {
 	}
 }
 
-// followContent follows a content that was not seen before.
+// followContent starts following a new content.
 func (f *Follower) followContent(p matchedFile) {
 	f.next++
-	c := &content{id: f.next, name: p.name, home: cmp.Or(p.home, p.path), spot: p.spot, key: p.key}
+	c := &content{id: f.next, name: p.name, home: cmp.Or(p.home, p.path), realHome: p.realHome, key: p.key}
 	if f.look.matched[p.key] {
 		c.round = f.round
 	}
@@ -151,31 +151,31 @@ func (f *Follower) followContent(p matchedFile) {
 	f.update(c, p.fileStat)
 }
 
-// markEnded notes that a content is no longer in its file, or cannot be reached.
+// markEnded records that a content is no longer in its file or is inaccessible.
 func (f *Follower) markEnded(c *content) {
 	c.gone, c.away = true, f.look.began
 	delete(f.current, c.key)
 	f.open.drop(c)
 	f.look.cut = append(f.look.cut, c)
-	f.look.turned++
+	f.look.moved++
 }
 
-// changedFiles returns the files with news, and forgets those that are over.
+// changedFiles returns the files that have updates, and drops the files that are finished.
 func (f *Follower) changedFiles() []File {
 	var list []File
-	for _, id := range slices.Backward(slices.Sorted(maps.Keys(f.all))) { // a file before its copies, which have older names
+	for _, id := range slices.Backward(slices.Sorted(maps.Keys(f.all))) { // visit a file before its copies, which have older names
 		c := f.all[id]
 		if !f.resolvePredecessor(c) || c.deferredAt == f.round {
 			continue
 		}
-		if c.hasNews() && (c.isReported() || !f.isHeldBack(c)) && f.takeFingerprints(c) {
+		if c.hasUpdates() && (c.isReported() || !f.isHeldBack(c)) && f.takeFingerprints(c) {
 			list = append(list, File{ID: c.id, Name: c.name, From: c.read, Size: c.size, Ended: c.ended, Removed: c.removed, f: f, c: c})
-			c.listed, c.told, c.again = c.size, c.ended, false
+			c.listed, c.endReported, c.retry = c.size, c.ended, false
 		}
 		if c.round != f.round && c.canBeForgotten(f.look.began) {
 			f.open.drop(c)
 			delete(f.all, c.id)
-			delete(f.told, c.path)
+			delete(f.notified, c.path)
 			if f.current[c.key] == c {
 				delete(f.current, c.key)
 			}

@@ -6,39 +6,40 @@ import (
 	"os"
 )
 
-const chain = 2000 // more files of one name than this are no rotation, and not compared with each other
+const maxRotationSet = 2000 // maximum size of a rotation set; larger sets are not compared
 
 // rotatedSiblings returns the known files that were rotated from the same name as path.
 func (f *Follower) rotatedSiblings(path string) []*content {
-	if f.look.kin == nil {
-		f.look.kin = map[string][]*content{}
+	if f.look.siblings == nil {
+		f.look.siblings = map[string][]*content{}
 		for _, c := range f.all {
-			stem, _ := splitRotatedName(c.spot)
-			f.look.kin[stem] = append(f.look.kin[stem], c)
-			if now, _ := splitRotatedName(c.path); now != stem { // app.log that has become app.1.log may be app.1.log.gz next
-				f.look.kin[now] = append(f.look.kin[now], c)
+			stem, _ := splitRotatedName(c.realHome)
+			f.look.siblings[stem] = append(f.look.siblings[stem], c)
+			if now, _ := splitRotatedName(c.path); now != stem { // app.log, once renamed to app.1.log, may become app.1.log.gz
+				f.look.siblings[now] = append(f.look.siblings[now], c)
 			}
 		}
 	}
 	stem, _ := splitRotatedName(path)
-	if all := f.look.kin[stem]; len(all) <= chain {
+	if all := f.look.siblings[stem]; len(all) <= maxRotationSet {
 		return all
 	}
 	return nil
 }
 
-// isContinuedIn reports whether a file has all that is known of c, and so what c had besides.
+// isContinuedIn reports whether a file matches all fingerprints of c, and can therefore be assumed
+// to contain the rest of c.
 func (c *content) isContinuedIn(in io.ReaderAt, size int64) bool {
 	return c.head.Len+c.endFingerprint().Len > 0 && size >= c.read && c.isIntact(in) && (size < c.last.End || c.last.matches(in))
 }
 
-// isCopy reports whether a file is a copy of one that is followed.
+// isCopy reports whether p is a copy of a followed file.
 func (f *Follower) isCopy(p matchedFile) bool {
 	file, _, err := f.openMoved(p.path, p.key)
 	if err != nil {
 		return false
 	}
-	defer file.Close() //nolint:errcheck // it was only read
+	defer file.Close() //nolint:errcheck // read-only
 	for _, c := range f.rotatedSiblings(p.path) {
 		if f.beginsWithFile(c, file, p.size) || c.isContinuedIn(file, p.size) {
 			return true
@@ -47,8 +48,8 @@ func (f *Follower) isCopy(p matchedFile) bool {
 	return false
 }
 
-// beginsWithFile reports whether c begins with all size bytes of a file, as far as the
-// first and last of them tell.
+// beginsWithFile reports whether the first size bytes of in are a prefix of c, judging by the first
+// and last bytes.
 func (f *Follower) beginsWithFile(c *content, in io.ReaderAt, size int64) bool {
 	if c.gone || size == 0 || size > c.size || size >= c.head.End && !c.head.matches(in) {
 		return false
@@ -61,11 +62,11 @@ func (f *Follower) beginsWithFile(c *content, in io.ReaderAt, size int64) bool {
 	return ok && last.matches(h.f)
 }
 
-// isHeldBack reports whether a file is not to be read, or not yet, as it may be a copy
-// of one that was read: it is if that is removed just then. Otherwise equal files
-// are two.
+// isHeldBack reports whether c should be skipped, for now or permanently, because it may be a copy
+// of a file that was already read. It counts as a copy if the original is removed at about the same
+// time. Otherwise, identical files are treated as distinct.
 func (f *Follower) isHeldBack(c *content) bool {
-	all := f.rotatedSiblings(c.spot)
+	all := f.rotatedSiblings(c.realHome)
 	if len(all) < 2 {
 		return false
 	}
@@ -80,10 +81,10 @@ func (f *Follower) isHeldBack(c *content) bool {
 		}
 		removed := other.removed || other.gone
 		until := c.changed.Add(f.o.Quiet)
-		early := !removed && until.After(f.look.before) // the look before must have had the time to see the truncation
+		early := !removed && until.After(f.look.before) // give the previous poll time to see the truncation
 		if !f.isCopyOf(h.f, c, other, removed) {
 			if early && !f.isUnchanged(other) {
-				f.pacing.lookBy(f.look.began) // it was truncated since this look saw it: the next one finds the copy in its place
+				f.pacing.lookBy(f.look.began) // just truncated; the next poll will switch to the copy
 				return true
 			}
 			continue
@@ -92,7 +93,7 @@ func (f *Follower) isHeldBack(c *content) bool {
 			f.pacing.lookBy(until)
 			return true
 		}
-		if removed || c.round != f.round { // the pattern does not ask for a copy that it does not match
+		if removed || c.round != f.round { // always skip a copy that does not match the glob
 			f.markCopy(c)
 			return true
 		}
@@ -106,21 +107,22 @@ func (f *Follower) isUnchanged(c *content) bool {
 	return err == nil && c.isIntact(h.f)
 }
 
-// canBeginWith reports whether c begins with these bytes, or they with c's.
+// canBeginWith reports whether first may be a prefix of c, or c a prefix of first.
 func (c *content) canBeginWith(first []byte) bool {
 	return len(first) > 0 && (len(first) < c.head.Len || c.head.matches(bytes.NewReader(first)))
 }
 
-// isCopyOf reports whether a file, which canBeginWith like another content, is a copy of it. Verifying a compressed one means unpacking it.
+// isCopyOf reports whether file, whose first bytes already match other, is a copy of other. A
+// compressed file is checked only if verify is set, because that requires decompressing it.
 func (f *Follower) isCopyOf(file *os.File, c, other *content, verify bool) bool {
-	if compressionEnding(c.path) == "" {
+	if compressionExt(c.path) == "" {
 		return f.beginsWithFile(other, file, c.size)
 	}
-	return !verify || other.isInCompressedFile(file, c.size, compressionEnding(c.path))
+	return !verify || other.isInCompressedFile(file, c.size, compressionExt(c.path))
 }
 
-// markCopy notes that c is a copy, which is not to be read.
+// markCopy marks c as a copy that must not be read.
 func (f *Follower) markCopy(c *content) {
 	f.takeFingerprints(c)
-	c.listed, c.read, c.tail, c.ended, c.told = c.size, c.size, c.last, true, true
+	c.listed, c.read, c.tail, c.ended, c.endReported = c.size, c.size, c.last, true, true
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-const fingerprintBytes = 1024 // bytes that a fingerprint covers when it is full
+const fingerprintBytes = 1024 // maximum number of bytes that a fingerprint covers
 
 // FileFingerprint identifies a file by the checksum of the Len bytes before End.
 type FileFingerprint struct {
@@ -16,9 +16,9 @@ type FileFingerprint struct {
 	Sum uint64
 }
 
-// fingerprintAt returns the fingerprint of the last bytes before end. It leaves out NUL
-// bytes at the end, as a writer may fill later what it has only reserved. ok is
-// false where the file is shorter.
+// fingerprintAt returns the fingerprint of the bytes just before end. It omits trailing NUL bytes,
+// because a writer may preallocate space and fill it later. ok is false if the file is shorter than
+// end.
 func fingerprintAt(in io.ReaderAt, end int64) (p FileFingerprint, ok bool) {
 	b := make([]byte, min(end, fingerprintBytes))
 	if n, _ := in.ReadAt(b, end-int64(len(b))); n < len(b) {
@@ -29,20 +29,21 @@ func fingerprintAt(in io.ReaderAt, end int64) (p FileFingerprint, ok bool) {
 	return FileFingerprint{End: end - int64(full-len(b)), Len: len(b), Sum: xxh3.Hash(b)}, true
 }
 
-// Fingerprint returns the fingerprint of the last bytes before a place; ok is false where the file is shorter.
+// Fingerprint returns the fingerprint of the bytes just before end. ok is false if the file is
+// shorter than end.
 func Fingerprint(in io.ReaderAt, end int64) (p FileFingerprint, ok bool) {
 	return fingerprintAt(in, end)
 }
 
-// Matches reports whether a file has the bytes of p in their place.
+// Matches reports whether in contains the fingerprinted bytes at their original offset.
 func (p FileFingerprint) Matches(in io.ReaderAt) bool { return p.Len > 0 && p.matches(in) }
 
-// matches reports whether the file still has the bytes of p.
+// matches is like Matches, but an empty fingerprint matches any file.
 func (p FileFingerprint) matches(in io.ReaderAt) bool {
 	if p.Len == 0 {
 		return true
 	}
-	if p.Len < 0 || p.Len > fingerprintBytes || p.End < int64(p.Len) { // a snapshot may hold anything
+	if p.Len < 0 || p.Len > fingerprintBytes || p.End < int64(p.Len) { // a checkpoint may contain invalid values
 		return false
 	}
 	b := make([]byte, p.Len)

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestOddFingerprints: a snapshot may hold any numbers. None matches a file, and none takes memory.
+// TestOddFingerprints checks that invalid fingerprints from a checkpoint neither match a file nor
+// cause large allocations.
 func TestOddFingerprints(t *testing.T) {
 	in := strings.NewReader("a line of a log\n")
 	good, ok := Fingerprint(in, 16)

@@ -13,76 +13,75 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// Options say how files are followed. The zero value is good for logs.
+// Options configures a Follower. The zero value is suitable for log files.
 type Options struct {
-	// Whole tells the files that can only be read whole, by name: they are listed
-	// once, when they have been still for a moment. None if nil.
+	// Whole reports whether the named file can be read only in its entirety. Such a file is listed
+	// once, after it has stopped changing. If Whole is nil, all files are read incrementally.
 	Whole func(name string) bool
-	// Notice is told once of each trouble that the follower goes on without: a
-	// file that cannot be read, a folder that is gone. It is called during Look
-	// and must not call the follower.
+	// Notice is called once for each non-fatal problem, such as an unreadable file or a missing
+	// directory. It is called during FindChanges and must not call the follower.
 	Notice func(error)
-	// Truncated is called for each file that was truncated, with the number of bytes that are lost unread: 0 if a copy
-	// has them, or none were seen. More may have been written since the last look. It is called as Notice is, and may be nil.
+	// Truncated is called for each truncated file with the number of unread bytes that were lost.
+	// The number is 0 if a copy has the bytes or none were seen, and does not include bytes written
+	// since the last poll. Truncated has the same restrictions as Notice, and may be nil.
 	Truncated func(name string, unread int64)
-	// Quiet is for how long a file that was rotated away or removed must not have
-	// grown to count as ended: its writer may not have noticed yet. For as long a
-	// file that repeats another is not read, as it may be a copy whose original is
-	// about to go. 0 is 1 s.
+	// Quiet is how long a rotated or removed file must stop growing before it is considered ended,
+	// since its writer may not have noticed the rotation yet. A file that duplicates another is
+	// held back for the same duration, because it may be a copy whose original is about to be
+	// truncated or removed. The default is 1 second.
 	Quiet time.Duration
-	// Open is how many files are held open at most. 0 is half of what the process may open.
+	// Open is the maximum number of files to keep open. The default is half of the process's limit.
 	Open int
 }
 
 const (
-	Still         = 200 * time.Millisecond // for this long a file that is read whole must not have changed
-	endedFileTime = time.Minute            // for this long a file that ended outside the pattern is looked at
+	Still         = 200 * time.Millisecond // how long a file that is read in its entirety must be unchanged
+	endedFileTime = time.Minute            // how long to track an ended file that no longer matches the glob
 )
 
-// A Follower follows the files of one pattern. Its methods may be called from
-// several goroutines.
+// A Follower follows the files that match one glob. It is safe for concurrent use.
 type Follower struct {
-	pattern string // cleaned
-	base    string // the part of pattern that has no signs
-	written string // base, as the caller wrote it
+	pattern string // the glob, after filepath.Clean
+	base    string // leading directories of pattern that contain no wildcards
+	written string // base as written by the caller
 	o       Options
 	alerts  *changeWatcher
 
-	mu      sync.Mutex
-	next    uint64              // the last ID given
-	all     map[uint64]*content // all that is followed, by ID
-	current map[Key]*content    // the content that a file has now
-	round   uint64              // counts looks
-	looked  time.Time           // when the last look began
-	open    openFiles
-	closed  bool
-	told    map[string]string          // notices given, by what they are about
-	folders map[string]*rotationFolder // those in which files may be rotated
-	pacing  lookSchedule
-	look    scanState
+	mu       sync.Mutex
+	next     uint64              // last ID assigned
+	all      map[uint64]*content // all followed contents, by ID
+	current  map[Key]*content    // current content of each file
+	round    uint64              // number of polls so far
+	looked   time.Time           // start time of the last poll
+	open     openFiles
+	closed   bool
+	notified map[string]string       // last notice issued for each subject
+	dirs     map[string]*rotationDir // directories in which files may be rotated
+	pacing   lookSchedule
+	look     scanState
 }
 
-// New returns a follower of the files that pattern matches, now or later. The
-// caller closes it.
+// New returns a follower of the files that match pattern now or in the future. The caller must
+// close it.
 func New(pattern string, o Options) (*Follower, error) {
 	clean := filepath.Clean(pattern)
 	if pattern == "" || !doublestar.ValidatePathPattern(clean) {
-		return nil, &connect.Error{File: pattern, Msg: "is not a valid pattern", Hint: "close its brackets; * ? [a-z] {a,b} and ** have a meaning"}
+		return nil, &connect.Error{File: pattern, Msg: "is not a valid glob", Hint: "check for unclosed brackets; *, ?, [a-z], {a,b} and ** are special"}
 	}
 	o.Quiet = cmp.Or(o.Quiet, time.Second)
 	f := &Follower{
 		pattern: clean, o: o, alerts: newChangeWatcher(),
-		all: map[uint64]*content{}, current: map[Key]*content{}, told: map[string]string{}, folders: map[string]*rotationFolder{},
+		all: map[uint64]*content{}, current: map[Key]*content{}, notified: map[string]string{}, dirs: map[string]*rotationDir{},
 	}
 	f.base, _ = doublestar.SplitPattern(filepath.ToSlash(clean))
 	f.written, _ = doublestar.SplitPattern(filepath.ToSlash(pattern))
-	f.open.most = cmp.Or(o.Open, maxOpenFiles())
+	f.open.limit = cmp.Or(o.Open, maxOpenFiles())
 	return f, nil
 }
 
-// Read notes that the caller is done with the bytes before to. The rest is
-// listed again once the file has grown or ended; a caller that takes a file in
-// portions goes on with the File that it has.
+// Read records that the caller has consumed a file up to offset to. The remainder is listed again
+// only after the file grows or ends, so a caller that reads a file in portions must keep using the
+// File it already has.
 func (f *Follower) Read(id uint64, to int64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -91,7 +90,8 @@ func (f *Follower) Read(id uint64, to int64) {
 	}
 }
 
-// Unread returns the files with bytes that the caller is not done with, also those that are not listed yet as they may still change, or repeat others. It gives no more than their ID and Name.
+// Unread returns the files that have unconsumed bytes, including files that have not been listed
+// yet because they may still change or may be copies. Only the ID and Name fields are set.
 func (f *Follower) Unread() (list []File) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -103,8 +103,8 @@ func (f *Follower) Unread() (list []File) {
 	return list
 }
 
-// Wait returns when another look may find something, after atMost, or when ctx
-// is done, whose error it returns.
+// Wait blocks until it is worth polling again, atMost elapses, or ctx is done. In the last case it
+// returns ctx.Err().
 func (f *Follower) Wait(ctx context.Context, atMost time.Duration) error {
 	f.mu.Lock()
 	w := f.pacing.window(time.Now())
@@ -114,8 +114,7 @@ func (f *Follower) Wait(ctx context.Context, atMost time.Duration) error {
 
 var errClosed = errors.New("the follower is closed")
 
-// Close lets go of all files. Inputs that are still open can no longer be read;
-// State can still be asked for.
+// Close closes all files. Open inputs can no longer be read, but State can still be called.
 func (f *Follower) Close() error {
 	f.mu.Lock()
 	defer f.mu.Unlock()

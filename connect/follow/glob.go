@@ -13,25 +13,25 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// matchedFile is a name of the pattern and the file that it leads to.
+// A matchedFile is a file that matches the glob.
 type matchedFile struct {
-	name string // in the form of the pattern
-	path string
-	home string // where it was before, if the pattern did not lead here
-	spot string // home without links
+	name     string // in the same form as the glob
+	path     string
+	home     string // previous path, if the glob does not match the current one
+	realHome string // home with symlinks resolved
 	fileStat
 }
 
-// matchingFiles returns the regular files that the pattern matches now, by name.
+// matchingFiles returns the regular files that currently match the glob, sorted by name.
 func (f *Follower) matchingFiles() ([]matchedFile, error) {
 	paths, err := doublestar.FilepathGlob(f.pattern, doublestar.WithFilesOnly(), doublestar.WithNoHidden(), doublestar.WithFailOnIOErrors())
-	if err != nil { // a folder that cannot be read hides no others
-		f.notice(f.base, &connect.Error{File: f.written, Msg: "some folders cannot be read: " + err.Error(), Hint: "check who may read them", Err: err})
+	if err != nil { // one unreadable directory must not hide the others
+		f.notice(f.base, &connect.Error{File: f.written, Msg: "cannot read some directories: " + err.Error(), Hint: "check the directory permissions", Err: err})
 		paths, err = doublestar.FilepathGlob(f.pattern, doublestar.WithFilesOnly(), doublestar.WithNoHidden())
 	} else if _, gone := os.Stat(f.base); errors.Is(gone, fs.ErrNotExist) {
-		f.notice(f.base, &connect.Error{File: f.written, Msg: "is not there", Hint: "its files are read once it is", Err: gone})
+		f.notice(f.base, &connect.Error{File: f.written, Msg: "does not exist", Hint: "its files will be read once it is created", Err: gone})
 	} else {
-		delete(f.told, f.base)
+		delete(f.notified, f.base)
 	}
 	if err != nil {
 		return nil, err
@@ -42,17 +42,17 @@ func (f *Follower) matchingFiles() ([]matchedFile, error) {
 		if connect.IsSidecar(f.pattern, path) {
 			continue
 		}
-		switch s, err := pathFacts(path); {
+		switch s, err := statPath(path); {
 		case err == nil && s.regular:
 			found = append(found, matchedFile{name: f.pathAsInPattern(path), path: path, fileStat: s})
-		case err != nil && !errors.Is(err, fs.ErrNotExist): // else it is gone again
+		case err != nil && !errors.Is(err, fs.ErrNotExist): // ignore a file that was just removed
 			f.notice(path, err)
 		}
 	}
 	return found, nil
 }
 
-// pathAsInPattern gives a path the beginning that the caller's pattern has.
+// pathAsInPattern rewrites path to use the base directory as written in the caller's glob.
 func (f *Follower) pathAsInPattern(path string) string {
 	rest := filepath.ToSlash(path)
 	if f.base != "." {
@@ -61,12 +61,12 @@ func (f *Follower) pathAsInPattern(path string) string {
 	return strings.TrimSuffix(f.written, "/") + "/" + rest
 }
 
-// notice reports a problem, once until it is over or another one.
+// notice reports a problem, unless the same problem was the last one reported for subject.
 func (f *Follower) notice(subject string, err error) {
-	if f.told[subject] == err.Error() {
+	if f.notified[subject] == err.Error() {
 		return
 	}
-	f.told[subject] = err.Error()
+	f.notified[subject] = err.Error()
 	if f.o.Notice != nil {
 		f.o.Notice(err)
 	}

@@ -7,14 +7,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// endOfHole returns where the first bytes are that were written, after the hole
-// with which a file begins; its size if all of it is one.
+// endOfHole returns the offset of the first data after a file's leading hole, or size if the entire
+// file is a hole.
 func endOfHole(f *os.File, size int64) int64 {
 	at, err := unix.Seek(int(f.Fd()), 0, unix.SEEK_DATA)
 	switch {
 	case errors.Is(err, unix.ENXIO):
 		return size
-	case err != nil: // the file system has no holes
+	case err != nil: // the file system does not support holes
 		return 0
 	}
 	return min(at, size)

@@ -13,28 +13,27 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// A File is a file as a look found it.
+// A File describes a file as of one poll.
 type File struct {
-	ID    uint64 // of this content, for the life of the follower and of those resumed from it
-	Name  string // as first seen, in the form that the pattern has
-	From  int64  // where the next read begins: at first 0, or behind a hole of 1 MB and more
-	Size  int64  // its length at this look
-	Ended bool   // nothing is expected any more; its last row counts without a line end
+	ID    uint64 // identifies the content; stable across Resume
+	Name  string // name when first seen, in the same form as the glob
+	From  int64  // next read offset; initially 0, or the end of a hole of 1 MB or more
+	Size  int64  // size at the time of the poll
+	Ended bool   // no more data is expected, so the last row needs no newline
 
-	Removed bool // it has no name on the disk any more, and takes room only because it is followed
+	Removed bool // unlinked; uses disk space only because it is being followed
 
 	f *Follower
 	c *content
 }
 
-// ErrTruncated means that the file was truncated since the look.
-// The caller goes on with the files of the next look; they may have the same rows, from
-// a copy.
-var ErrTruncated = errors.New("truncated while it was read")
+// ErrTruncated indicates that the file was truncated after the poll. The caller should continue
+// with the files from the next poll, which may include a copy with the same rows.
+var ErrTruncated = errors.New("truncated while being read")
 
-// Open opens the file, up to Size. It may have been renamed since.
+// Open opens the first Size bytes of the file, even if the file has since been renamed.
 func (x File) Open() (scan.Input, error) {
-	if x.From == x.Size { // it has ended, and may be gone
+	if x.From == x.Size { // the file has ended and may no longer exist
 		return &input{File: x}, nil
 	}
 	h, _, err := x.f.acquire(x.c)
@@ -45,8 +44,8 @@ func (x File) Open() (scan.Input, error) {
 	return &input{File: x}, nil
 }
 
-// input reads a file through the descriptors of its follower, so that any number
-// of inputs may be open.
+// An input reads a file through its follower's descriptor cache, so any number of inputs can be
+// open.
 type input struct{ File }
 
 func (in *input) Size() int64  { return in.File.Size }
@@ -55,7 +54,7 @@ func (in *input) Close() error { return nil }
 
 func (in *input) ReadAt(p []byte, off int64) (int, error) {
 	if off < 0 {
-		return 0, &connect.Error{File: in.Name, Msg: "is read before its beginning"}
+		return 0, &connect.Error{File: in.Name, Msg: "cannot read at a negative offset"}
 	}
 	if off >= in.File.Size {
 		return 0, io.EOF
@@ -67,7 +66,7 @@ func (in *input) ReadAt(p []byte, off int64) (int, error) {
 	defer in.f.release(h)
 	want := p[:min(int64(len(p)), in.File.Size-off)]
 	n, err := scan.ReadAt(h.f, want, off)
-	whole := n == len(want) && known[0].matches(h.f) && known[1].matches(h.f) // asked after reading: what it has now, it had then
+	whole := n == len(want) && known[0].matches(h.f) && known[1].matches(h.f) // checked after the read to detect a concurrent truncation
 	if (err == nil || errors.Is(err, io.EOF)) && !whole {
 		in.f.listAgain(in.c)
 		return 0, in.f.readFailure(in.c, ErrTruncated)
@@ -78,8 +77,8 @@ func (in *input) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// acquire returns c's open file, which stays open until it is released, and the
-// fingerprints that it has unless it was truncated.
+// acquire returns the open file for c, which stays open until released. It also returns the
+// fingerprints that the file matches unless it has been truncated.
 func (f *Follower) acquire(c *content) (*openFileHandle, [2]FileFingerprint, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -94,11 +93,11 @@ func (f *Follower) acquire(c *content) (*openFileHandle, [2]FileFingerprint, err
 	return h, [2]FileFingerprint{c.head, c.last}, nil
 }
 
-// listAgain lets the next look list c again.
+// listAgain makes the next poll list c again.
 func (f *Follower) listAgain(c *content) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	c.again, c.sure = true, false
+	c.retry, c.settled = true, false
 	f.pacing.pause = 0
 }
 
@@ -110,8 +109,8 @@ func (f *Follower) release(h *openFileHandle) {
 	f.open.closeOverBudget()
 }
 
-// reopen returns c's open file, or opens it again: by name, or wherever it is in
-// its folder.
+// reopen returns the open file for c, opening it if necessary. If the file was renamed, reopen
+// searches its directory.
 func (f *Follower) reopen(c *content) (*openFileHandle, error) {
 	if h := f.open.get(c); h != nil {
 		return h, nil
@@ -120,8 +119,8 @@ func (f *Follower) reopen(c *content) (*openFileHandle, error) {
 		return nil, f.readFailure(c, errClosed)
 	}
 	file, path, err := f.openMoved(c.file, c.key)
-	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) { // the rest of the process needs more than was thought
-		f.open.most = max(f.open.recent.Len()/2, 4)
+	if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) { // out of descriptors; shrink the cache
+		f.open.limit = max(f.open.recent.Len()/2, 4)
 		f.open.closeOverBudget()
 		file, path, err = f.openMoved(c.file, c.key)
 	}
@@ -130,7 +129,7 @@ func (f *Follower) reopen(c *content) (*openFileHandle, error) {
 	}
 	c.file = path
 	h := f.open.put(c, file)
-	h.uses++ // not the one to close
+	h.uses++ // protect h from eviction
 	f.open.closeOverBudget()
 	h.uses--
 	return h, nil
@@ -140,24 +139,24 @@ func (f *Follower) readFailure(c *content, err error) error {
 	e := &connect.Error{File: c.name, Err: err}
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		e.Msg = "was removed before it was read"
+		e.Msg = "was removed before it could be read"
 	case errors.Is(err, ErrTruncated):
-		e.Msg = "was truncated while it was read"
+		e.Msg = "was truncated while being read"
 	case errors.Is(err, fs.ErrPermission):
-		e.Msg, e.Hint = "permission denied", "check who may read it"
+		e.Msg, e.Hint = "permission denied", "check the file permissions"
 	default:
 		e.Msg = fmt.Sprintf("cannot be read: %v", err)
 	}
 	return e
 }
 
-// openAs opens path if the file with that key is there; otherwise the error is fs.ErrNotExist.
+// openAs opens path if the file there has key k. Otherwise it returns fs.ErrNotExist.
 func openAs(path string, k Key) (*os.File, error) {
 	f, err := openFile(path)
 	if err != nil {
 		return nil, err
 	}
-	s, err := fileFacts(f)
+	s, err := statFile(f)
 	if err == nil && s.key != k {
 		err = fs.ErrNotExist
 	}
@@ -167,15 +166,15 @@ func openAs(path string, k Key) (*os.File, error) {
 	return f, nil
 }
 
-// openMoved is openAs for a file that may have been renamed in its folder. It
-// returns where it lies.
+// openMoved is like openAs, but also finds a file that was renamed within its directory. It returns
+// the file's current path.
 func (f *Follower) openMoved(path string, k Key) (*os.File, string, error) {
 	file, err := openAs(path, k)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return file, path, err
 	}
 	dir := filepath.Dir(path)
-	for moved := f.look.findRenamed(dir, k); moved != ""; moved = findByKey(dir, k) { // it may be renamed again meanwhile
+	for moved := f.look.findRenamed(dir, k); moved != ""; moved = findByKey(dir, k) { // the file may be renamed again concurrently
 		if file, err = openAs(moved, k); !errors.Is(err, fs.ErrNotExist) {
 			return file, moved, err
 		}

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// logger writes numbered lines into a folder of its own, and knows what must be read.
+// logger writes numbered lines to a temporary directory and tracks the lines that must be read.
 type logger struct {
 	t      *testing.T
 	dir    string
@@ -41,7 +41,7 @@ func (l *logger) lines(n int) []string {
 	return lines
 }
 
-// write appends data as it is, and counts nothing.
+// write appends data without recording it as expected.
 func (l *logger) write(name, data string) {
 	l.t.Helper()
 	l.check(os.MkdirAll(filepath.Dir(l.path(name)), 0o755))
@@ -57,11 +57,11 @@ func (l *logger) log(name string, n int) {
 	l.t.Helper()
 	for _, line := range l.lines(n) {
 		l.write(name, line+"\n")
-		time.Sleep(time.Millisecond) // the pace of the logger
+		time.Sleep(time.Millisecond) // simulate a slow logger
 	}
 }
 
-// burst writes n new lines at once, below a header that other files have, too.
+// burst writes an optional header and n new lines in a single write.
 func (l *logger) burst(name string, n int, header ...string) {
 	l.t.Helper()
 	for _, line := range header {
@@ -99,7 +99,7 @@ func (l *logger) shift() {
 	l.rename("app.log", "app.log.1")
 }
 
-// copyTruncate rotates like logrotate with that option.
+// copyTruncate rotates like logrotate's copytruncate option.
 func (l *logger) copyTruncate() {
 	l.t.Helper()
 	l.makeRoom()

@@ -6,24 +6,24 @@ import (
 )
 
 const (
-	minPause    = 5 * time.Millisecond   // between two looks, however much happens
-	idleBackoff = 100 * time.Millisecond // between two looks at most if files are heard to grow, which may be others
-	maxPause    = time.Second            // between two looks, though nothing is heard
+	minPause    = 5 * time.Millisecond   // minimum delay between polls
+	idleBackoff = 100 * time.Millisecond // maximum delay after a write event, which may be for another file
+	maxPause    = time.Second            // maximum delay when there are no events
 
-	maxLookShare     = 50               // a look that takes long is made so seldom that it takes a 50th of the time
-	slowWatchPause   = 10 * time.Second // but no more seldom than this
-	minPauseWhenBusy = 4                // as share, where something is heard
+	maxLookShare     = 50               // slow polls are spaced to use at most 1/50 of the time
+	slowWatchPause   = 10 * time.Second // upper bound on the delay caused by maxLookShare
+	minPauseWhenBusy = 4                // minimum delay after an event, as a multiple of the poll's cost
 )
 
-// lookSchedule says when to look again.
+// A lookSchedule determines when to poll next.
 type lookSchedule struct {
-	pause time.Duration // until the next look: short where something happened, growing while nothing does
-	cost  time.Duration // of the last look
-	last  time.Time     // when it ended
-	due   time.Time     // when a file may have become quiet; zero if none is waited for
+	pause time.Duration // delay before the next poll; reset on activity, grows while idle
+	cost  time.Duration // duration of the last poll
+	last  time.Time     // end time of the last poll
+	due   time.Time     // when a file's quiet period ends; zero if none is pending
 }
 
-// setPause sets the pause after a look.
+// setPause sets the delay that follows a poll.
 func (p *lookSchedule) setPause(began time.Time, news bool) {
 	p.last = time.Now()
 	p.cost = p.last.Sub(began)
@@ -34,18 +34,18 @@ func (p *lookSchedule) setPause(began time.Time, news bool) {
 	}
 }
 
-// lookBy asks for a look at t.
+// lookBy schedules a poll no later than t.
 func (p *lookSchedule) lookBy(t time.Time) {
 	if p.due.IsZero() || t.Before(p.due) {
 		p.due = t
 	}
 }
 
-// A window is how long to wait.
+// A waitWindow specifies how long to wait before the next poll.
 type waitWindow struct {
-	least  time.Duration // in any case
-	grown  time.Duration // if some file of the folders has grown
-	latest time.Duration // if nothing is heard
+	least  time.Duration // minimum wait
+	grown  time.Duration // wait if a file in a watched directory has grown
+	latest time.Duration // wait if there are no events
 }
 
 func (p *lookSchedule) window(now time.Time) waitWindow {
@@ -59,12 +59,12 @@ func (p *lookSchedule) window(now time.Time) waitWindow {
 	return w
 }
 
-// within returns w, but no longer than d.
+// within returns w with all durations capped at d.
 func (w waitWindow) within(d time.Duration) waitWindow {
 	return waitWindow{min(w.least, d), min(w.grown, d), min(max(w.latest, w.least), d)}
 }
 
-// sleep waits for d, or until ctx is done, whose error it returns.
+// sleep waits until d elapses or ctx is done, and returns ctx.Err().
 func sleep(ctx context.Context, d time.Duration) error {
 	if d <= 0 {
 		return ctx.Err()

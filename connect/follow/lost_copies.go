@@ -2,11 +2,11 @@ package follow
 
 import "os"
 
-// findCopiesOfLost looks for copies of contents that were truncated or removed just then.
-// Their unread rows are read from there.
+// findCopiesOfLost searches for copies of the contents that were just truncated or removed, so that
+// their unread rows can be read from the copies.
 func (f *Follower) findCopiesOfLost() {
 	for _, c := range f.look.cut {
-		truncated, size := c.trouble == nil && f.o.Truncated != nil, c.size
+		truncated, size := c.lostErr == nil && f.o.Truncated != nil, c.size
 		if f.findCopyOf(c) {
 			if truncated {
 				f.o.Truncated(c.name, 0)
@@ -16,23 +16,23 @@ func (f *Follower) findCopiesOfLost() {
 		if truncated {
 			f.o.Truncated(c.name, size-c.read)
 		}
-		if c.trouble != nil && c.size > c.read {
-			f.notice(c.path, c.trouble)
+		if c.lostErr != nil && c.size > c.read {
+			f.notice(c.path, c.lostErr)
 		}
 		c.markLost()
 	}
 }
 
 func (f *Follower) findCopyOf(c *content) bool {
-	for _, other := range f.rotatedSiblings(c.spot) { // those that the pattern leads to
+	for _, other := range f.rotatedSiblings(c.realHome) { // first try the files that match the glob
 		if other == c || other.isReported() || other.gone || f.all[other.id] == nil || other.path == c.home && !c.resumed {
 			continue
 		}
 		h, err := f.reopen(other)
 		switch {
 		case err != nil:
-		case compressionEnding(other.path) != "":
-			if f.continueInCompressed(c, h.f, other.size, compressionEnding(other.path)) {
+		case compressionExt(other.path) != "":
+			if f.continueInCompressed(c, h.f, other.size, compressionExt(other.path)) {
 				f.markCopy(other)
 				return true
 			}
@@ -44,7 +44,7 @@ func (f *Follower) findCopyOf(c *content) bool {
 			return true
 		}
 	}
-	for _, p := range f.look.rotatedCopies(c.spot) {
+	for _, p := range f.look.rotatedCopies(c.realHome) {
 		if f.current[p.key] == nil && f.continueInCopy(c, p) {
 			return true
 		}
@@ -57,9 +57,9 @@ func (f *Follower) continueInCopy(c *content, p matchedFile) bool {
 	if err != nil {
 		return false
 	}
-	defer file.Close() //nolint:errcheck // it was only read
+	defer file.Close() //nolint:errcheck // read-only
 	p.path = path
-	if ending := compressionEnding(p.path); ending != "" {
+	if ending := compressionExt(p.path); ending != "" {
 		return f.continueInCompressed(c, file, p.size, ending)
 	}
 	if c.isContinuedIn(file, p.size) {
@@ -69,22 +69,22 @@ func (f *Follower) continueInCopy(c *content, p matchedFile) bool {
 	return false
 }
 
-// continueInCompressed lets c go on in the content of its compressed copy.
+// continueInCompressed switches c to the decompressed data of its compressed copy.
 func (f *Follower) continueInCompressed(c *content, file *os.File, size int64, ending string) bool {
 	if !c.isInCompressedFile(file, size, ending) {
 		return false
 	}
-	rest, size, err := c.unpackUnread(file, size, ending)
+	rest, size, err := c.decompressUnread(file, size, ending)
 	if err != nil {
-		c.trouble = f.readFailure(c, err)
+		c.lostErr = f.readFailure(c, err)
 		return false
 	}
 	c.gone, c.ended, c.size, c.changed = false, true, size, f.look.began
-	f.open.put(c, rest).only = true
+	f.open.put(c, rest).pinned = true
 	return true
 }
 
-// switchToFile lets c go on in another file, a copy of its own.
+// switchToFile switches c to p, which is a copy of its file.
 func (f *Follower) switchToFile(c *content, p matchedFile) {
 	c.key, c.path, c.gone, c.resumed = p.key, "", false, false
 	f.current[c.key] = c

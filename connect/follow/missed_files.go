@@ -2,12 +2,12 @@ package follow
 
 import "path/filepath"
 
-// findMissedFiles finds the contents that came and went between two looks: files were
-// rotated twice, and what lies between was never seen under its first name. They
-// are the rotated files that appear when a file of that name has turned away.
+// findMissedFiles finds contents that were created and rotated between two polls, and so were never
+// seen under their original name. They show up as new rotated files after the file with that name
+// has itself been rotated.
 func (f *Follower) findMissedFiles() (added []matchedFile) {
-	changed := map[string]*rotationFolder{}
-	for dir, known := range f.folders {
+	changed := map[string]*rotationDir{}
+	for dir, known := range f.dirs {
 		if known.mayHaveChanged(dir, f.look.began) {
 			changed[dir] = known
 		}
@@ -15,27 +15,27 @@ func (f *Follower) findMissedFiles() (added []matchedFile) {
 	if len(changed) == 0 && len(f.look.fresh) == 0 {
 		return nil
 	}
-	f.look.spots = map[string]bool{}
+	f.look.realHomes = map[string]bool{}
 	dirs, there, turned := map[string]bool{}, map[string]*content{}, map[string]*content{}
 	for _, c := range f.all {
-		f.look.spots[c.spot], dirs[filepath.Dir(c.spot)] = true, true
+		f.look.realHomes[c.realHome], dirs[filepath.Dir(c.realHome)] = true, true
 		if c.away.IsZero() {
-			there[c.spot] = c
-		} else if last := turned[c.spot]; last == nil || c.away.After(last.away) {
-			turned[c.spot] = c
+			there[c.realHome] = c
+		} else if last := turned[c.realHome]; last == nil || c.away.After(last.away) {
+			turned[c.realHome] = c
 		}
 	}
 	for dir, known := range changed {
 		if !dirs[dir] {
-			delete(f.folders, dir)
+			delete(f.dirs, dir)
 			continue
 		}
-		for _, p := range rotatedFilesIn(dir, f.look.spots) {
+		for _, p := range rotatedFilesIn(dir, f.look.realHomes) {
 			_, taken := f.look.matched[p.key]
 			if known.isIgnored(p.key) || taken || f.current[p.key] != nil {
 				continue
 			}
-			if c := f.copyOfRemoved(p); c != nil { // the copy took the first name, and was rotated before any look
+			if c := f.copyOfRemoved(p); c != nil { // a copy replaced the file and was rotated before any poll
 				f.replaceFile(c, p)
 				continue
 			}
@@ -44,10 +44,10 @@ func (f *Follower) findMissedFiles() (added []matchedFile) {
 			case needless:
 				known.ignoreFile(p.key)
 			case undecided:
-				known.sure = false
+				known.settled = false
 			case missed:
-				f.look.matched[p.key] = false // it is taken, though the pattern does not lead there
-				p.name, p.home, p.spot = before.name, before.home, before.spot
+				f.look.matched[p.key] = false // follow the file even though the glob does not match it
+				p.name, p.home, p.realHome = before.name, before.home, before.realHome
 				added = append(added, p)
 			}
 		}
@@ -56,56 +56,58 @@ func (f *Follower) findMissedFiles() (added []matchedFile) {
 	return added
 }
 
-// rotatedFileKind is the kind of a rotated file that was not there before.
+// rotatedFileKind classifies a newly discovered rotated file.
 type rotatedFileKind int
 
 const (
-	needless  rotatedFileKind = iota // a copy, or made by other hands
-	undecided                        // the next look will tell
-	missed                           // a content of the followed name
+	needless  rotatedFileKind = iota // a copy or an unrelated file
+	undecided                        // deferred to the next poll
+	missed                           // a missed content of the followed name
 )
 
-// classifyRotated returns the kind of a rotated file, given the content that has its first name and the one that had it before; either may be nil.
+// classifyRotated classifies a rotated file, given the current and previous contents of its
+// unrotated name. Either may be nil.
 func (f *Follower) classifyRotated(p matchedFile, current, previous *content) rotatedFileKind {
-	if current != nil && (previous == nil || f.look.before.Sub(previous.away) > f.o.Quiet) { // by this look: the machine may have had no time for it until now
+	if current != nil && (previous == nil || f.look.before.Sub(previous.away) > f.o.Quiet) { // use the previous poll's time, since this poll may have been delayed
 		return f.needlessUnlessRotated(current)
 	}
 	switch {
-	case previous == nil || compressionEnding(p.path) != "":
+	case previous == nil || compressionExt(p.path) != "":
 		return needless
-	case p.size == 0: // it may become a copy
+	case p.size == 0: // may be a copy in progress
 		return undecided
 	case f.isCopy(p):
-		return f.needlessUnlessRotated(current) // the copy may have taken the name since, with more rows
+		return f.needlessUnlessRotated(current) // the copy may since have replaced the file, with more rows
 	}
 	return missed
 }
 
-// needlessUnlessRotated leaves the decision to the next look if the current content, which may be nil, has lost its name since this look began.
+// needlessUnlessRotated returns undecided if current has been rotated since this poll started, and
+// needless otherwise. current may be nil.
 func (f *Follower) needlessUnlessRotated(current *content) rotatedFileKind {
 	if current == nil {
 		return needless
 	}
-	if s, err := pathFacts(current.spot); err != nil || s.key != current.key || !f.hasContent(current, s) {
+	if s, err := statPath(current.realHome); err != nil || s.key != current.key || !f.hasContent(current, s) {
 		return undecided
 	}
 	return needless
 }
 
-// noteOlderRotated notes which rotated files lie beside those whose names are new: they are
-// older than all that is followed.
+// noteOlderRotated marks the existing rotated siblings of newly followed names as ignored, because
+// they predate everything being followed.
 func (f *Follower) noteOlderRotated(added []matchedFile) {
 	spots, dirs := map[string]bool{}, map[string]bool{}
 	for _, p := range added {
-		if c := f.current[p.key]; !f.look.spots[c.spot] {
-			spots[c.spot], dirs[filepath.Dir(c.spot)] = true, true
+		if c := f.current[p.key]; !f.look.realHomes[c.realHome] {
+			spots[c.realHome], dirs[filepath.Dir(c.realHome)] = true, true
 		}
 	}
 	for dir := range dirs {
-		known := f.folders[dir]
+		known := f.dirs[dir]
 		if known == nil {
-			known = &rotationFolder{old: map[Key]int{}}
-			f.folders[dir] = known
+			known = &rotationDir{old: map[Key]int{}}
+			f.dirs[dir] = known
 			known.mayHaveChanged(dir, f.look.began)
 		}
 		for _, p := range rotatedFilesIn(dir, spots) {

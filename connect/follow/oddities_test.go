@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/internal/unprivileged"
 )
 
-// The logger makes its next file only when it has something to say.
+// The logger does not create the next file until it has a line to write.
 func TestRotatedWithoutNewFile(t *testing.T) {
 	l := newLogger(t)
 	l.log("app.log", 10)
@@ -45,7 +45,7 @@ func TestManyRotationsInABurst(t *testing.T) {
 	}
 }
 
-// While it is copied, the copy matches the pattern and the file goes on.
+// The partial copy matches the glob while the original keeps growing.
 func TestCopyOfGrowingFile(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 1000)
@@ -67,7 +67,7 @@ func TestCopyOfGrowingFile(t *testing.T) {
 	r.exactly(l.must)
 }
 
-// A copy is read as a file of its own where the first one stays.
+// A copy is read as a separate file if the original stays in place.
 func TestEqualFilesAreTwo(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 10)
@@ -184,7 +184,7 @@ func TestFolderThatComesAndGoes(t *testing.T) {
 	r.exactly(l.must)
 }
 
-// More files are rotated than may be open.
+// More files are rotated than the follower may keep open.
 func TestRotatedBeyondTheBudget(t *testing.T) {
 	l := newLogger(t)
 	for i := range 40 {
@@ -267,8 +267,7 @@ func TestHiddenFilesAreNamed(t *testing.T) {
 	l.follow(".*.log", Options{}).exactly(l.must)
 }
 
-// A writer with a buffer ends within a line when its file is rotated, and writes
-// the rest later.
+// A buffered writer is in the middle of a line when its file is rotated, and writes the rest later.
 func TestRotatedWithinALine(t *testing.T) {
 	l := newLogger(t)
 	l.log("app.log", 5)
@@ -310,8 +309,8 @@ func TestTruncatedWhileItIsRead(t *testing.T) {
 	}
 }
 
-// TestSameBeginning: a file is written anew with the beginning that it had, when a look has found it, when its bytes were read, or when they were taken for
-// good. The next look finds the new content from its first byte on.
+// TestSameBeginning rewrites a file with the same prefix after it is listed, after it is read, or
+// after it is committed. The next poll must list the new content from its first byte.
 func TestSameBeginning(t *testing.T) {
 	header := strings.Repeat("#", 2*fingerprintBytes) + "\n"
 	for _, when := range []string{"found", "read", "taken"} {
@@ -352,7 +351,8 @@ func TestSameBeginning(t *testing.T) {
 	}
 }
 
-// TestEmptyFileIsRotated rotates a file that is still empty, between two looks. The follower must read what the writer adds to it later.
+// TestEmptyFileIsRotated rotates a still-empty file between two polls. The follower must read the
+// data that the writer later appends to it.
 func TestEmptyFileIsRotated(t *testing.T) {
 	l := newLogger(t)
 	f, err := New(l.path("app.log"), Options{})
@@ -383,7 +383,7 @@ func TestEmptyFileIsRotated(t *testing.T) {
 	look(6, 8)
 }
 
-// A file is truncated when a look has seen it and its copy, and has not compared them yet.
+// The file is truncated after a poll has seen it and its copy, but before they are compared.
 func TestTruncatedBeforeItsCopyIsCompared(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 50)
@@ -413,13 +413,13 @@ func TestTruncatedBeforeItsCopyIsCompared(t *testing.T) {
 	}
 }
 
-// A file is truncated when a look has found that it grew, and has not listed it yet.
+// The file is truncated after a poll has seen it grow, but before it is listed.
 func TestTruncatedBeforeItIsListed(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 5)
 	rotated := make(chan bool, 1)
 	rotate := func(name string) bool {
-		if strings.HasSuffix(name, "new.log") { // asked between the two
+		if strings.HasSuffix(name, "new.log") { // called between the stat and the listing
 			l.copyTruncate()
 			l.burst("app.log", 40)
 			rotated <- true
@@ -436,7 +436,7 @@ func TestTruncatedBeforeItIsListed(t *testing.T) {
 	r.exactly(l.must)
 }
 
-// Bytes that the caller has not taken come again only with news.
+// Unconsumed bytes are listed again only when the file changes.
 func TestHalfALineIsListedOnce(t *testing.T) {
 	l := newLogger(t)
 	l.write("app.log", "a line\nhalf")
@@ -460,7 +460,8 @@ func TestHalfALineIsListedOnce(t *testing.T) {
 	}
 }
 
-// TestRemovedWhileClosed: the rows of a file are lost if it is removed while the follower does not hold it open. It tells of that only if there were unread ones.
+// TestRemovedWhileClosed removes a file while the follower does not have it open. A notice must be
+// issued only if unread rows were lost.
 func TestRemovedWhileClosed(t *testing.T) {
 	l := newLogger(t)
 	var notices []string
@@ -485,13 +486,14 @@ func TestRemovedWhileClosed(t *testing.T) {
 		if unread {
 			want = 1
 		}
-		if len(notices) != want || unread && !strings.Contains(notices[0], "was removed before it was read") {
+		if len(notices) != want || unread && !strings.Contains(notices[0], "was removed before it could be read") {
 			t.Errorf("unread %t: the notices are %q", unread, notices)
 		}
 	}
 }
 
-// TestRotatedSinceTheLookBegan: a rotated file is needless only beside the content that has its first name still; else the next look tells.
+// TestRotatedSinceTheLookBegan checks that a rotated file is ignored only if the current content
+// still has its original name. Otherwise the decision is deferred to the next poll.
 func TestRotatedSinceTheLookBegan(t *testing.T) {
 	for name, tt := range map[string]struct {
 		change func(l *logger)

@@ -5,20 +5,20 @@ import (
 	"os"
 )
 
-// openFiles holds files open, so that their bytes can be had after a rename or
-// removal. Beyond its budget it closes the one that grew least recently.
+// openFiles keeps files open so that they remain readable after a rename or removal. When over its
+// limit, it closes the file that grew least recently.
 type openFiles struct {
-	most   int
-	recent list.List // of *handle, the last grown first
+	limit  int
+	recent list.List // *openFileHandle values, most recently grown first
 	of     map[*content]*list.Element
 }
 
 type openFileHandle struct {
 	c       *content
 	f       *os.File
-	uses    int // reads under way, which keep it open
+	uses    int // number of reads in progress, which keep the file open
 	dropped bool
-	only    bool // it could not be opened again
+	pinned  bool // the file cannot be reopened, so it is never evicted
 }
 
 func (h *openFiles) get(c *content) *openFileHandle {
@@ -28,14 +28,14 @@ func (h *openFiles) get(c *content) *openFileHandle {
 	return nil
 }
 
-// markUsed notes that c grew.
+// markUsed records that c grew.
 func (h *openFiles) markUsed(c *content) {
 	if e := h.of[c]; e != nil {
 		h.recent.MoveToFront(e)
 	}
 }
 
-// put takes over an open file.
+// put takes ownership of an open file.
 func (h *openFiles) put(c *content, f *os.File) *openFileHandle {
 	if h.of == nil {
 		h.of = map[*content]*list.Element{}
@@ -45,18 +45,18 @@ func (h *openFiles) put(c *content, f *os.File) *openFileHandle {
 	return x
 }
 
-// closeOverBudget closes files until the budget is kept.
+// closeOverBudget closes files until the number of open files is within the limit.
 func (h *openFiles) closeOverBudget() {
-	for e := h.recent.Back(); e != nil && h.recent.Len() > h.most; {
+	for e := h.recent.Back(); e != nil && h.recent.Len() > h.limit; {
 		x := e.Value.(*openFileHandle)
 		e = e.Prev()
-		if x.uses == 0 && !x.only {
+		if x.uses == 0 && !x.pinned {
 			h.drop(x.c)
 		}
 	}
 }
 
-// drop closes c's file, as soon as no read is under way.
+// drop closes the file for c once no reads are in progress.
 func (h *openFiles) drop(c *content) {
 	if e := h.of[c]; e != nil {
 		delete(h.of, c)
@@ -68,7 +68,7 @@ func (h *openFiles) drop(c *content) {
 
 func (x *openFileHandle) free() {
 	if x.dropped && x.uses == 0 {
-		_ = x.f.Close() // it was only read
+		_ = x.f.Close() // read-only, so the error does not matter
 	}
 }
 

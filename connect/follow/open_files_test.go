@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestFilesInUseStayOpen: a file is closed only behind its last read, and one that could not be opened again is not closed for the budget.
+// TestFilesInUseStayOpen checks that a file is closed only after its last read, and that a file
+// that cannot be reopened is never evicted.
 func TestFilesInUseStayOpen(t *testing.T) {
 	l := newLogger(t)
 	l.burst("a.log", 1)
@@ -18,7 +19,7 @@ func TestFilesInUseStayOpen(t *testing.T) {
 	}
 	isOpen := func(h *openFileHandle) bool { _, err := h.f.Stat(); return err == nil }
 	only, used, idle := open(), open(), open()
-	only.only, used.uses = true, 1
+	only.pinned, used.uses = true, 1
 	if files.closeOverBudget(); !isOpen(only) || !isOpen(used) || isOpen(idle) {
 		t.Errorf("over the budget, open: %t, %t, %t", isOpen(only), isOpen(used), isOpen(idle))
 	}
@@ -30,7 +31,6 @@ func TestFilesInUseStayOpen(t *testing.T) {
 	}
 }
 
-// TestInputsOfClosedFollower: the files of a follower that is closed can be neither opened nor read.
 func TestInputsOfClosedFollower(t *testing.T) {
 	l := newLogger(t)
 	l.burst("a.log", 5)

@@ -7,13 +7,13 @@ import (
 	"syscall"
 )
 
-// openFile opens a file to read. It does not wait for the other end of a pipe
-// that has come in the file's place.
+// openFile opens a file for reading. It does not block if the file has been replaced by a named
+// pipe.
 func openFile(path string) (*os.File, error) {
 	return os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 }
 
-// maxOpenFiles is how many files may be held open: half of what the process may have.
+// maxOpenFiles returns the number of files to keep open, which is half of the process's limit.
 func maxOpenFiles() int {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {

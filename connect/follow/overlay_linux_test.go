@@ -7,7 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// TestImageLayer: a file of a container's image gets another identity when it is first written. Its rows come once all the same.
+// TestImageLayer checks that rows are read exactly once from a file in a container image, whose
+// identity changes on the first write.
 func TestImageLayer(t *testing.T) {
 	l := newLogger(t)
 	for _, dir := range []string{"image", "own", "work", "root"} {

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Loggers that rotate in all ways, at random, are read to the last line.
+// TestRandomRotations checks that every line is read when logs are rotated by randomly chosen
+// methods.
 func TestRandomRotations(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(8) {

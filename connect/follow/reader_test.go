@@ -20,7 +20,7 @@ import (
 
 func TestMain(m *testing.M) {
 	flag.Parse()
-	if err := flag.Set("test.parallel", "64"); err != nil { // the tests wait more than they work
+	if err := flag.Set("test.parallel", "64"); err != nil { // the tests mostly sleep
 		panic(err)
 	}
 	goleak.VerifyTestMain(m)
@@ -28,18 +28,18 @@ func TestMain(m *testing.M) {
 
 const (
 	quiet    = 100 * time.Millisecond
-	deadline = 20 * time.Second // for what must happen, on a machine that is busy
+	deadline = 20 * time.Second // generous timeout for a loaded machine
 )
 
-// reader is a caller of the follower as a query is one: it cuts at the last
-// newline, takes the lines for good and goes on.
+// reader uses a follower as a query does. It reads up to the last newline, commits those lines, and
+// repeats.
 type reader struct {
 	t    *testing.T
 	f    *Follower
 	stop context.CancelFunc
 	done chan struct{}
 
-	paused sync.Mutex // held while the caller has other things to do
+	paused sync.Mutex // held to simulate a busy caller
 
 	noticed sync.Mutex
 	notices []string
@@ -47,8 +47,8 @@ type reader struct {
 	mu     sync.Mutex
 	got    map[string]int
 	order  []string
-	asleep time.Time // when the last look with news was
-	looks  int       // since then
+	asleep time.Time // time of the last poll that found changes
+	looks  int       // number of polls since asleep
 	total  int
 }
 
@@ -143,7 +143,7 @@ func (r *reader) take(x File) error {
 	return in.Close()
 }
 
-// until waits for a condition on what was read.
+// until waits for ok to return true.
 func (r *reader) until(what string, ok func() bool) {
 	r.t.Helper()
 	for end := time.Now().Add(deadline); ; time.Sleep(time.Millisecond) {
@@ -159,7 +159,7 @@ func (r *reader) until(what string, ok func() bool) {
 	}
 }
 
-// has waits until these lines were read.
+// has waits until the given lines have been read.
 func (r *reader) has(lines map[string]int) {
 	r.t.Helper()
 	missing := ""
@@ -178,8 +178,7 @@ func (r *reader) has(lines map[string]int) {
 	}
 }
 
-// exactly checks that these lines are read and, until the follower has nothing
-// more to wait for, no others.
+// exactly waits for the follower to become idle and checks that only the given lines were read.
 func (r *reader) exactly(lines map[string]int) {
 	r.t.Helper()
 	r.has(lines)
@@ -193,7 +192,7 @@ func (r *reader) exactly(lines map[string]int) {
 	}
 }
 
-// holdsBack reports whether there is a file of which the caller has not heard.
+// holdsBack reports whether any nonempty file has not been reported to the caller.
 func (f *Follower) holdsBack() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -226,7 +225,7 @@ func (r *reader) compare(want map[string]int, exact bool) string {
 	return fmt.Sprintf("%d lines lost, %d too many: %q", lost, extra, examples[:min(len(examples), 5)])
 }
 
-// restart stops the follower, lets things happen, and goes on with another.
+// restart stops the follower, calls meanwhile, and resumes with a new follower.
 func (r *reader) restart(pattern string, o Options, meanwhile func(*State)) {
 	r.t.Helper()
 	r.end()
@@ -242,7 +241,7 @@ func (r *reader) restart(pattern string, o Options, meanwhile func(*State)) {
 	r.start(func(o Options) (*Follower, error) { return Resume(pattern, s, o) }, o)
 }
 
-// noticesAre waits until exactly these troubles were told, by a part of their text.
+// noticesAre waits until the notices match the given substrings one to one.
 func (r *reader) noticesAre(parts ...string) {
 	r.t.Helper()
 	r.until(fmt.Sprintf("notices %q", parts), func() bool {
@@ -255,7 +254,7 @@ func (r *reader) noticesAre(parts ...string) {
 func (r *reader) pause()  { r.paused.Lock() }
 func (r *reader) resume() { r.paused.Unlock() }
 
-// inOrder checks that numbered lines came in the order in which they were written.
+// inOrder checks that the numbered lines were read in the order they were written.
 func (r *reader) inOrder() {
 	r.t.Helper()
 	r.mu.Lock()

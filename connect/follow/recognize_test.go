@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// find looks until there is nothing new, and reads so many bytes of each file.
+// find polls several times and consumes up to the given number of bytes of each file.
 func find(t *testing.T, f *Follower, bytes int64) {
 	t.Helper()
 	for range 3 {
@@ -25,7 +25,7 @@ func find(t *testing.T, f *Follower, bytes int64) {
 	}
 }
 
-// TestUnread: a file has unread bytes until the caller is done with the last one.
+// TestUnread checks that a file is reported as unread until its last byte is consumed.
 func TestUnread(t *testing.T) {
 	log := filepath.Join(t.TempDir(), "a.log")
 	if err := os.WriteFile(log, []byte("one\ntwo\n"), 0o600); err != nil {
@@ -45,7 +45,8 @@ func TestUnread(t *testing.T) {
 	}
 }
 
-// TestRecognize: the files of a state are known again from a folder that was renamed, likely so from one that was copied, and others are not.
+// TestRecognize checks that files are recognized with certainty in a renamed directory, without
+// certainty in a copied one, and not at all in an unrelated one.
 func TestRecognize(t *testing.T) {
 	dir := t.TempDir()
 	write := func(folder string, texts ...string) {

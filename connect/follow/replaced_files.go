@@ -10,12 +10,13 @@ import (
 )
 
 const (
-	manyOpenFiles = 10_000      // beyond so many contents, fewer of their first bytes are kept
-	copyTime      = time.Minute // for this long a file that begins like its predecessor may turn out to be a copy of it with more
-	copyPause     = 10          // times Quiet: for so long such a copy may pause
+	manyOpenFiles = 10_000      // above this many contents, shorter prefixes are cached
+	copyTime      = time.Minute // how long a file that starts like its predecessor may take to become a full copy
+	copyPause     = 10          // how long such a copy may stall, as a multiple of Quiet
 )
 
-// openingBytes is how many first bytes of a content are kept as they are. They tell a file that is written over again from one that gets other rows.
+// openingBytes returns how many leading bytes of each content are cached verbatim. They distinguish
+// a file being rewritten with the same rows from one with different rows.
 func (f *Follower) openingBytes() int64 {
 	if len(f.all) > manyOpenFiles {
 		return 64
@@ -23,8 +24,9 @@ func (f *Follower) openingBytes() int64 {
 	return fingerprintBytes
 }
 
-// predecessorOf returns the content that was read under the path of c and has no file any more: it was truncated, removed or
-// replaced, or its file system gave the file another identity when it was first written. nil: there is none.
+// predecessorOf returns the content that was previously read at the path of c and no longer has a
+// file, or nil. The file may have been truncated, removed or replaced, or the file system may have
+// changed its identity on the first write.
 func (f *Follower) predecessorOf(c *content) (last *content) {
 	for _, old := range f.rotatedSiblings(c.path) {
 		if old != c && old.path == c.path && old.isReported() && (last == nil || old.id > last.id) {
@@ -33,7 +35,7 @@ func (f *Follower) predecessorOf(c *content) (last *content) {
 	}
 	if c.whole {
 		if last != nil {
-			f.notice(c.path, &connect.Error{File: c.name, Msg: "was written anew: all its rows are read"})
+			f.notice(c.path, &connect.Error{File: c.name, Msg: "was rewritten, so all of its rows are read again"})
 		}
 		return nil
 	}
@@ -44,21 +46,22 @@ func (f *Follower) predecessorOf(c *content) (last *content) {
 		return last
 	}
 	if h := f.open.get(last); h != nil {
-		if s, err := fileFacts(h.f); err == nil && s.key == c.key { // as with files of a container's image
+		if s, err := statFile(h.f); err == nil && s.key == c.key { // happens to files in a container image
 			return last
 		}
 	}
 	return nil
 }
 
-// isBackup reports whether a file has a name that editors and sed give to what they have replaced.
+// isBackup reports whether path looks like a backup file created by an editor or sed.
 func isBackup(path string) bool {
 	ext := filepath.Ext(path)
 	return strings.HasSuffix(path, "~") || ext == ".bak" || ext == ".orig" || ext == ".backup"
 }
 
-// resolvePredecessor finds out whether c is a separate content, which is to be listed. Programs such as rsync and cp write a file anew with the rows
-// that it had and more: then its predecessor goes on in it. While c may still become such a copy, neither is listed.
+// resolvePredecessor reports whether c is a separate content that should be listed. Programs such
+// as rsync and cp rewrite a file with its old rows plus new ones, in which case the predecessor
+// continues in the new file. Neither content is listed while c may still become such a copy.
 func (f *Follower) resolvePredecessor(c *content) (isSeparate bool) {
 	old := c.predecessor
 	if old == nil {
@@ -66,7 +69,7 @@ func (f *Follower) resolvePredecessor(c *content) (isSeparate bool) {
 	}
 	h, err := f.reopen(c)
 	switch {
-	case err != nil, old.path != c.path: // the predecessor was found under another name meanwhile
+	case err != nil, old.path != c.path: // the predecessor has since been found under another name
 	case old.head.Len > 0 && c.size >= old.read && old.isIntact(h.f):
 		f.open.drop(c)
 		delete(f.all, c.id)
@@ -75,7 +78,7 @@ func (f *Follower) resolvePredecessor(c *content) (isSeparate bool) {
 		return false
 	case c.size < old.read && old.beginsLike(h, c.size):
 		until := c.since.Add(f.o.Quiet)
-		if c.size >= old.head.End { // all that is known of the beginning is the same
+		if c.size >= old.head.End { // the entire known prefix matches
 			until = earlier(c.since.Add(copyTime), c.changed.Add(copyPause*f.o.Quiet))
 		}
 		if until.After(f.look.began) {
@@ -95,19 +98,20 @@ func earlier(a, b time.Time) time.Time {
 	return b
 }
 
-// replaceFile has a content go on in a copy of its file that may have more.
+// replaceFile switches c to a copy of its file, which may contain additional rows.
 func (f *Follower) replaceFile(c *content, p matchedFile) {
 	f.open.drop(c)
 	if f.current[c.key] == c {
 		delete(f.current, c.key)
 	}
-	c.trouble = nil
+	c.lostErr = nil
 	f.switchToFile(c, p)
 }
 
-// copyOfRemoved returns the content whose file was removed and whose rows a rotated file begins with; nil: there is none.
+// copyOfRemoved returns the content whose file was removed and whose rows are a prefix of the
+// rotated file p, or nil.
 func (f *Follower) copyOfRemoved(p matchedFile) *content {
-	if compressionEnding(p.path) != "" {
+	if compressionExt(p.path) != "" {
 		return nil
 	}
 	for _, c := range f.rotatedSiblings(p.path) {
@@ -119,7 +123,7 @@ func (f *Follower) copyOfRemoved(p matchedFile) *content {
 			return nil
 		}
 		same := c.isIntact(file)
-		_ = file.Close() // it was only read
+		_ = file.Close() // read-only, so the error does not matter
 		if same {
 			return c
 		}
@@ -127,7 +131,7 @@ func (f *Follower) copyOfRemoved(p matchedFile) *content {
 	return nil
 }
 
-// beginsLike reports whether the first size bytes of a file may be those of c.
+// beginsLike reports whether the first size bytes of a file may be a prefix of c.
 func (c *content) beginsLike(h *openFileHandle, size int64) bool {
 	head := make([]byte, min(size, c.read, int64(len(c.first))))
 	n, _ := h.f.ReadAt(head, 0)

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// TestReplacedWithMore: a file that is copied over with the rows that it had and more brings the new ones only, however it is copied.
+// TestReplacedWithMore checks that overwriting a file with its old rows plus new ones yields only
+// the new rows, however it is copied.
 func TestReplacedWithMore(t *testing.T) {
 	t.Parallel()
 	ways := map[string]func(l *logger, text string){
@@ -55,7 +56,8 @@ func TestReplacedWithMore(t *testing.T) {
 	}
 }
 
-// TestReplacedAndRotated: a copy that took a file's place is found though it was rotated away before any look.
+// TestReplacedAndRotated checks that a copy that replaced a file is found even if it is rotated
+// before the next poll.
 func TestReplacedAndRotated(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 3)
@@ -75,7 +77,8 @@ func TestReplacedAndRotated(t *testing.T) {
 	r.exactly(l.must)
 }
 
-// TestRewrittenAtOnce: other rows of the same length are read although the file's time of writing says that nothing was written.
+// TestRewrittenAtOnce checks that a rewrite is detected even if the size and modification time are
+// unchanged.
 func TestRewrittenAtOnce(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 3)
@@ -91,13 +94,13 @@ func TestRewrittenAtOnce(t *testing.T) {
 func TestSettled(t *testing.T) {
 	written := time.Unix(1_800_000_000, 0)
 	for _, tc := range []struct {
-		mod  time.Duration // behind the whole second
+		mod  time.Duration // offset from a whole second
 		age  time.Duration
 		want bool
 	}{
 		{time.Millisecond, 10 * time.Millisecond, false},
 		{time.Millisecond, 30 * time.Millisecond, true},
-		{0, 900 * time.Millisecond, false}, // the file system may keep whole seconds
+		{0, 900 * time.Millisecond, false}, // the file system may store only whole seconds
 		{0, 3 * time.Second, true},
 	} {
 		if got := isSettled(fileStat{mod: written.Add(tc.mod).UnixNano()}, written.Add(tc.mod+tc.age)); got != tc.want {
@@ -106,7 +109,8 @@ func TestSettled(t *testing.T) {
 	}
 }
 
-// TestTruncatedWhileBusy: rows behind a truncation come at once though the file begins as before, and grows all the time.
+// TestTruncatedWhileBusy checks that rows written after a truncation are read promptly, even if the
+// file has the same header and keeps growing.
 func TestTruncatedWhileBusy(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 200, header[0])
@@ -123,7 +127,8 @@ func TestTruncatedWhileBusy(t *testing.T) {
 	r.exactly(l.must)
 }
 
-// TestBeginsLike: a file may become a copy of a content only while all that is known of their beginnings is the same.
+// TestBeginsLike checks that a file is a potential copy of a content only while their known
+// prefixes match.
 func TestBeginsLike(t *testing.T) {
 	l := newLogger(t)
 	const old = "first line\nsecond line\n"
@@ -144,7 +149,8 @@ func TestBeginsLike(t *testing.T) {
 	}
 }
 
-// TestCopyOfRemoved: a rotated file goes on with a removed one only if rows of that were reported, and are known to be its first ones.
+// TestCopyOfRemoved checks that a rotated file continues a removed one only if it starts with rows
+// already reported from the removed file.
 func TestCopyOfRemoved(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 5)
@@ -153,7 +159,7 @@ func TestCopyOfRemoved(t *testing.T) {
 	defer f.Close()
 	find(t, f, 1<<20)
 	l.copy("app.log", "app.log.1")
-	stat, err := pathFacts(l.path("app.log.1"))
+	stat, err := statPath(l.path("app.log.1"))
 	l.check(err)
 	c := f.all[1]
 	known := *c

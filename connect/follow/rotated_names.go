@@ -6,15 +6,15 @@ import (
 	"strings"
 )
 
-// dated is how many digits a number within a name has at least to be a date:
-// app-20261231.log was rotated, while worker-12.log has a log of its own.
-const dated = 8
+// minDateDigits is the minimum number of digits for a number in a file name to count as a date. For
+// example, app-20261231.log is a rotated file, but worker-12.log is a separate log.
+const minDateDigits = 8
 
-// splitRotatedName takes a name apart that a file may have got by rotation: app.log.1,
-// app.log-20261231, app.log.old, app-2026-12-31T10-00-00.log, each also with .gz
-// or .zst. number is "" for a name that is none of these.
+// splitRotatedName splits the name of a rotated file into its original name and its rotation
+// number. It recognizes app.log.1, app.log-20261231, app.log.old and app-2026-12-31T10-00-00.log,
+// each optionally followed by .gz or .zst. number is "" for any other name.
 func splitRotatedName(path string) (stem, number string) {
-	path = strings.TrimSuffix(path, compressionEnding(path))
+	path = strings.TrimSuffix(path, compressionExt(path))
 	if stem, ok := strings.CutSuffix(path, ".old"); ok {
 		return stem, "1"
 	}
@@ -22,27 +22,28 @@ func splitRotatedName(path string) (stem, number string) {
 		return stem, number
 	}
 	ext := filepath.Ext(path)
-	if stem, number = splitNumber(strings.TrimSuffix(path, ext)); digits(number) >= dated {
+	if stem, number = splitNumber(strings.TrimSuffix(path, ext)); digits(number) >= minDateDigits {
 		return stem + ext, number
 	}
 	return path, ""
 }
 
-// UnrotatedName returns the name that a file had before it was rotated, as far as its own tells, or its own.
+// UnrotatedName returns the name that a file had before rotation, or path itself if it does not
+// look like a rotated name.
 func UnrotatedName(path string) string {
 	live, _ := splitRotatedName(path)
 	return live
 }
 
-// compressionEnding returns the ending of a compressed file's name, or "".
-func compressionEnding(path string) string {
+// compressionExt returns the extension of path if it indicates compression, or "".
+func compressionExt(path string) string {
 	if ext := filepath.Ext(path); ext == ".gz" || ext == ".zst" {
 		return ext
 	}
 	return ""
 }
 
-// splitNumber cuts a number or date off the end of a name, with what stands before it.
+// splitNumber splits a trailing number or date from a name, dropping the separator.
 func splitNumber(s string) (stem, number string) {
 	i := len(strings.TrimRight(s, "0123456789.-_:+TZ"))
 	for ; i < len(s)-1; i++ {
@@ -64,7 +65,7 @@ func digits(s string) (n int) {
 	return n
 }
 
-// ByAge orders paths by name, and those of one rotation from the oldest on:
+// ByAge orders paths by name, and files in the same rotation set from oldest to newest:
 // app.log-20261230, app.log-20261231, app.log.2, app.log.1, app.log.
 func ByAge(a, b string) int {
 	stemA, numberA := splitRotatedName(a)
@@ -75,19 +76,19 @@ func ByAge(a, b string) int {
 	return cmp.Or(cmp.Compare(rotationRank(numberA), rotationRank(numberB)), newestLast(numberA, numberB))
 }
 
-// rotationRank puts dates before counts, and the file that is written now last.
+// rotationRank orders dated files first, then numbered files, then the active file.
 func rotationRank(number string) int {
 	switch {
 	case number == "":
 		return 2
-	case digits(number) < dated:
+	case digits(number) < minDateDigits:
 		return 1
 	}
 	return 0
 }
 
 func newestLast(a, b string) int {
-	if digits(a) >= dated {
+	if digits(a) >= minDateDigits {
 		return cmp.Compare(a, b)
 	}
 	return cmp.Or(cmp.Compare(len(b), len(a)), cmp.Compare(b, a))

@@ -8,19 +8,19 @@ import (
 	"time"
 )
 
-// rotationFolder is the state of a folder in which files are rotated.
-type rotationFolder struct {
-	mod  int64       // when it last changed, as the file system says
-	sure bool        // a change since would show in mod
-	old  map[Key]int // rotated files that need not be followed, and the scan that last found them
-	scan int
+// rotationDir holds the state of a directory in which files are rotated.
+type rotationDir struct {
+	mod     int64       // modification time of the directory
+	settled bool        // mod is old enough that another change would update it
+	old     map[Key]int // ignored rotated files, with the last scan that saw each
+	scan    int
 }
 
-// ignoreFile notes that a rotated file need not be followed.
-func (d *rotationFolder) ignoreFile(k Key) { d.old[k.local()] = d.scan }
+// ignoreFile records that a rotated file need not be followed.
+func (d *rotationDir) ignoreFile(k Key) { d.old[k.local()] = d.scan }
 
-// isIgnored reports whether that was noted.
-func (d *rotationFolder) isIgnored(k Key) bool {
+// isIgnored reports whether k is ignored, and if so marks it as seen by this scan.
+func (d *rotationDir) isIgnored(k Key) bool {
 	_, ok := d.old[k.local()]
 	if ok {
 		d.ignoreFile(k)
@@ -28,47 +28,48 @@ func (d *rotationFolder) isIgnored(k Key) bool {
 	return ok
 }
 
-// dropVanished drops the files that two scans have not found: one scan may miss a file that is renamed meanwhile.
-func (d *rotationFolder) dropVanished() {
+// dropVanished drops the files missing from two consecutive scans. A single scan can miss a file
+// that is being renamed.
+func (d *rotationDir) dropVanished() {
 	maps.DeleteFunc(d.old, func(_ Key, scan int) bool { return scan < d.scan-1 })
 	d.scan++
 }
 
-// mayHaveChanged reports whether files may have come or gone since it was last asked.
-func (d *rotationFolder) mayHaveChanged(path string, now time.Time) bool {
-	s, err := pathFacts(path)
+// mayHaveChanged reports whether files may have been added or removed since the last call.
+func (d *rotationDir) mayHaveChanged(path string, now time.Time) bool {
+	s, err := statPath(path)
 	if err != nil {
 		return true
 	}
 	was := *d
-	d.mod, d.sure = s.mod, isSettled(s, now)
-	return !was.sure || was.mod != s.mod
+	d.mod, d.settled = s.mod, isSettled(s, now)
+	return !was.settled || was.mod != s.mod
 }
 
-// walk calls each with the regular files of a folder whose names are wanted,
-// until it returns false. A file that is renamed meanwhile may be missed, so a
-// folder that is changing is read several times.
+// walk calls each for every regular file in dir that wanted accepts, until each returns false. A
+// directory that is changing is read several times, because a single pass can miss a file that is
+// being renamed.
 func walk(dir string, wanted func(path string) bool, each func(path string, s fileStat) bool) {
 	for range 4 {
-		before, _ := pathFacts(dir)
-		entries, _ := os.ReadDir(dir) // a folder that cannot be read has nothing for the follower
+		before, _ := statPath(dir)
+		entries, _ := os.ReadDir(dir) // treat an unreadable directory as empty
 		for _, e := range entries {
 			path := filepath.Join(dir, e.Name())
 			if !e.Type().IsRegular() || !wanted(path) {
 				continue
 			}
-			if s, err := pathFacts(path); err == nil && s.regular && !each(path, s) {
+			if s, err := statPath(path); err == nil && s.regular && !each(path, s) {
 				return
 			}
 		}
-		if after, _ := pathFacts(dir); after.mod == before.mod && isSettled(after, time.Now()) {
+		if after, _ := statPath(dir); after.mod == before.mod && isSettled(after, time.Now()) {
 			return
 		}
 	}
 }
 
-// rotatedFilesIn returns the files of a folder that were rotated from one of these names,
-// or from any if they are nil.
+// rotatedFilesIn returns the files in dir that were rotated from one of names. If names is nil, it
+// returns all rotated files.
 func rotatedFilesIn(dir string, names map[string]bool) []matchedFile {
 	found := map[Key]matchedFile{}
 	walk(dir, func(path string) bool {
@@ -98,9 +99,9 @@ func (l *scanState) rotatedCopies(path string) []matchedFile {
 	return l.beside[dir][stem]
 }
 
-// findRenamed finds a file that was renamed within its folder; "" if it is not there.
+// findRenamed returns the new path of a file that was renamed within dir, or "" if it is not found.
 func (l *scanState) findRenamed(dir string, k Key) string {
-	if l.began.IsZero() { // no look is under way
+	if l.began.IsZero() { // no poll is in progress
 		return findByKey(dir, k)
 	}
 	if l.files[dir] == nil {
@@ -117,7 +118,7 @@ func (l *scanState) findRenamed(dir string, k Key) string {
 	return l.files[dir][k]
 }
 
-// findByKey is where for a single file.
+// findByKey is like findRenamed, but does not use the per-poll cache.
 func findByKey(dir string, k Key) (found string) {
 	walk(dir, func(string) bool { return true }, func(path string, s fileStat) bool {
 		if s.key == k {

@@ -79,7 +79,7 @@ func TestLinkSwitch(t *testing.T) {
 	for i := range 2 {
 		l.check(os.Symlink(fmt.Sprint("data/", i+1), l.path("next")))
 		l.rename("next", "current.log")
-		l.log(fmt.Sprint("data/", i), 10) // meanwhile the link leads nowhere
+		l.log(fmt.Sprint("data/", i), 10) // the link dangles for a while
 		l.log(fmt.Sprint("data/", i+1), 30)
 		r.has(l.must)
 	}
@@ -191,7 +191,7 @@ func TestRotated(t *testing.T) {
 			for range 4 {
 				r.has(l.must)
 				l.shift()
-				l.log("app.log.1", 5) // its writer has not noticed yet
+				l.log("app.log.1", 5) // the writer has not noticed the rotation yet
 				l.log("app.log", 10)
 			}
 			r.exactly(l.must)

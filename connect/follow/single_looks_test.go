@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// followByLooks returns a follower of app.log for which no time passes, and a function that makes one look and reads all that it lists.
+// followByLooks returns a follower of app.log whose quiet period never expires, and a function that
+// polls once and reads everything listed.
 func (l *logger) followByLooks() (f *Follower, look func() string) {
 	f, err := New(l.path("app.log"), Options{Quiet: time.Hour})
 	l.check(err)
@@ -32,7 +33,8 @@ func (l *logger) followByLooks() (f *Follower, look func() string) {
 	}
 }
 
-// TestNextLook changes a file that was read to its end. The next look lists each new row once, and no old one.
+// TestNextLook modifies a fully read file and checks that the next poll lists each new row once and
+// no old rows.
 func TestNextLook(t *testing.T) {
 	old := strings.Repeat("a line of a log\n", 200)
 	otherEnd := old[:len(old)-4] + "LOG\n"
@@ -71,7 +73,8 @@ func TestNextLook(t *testing.T) {
 	}
 }
 
-// TestLateRowsOfMissedFile: a file was rotated away while empty, and its writer adds rows soon after. They are read, however old earlier rotations are.
+// TestLateRowsOfMissedFile checks that rows appended shortly after an empty file was rotated are
+// read, regardless of the age of earlier rotations.
 func TestLateRowsOfMissedFile(t *testing.T) {
 	l := newLogger(t)
 	f, look := l.followByLooks()
@@ -100,7 +103,7 @@ func TestLateRowsOfMissedFile(t *testing.T) {
 	}
 }
 
-// TestRotatedFilesIn: the rotated files of a name come from the oldest on.
+// TestRotatedFilesIn checks that rotated files are returned oldest first.
 func TestRotatedFilesIn(t *testing.T) {
 	l := newLogger(t)
 	for _, name := range []string{"app.log", "app.log.1", "app.log.10", "app.log.2.gz", "other.log.1"} {
@@ -115,7 +118,8 @@ func TestRotatedFilesIn(t *testing.T) {
 	}
 }
 
-// TestCopyWithMoreRows: a rotated file that has the known rows and more is a copy, though the followed file has lost them since.
+// TestCopyWithMoreRows checks that a rotated file with the known rows plus new ones counts as a
+// copy, even after the original is truncated.
 func TestCopyWithMoreRows(t *testing.T) {
 	l := newLogger(t)
 	f, look := l.followByLooks()
@@ -125,7 +129,7 @@ func TestCopyWithMoreRows(t *testing.T) {
 	l.copyTruncate()
 	l.burst("app.log.2", 7)
 	for name, want := range map[string]bool{"app.log.1": true, "app.log.2": false} {
-		stat, err := pathFacts(l.path(name))
+		stat, err := statPath(l.path(name))
 		l.check(err)
 		if got := f.isCopy(matchedFile{path: l.path(name), fileStat: stat}); got != want {
 			t.Errorf("%s is a copy: %t", name, got)
@@ -133,8 +137,9 @@ func TestCopyWithMoreRows(t *testing.T) {
 	}
 }
 
-// TestReplacedAndRotatedWithinALook: a copy with more rows takes the file's name, and is rotated, after a look has seen the file and before it lists the folder.
-// The next look has those rows, also if the name was rotated shortly before.
+// TestReplacedAndRotatedWithinALook replaces a file with a longer copy and rotates it in the middle
+// of a poll, between the stat and the directory listing. The next poll must find the new rows, even
+// if the name was also rotated shortly before.
 func TestReplacedAndRotatedWithinALook(t *testing.T) {
 	l := newLogger(t)
 	f, look := l.followByLooks()

@@ -67,7 +67,8 @@ func TestResume(t *testing.T) {
 	}
 }
 
-// TestResumeWithinARow: the rest of a row that was half written is read together with its beginning.
+// TestResumeWithinARow checks that a row that was half written at the checkpoint is read whole
+// after resuming.
 func TestResumeWithinARow(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 5)
@@ -86,14 +87,14 @@ func TestResumeWithinARow(t *testing.T) {
 	r.exactly(l.must)
 }
 
-// TestStateOfRotatedFile: the state keeps the position of a rotated file as long as its writer may go on with it, or the caller has not taken all of it.
-// After that a short note stays, by which it is not read again.
+// TestStateOfRotatedFile checks that the state keeps the position of a rotated file while the file
+// may grow or has unread data. After that, only its key is kept, so that it is not read again.
 func TestStateOfRotatedFile(t *testing.T) {
 	for name, tc := range map[string]struct {
 		quiet time.Duration
 		taken bool
-		files int      // in the state
-		next  []string // what the next process reads
+		files int      // number of files in the state
+		next  []string // ranges that the next process reads
 	}{
 		"it may grow":          {time.Hour, true, 2, []string{"file 1 from 4 to 9"}},
 		"it has ended":         {time.Nanosecond, true, 1, nil},
@@ -153,7 +154,8 @@ func TestStateOfRotatedFile(t *testing.T) {
 	}
 }
 
-// TestStateOfRemovedFile: a file that was removed counts as gone only once all of it is read.
+// TestStateOfRemovedFile checks that a removed file is marked Gone only after it has been fully
+// read.
 func TestStateOfRemovedFile(t *testing.T) {
 	l := newLogger(t)
 	l.burst("a.log", 5)

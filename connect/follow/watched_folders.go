@@ -5,15 +5,15 @@ import (
 	"path/filepath"
 )
 
-// watchedFolders returns where changes matter: from the folder in which the pattern
-// begins down to each file, and where links lead.
-func (f *Follower) watchedFolders() map[string]bool {
+// watchedDirs returns the directories to watch: every directory from the glob's base down to each
+// file, plus the directories of symlink targets.
+func (f *Follower) watchedDirs() map[string]bool {
 	base := filepath.FromSlash(f.base)
 	for {
 		if _, err := os.Stat(base); err == nil || filepath.Dir(base) == base {
 			break
 		}
-		base = filepath.Dir(base) // it appears there
+		base = filepath.Dir(base) // watch the parent until the directory is created
 	}
 	all := map[string]bool{base: true}
 	for _, c := range f.all {

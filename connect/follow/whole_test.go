@@ -25,7 +25,7 @@ func unzip(t *testing.T, b []byte) []byte {
 	return all
 }
 
-// zip compresses a file as gzip does: the original goes once the copy is there.
+// zip compresses a file and then removes the original, as gzip does.
 func (l *logger) zip(name string) {
 	l.t.Helper()
 	b, err := os.ReadFile(l.path(name))
@@ -60,7 +60,7 @@ func TestCompressedAfterRotation(t *testing.T) {
 	r.exactly(l.must)
 }
 
-// The number stands before the ending of the name.
+// The rotation number comes before the extension.
 func TestCompressedWithinName(t *testing.T) {
 	l := newLogger(t)
 	l.burst("app.log", 20, header...)
@@ -75,11 +75,11 @@ func TestCompressedWithinName(t *testing.T) {
 	r.exactly(l.must)
 }
 
-// Compressed while the follower was not running.
+// The file is compressed while the follower is not running.
 func TestCompressedBetweenRuns(t *testing.T) {
 	t.Parallel()
 	for _, pattern := range []string{"app.log", "app.log*"} {
-		for _, more := range []int{0, 9, 20_000} { // lines that were not read before
+		for _, more := range []int{0, 9, 20_000} { // number of unread lines
 			t.Run(fmt.Sprint(pattern, " ", more), func(t *testing.T) {
 				l := newLogger(t)
 				l.burst("app.log", 20)
@@ -109,7 +109,7 @@ func TestFilesThatAreReadWhole(t *testing.T) {
 	l.write("moved", line())
 	l.rename("moved", "moved.json")
 	r.has(l.must)
-	for range 2 { // as long as before, written in place and moved in
+	for range 2 { // same length, first written in place and then renamed in
 		l.check(os.WriteFile(l.path("moved.json"), []byte(line()), 0o644))
 		r.has(l.must)
 		l.write("next", line())
@@ -119,7 +119,8 @@ func TestFilesThatAreReadWhole(t *testing.T) {
 	r.exactly(l.must)
 }
 
-// TestWholeChangedWithin: a file that is written anew is read anew, even if only bytes far from its beginning and end are others.
+// TestWholeChangedWithin checks that a rewritten file is read again even if only bytes in the
+// middle changed.
 func TestWholeChangedWithin(t *testing.T) {
 	l := newLogger(t)
 	lines := l.lines(200)

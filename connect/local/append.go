@@ -16,20 +16,23 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// An append copies a temporary file to the end of its target. The temporary file is first renamed to the *mark* of the target, and
-// gets a last line that tells where the target ended. If the process is killed, readers pass over the copied rows as long as the mark
-// is there, and the next append cuts them off. To remove the mark is what makes the rows count.
+// An append copies a temporary file to the end of its target. The temporary file first gets a
+// trailer that records the target's original size, and is renamed to become the target's *mark*. If
+// the process is killed, readers skip the copied rows while the mark exists, and the next append
+// truncates them. Removing the mark commits the rows.
 
-// markEnd is the last line of a mark: the size of the target before the append. It always has the same length.
+// markEnd is the format of a mark's fixed-length trailer, which records the size of the target
+// before the append.
 const markEnd = "\n%020d rainsql append\n"
 
-// markPath is the mark of an append to a file.
+// markPath returns the path of the append mark for a file.
 func markPath(path string) string {
 	dir, base := filepath.Split(path)
 	return dir + "." + base + ".append"
 }
 
-// appendToTarget appends the temporary file to the target, which is locked, and leaves the mark. If it fails the target is cut back to where it was.
+// appendToTarget locks the target and appends the temporary file to it, leaving the mark in place.
+// After a failure, the target is truncated to its original size.
 func (w *Writer) appendToTarget() error {
 	t, err := w.openToAppend()
 	if err != nil {
@@ -39,11 +42,11 @@ func (w *Writer) appendToTarget() error {
 	if err != nil {
 		return err
 	}
-	if w.begins && end > 0 {
+	if w.mustBeEmpty && end > 0 {
 		return w.overtakenError(nil)
 	}
-	if now, err := t.Stat(); err != nil || w.was != nil && (!os.SameFile(w.was, now) || end < w.had) {
-		return cmp.Or(err, w.overtakenError(nil)) // another may have other columns, and no header
+	if now, err := t.Stat(); err != nil || w.origInfo != nil && (!os.SameFile(w.origInfo, now) || end < w.origSize) {
+		return cmp.Or(err, w.overtakenError(nil)) // a replacement may have different columns or no header
 	}
 	if _, err := fmt.Fprintf(w.f, markEnd, end); err != nil {
 		return err
@@ -56,7 +59,7 @@ func (w *Writer) appendToTarget() error {
 		return err
 	}
 	w.marked, w.end = true, end
-	if err := syncDir(filepath.Dir(w.target)); err != nil { // else a power failure could leave the rows without the mark
+	if err := syncDir(filepath.Dir(w.target)); err != nil { // otherwise a power failure could keep the rows but lose the mark
 		return err
 	}
 	if w.lines {
@@ -71,7 +74,7 @@ func (w *Writer) appendToTarget() error {
 	return err
 }
 
-// openToAppend returns the locked target, without the rows of an append that was killed.
+// openToAppend locks and returns the target, after removing the rows of any killed append.
 func (w *Writer) openToAppend() (*os.File, error) {
 	if err := w.lockTarget(os.O_RDWR); err != nil {
 		return nil, err
@@ -79,7 +82,7 @@ func (w *Writer) openToAppend() (*os.File, error) {
 	return w.locked, removeKilledRows(w.locked, w.target)
 }
 
-// endLine ends the last line of a text file whose writer did not.
+// endLine appends a newline to a text file that does not end with one.
 func endLine(t *os.File, size int64) error {
 	if size == 0 {
 		return nil
@@ -92,22 +95,23 @@ func endLine(t *os.File, size int64) error {
 	return err
 }
 
-// killedAppend is what the mark of a file tells about an append.
+// A killedAppend describes an unfinished append, as recorded in its mark.
 type killedAppend struct {
-	end   int64 // of the file before
+	end   int64 // size of the target before the append
 	rows  io.ReaderAt
-	size  int64 // of the rows
-	of    []*os.File
-	names []string // of the files that belong to it
+	size  int64 // size of rows in bytes
+	files []*os.File
+	names []string // names of the files that belong to the append
 }
 
 func (k *killedAppend) close() {
-	for _, f := range k.of {
-		_ = f.Close() // it was only read
+	for _, f := range k.files {
+		_ = f.Close() // read-only, so the error does not matter
 	}
 }
 
-// openOptional opens a file that need not be there; nil: there is none that this process may open so.
+// openOptional opens a file, returning nil and no error if the file does not exist or this process
+// cannot open it with flag.
 func openOptional(path string, flag int) (*os.File, error) {
 	f, err := vfs.OpenFile(path, flag, 0)
 	for _, none := range []error{fs.ErrNotExist, fs.ErrPermission, syscall.EROFS, syscall.ENAMETOOLONG, syscall.ENOTDIR} {
@@ -118,14 +122,14 @@ func openOptional(path string, flag int) (*os.File, error) {
 	return f, err
 }
 
-// readMark returns the append whose mark a file has; nil: it has none.
+// readMark returns the append recorded in the mark for path, or nil if there is no mark.
 func readMark(path string) (*killedAppend, error) {
 	name := markPath(path)
 	mark, err := openOptional(name, os.O_RDONLY)
 	if mark == nil {
 		return nil, err
 	}
-	k := &killedAppend{of: []*os.File{mark}, names: []string{name}}
+	k := &killedAppend{files: []*os.File{mark}, names: []string{name}}
 	if ok, err := k.read(path, mark); !ok || err != nil {
 		k.close()
 		return nil, err
@@ -133,7 +137,7 @@ func readMark(path string) (*killedAppend, error) {
 	return k, nil
 }
 
-// read reads the mark of path; ok is false for a file that is none.
+// read parses the mark for path. ok is false if the file is not a valid mark.
 func (k *killedAppend) read(path string, mark *os.File) (ok bool, err error) {
 	info, err := mark.Stat()
 	if err != nil {
@@ -152,7 +156,8 @@ func (k *killedAppend) read(path string, mark *os.File) (ok bool, err error) {
 	return k.readEarlier(path, mark)
 }
 
-// readEarlier reads the mark of earlier releases, which names the temporary file.
+// readEarlier parses a mark in the format of earlier releases, which names a separate temporary
+// file.
 func (k *killedAppend) readEarlier(path string, mark *os.File) (ok bool, err error) {
 	text, err := io.ReadAll(io.NewSectionReader(mark, 0, 1024))
 	if err != nil {
@@ -160,14 +165,14 @@ func (k *killedAppend) readEarlier(path string, mark *os.File) (ok bool, err err
 	}
 	name := ""
 	if n, err := fmt.Sscanf(string(text), "%d %s", &k.end, &name); n != 2 || err != nil || name != filepath.Base(name) || !strings.HasSuffix(name, ".tmp") {
-		return false, nil //nolint:nilerr // it is no mark
+		return false, nil //nolint:nilerr // not a mark
 	}
 	name = filepath.Join(filepath.Dir(path), name)
 	rows, err := openOptional(name, os.O_RDONLY)
 	if rows == nil {
 		return false, err
 	}
-	k.of, k.names = append(k.of, rows), append(k.names, name)
+	k.files, k.names = append(k.files, rows), append(k.names, name)
 	info, err := rows.Stat()
 	if err != nil {
 		return false, err
@@ -176,7 +181,8 @@ func (k *killedAppend) readEarlier(path string, mark *os.File) (ok bool, err err
 	return true, nil
 }
 
-// holdsKilledAppend reports whether a temporary file of an earlier release has the rows of an append to path that was killed, or may have them.
+// holdsKilledAppend reports whether a temporary file from an earlier release may hold the rows of a
+// killed append to path.
 func holdsKilledAppend(path, temporary string) bool {
 	k, err := readMark(path)
 	if k == nil {
@@ -186,8 +192,8 @@ func holdsKilledAppend(path, temporary string) bool {
 	return len(k.names) > 1 && k.names[1] == temporary
 }
 
-// endBeforeKilledAppend finds where a file ended before an append that was killed; ok is false if none was, or the file has other bytes behind
-// that place than the append would have written.
+// endBeforeKilledAppend returns the size of a file before a killed append. ok is false if there was
+// no such append, or if the bytes after that offset differ from what the append would have written.
 func endBeforeKilledAppend(f *os.File, path string) (end int64, ok bool, err error) {
 	k, err := readMark(path)
 	if k == nil {
@@ -203,7 +209,7 @@ func endBeforeKilledAppend(f *os.File, path string) (end int64, ok bool, err err
 	if err != nil {
 		return 0, false, err
 	}
-	if line[0] == '\n' { // by endLine
+	if line[0] == '\n' { // possibly added by endLine
 		var first [1]byte
 		if _, err := k.rows.ReadAt(first[:], 0); err != nil && !errors.Is(err, io.EOF) {
 			return 0, false, err
@@ -216,7 +222,7 @@ func endBeforeKilledAppend(f *os.File, path string) (end int64, ok bool, err err
 	return k.end, ok, err
 }
 
-// hasPrefix tells whether what have holds is the beginning of want.
+// hasPrefix reports whether the contents of have are a prefix of the contents of want.
 func hasPrefix(want, have io.Reader) (bool, error) {
 	a, b := make([]byte, 64<<10), make([]byte, 64<<10)
 	for {
@@ -236,7 +242,8 @@ func hasPrefix(want, have io.Reader) (bool, error) {
 	}
 }
 
-// removeKilledRows removes the rows of an append that was killed, and its mark. The file is locked, so that no append is at work.
+// removeKilledRows removes the rows and the mark of a killed append. The caller must hold the
+// file's lock, which ensures that no append is in progress.
 func removeKilledRows(f *os.File, path string) error {
 	end, ok, err := endBeforeKilledAppend(f, path)
 	if ok {
@@ -248,31 +255,32 @@ func removeKilledRows(f *os.File, path string) error {
 	return removeMark(path)
 }
 
-// removeKilledAppend cuts a file back to where it was before an append that was killed, so that other programs do not see a part of the
-// rows any longer. Where this process may not, readers pass over them.
+// removeKilledAppend truncates a file to its size before a killed append, so that other programs no
+// longer see the partial rows. If this process lacks permission, the rows stay and readers skip
+// them.
 func removeKilledAppend(path string) {
 	mark, err := openFile(markPath(path))
 	if err != nil {
 		return
 	}
-	defer mark.Close() //nolint:errcheck // only locked
+	defer mark.Close() //nolint:errcheck // opened only for locking
 	if free, _ := vfs.TryLock(mark, false); !free {
-		return // the append is at work
+		return // the append is still in progress
 	}
 	f, err := vfs.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return
 	}
-	defer f.Close() //nolint:errcheck // which also unlocks
+	defer f.Close() //nolint:errcheck // also releases the lock
 	if free, _ := vfs.TryLock(f, false); !free {
 		return
 	}
-	if finishInterrupted(filepath.Dir(path)) == nil { // a journal may say that the rows count
+	if finishInterrupted(filepath.Dir(path)) == nil { // a journal may have committed the rows
 		_ = removeKilledRows(f, path)
 	}
 }
 
-// removeMark removes the mark of a file, if it has one.
+// removeMark removes the mark for path, if any.
 func removeMark(path string) error {
 	names := []string{markPath(path)}
 	k, err := readMark(path)

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// TestReplaceKeepsAttributes: the new content has the permissions of the old one.
+// TestReplaceKeepsAttributes checks that a replaced file keeps its permissions.
 func TestReplaceKeepsAttributes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	leave(t, "a", "1\n")

@@ -13,7 +13,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// TestIsConsistent: files that a query has read are of one load unless one of them was replaced since the first was read.
+// TestIsConsistent checks that a query's reads are inconsistent only if one of the files was
+// replaced after being read.
 func TestIsConsistent(t *testing.T) {
 	replace := func(name string) func() {
 		return func() { store(t, name, "new\n", connect.Replace) }
@@ -21,7 +22,7 @@ func TestIsConsistent(t *testing.T) {
 	for name, c := range map[string]struct {
 		read   []string
 		change func()
-		again  bool // the first file is read once more
+		again  bool // read the first file again
 		want   bool
 	}{
 		"nothing changed": {read: []string{"a", "b"}, change: func() {}, want: true},
@@ -63,14 +64,14 @@ func TestIsConsistent(t *testing.T) {
 	}
 }
 
-// TestSnapshot opens the files of a list that changes or fails while they are opened.
+// TestSnapshot takes a snapshot while the file listing changes or fails.
 func TestSnapshot(t *testing.T) {
 	t.Chdir(t.TempDir())
 	leave(t, "a", "a\n")
 	leave(t, "b", "b\n")
 	for name, c := range map[string]struct {
-		lists [][]string // what each look finds; the last one for ever
-		fails int        // this look fails, from 1 on
+		lists [][]string // result of each listing; the last one repeats
+		fails int        // 1-based index of the listing that fails
 		want  []string
 	}{
 		"one look":         {lists: [][]string{{"a", "b"}}, want: []string{"a", "b"}},
@@ -111,7 +112,7 @@ func TestSnapshot(t *testing.T) {
 	}
 }
 
-// TestHasPrefix compares texts shorter and longer than what is read of them at once.
+// TestHasPrefix compares inputs shorter and longer than the read buffer.
 func TestHasPrefix(t *testing.T) {
 	text := bytes.Repeat([]byte("0123456789abcde\n"), 9000)
 	for _, length := range []int{0, 1, 64<<10 - 1, 64 << 10, 64<<10 + 1, 128 << 10, len(text)} {

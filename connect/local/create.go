@@ -11,37 +11,35 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// Writer writes a file that appears whole, at Commit, or not at all. It is
-// used by one goroutine at a time.
+// A Writer writes a file that appears atomically on Commit. It is not safe for concurrent use.
 type Writer struct {
-	f        *os.File
-	display  string
-	target   string      // where it goes; "" for a device, written as it comes
-	tail     bool        // Commit appends to target rather than replacing it
-	lines    bool        // the extended file is text, whose last line must have an end
-	begins   bool        // and is empty, which it must still be at Commit
-	was      os.FileInfo // the file as it was when the append began; nil: not known
-	had      int64       // its size then, without rows of an append that was broken off
-	fresh    bool        // target was not there, and must still not be at Commit
-	size     int64       // of what was written
-	behind   int64       // of the part that the kernel has been asked to write to the disk
-	finished bool
+	f           *os.File
+	display     string
+	target      string      // destination path; "" for a device, which is written directly
+	tail        bool        // Commit appends to target rather than replacing it
+	lines       bool        // the target is text, so terminate its last line before appending
+	mustBeEmpty bool        // the target must still be empty at Commit
+	origInfo    os.FileInfo // the target's metadata when the append started; nil if unknown
+	origSize    int64       // the target's size at that time, excluding any killed append
+	fresh       bool        // the target did not exist and must still not exist at Commit
+	size        int64       // number of bytes written
+	flushed     int64       // number of bytes submitted for writeback
+	finished    bool
 
-	with   *Transaction // with whose files it appears; nil: Commit makes it visible
-	locked *os.File     // the target, while it is extended or replaced
-	marked bool         // the rows are in the target, which had the size end before
+	txn    *Transaction // transaction that publishes the file; if nil, Commit does
+	locked *os.File     // the locked target, while it is being extended or replaced
+	marked bool         // the rows have been copied to the target, starting at offset end
 	end    int64
 }
 
-// writebackStep is how much is written before the kernel is asked to bring it to the disk. Otherwise most of a large file
-// would wait for the sync at its end, while the disk was idle.
+// writebackStep is the number of bytes written between requests to start writeback. Without these
+// requests, the disk would sit idle and the final sync would have to flush most of a large file.
 const writebackStep = 8 << 20
 
-// Create begins to write path: in a temporary file beside it, which Commit
-// renames (mode replace, or error where the path must be free) or appends
-// (mode append). A device or pipe is written to directly, and so is a file that
-// the program has open already (/dev/stdout, /dev/fd/3). A symbolic link is
-// followed, and a replaced file's permissions are kept.
+// Create opens path for writing. Data goes to a temporary file in the same directory, which Commit
+// renames to path or, in append mode, appends to it. Devices, pipes and already open descriptors
+// (/dev/stdout, /dev/fd/3) are written directly. Symbolic links are followed, and a replaced file
+// keeps its permissions.
 func Create(path, display string, mode connect.WriteMode) (*Writer, error) {
 	w := &Writer{display: display}
 	if fd, ok := descriptorOf(path); ok {
@@ -55,7 +53,7 @@ func Create(path, display string, mode connect.WriteMode) (*Writer, error) {
 	info, err := os.Stat(path)
 	switch {
 	case err == nil && info.IsDir():
-		return nil, &connect.Error{File: display, Msg: "is a directory", Hint: "name a file to write"}
+		return nil, &connect.Error{File: display, Msg: "is a directory", Hint: "specify a file to write"}
 	case err == nil && !info.Mode().IsRegular():
 		f, err := os.OpenFile(path, os.O_WRONLY, 0)
 		if err != nil {
@@ -64,7 +62,7 @@ func Create(path, display string, mode connect.WriteMode) (*Writer, error) {
 		w.f = f
 		return w, nil
 	case err == nil && mode == connect.MustFail:
-		return nil, &connect.Error{File: display, Msg: "exists already", Hint: "mode = 'replace' would replace it", Err: fs.ErrExist}
+		return nil, &connect.Error{File: display, Msg: "already exists", Hint: "use mode = 'replace' to overwrite it", Err: fs.ErrExist}
 	case err != nil && !errors.Is(err, fs.ErrNotExist):
 		return nil, w.fail("cannot be written", err)
 	}
@@ -89,7 +87,7 @@ func Create(path, display string, mode connect.WriteMode) (*Writer, error) {
 	removeOrphanedFiles(w.target)
 	if w.f, err = createBeside(w.target, perm); err != nil {
 		if errors.Is(err, fs.ErrNotExist) {
-			return nil, &connect.Error{File: display, Msg: "its folder does not exist", Hint: "create it first: mkdir -p " + filepath.Dir(path), Err: err}
+			return nil, &connect.Error{File: display, Msg: "parent directory does not exist", Hint: "create it first: mkdir -p " + filepath.Dir(path), Err: err}
 		}
 		return nil, w.fail("cannot be written", err)
 	}
@@ -101,8 +99,8 @@ func Create(path, display string, mode connect.WriteMode) (*Writer, error) {
 	return w, nil
 }
 
-// IsDirect reports whether what is written to a path of the language cannot be taken back: it goes into a pipe, a device or a file
-// that this process has open.
+// IsDirect reports whether writes to a path from a query cannot be rolled back, because the path is
+// a pipe, a device or an open descriptor of this process.
 func IsDirect(path string) bool {
 	name, err := connect.LocalPath(path)
 	if err != nil {
@@ -115,7 +113,8 @@ func IsDirect(path string) bool {
 	return err == nil && !info.Mode().IsRegular()
 }
 
-// resolveLink returns the target of a path, also through a symbolic link to a file that does not exist yet; "": there is none. missing is Stat's error.
+// resolveLink returns the file that path refers to, following symbolic links even if the file does
+// not exist yet. It returns "" if the links form a loop. missing is the error from Stat.
 func resolveLink(path string, missing error) (string, error) {
 	for range 40 {
 		to, err := os.Readlink(path)
@@ -130,8 +129,8 @@ func resolveLink(path string, missing error) (string, error) {
 	return "", syscall.ELOOP
 }
 
-// checkWritable asks whether the file may be written at all, as a write in place
-// would: a rename alone would pass over a file that is read-only.
+// checkWritable checks that the file could be opened for writing. A rename alone would replace even
+// a read-only file.
 func checkWritable(path string) error {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {
@@ -141,15 +140,15 @@ func checkWritable(path string) error {
 }
 
 func (w *Writer) fail(what string, err error) error {
-	if told := (*connect.Error)(nil); errors.As(err, &told) {
-		return told
+	if known := (*connect.Error)(nil); errors.As(err, &known) {
+		return known
 	}
 	e := &connect.Error{File: w.display, Msg: what + ": " + innermostText(err), Err: err}
 	switch {
 	case vfs.IsNoSpace(err):
-		e.Msg, e.Hint = what+": the disk is full", "free some space; nothing was left behind"
+		e.Msg, e.Hint = what+": the disk is full", "free up disk space; no partial file was left behind"
 	case errors.Is(err, fs.ErrPermission):
-		e.Hint = "check who may write it"
+		e.Hint = "check the write permissions"
 	}
 	return e
 }
@@ -160,15 +159,15 @@ func (w *Writer) Write(p []byte) (int, error) {
 	if err != nil {
 		return n, w.fail("write failed", err)
 	}
-	if w.size += int64(n); w.target != "" && w.size-w.behind >= writebackStep {
-		beginWriteback(w.f, w.behind, w.size-w.behind)
-		w.behind = w.size
+	if w.size += int64(n); w.target != "" && w.size-w.flushed >= writebackStep {
+		beginWriteback(w.f, w.flushed, w.size-w.flushed)
+		w.flushed = w.size
 	}
 	return n, nil
 }
 
-// Existing opens the file that an append will extend, for a look at its head;
-// nil where there is none or it is empty. The caller closes it.
+// Existing opens the file that an append will extend, so that its header can be inspected. It
+// returns nil if the file does not exist or is empty. The caller must close the file.
 func (w *Writer) Existing() (*File, error) {
 	if !w.tail {
 		return nil, nil
@@ -177,24 +176,24 @@ func (w *Writer) Existing() (*File, error) {
 	if err != nil {
 		return nil, err
 	}
-	if w.was, err = os.Stat(w.target); err != nil {
+	if w.origInfo, err = os.Stat(w.target); err != nil {
 		return nil, errors.Join(err, f.Close())
 	}
-	if w.had = f.Size(); w.had != 0 {
+	if w.origSize = f.Size(); w.origSize != 0 {
 		return f, nil
 	}
 	return nil, f.Close()
 }
 
-// RequireEmptyTarget notes that the file which an append extends must still be empty at Commit, or not there.
-func (w *Writer) RequireEmptyTarget() { w.begins = true }
+// RequireEmptyTarget makes Commit fail unless the file being appended to is still empty or absent.
+func (w *Writer) RequireEmptyTarget() { w.mustBeEmpty = true }
 
-// EndLastLine notes that the file which an append extends is text: if its last line
-// does not end, it is ended first.
+// EndLastLine marks the file being appended to as text, so that a missing final newline is added
+// first.
 func (w *Writer) EndLastLine() { w.lines = true }
 
-// Commit makes the new content visible under the path and durable. If it fails, an earlier file is still there. A file of a
-// transaction waits for that.
+// Commit makes the new content visible and durable. If it fails, any previous file is left intact.
+// If the writer belongs to a transaction, the file appears only when the transaction is published.
 func (w *Writer) Commit() error {
 	if w.finished {
 		return nil
@@ -206,8 +205,8 @@ func (w *Writer) Commit() error {
 		}
 		return nil
 	}
-	if w.with != nil {
-		w.with.add(w)
+	if w.txn != nil {
+		w.txn.add(w)
 		return nil
 	}
 	alone := Transaction{writers: []*Writer{w}}
@@ -217,7 +216,7 @@ func (w *Writer) Commit() error {
 	return alone.Publish()
 }
 
-// Abort drops the new content. Idempotent, and without effect after Commit.
+// Abort discards the new content. It is idempotent and has no effect after Commit.
 func (w *Writer) Abort() error {
 	if w.finished {
 		return nil
@@ -226,7 +225,7 @@ func (w *Writer) Abort() error {
 	return w.drop()
 }
 
-// drop removes all that the writer has made.
+// drop removes everything that the writer created.
 func (w *Writer) drop() error {
 	if w.target == "" {
 		return w.f.Close()

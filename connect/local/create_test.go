@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// write makes a writer of path that holds text, not yet committed.
+// write returns an uncommitted writer for path that contains text.
 func write(t *testing.T, path, text string, mode connect.WriteMode) *Writer {
 	t.Helper()
 	w, err := Create(path, path, mode)
@@ -33,7 +33,7 @@ func content(t *testing.T, path string) string {
 	return string(b)
 }
 
-// Two writers who both found no file may not both be told that theirs is written.
+// If two writers both found no file, only one commit may succeed.
 func TestSecondCreatorIsRefused(t *testing.T) {
 	for _, mode := range []connect.WriteMode{connect.Append, connect.MustFail} {
 		path := filepath.Join(t.TempDir(), "x")
@@ -69,7 +69,7 @@ func TestAppendersTakeTurns(t *testing.T) {
 	}
 }
 
-// Of two writers who both found a file empty only one may begin it.
+// If two writers both found the file empty, only one may write its first rows.
 func TestSecondBeginnerIsRefused(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "x")
 	if err := write(t, path, "", connect.Replace).Commit(); err != nil {
@@ -99,8 +99,8 @@ func TestAbortLeavesWhatWasThere(t *testing.T) {
 	}
 }
 
-// What the program has open already is written to where it stands; replacing
-// the file behind it would lose what others wrote.
+// An open descriptor is written at its current position. Replacing the underlying file would lose
+// other writers' output.
 func TestOpenFileIsNotReplaced(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "log")
 	f, err := os.Create(path)
@@ -142,7 +142,7 @@ func TestOpenFileIsNotReplaced(t *testing.T) {
 	}
 }
 
-// An append goes to the file for which it was made: another in its place may have other columns.
+// An append must fail if its target was replaced, because the new file may have different columns.
 func TestAppendToAnother(t *testing.T) {
 	for name, meanwhile := range map[string]func(path string) error{
 		"replaced":  func(path string) error { return write(t, path, "other\nwith,more,bytes\n", connect.Replace).Commit() },

@@ -12,11 +12,10 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// openFile opens a file, pipe or device to read. /dev/stdin is one of them.
+// openFile opens a file, pipe or device, including /dev/stdin, for reading.
 func openFile(path string) (*os.File, error) { return os.Open(path) }
 
-// descriptorOf returns the number of the open file that a path such as /dev/stdout
-// or /dev/fd/3 stands for.
+// descriptorOf returns the file descriptor that a path such as /dev/stdout or /dev/fd/3 refers to.
 func descriptorOf(path string) (fd int, ok bool) {
 	path = filepath.Clean(path)
 	switch path {
@@ -34,12 +33,12 @@ func descriptorOf(path string) (fd int, ok bool) {
 	return 0, false
 }
 
-// openDescriptor opens the file behind an open descriptor once more, at its current
-// position: to replace the file would lose the writes of others.
+// openDescriptor duplicates an open descriptor, so that writes continue at its current position.
+// Replacing the underlying file would lose other writers' output.
 func openDescriptor(fd int, display string) (*os.File, error) {
 	n, err := syscall.Dup(fd)
 	if err != nil {
-		return nil, &connect.Error{File: display, Msg: "is no open file", Err: err}
+		return nil, &connect.Error{File: display, Msg: "is not an open file descriptor", Err: err}
 	}
 	syscall.CloseOnExec(n)
 	return os.NewFile(uintptr(n), display), nil

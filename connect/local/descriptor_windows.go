@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// openFile opens a file, pipe or device to read. /dev/stdin stands for standard input, as on other systems.
+// openFile opens a file, pipe or device for reading. /dev/stdin refers to standard input, as on
+// other systems.
 func openFile(path string) (*os.File, error) {
 	if path == "/dev/stdin" {
 		return openDescriptor(0, path)
@@ -17,7 +18,8 @@ func openFile(path string) (*os.File, error) {
 	return vfs.OpenFile(path, os.O_RDONLY, 0)
 }
 
-// descriptorOf returns the number of the standard stream that a path such as /dev/stdout stands for in the language.
+// descriptorOf returns the number of the standard stream that a path such as /dev/stdout refers to
+// in a query.
 func descriptorOf(path string) (fd int, ok bool) {
 	switch path {
 	case "/dev/stdout":
@@ -28,7 +30,7 @@ func descriptorOf(path string) (fd int, ok bool) {
 	return 0, false
 }
 
-// openDescriptor opens a standard stream once more, so that it can be closed.
+// openDescriptor duplicates a standard stream, so that the result can be closed.
 func openDescriptor(fd int, display string) (*os.File, error) {
 	from := []*os.File{os.Stdin, os.Stdout, os.Stderr}[fd]
 	own, err := windows.GetCurrentProcess()
@@ -37,7 +39,7 @@ func openDescriptor(fd int, display string) (*os.File, error) {
 		err = windows.DuplicateHandle(own, windows.Handle(from.Fd()), own, &copied, 0, false, windows.DUPLICATE_SAME_ACCESS)
 	}
 	if err != nil {
-		return nil, &connect.Error{File: display, Msg: "is no open file", Err: err}
+		return nil, &connect.Error{File: display, Msg: "is not an open file descriptor", Err: err}
 	}
 	return os.NewFile(uintptr(copied), display), nil
 }

@@ -11,12 +11,13 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// directoryLockName is the file whose lock serializes the commits of upserts in a directory. It
+// directoryLockName is the name of the lock file that serializes upsert commits in a directory. It
 // exists only during a commit, or after a writer was killed.
 const directoryLockName = ".rainsql-upsert-lock"
 
-// LockDirectory waits until no other upsert is committing in dir, and completes a commit that a
-// killed process left there. It takes no lock if dir is read-only or its file system has no locks.
+// LockDirectory waits until no other upsert is committing in dir, and completes any commit left
+// there by a killed process. It takes no lock if dir is read-only or its file system does not
+// support locking.
 func LockDirectory(ctx context.Context, dir string) (unlock func(), err error) {
 	if unlock, err = lockFile(ctx, filepath.Join(dir, directoryLockName)); err != nil {
 		return nil, err
@@ -33,7 +34,7 @@ func lockFile(ctx context.Context, name string) (unlock func(), err error) {
 	for retry, failures := 0, 0; ; retry++ {
 		f, err := vfs.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o666)
 		if err != nil {
-			f, err = openFile(name) // the file of another user can still be locked
+			f, err = openFile(name) // another user's file can still be locked read-only
 		}
 		if err != nil {
 			if failures++; failures < maxOpenFailures {
@@ -46,9 +47,10 @@ func lockFile(ctx context.Context, name string) (unlock func(), err error) {
 		if err != nil {
 			return nil, errors.Join(err, f.Close())
 		}
-		// The previous holder removes the file, so a lock counts only if the file still has its name.
+		// The previous holder removes the file, so the lock is valid only if name still refers to
+		// the locked file.
 		if now, err := os.Stat(name); lockErr != nil || free && err == nil && os.SameFile(mine, now) {
-			return func() { _, _ = os.Remove(name), f.Close() }, nil //nolint:nilerr // no locks here
+			return func() { _, _ = os.Remove(name), f.Close() }, nil //nolint:nilerr // locking is not supported
 		}
 		if err := f.Close(); err != nil {
 			return nil, err

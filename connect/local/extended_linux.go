@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// copyExtended copies the extended attributes of path to f. One that cannot be copied stays behind.
+// copyExtended copies the extended attributes of path to f, skipping any that cannot be copied.
 func copyExtended(f *os.File, path string) {
 	size, err := unix.Listxattr(path, nil)
 	if err != nil || size == 0 {

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// TestReplaceKeepsExtendedAttributes: the new content has the extended attributes of the old one, where the file system has any.
+// TestReplaceKeepsExtendedAttributes checks that a replaced file keeps its extended attributes, if
+// the file system supports them.
 func TestReplaceKeepsExtendedAttributes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	leave(t, "a", "1\n")

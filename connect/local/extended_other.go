@@ -4,5 +4,5 @@ package local
 
 import "os"
 
-// copyExtended does nothing: other systems have other calls.
+// copyExtended does nothing. Extended attributes are copied only on Linux.
 func copyExtended(*os.File, string) {}

@@ -17,13 +17,14 @@ import (
 	"github.com/rainsql/rainsql/test/syscalls"
 )
 
-// fileChange is a file that one commit writes. old is what it holds before, "": there is none.
+// A fileChange describes one file that a commit writes. old is the previous content, or "" if the
+// file does not exist.
 type fileChange struct {
 	name, old, text, want string
 	mode                  connect.WriteMode
 }
 
-// commits are the ways to write files: alone and together, new ones and old ones.
+// commits lists test commits of one or several files, both new and existing.
 var commits = map[string][]fileChange{
 	"replace": {{"a", "old\n", "new\n", "new\n", connect.Replace}},
 	"create":  {{"a", "", "new\n", "new\n", connect.MustFail}},
@@ -36,8 +37,8 @@ var commits = map[string][]fileChange{
 	},
 }
 
-// prepareFolder makes the current folder one with the old files.
-func prepareFolder(t *testing.T, list []fileChange) {
+// prepareDir changes to a temporary directory that contains the old files.
+func prepareDir(t *testing.T, list []fileChange) {
 	t.Helper()
 	t.Chdir(t.TempDir())
 	for _, c := range list {
@@ -86,7 +87,7 @@ func commit(list []fileChange) error {
 	return all.Publish()
 }
 
-// contents reads files as a query does; a missing one has "".
+// contents reads files as a query does, returning "" for a missing file.
 func contents(list []fileChange) ([]string, error) {
 	var all Transaction
 	texts := make([]string, len(list))
@@ -124,7 +125,7 @@ func expected(list []fileChange) (old, want []string) {
 	return old, want
 }
 
-// filesBelow returns the files of the current folder and of those in it.
+// filesBelow returns all files under the current directory.
 func filesBelow(t *testing.T) (names []string) {
 	t.Helper()
 	err := filepath.WalkDir(".", func(path string, e fs.DirEntry, err error) error {
@@ -139,7 +140,7 @@ func filesBelow(t *testing.T) (names []string) {
 	return names
 }
 
-// checkNext commits once more where a commit was broken off, and looks for leftover files.
+// checkNext repeats an interrupted commit and checks that no files are left over.
 func checkNext(t *testing.T, where string, list []fileChange) {
 	t.Helper()
 	old, want := expected(list)
@@ -148,7 +149,7 @@ func checkNext(t *testing.T, where string, list []fileChange) {
 	case err != nil:
 		t.Errorf("%s: then %v", where, err)
 	case slices.Equal(got, old):
-		cleanedFolders.Clear() // as in another process
+		cleanedDirs.Clear() // simulate a new process
 		syscalls.RunWithoutSync(t, func() { err = commit(list) })
 		if err != nil {
 			t.Errorf("%s: the next commit: %v", where, err)
@@ -164,12 +165,13 @@ func checkNext(t *testing.T, where string, list []fileChange) {
 	}
 }
 
-// TestFailedCalls has each system call of a commit fail. The files are all as before or all new, and new if there is no error.
+// TestFailedCalls fails each system call of a commit in turn. The files must be either all old or
+// all new, and all new if the commit succeeded.
 func TestFailedCalls(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(commits)) {
 		list := commits[name]
 		for at, more := 1, true; more; at++ {
-			prepareFolder(t, list)
+			prepareDir(t, list)
 			before, failed := openFiles(t), ""
 			var err error
 			syscalls.Run(t, func(n int, call string) syscall.Errno {
@@ -198,19 +200,20 @@ func TestFailedCalls(t *testing.T) {
 	}
 }
 
-// TestKilledCommits ends a commit at each of its system calls, as the end of a process or of a disk does.
+// TestKilledCommits simulates a process crash or disk failure at each system call of a commit.
 func TestKilledCommits(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(commits)) {
 		list := commits[name]
 		for at, more := 1, true; more; at++ {
-			prepareFolder(t, list)
+			prepareDir(t, list)
 			more = killedCommit(t, list, at)
 			checkNext(t, fmt.Sprintf("%s, killed at call %d", name, at), list)
 		}
 	}
 }
 
-// killedCommit ends a commit at one of the calls that may change the disk, and reports whether there are so many.
+// killedCommit kills a commit at the given system call, counting only calls that may modify the
+// disk. It reports whether that call was reached.
 func killedCommit(t *testing.T, list []fileChange, at int) (killed bool) {
 	t.Helper()
 	var err error
@@ -233,14 +236,14 @@ func killedCommit(t *testing.T, list []fileChange, at int) (killed bool) {
 	return killed
 }
 
-// TestFailedRepairs has each system call of the first reader after a killed commit fail. That reader and the next one find the files all as before or all new,
-// or get an error.
+// TestFailedRepairs fails each system call of the first reader after a killed commit. That reader
+// and the next must see all old files, all new files, or an error.
 func TestFailedRepairs(t *testing.T) {
 	list := commits["together"]
 	old, want := expected(list)
-	done := map[string]bool{} // by the files that are left
+	done := map[string]bool{} // keyed by the set of remaining files
 	for at := 1; ; at++ {
-		prepareFolder(t, list)
+		prepareDir(t, list)
 		if !killedCommit(t, list, at) {
 			break
 		}
@@ -262,7 +265,7 @@ func TestFailedRepairs(t *testing.T) {
 			var got []string
 			var err error
 			syscalls.Run(t, func(n int, call string) syscall.Errno {
-				if n == failing && call != "lock" { // some disks have none
+				if n == failing && call != "lock" { // some file systems do not support locks
 					failed = call
 					return syscall.EIO
 				}
@@ -278,10 +281,11 @@ func TestFailedRepairs(t *testing.T) {
 	}
 }
 
-// anyNumber matches the part of a temporary name that differs.
+// anyNumber matches the variable part of a temporary name.
 var anyNumber = regexp.MustCompile(`[0-9a-f]{8}\.tmp`)
 
-// TestLesserDisks commits on file systems and in folders that refuse some kinds of calls: the files are written all the same.
+// TestLesserDisks checks that commits succeed on file systems and directories that reject some
+// kinds of system calls.
 func TestLesserDisks(t *testing.T) {
 	for name, refused := range map[string]map[string]syscall.Errno{
 		"no locks":             {"lock": syscall.ENOLCK},
@@ -292,7 +296,7 @@ func TestLesserDisks(t *testing.T) {
 		"cannot be listed":     {"list": syscall.EACCES},
 	} {
 		for how, list := range commits {
-			prepareFolder(t, list)
+			prepareDir(t, list)
 			var err error
 			syscalls.Run(t, func(_ int, call string) syscall.Errno { return refused[call] }, func() { err = commit(list) })
 			_, want := expected(list)
@@ -306,7 +310,8 @@ func TestLesserDisks(t *testing.T) {
 	}
 }
 
-// TestUnreadableMark: a file is not read while it cannot be told which of its rows count.
+// TestUnreadableMark checks that opening a file fails if its mark is unreadable, since the
+// committed size is then unknown.
 func TestUnreadableMark(t *testing.T) {
 	t.Chdir(t.TempDir())
 	store(t, "a", "1\n", connect.Replace)
@@ -328,14 +333,14 @@ func TestUnreadableMark(t *testing.T) {
 	}
 }
 
-// TestFailedSnapshots has each system call and each list of names fail while files are opened that are read together: then there is an error, or those that are
-// there are as they were, and none stays open.
+// TestFailedSnapshots fails each system call and each listing while taking a snapshot. The result
+// must be an error or files with the right content, and no descriptors may leak.
 func TestFailedSnapshots(t *testing.T) {
 	files := commits["together"][:2]
 	names := []string{files[0].name, files[1].name}
 	errLost := errors.New("lost")
 	take := func(failing, failingList int) (failed string, err error) {
-		prepareFolder(t, files)
+		prepareDir(t, files)
 		before, lists := openFiles(t), 0
 		list := func() ([]string, error) {
 			if lists++; lists == failingList {

@@ -8,11 +8,13 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// keepAttributes does nothing: the new content of a file has the permissions that its folder hands down.
+// keepAttributes does nothing. On Windows, the new file inherits its permissions from the
+// directory.
 func keepAttributes(*os.File, string, fs.FileInfo) error { return nil }
 
-// isOwn reports whether a journal was written by the user of this process: that of another could name any files. Those of an administrator may belong
-// to the group of administrators, and are left to an administrator.
+// isOwn reports whether a journal belongs to the current user. Another user's journal cannot be
+// trusted, because it could name arbitrary files. A journal owned by the Administrators group is
+// accepted only by an elevated process.
 func isOwn(f *os.File) bool {
 	facts, err := windows.GetSecurityInfo(windows.Handle(f.Fd()), windows.SE_FILE_OBJECT, windows.OWNER_SECURITY_INFORMATION)
 	if err != nil {
@@ -32,14 +34,15 @@ func isOwn(f *os.File) bool {
 	return own && !removed && err == nil
 }
 
-// isRemoved reports whether an open file has no name any more.
+// isRemoved reports whether an open file has been unlinked.
 func isRemoved(f *os.File) (bool, error) {
 	var s windows.ByHandleFileInformation
 	err := windows.GetFileInformationByHandle(windows.Handle(f.Fd()), &s)
 	return s.NumberOfLinks == 0, err
 }
 
-// identityOf returns the time at which a file was made: its number cannot be had without opening it.
+// identityOf identifies a file by its creation time, because the file ID is not available without
+// opening the file.
 func identityOf(info fs.FileInfo) (device, inode uint64) {
 	if s, ok := info.Sys().(*syscall.Win32FileAttributeData); ok {
 		return 0, uint64(s.CreationTime.Nanoseconds())
@@ -47,5 +50,5 @@ func identityOf(info fs.FileInfo) (device, inode uint64) {
 	return 0, 0
 }
 
-// descriptorLimit is how many files this process opens: Windows allows millions.
+// descriptorLimit returns a fixed limit on open files. Windows itself allows millions.
 func descriptorLimit() int { return 1 << 16 }

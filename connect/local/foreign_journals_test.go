@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestForeignJournals: a journal that names other files than a commit makes moves none of them.
+// TestForeignJournals checks that a journal cannot be used to move files that a commit would not
+// have created.
 func TestForeignJournals(t *testing.T) {
 	temporary := ".x.rainsql-" + machineDigits() + "abcd.tmp"
 	for _, text := range []string{

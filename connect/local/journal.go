@@ -12,31 +12,34 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// A journal lists the files of a commit that are about to get their names. It lies in the folder that all of them have in common, and
-// is locked by the process that works on it. If that process is killed, the next one that reads or writes below the folder finishes its work.
+// A journal lists the files that a commit is about to rename into place. It is stored in their
+// closest common directory and is locked by the committing process. If that process is killed, the
+// next process that reads or writes under the directory finishes the commit.
 
-// journalName is the name of a journal.
+// journalName is the file name of a journal.
 const journalName = ".rainsql-commit"
 
-// journalEntry is one file of a commit. The paths are relative to the folder of the journal.
+// A journalEntry describes one file of a commit. Paths are relative to the journal's directory.
 type journalEntry struct {
-	From  string `json:"from,omitempty"` // the temporary file; "": the rows are there, and To only loses its mark
+	From  string `json:"from,omitempty"` // temporary file; "" for an append, which only removes To's mark
 	To    string `json:"to"`
-	Fresh bool   `json:"fresh,omitempty"` // To must be free
+	Fresh bool   `json:"fresh,omitempty"` // To must not exist
 }
 
-// journal is that of a commit at work; nil for a commit that needs none.
+// A journal is the open journal file of a commit in progress. It is nil if the commit needs no
+// journal.
 type journal struct{ f *os.File }
 
-// writeJournal begins the visible part of a commit. There is no journal for a single file, nor where the common folder cannot be
-// written: a process that is killed there may leave some of the files old.
+// writeJournal writes the journal that precedes publishing. It returns nil for a single file, or if
+// the common directory is not writable. In the latter case, a killed process may leave only some of
+// the files updated.
 func writeJournal(list []*Writer) (*journal, error) {
 	if len(list) < 2 {
 		return nil, nil
 	}
 	dir := filepath.Dir(ResolvedPath(list[0].target))
 	for _, w := range list[1:] {
-		dir = commonFolder(dir, filepath.Dir(ResolvedPath(w.target)))
+		dir = commonDir(dir, filepath.Dir(ResolvedPath(w.target)))
 	}
 	entries := make([]journalEntry, len(list))
 	for i, w := range list {
@@ -60,14 +63,14 @@ func writeJournal(list []*Writer) (*journal, error) {
 	removeOrphanedFiles(name)
 	f, err := createBeside(name, 0o666)
 	if err != nil {
-		return nil, nil //nolint:nilerr // a folder that cannot be written
+		return nil, nil //nolint:nilerr // the directory is not writable
 	}
 	_, err = f.Write(text)
 	for err = errors.Join(err, f.Sync()); err == nil; {
 		if err = renameIfAbsent(f.Name(), name); !errors.Is(err, fs.ErrExist) {
 			break
 		}
-		err = finishInterrupted(dir) // that of another commit
+		err = finishInterrupted(dir) // another commit's journal is in the way
 	}
 	if err == nil {
 		err = syncDir(dir)
@@ -78,8 +81,8 @@ func writeJournal(list []*Writer) (*journal, error) {
 	return &journal{f: f}, nil
 }
 
-// commonFolder returns the deepest folder that has both.
-func commonFolder(a, b string) string {
+// commonDir returns the deepest directory that contains both a and b.
+func commonDir(a, b string) string {
 	for a != b && a != filepath.Dir(a) {
 		if len(a) < len(b) {
 			a, b = b, a
@@ -89,7 +92,7 @@ func commonFolder(a, b string) string {
 	return a
 }
 
-// remove ends a commit whose files are all there.
+// remove deletes the journal after all files have been published.
 func (j *journal) remove() error {
 	if j == nil {
 		return nil
@@ -99,7 +102,7 @@ func (j *journal) remove() error {
 
 func (j *journal) name() string { return filepath.Join(filepath.Dir(j.f.Name()), journalName) }
 
-// close leaves a commit to the next process.
+// close leaves the journal in place so that the next process finishes the commit.
 func (j *journal) close() error {
 	if j == nil {
 		return nil
@@ -107,14 +110,14 @@ func (j *journal) close() error {
 	return j.f.Close()
 }
 
-// journalWait bounds the wait for a commit of another process, which takes milliseconds.
+// journalWait limits the wait for another process's commit, which normally takes milliseconds.
 const journalWait = 10 * time.Second
 
-// finishInterrupted waits for the commits that are at work on files of some folders, or of the folders above them, and goes on with
-// those whose process was killed.
-func finishInterrupted(folders ...string) error {
+// finishInterrupted waits for commits in progress in the given directories or their ancestors, and
+// finishes any whose process was killed.
+func finishInterrupted(dirs ...string) error {
 	done := map[string]bool{}
-	for _, dir := range folders {
+	for _, dir := range dirs {
 		for dir = ResolvedPath(dir); !done[dir]; dir = filepath.Dir(dir) {
 			done[dir] = true
 			if err := finishJournal(filepath.Join(dir, journalName)); err != nil {
@@ -140,16 +143,17 @@ func finishJournal(name string) error {
 			return err
 		}
 		if free || lockErr != nil || time.Since(begin) > journalWait {
-			return nil //nolint:nilerr // it is that of another user, or on a file system without locks
+			return nil //nolint:nilerr // another user's journal, or locking is not supported
 		}
 		time.Sleep(time.Millisecond)
 	}
 }
 
-// replayJournal gives the files of a journal their names, where its process was killed before it had. The journal is locked.
+// replayJournal performs the renames that a killed process did not complete. The caller must hold
+// the journal's lock.
 func replayJournal(f *os.File, name string) error {
 	now, err := os.Stat(name)
-	if errors.Is(err, fs.ErrNotExist) { // another process has finished it
+	if errors.Is(err, fs.ErrNotExist) { // another process already finished the commit
 		return nil
 	}
 	if err != nil {
@@ -167,7 +171,7 @@ func replayJournal(f *os.File, name string) error {
 		return os.Remove(name)
 	}
 	dir := filepath.Dir(name)
-	folders := map[string]bool{}
+	dirs := map[string]bool{}
 	for _, e := range entries {
 		if !filepath.IsLocal(e.To) || e.From != "" && (!filepath.IsLocal(e.From) || !temporaryName.MatchString(filepath.Base(e.From))) {
 			continue
@@ -187,10 +191,10 @@ func replayJournal(f *os.File, name string) error {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		folders[filepath.Dir(to)] = true
+		dirs[filepath.Dir(to)] = true
 	}
-	for folder := range folders {
-		if err := syncDir(folder); err != nil {
+	for d := range dirs {
+		if err := syncDir(d); err != nil {
 			return err
 		}
 	}

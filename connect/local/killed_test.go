@@ -49,7 +49,8 @@ func store(t *testing.T, name, text string, mode connect.WriteMode) {
 	}
 }
 
-// TestKilledAppend: rows of an append that was broken off do not count, and the next append cuts them off. Those of another program stay.
+// TestKilledAppend checks that the rows of an interrupted append are skipped by readers and
+// truncated by the next append, but that rows from another program are kept.
 func TestKilledAppend(t *testing.T) {
 	for name, c := range map[string]struct{ before, tail, readable, after string }{
 		"at once":         {"n\n1\n", "", "n\n1\n", "n\n1\n9\n"},
@@ -80,7 +81,8 @@ func TestKilledAppend(t *testing.T) {
 	}
 }
 
-// TestLeftFiles: what a killed process has left beside a file goes with the next run; what one still writes does not.
+// TestLeftFiles checks that the next write removes the temporary files of killed processes, but not
+// those still in use.
 func TestLeftFiles(t *testing.T) {
 	dir := t.TempDir()
 	target := filepath.Join(dir, "a.csv")
@@ -89,12 +91,12 @@ func TestLeftFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer w.Close()
-	otherMachine := ".a.csv.rainsql-" + map[bool]string{true: "0001", false: "0000"}[machineDigits() == "0000"] // its locks may not show here
+	otherMachine := ".a.csv.rainsql-" + map[bool]string{true: "0001", false: "0000"}[machineDigits() == "0000"] // another machine's locks may not be visible
 	foreignOld, foreignNew := otherMachine+"abcd.tmp", otherMachine+"abce.tmp"
 	names := map[string]bool{
 		".a.csv.rainsql-" + machineDigits() + "abcd.tmp": false, ".b.csv.rainsql-" + machineDigits() + "abcd.tmp": false,
 		filepath.Base(w.Name()): true, ".a.csv.mine.tmp": true,
-		".a.csv.0123abcd.tmp": false, ".a.csv.0123abce.tmp": true, ".b.csv.0123abcd.tmp": true, // of earlier releases
+		".a.csv.0123abcd.tmp": false, ".a.csv.0123abce.tmp": true, ".b.csv.0123abcd.tmp": true, // names used by earlier releases
 		".a.csv.2026.tmp": true, ".a.csv.original.tmp": true, foreignOld: false, foreignNew: true,
 	}
 	for name := range names {
@@ -102,7 +104,7 @@ func TestLeftFiles(t *testing.T) {
 		if path != w.Name() {
 			leave(t, path, "x")
 		}
-		if !strings.HasSuffix(name, "abce.tmp") { // those are new
+		if !strings.HasSuffix(name, "abce.tmp") { // leave these files recent
 			if err := os.Chtimes(path, time.Time{}, time.Now().Add(-2*unknownAge)); err != nil {
 				t.Fatal(err)
 			}
@@ -116,7 +118,8 @@ func TestLeftFiles(t *testing.T) {
 	}
 }
 
-// TestLinkToNothing: a file that a symbolic link leads to is made there, and the link stays.
+// TestLinkToNothing checks that writing through a dangling symlink creates its target and keeps the
+// link.
 func TestLinkToNothing(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := errors.Join(os.Mkdir("d", 0o700), os.Symlink("d/second", "first"), os.Symlink("real.csv", "d/second"), os.Symlink("round", "round")); err != nil {
@@ -134,7 +137,7 @@ func TestLinkToNothing(t *testing.T) {
 	}
 }
 
-// TestRenameFresh: where there are no hard links a file still does not take the place of another.
+// TestRenameFresh checks that the fallback without hard links does not overwrite an existing file.
 func TestRenameFresh(t *testing.T) {
 	t.Chdir(t.TempDir())
 	leave(t, "new", "1")
@@ -149,12 +152,13 @@ func TestRenameFresh(t *testing.T) {
 	holds(t, "free", "1")
 }
 
-// TestFilesLeftLater: a process that runs for long looks for left files again. Those of this machine go at once, however new they are.
+// TestFilesLeftLater checks that a long-running process repeats the cleanup, and that orphans from
+// this machine are removed regardless of age.
 func TestFilesLeftLater(t *testing.T) {
 	dir := t.TempDir()
 	left := filepath.Join(dir, ".a.rainsql-"+machineDigits()+"abcd.tmp")
 	leave(t, left, "x")
-	cleanedFolders.Store(dir, time.Now().Add(-2*cleaningInterval))
+	cleanedDirs.Store(dir, time.Now().Add(-2*cleaningInterval))
 	store(t, filepath.Join(dir, "a"), "1\n", connect.Replace)
 	if _, err := os.Stat(left); !errors.Is(err, fs.ErrNotExist) {
 		t.Error("it stays:", err)

@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// TestMarksOfOthers: a mark of an earlier release counts only if it names a temporary file beside it. The rows of the file stay otherwise.
+// TestMarksOfOthers checks that a mark from an earlier release is honored only if it names a
+// temporary file in the same directory.
 func TestMarksOfOthers(t *testing.T) {
 	for rows, want := range map[string]string{".a.0123abcd.tmp": "1\n", "rows.csv": "1\n2\n", "d/rows.tmp": "1\n2\n"} {
 		t.Chdir(t.TempDir())
@@ -26,7 +27,8 @@ func TestMarksOfOthers(t *testing.T) {
 	}
 }
 
-// TestKilledAppendOfNoRows: the rows that another program has added behind a killed append of no rows are read.
+// TestKilledAppendOfNoRows checks that rows added by another program after a killed empty append
+// are read.
 func TestKilledAppendOfNoRows(t *testing.T) {
 	for mark, rows := range map[string]string{fmt.Sprintf(markEnd, 1): "", "1 .a.0123abcd.tmp\n": ".a.0123abcd.tmp"} {
 		t.Chdir(t.TempDir())
@@ -45,7 +47,8 @@ func TestKilledAppendOfNoRows(t *testing.T) {
 	}
 }
 
-// TestTemporaryFileOfMark: of the files that earlier releases have left, only that which a mark names is still needed.
+// TestTemporaryFileOfMark checks that a temporary file from an earlier release is kept only if a
+// mark names it.
 func TestTemporaryFileOfMark(t *testing.T) {
 	t.Chdir(t.TempDir())
 	const named, other = ".a.0123abcd.tmp", ".a.0123abce.tmp"

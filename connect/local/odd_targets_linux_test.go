@@ -20,7 +20,8 @@ func TestNumbersOfDescriptors(t *testing.T) {
 	}
 }
 
-// TestTargetThatCannotBeOpened writes to the name of a socket, which is neither replaced nor opened.
+// TestTargetThatCannotBeOpened checks that writing to a socket path fails instead of replacing the
+// socket.
 func TestTargetThatCannotBeOpened(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := syscall.Mknod("s", syscall.S_IFSOCK|0o600, 0); err != nil {
@@ -31,7 +32,7 @@ func TestTargetThatCannotBeOpened(t *testing.T) {
 	}
 }
 
-// TestFailedCloseOfDirectTarget: an error at the end of a write into a pipe comes back.
+// TestFailedCloseOfDirectTarget checks that Commit returns the error from closing a pipe.
 func TestFailedCloseOfDirectTarget(t *testing.T) {
 	r, pipe, err := os.Pipe()
 	if err != nil {
@@ -51,7 +52,7 @@ func TestFailedCloseOfDirectTarget(t *testing.T) {
 	}
 }
 
-// TestPipeInSnapshot: a pipe is left to the code that reads it, as it can be read only once.
+// TestPipeInSnapshot checks that a snapshot excludes pipes, which can be read only once.
 func TestPipeInSnapshot(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := syscall.Mkfifo("p", 0o600); err != nil {
@@ -71,7 +72,8 @@ func TestPipeInSnapshot(t *testing.T) {
 	}
 }
 
-// TestJournalOfAnotherUser: such a journal could name any files, and is left alone.
+// TestJournalOfAnotherUser checks that another user's journal is ignored, because it could name
+// arbitrary files.
 func TestJournalOfAnotherUser(t *testing.T) {
 	t.Chdir(t.TempDir())
 	temporary := ".a.rainsql-" + machineDigits() + "abcd.tmp"
@@ -86,12 +88,13 @@ func TestJournalOfAnotherUser(t *testing.T) {
 	}
 }
 
-// refusing has all system calls of one name fail.
+// refusing returns a hook that fails every system call with the given name.
 func refusing(name string, err syscall.Errno) func(int, string) syscall.Errno {
 	return func(_ int, call string) syscall.Errno { return map[string]syscall.Errno{name: err}[call] }
 }
 
-// TestFailedReplay has calls fail while the journal of a killed commit is finished. The journal stays for the next reader unless all is done and durable.
+// TestFailedReplay injects failures while a journal is replayed. The journal must remain for the
+// next reader unless the replay is complete and durable.
 func TestFailedReplay(t *testing.T) {
 	temporary := ".a.rainsql-" + machineDigits() + "abcd.tmp"
 	for _, failing := range []string{"read", "sync", "rename"} {
@@ -110,7 +113,8 @@ func TestFailedReplay(t *testing.T) {
 	}
 }
 
-// TestReplayOfReplacedJournal: a reader that has waited for one journal does not finish the next, whose commit is at work.
+// TestReplayOfReplacedJournal checks that a reader that waited for one journal does not replay a
+// newer journal whose commit is still in progress.
 func TestReplayOfReplacedJournal(t *testing.T) {
 	t.Chdir(t.TempDir())
 	leave(t, journalName, "[]")
@@ -126,7 +130,8 @@ func TestReplayOfReplacedJournal(t *testing.T) {
 	holds(t, journalName, "[ ]")
 }
 
-// TestJournalWithoutLocks: where the disk has no locks, a reader neither waits for a journal nor finishes it.
+// TestJournalWithoutLocks checks that a reader neither waits for nor replays a journal on a file
+// system without locks.
 func TestJournalWithoutLocks(t *testing.T) {
 	t.Chdir(t.TempDir())
 	leave(t, journalName, "[]")
@@ -146,12 +151,13 @@ func TestJournalWithoutLocks(t *testing.T) {
 	holds(t, journalName, "[]")
 }
 
-// TestMountedTarget replaces a file that cannot be renamed over, as one that a container has mounted.
+// TestMountedTarget replaces a file that cannot be the target of a rename, such as a file mounted
+// into a container.
 func TestMountedTarget(t *testing.T) {
 	list := commits["replace"]
 	for _, refusal := range []syscall.Errno{syscall.EBUSY, syscall.EXDEV} {
 		for _, isReadOnly := range []bool{false, true} {
-			prepareFolder(t, list)
+			prepareDir(t, list)
 			renamed := false
 			var err error
 			syscalls.Run(t, func(_ int, call string) syscall.Errno {
@@ -175,9 +181,10 @@ func TestMountedTarget(t *testing.T) {
 	}
 }
 
-// TestLinkOnFullDisk: a new file whose name finds no room is an error. It is not taken for a disk without links.
+// TestLinkOnFullDisk checks that ENOSPC from link is reported rather than mistaken for missing hard
+// link support.
 func TestLinkOnFullDisk(t *testing.T) {
-	prepareFolder(t, commits["create"])
+	prepareDir(t, commits["create"])
 	var err error
 	syscalls.Run(t, refusing("link", syscall.ENOSPC), func() { err = commit(commits["create"]) })
 	if names := filesBelow(t); !errors.Is(err, syscall.ENOSPC) || len(names) > 0 {

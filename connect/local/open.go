@@ -1,6 +1,5 @@
-// Package local opens and writes files of this machine: regular files at any
-// offset, pipes and terminals from beginning to end, and new files that appear
-// whole or not at all.
+// Package local reads and writes files on the local machine. It reads regular files at any offset,
+// reads pipes and terminals sequentially, and writes files atomically.
 package local
 
 import (
@@ -17,20 +16,20 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// File is an open file to read. ReadAt is safe for concurrent use.
+// A File is a file opened for reading. ReadAt is safe for concurrent use.
 type File struct {
 	f    *os.File
 	size int64
-	seq  *scan.BufferedStream // nil for a file that can be read at any offset
+	seq  *scan.BufferedStream // nil if the file supports random access
 
-	shared bool // others read it through the same descriptor
+	shared bool // the descriptor is shared with other readers
 }
 
-// OpenStream opens what is read from beginning to end, such as /dev/stdin.
+// OpenStream opens a file for sequential reading, such as /dev/stdin.
 func OpenStream(path string) (*os.File, error) { return openFile(path) }
 
-// Open opens path; errors call it display. A
-// missing file satisfies errors.Is(err, fs.ErrNotExist).
+// Open opens path for reading. Errors refer to the file as display. If the file does not exist, the
+// error matches fs.ErrNotExist.
 func Open(path, display string) (*File, error) {
 	f, err := openFile(path)
 	if err != nil {
@@ -41,7 +40,7 @@ func Open(path, display string) (*File, error) {
 		return nil, errors.Join(openError(err, display), f.Close())
 	}
 	if info.IsDir() {
-		return nil, errors.Join(&connect.Error{File: display, Msg: "is a directory", Hint: "name a file in it"}, f.Close())
+		return nil, errors.Join(&connect.Error{File: display, Msg: "is a directory", Hint: "specify a file in the directory"}, f.Close())
 	}
 	if !info.Mode().IsRegular() {
 		return &File{f: f, size: -1, seq: scan.NewBufferedStream(f)}, nil
@@ -61,14 +60,14 @@ func openError(err error, display string) error {
 	case errors.Is(err, fs.ErrNotExist):
 		e.Msg = "no such file"
 	case errors.Is(err, fs.ErrPermission):
-		e.Msg, e.Hint = "permission denied", "check who may read it"
+		e.Msg, e.Hint = "permission denied", "check the file permissions"
 	default:
 		e.Msg = innermostText(err)
 	}
 	return e
 }
 
-// innermostText is the innermost text of a file error, without the path said again.
+// innermostText returns the message of a file error without the operation and path.
 func innermostText(err error) string {
 	if pe, ok := errors.AsType[*fs.PathError](err); ok {
 		return pe.Err.Error()
@@ -79,12 +78,12 @@ func innermostText(err error) string {
 	return fmt.Sprint(err)
 }
 
-// Size is the file's length in bytes when it was opened, or -1 where it cannot
-// be known: such a file is read once, from its beginning.
+// Size returns the file's size in bytes when it was opened. It returns -1 for a file that can only
+// be read once, sequentially.
 func (f *File) Size() int64 { return f.size }
 
-// ReadAt fills p from offset off on, or returns how much there was and io.EOF.
-// In a file of unknown size only the part that Forget has left can be read.
+// ReadAt implements io.ReaderAt. In a file of unknown size, data before the offset passed to Forget
+// cannot be read.
 func (f *File) ReadAt(p []byte, off int64) (int, error) {
 	if f.seq != nil {
 		return f.seq.ReadAt(p, off)
@@ -92,10 +91,11 @@ func (f *File) ReadAt(p []byte, off int64) (int, error) {
 	return scan.ReadAt(f.f, p, off)
 }
 
-// headSeed makes the hashes of one process alike.
+// headSeed makes hashes comparable within one process.
 var headSeed = sync.OnceValue(maphash.MakeSeed)
 
-// IdentifyHead implements connect.HeadIdentifier by the bytes: a file can be changed without a trace in its size and times.
+// IdentifyHead implements connect.HeadIdentifier. It hashes the content, because a file can change
+// without affecting its size or timestamps.
 func (f *File) IdentifyHead(n int64) (id string, ok bool) {
 	if f.seq != nil || n > f.size {
 		return "", false
@@ -108,16 +108,16 @@ func (f *File) IdentifyHead(n int64) (id string, ok bool) {
 	return string(h.Sum(nil)), true
 }
 
-// Interrupt ends a read that waits for a pipe or terminal, now or later. It may
-// be called at any time, from any goroutine.
+// Interrupt cancels current and future reads that block on a pipe or terminal. It may be called at
+// any time, from any goroutine.
 func (f *File) Interrupt() {
 	if f.seq != nil {
-		_ = f.f.SetReadDeadline(time.Unix(1, 0)) // where it is not supported the read goes on
+		_ = f.f.SetReadDeadline(time.Unix(1, 0)) // if deadlines are not supported, the read keeps blocking
 	}
 }
 
-// Forget promises that nothing before off is read again. It matters only to files
-// of unknown size, which keep the bytes read until then.
+// Forget declares that nothing before off will be read again. It affects only files of unknown
+// size, which buffer their data until then.
 func (f *File) Forget(off int64) {
 	if f.seq != nil {
 		f.seq.Forget(off)

@@ -4,7 +4,8 @@ import (
 	"testing"
 )
 
-// TestIdentifyHead: bytes that a file did not have when it was opened, or has no longer, have no identity.
+// TestIdentifyHead checks that IdentifyHead fails for a length beyond the file's original or
+// current size.
 func TestIdentifyHead(t *testing.T) {
 	t.Chdir(t.TempDir())
 	leave(t, "a", "1234")

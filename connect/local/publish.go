@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// prepare does all of a commit that can be undone. read is the version of the target that the new content was made from; nil: it was not read.
+// prepare performs the reversible part of a commit. read is the version of the target that the new
+// content was derived from, or nil if the target was not read.
 func (w *Writer) prepare(read *fileVersion) error {
 	if w.target == "" {
 		return nil
@@ -27,7 +28,7 @@ func (w *Writer) prepare(read *fileVersion) error {
 		return w.appendToTarget()
 	}
 	if w.fresh {
-		if isLocked(markPath(w.target)) { // by an append to a file that another process has made meanwhile
+		if isLocked(markPath(w.target)) { // another process has created the file and is appending to it
 			return w.overtakenError(nil)
 		}
 		return removeMark(w.target)
@@ -41,18 +42,19 @@ func (w *Writer) prepare(read *fileVersion) error {
 	if w.locked == nil {
 		return removeMark(w.target)
 	}
-	return removeKilledRows(w.locked, w.target) // a mark must not hide rows of the new content
+	return removeKilledRows(w.locked, w.target) // a stale mark must not hide rows of the new content
 }
 
-// lockWait bounds the wait for the lock of a file while no append is at work: the program that holds it may be the one that waits
-// for this process, such as flock(1).
+// lockWait limits the wait for a file's lock when no append is in progress. The holder, such as
+// flock(1), may itself be waiting for this process.
 const lockWait = 5 * time.Second
 
-// lockTarget locks the file that is to be extended or replaced, so that of several writers one after the other checks and changes it.
+// lockTarget locks the file to be extended or replaced, so that concurrent writers check and modify
+// it one at a time.
 func (w *Writer) lockTarget(flags int) error {
 	for {
 		f, err := vfs.OpenFile(w.target, flags, 0)
-		if errors.Is(err, fs.ErrPermission) && !w.tail { // it may be written, and not be read
+		if errors.Is(err, fs.ErrPermission) && !w.tail { // the file may be writable but not readable
 			return nil
 		}
 		if err != nil {
@@ -67,38 +69,39 @@ func (w *Writer) lockTarget(flags int) error {
 			w.locked = f
 			return nil
 		}
-		if err := f.Close(); err != nil { // another process has replaced it meanwhile
+		if err := f.Close(); err != nil { // another process replaced the file, so try again
 			return err
 		}
 	}
 }
 
-// waitForLock locks a file, unless that takes longer than lockWait or its file system has no locks.
+// waitForLock locks a file. It gives up after lockWait, or if the file system does not support
+// locking.
 func waitForLock(f *os.File, path string) {
 	begin := time.Now()
 	for retry := 0; time.Since(begin) < lockWait; retry++ {
 		if free, err := vfs.TryLock(f, false); free || err != nil {
 			return
 		}
-		if isLocked(markPath(path)) { // by the process that appends
+		if isLocked(markPath(path)) { // keep waiting while an append is in progress
 			begin = time.Now()
 		}
 		time.Sleep(backoff.Exponential(retry, time.Millisecond, 50*time.Millisecond))
 	}
 }
 
-// isLocked reports whether a process has locked a file.
+// isLocked reports whether any process holds a lock on the named file.
 func isLocked(name string) bool {
 	f, err := openFile(name)
 	if err != nil {
 		return false
 	}
-	defer f.Close() //nolint:errcheck // only locked
+	defer f.Close() //nolint:errcheck // opened only for locking
 	free, err := vfs.TryLock(f, false)
 	return !free && err == nil
 }
 
-// publish makes the new content visible. After an error all is as before.
+// publish makes the new content visible. If it fails, nothing has changed.
 func (w *Writer) publish() error {
 	switch {
 	case w.target == "":
@@ -115,8 +118,8 @@ func (w *Writer) publish() error {
 	return err
 }
 
-// publishIfAbsent gives the file its name unless another process has made one of that name meanwhile: neither may lose a file that it was told is
-// written.
+// publishIfAbsent renames the file into place unless another process has created the target in the
+// meantime. This ensures that neither process loses a write that was reported as successful.
 func (w *Writer) publishIfAbsent() error {
 	err := os.Link(w.f.Name(), w.target)
 	switch {
@@ -133,8 +136,9 @@ func (w *Writer) publishIfAbsent() error {
 	return err
 }
 
-// renameIfAbsent serves disks without hard links, as many network and removable ones are. The new name is taken first: for a moment others see an empty
-// file.
+// renameIfAbsent is the fallback for file systems without hard links, such as many network and
+// removable drives. It may have to reserve the name first, so other processes can briefly see an
+// empty file.
 func renameIfAbsent(from, to string) error {
 	err := renameNoReplace(from, to)
 	if err == nil || errors.Is(err, fs.ErrExist) {
@@ -150,8 +154,9 @@ func renameIfAbsent(from, to string) error {
 	return nil
 }
 
-// overwriteMountPoint writes the new content into the target, since a mount point cannot get another file: containers mount single files. A process that
-// is killed meanwhile leaves a part of it.
+// overwriteMountPoint copies the new content into the target. This is needed when the target is a
+// mount point, as is common in containers, because a mount point cannot be replaced by a rename. If
+// the process is killed, the target may be left incomplete.
 func (w *Writer) overwriteMountPoint() error {
 	t, err := os.OpenFile(w.target, os.O_WRONLY|os.O_TRUNC, 0)
 	if err != nil {
@@ -168,29 +173,30 @@ func (w *Writer) undoPrepare() error {
 	return errors.Join(w.locked.Truncate(w.end), os.Remove(markPath(w.target)))
 }
 
-// close frees the files that the writer has open.
+// close closes the writer's open files.
 func (w *Writer) close() error {
 	err := w.f.Close()
 	if w.locked != nil {
-		err = errors.Join(err, w.locked.Close()) // which also unlocks
+		err = errors.Join(err, w.locked.Close()) // also releases the lock
 		w.locked = nil
 	}
 	return err
 }
 
-// ErrOvertaken is found by errors.Is if a commit was refused, and nothing was written, because another process had changed the file.
-var ErrOvertaken = errkind.Conflict.New("another process has written the file")
+// ErrOvertaken indicates that a commit failed, without writing anything, because another process
+// had modified the file. Test for it with errors.Is.
+var ErrOvertaken = errkind.Conflict.New("another process modified the file")
 
 func (w *Writer) overtakenError(err error) error {
-	return &connect.Error{File: w.display, Msg: "was written by another process meanwhile", Hint: "run the query again", Err: errors.Join(ErrOvertaken, err)}
+	return &connect.Error{File: w.display, Msg: "was modified concurrently by another process", Hint: "run the query again", Err: errors.Join(ErrOvertaken, err)}
 }
 
-// OvertakenError is the error of a file that has been made since the query found none.
+// OvertakenError returns the error for a file that was created after the query found it absent.
 func OvertakenError(display string) error {
 	return (&Writer{display: display}).overtakenError(fs.ErrExist)
 }
 
-// renameBeside gives a file another name in its folder.
+// renameBeside renames a file within its directory.
 func renameBeside(from, to string) error {
 	dir, name := filepath.Split(to)
 	return vfs.Rename(filepath.Clean(dir), filepath.Base(from), name)
@@ -199,8 +205,8 @@ func renameBeside(from, to string) error {
 // syncDir makes a rename in dir durable.
 func syncDir(dir string) error { return vfs.SyncFolder(dir) }
 
-// syncFolders makes the renames of several files durable.
-func syncFolders(list []*Writer) error {
+// syncDirs makes the renames of several files durable.
+func syncDirs(list []*Writer) error {
 	done := map[string]bool{"": true}
 	for _, w := range list {
 		if w.target == "" {

@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// TestReadOnlyTarget: a read-only file is refused before any row is written, though its folder would allow a rename over it.
+// TestReadOnlyTarget checks that a read-only file is rejected before any row is written, even
+// though its directory would allow a rename.
 func TestReadOnlyTarget(t *testing.T) {
 	t.Chdir(t.TempDir())
 	leave(t, "read-only", "1\n")
@@ -20,14 +21,14 @@ func TestReadOnlyTarget(t *testing.T) {
 	if err := errors.Join(os.Chmod(".", 0o777), os.Chmod("read-only", 0o444), os.Chmod("writable", 0o666)); err != nil {
 		t.Fatal(err)
 	}
-	if os.Geteuid() == 0 { // root may write any file, so this thread uses files as another user
+	if os.Geteuid() == 0 { // root can write any file, so switch this thread to another user
 		const user = 65534
 		runtime.LockOSThread()
 		defer runtime.UnlockOSThread()
 		if err := errors.Join(os.Chown("read-only", user, -1), os.Chown("writable", user, -1), unix.Setfsuid(user)); err != nil {
 			t.Fatal(err)
 		}
-		defer unix.Setfsuid(0) //nolint:errcheck // the call reports no failure
+		defer unix.Setfsuid(0) //nolint:errcheck // the call cannot fail
 	}
 	for _, mode := range []connect.WriteMode{connect.Replace, connect.Append} {
 		for name, want := range map[string]error{"read-only": fs.ErrPermission, "writable": nil} {

@@ -4,5 +4,5 @@ package local
 
 import "errors"
 
-// renameNoReplace renames a file unless there is one of the new name.
+// renameNoReplace is not supported on this platform.
 func renameNoReplace(string, string) error { return errors.ErrUnsupported }

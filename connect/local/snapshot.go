@@ -8,19 +8,23 @@ import (
 	"slices"
 )
 
-// Snapshot holds files open that are read as one table: all are as they were at one moment, whatever other queries write meanwhile.
+// A Snapshot holds open the files of one table as of a single point in time, regardless of
+// concurrent writes by other queries.
 type Snapshot struct {
 	files map[string]*File // by path
 }
 
-// maxSnapshotFiles bounds the files of a snapshot. Of more each is read as it is when its turn comes.
+// maxSnapshotFiles is the maximum number of files in a snapshot. If a table has more, each file is
+// read in whatever state it is in when opened.
 const maxSnapshotFiles = 8192
 
-// snapshotTries is how often a snapshot is taken anew because files were replaced or added meanwhile, growthTries how often because
-// they have grown: some are logs, which always do.
+// snapshotTries limits the retries of a snapshot when files are replaced or added concurrently.
+// growthTries limits the retries when files have only grown, and is lower because logs grow
+// constantly.
 const snapshotTries, growthTries = 20, 5
 
-// Snapshot opens the files whose paths list returns. It returns nil for too many, and if one is missing at each try.
+// Snapshot opens the files whose paths list returns. The snapshot is nil if there are too many
+// files, or if a file is missing on every attempt.
 func (t *Transaction) Snapshot(list func() ([]string, error)) (*Snapshot, []string, error) {
 	names, err := list()
 	if err != nil || len(names) > min(maxSnapshotFiles, descriptorLimit()/4) {
@@ -31,15 +35,16 @@ func (t *Transaction) Snapshot(list func() ([]string, error)) (*Snapshot, []stri
 		if err != nil {
 			return nil, nil, err
 		}
-		// A commit that some of the files show and others do not is either at work now, or has replaced one of these others.
-		if err := finishInterrupted(foldersOf(names)...); err != nil {
+		// If only some of the open files reflect a commit, that commit is either still in progress
+		// or has since replaced one of the other files.
+		if err := finishInterrupted(dirsOf(names)...); err != nil {
 			return nil, nil, errors.Join(err, s.Close())
 		}
 		now, err := list()
 		if err != nil {
 			return nil, nil, errors.Join(err, s.Close())
 		}
-		if s == nil && try == snapshotTries { // the error is told by the code that reads the missing file
+		if s == nil && try == snapshotTries { // the reader of the missing file will report the error
 			return nil, names, nil
 		}
 		if s != nil && slices.Equal(now, names) && s.isCurrent(try < growthTries) || try == snapshotTries {
@@ -57,7 +62,7 @@ func (t *Transaction) Snapshot(list func() ([]string, error)) (*Snapshot, []stri
 	}
 }
 
-// open opens the files; nil if one has been removed.
+// open opens the named files. It returns nil if any of them has been removed.
 func open(names []string) (*Snapshot, error) {
 	s := &Snapshot{files: make(map[string]*File, len(names))}
 	for _, name := range names {
@@ -66,7 +71,7 @@ func open(names []string) (*Snapshot, error) {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, s.Close()
 		}
-		if err != nil || f.seq != nil { // the error is told by the code that reads the file
+		if err != nil || f.seq != nil { // the reader of the file will report the error
 			continue
 		}
 		s.files[name] = f
@@ -74,7 +79,7 @@ func open(names []string) (*Snapshot, error) {
 	return s, nil
 }
 
-func foldersOf(names []string) (list []string) {
+func dirsOf(names []string) (list []string) {
 	for _, name := range names {
 		if dir := filepath.Dir(name); len(list) == 0 || list[len(list)-1] != dir {
 			list = append(list, dir)
@@ -83,7 +88,8 @@ func foldersOf(names []string) (list []string) {
 	return list
 }
 
-// isCurrent reports whether the paths still lead to the files that are open, and whether these have their size still if that matters.
+// isCurrent reports whether the paths still refer to the open files. If size is true, the files'
+// sizes must also be unchanged.
 func (s *Snapshot) isCurrent(size bool) bool {
 	for path, f := range s.files {
 		mine, err := f.f.Stat()
@@ -97,7 +103,8 @@ func (s *Snapshot) isCurrent(size bool) bool {
 	return true
 }
 
-// File returns a file of the snapshot, whose Close leaves it open; nil: it has none of this path.
+// File returns the snapshot's file for path, or nil if it has no such file. Closing the result does
+// not close the underlying file.
 func (s *Snapshot) File(path string) *File {
 	if s == nil || s.files[path] == nil {
 		return nil
@@ -107,7 +114,7 @@ func (s *Snapshot) File(path string) *File {
 	return &f
 }
 
-// Close closes the files, whose readers are closed by then.
+// Close closes the files. Their readers must already be closed.
 func (s *Snapshot) Close() error {
 	if s == nil {
 		return nil

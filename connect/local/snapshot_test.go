@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// TestSnapshotIsCurrent: files are read as they are at one moment, so they are opened again if one has grown or was replaced since. Only a replaced one
-// matters where appends do not.
+// TestSnapshotIsCurrent checks that a replaced or removed file always invalidates a snapshot, and
+// that a grown file does so only when sizes are compared.
 func TestSnapshotIsCurrent(t *testing.T) {
 	for change, want := range map[string][2]bool{"": {true, true}, "grown": {true, false}, "replaced": {false, false}, "removed": {false, false}} {
 		dir := t.TempDir()
@@ -37,7 +37,8 @@ func TestSnapshotIsCurrent(t *testing.T) {
 	}
 }
 
-// TestSnapshotOfEverNewFiles: a list that differs at each look does not hold a query up for ever.
+// TestSnapshotOfEverNewFiles checks that Snapshot terminates even if the listing changes every
+// time.
 func TestSnapshotOfEverNewFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	looks := 0
@@ -56,7 +57,8 @@ func TestSnapshotOfEverNewFiles(t *testing.T) {
 	}
 }
 
-// TestSnapshotOfVanishingFiles: a listed file that is never there is left to the code that reads it.
+// TestSnapshotOfVanishingFiles checks that Snapshot leaves the error for a missing file to that
+// file's reader.
 func TestSnapshotOfVanishingFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	s, names, err := (&Transaction{}).Snapshot(func() ([]string, error) { return []string{"gone"}, nil })
@@ -65,9 +67,8 @@ func TestSnapshotOfVanishingFiles(t *testing.T) {
 	}
 }
 
-// TestFoldersOfSnapshot has each folder in which a commit may have been interrupted.
 func TestFoldersOfSnapshot(t *testing.T) {
-	if got := foldersOf([]string{"a/1", "a/2", "b/1", "3"}); !slices.Equal(got, []string{"a", "b", "."}) {
+	if got := dirsOf([]string{"a/1", "a/2", "b/1", "3"}); !slices.Equal(got, []string{"a", "b", "."}) {
 		t.Errorf("the folders are %v", got)
 	}
 }

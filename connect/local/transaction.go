@@ -12,17 +12,18 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// Transaction gathers the files that one query writes on this machine's disk. They appear together, to readers of this program also
-// where the process is killed meanwhile. A file that the query has read and replaces must still be as it was read. The zero value is
-// ready. Safe for concurrent use.
+// A Transaction collects the local files that one query writes and publishes them together. For
+// rainsql readers, this is atomic even if the process is killed. The commit fails if a file that
+// the query read and replaces has changed since it was read. The zero value is ready to use. A
+// Transaction is safe for concurrent use.
 type Transaction struct {
 	mu       sync.Mutex
 	read     map[string]fileVersion // by path
-	writers  []*Writer              // whose content is complete
+	writers  []*Writer              // writers whose content is complete
 	prepared bool
 }
 
-// Open is the function Open for a file that the query reads.
+// Open is like the package-level Open, but records the version of the file that the query reads.
 func (t *Transaction) Open(path, display string) (*File, error) {
 	if err := finishInterrupted(filepath.Dir(path)); err != nil {
 		return nil, openError(err, display)
@@ -40,7 +41,7 @@ func (t *Transaction) Open(path, display string) (*File, error) {
 	return f, nil
 }
 
-// recordRead remembers the version of a file that is read.
+// recordRead records the version of a file that the query read.
 func (t *Transaction) recordRead(path string, now fileVersion) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -53,7 +54,7 @@ func (t *Transaction) recordRead(path string, now fileVersion) {
 	t.read[path] = now
 }
 
-// HasRead reports whether the query has opened a file by this path.
+// HasRead reports whether the query has opened path.
 func (t *Transaction) HasRead(path string) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -61,11 +62,11 @@ func (t *Transaction) HasRead(path string) bool {
 	return ok
 }
 
-// Create is the function Create for a file that appears with the others.
+// Create is like the package-level Create, but the file is published with the transaction.
 func (t *Transaction) Create(path, display string, mode connect.WriteMode) (*Writer, error) {
 	w, err := Create(path, display, mode)
 	if err == nil && w.target != "" {
-		w.with = t
+		w.txn = t
 	}
 	return w, err
 }
@@ -76,14 +77,15 @@ func (t *Transaction) add(w *Writer) {
 	t.writers = append(t.writers, w)
 }
 
-// Prepare does all of the commit that may fail or be refused, and makes nothing visible. Publish or Abort follows.
+// Prepare performs the steps of the commit that can fail, without making anything visible. It must
+// be followed by Publish or Abort.
 func (t *Transaction) Prepare() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.prepared {
 		return nil
 	}
-	slices.SortStableFunc(t.writers, func(a, b *Writer) int { return cmp.Compare(a.target, b.target) }) // all lock in one order
+	slices.SortStableFunc(t.writers, func(a, b *Writer) int { return cmp.Compare(a.target, b.target) }) // lock in a consistent order to avoid deadlock
 	read := t.versionsRead()
 	for _, w := range t.writers {
 		if err := finishInterrupted(filepath.Dir(w.target)); err != nil {
@@ -97,7 +99,8 @@ func (t *Transaction) Prepare() error {
 	return nil
 }
 
-// versionsRead returns what the query has read, by resolved path; nil if it replaces no file.
+// versionsRead returns the versions that the query read, by resolved path. It returns nil if the
+// query replaces no files.
 func (t *Transaction) versionsRead() map[string]*fileVersion {
 	if !slices.ContainsFunc(t.writers, func(w *Writer) bool { return !w.tail && !w.fresh }) {
 		return nil
@@ -130,19 +133,20 @@ func (t *Transaction) Publish() error {
 			continue
 		}
 		err = w.fail("write failed", err)
-		if i == 0 || list[i-1].fresh { // all that is visible can be taken back
+		if i == 0 || list[i-1].fresh { // only new files were published, so roll them back
 			for _, before := range list[:i] {
 				err = errors.Join(err, os.Remove(before.target))
 			}
 			return errors.Join(err, journal.remove(), abortAll(list[i:]), closeAll(list[:i]))
 		}
-		return errors.Join(err, journal.close(), closeAll(list)) // the next process that needs the files goes on with them
+		return errors.Join(err, journal.close(), closeAll(list)) // the next process that uses the files will finish the commit
 	}
-	err = syncFolders(list)
+	err = syncDirs(list)
 	return errors.Join(err, journal.remove(), closeAll(list))
 }
 
-// publishOrder orders the files of a commit: those whose names another process may have taken are first.
+// publishOrder returns the file's priority in a commit. New files are published first, because
+// another process may have taken their names.
 func (w *Writer) publishOrder() int {
 	if w.fresh && !w.tail {
 		return 1
@@ -150,7 +154,7 @@ func (w *Writer) publishOrder() int {
 	return 0
 }
 
-// Abort drops the files that were not published.
+// Abort discards the files that were not published.
 func (t *Transaction) Abort() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -159,7 +163,8 @@ func (t *Transaction) Abort() error {
 	return abortAll(list)
 }
 
-// IsConsistent reports whether the files that were read are still there, so that none of them is older than another of the same load.
+// IsConsistent reports whether none of the files read has been replaced. If so, the query has not
+// mixed files from before and after a commit.
 func (t *Transaction) IsConsistent() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -167,8 +172,8 @@ func (t *Transaction) IsConsistent() bool {
 		return true
 	}
 	paths := slices.Collect(maps.Keys(t.read))
-	if finishInterrupted(foldersOf(paths)...) != nil {
-		return true // which is told where a file is opened
+	if finishInterrupted(dirsOf(paths)...) != nil {
+		return true // the error is reported when a file is opened
 	}
 	for path, v := range t.read {
 		if info, err := os.Stat(path); err == nil && (v.several || versionOf(info).inode != v.inode) {
@@ -178,14 +183,15 @@ func (t *Transaction) IsConsistent() bool {
 	return true
 }
 
-// ForgetReads is called when the query, or the next one, is planned anew: what was read before does not count.
+// ForgetReads clears the recorded reads. It is called before a query is planned or replanned.
 func (t *Transaction) ForgetReads() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.read = nil
 }
 
-// forgetWritten drops the versions of files that have been written: a later query of the same script reads the new ones.
+// forgetWritten drops the recorded versions of the written files, because later queries in the same
+// script read the new versions.
 func (t *Transaction) forgetWritten(written []*Writer) {
 	if len(t.read) == 0 {
 		return

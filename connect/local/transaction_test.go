@@ -13,7 +13,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// replace writes text to each of some files in one transaction, whose Publish is left to the caller.
+// replace writes text to the named files in one transaction and prepares it. The caller calls
+// Publish.
 func replace(t *testing.T, text string, mode connect.WriteMode, names ...string) *Transaction {
 	t.Helper()
 	all := &Transaction{}
@@ -35,7 +36,7 @@ func replace(t *testing.T, text string, mode connect.WriteMode, names ...string)
 	return all
 }
 
-// readTogether returns the contents of files as one snapshot has them.
+// readTogether returns the contents of the named files from a single snapshot.
 func readTogether(names []string) (list []string, err error) {
 	s, _, err := (&Transaction{}).Snapshot(func() ([]string, error) { return names, nil })
 	if err != nil {
@@ -56,7 +57,7 @@ func readTogether(names []string) (list []string, err error) {
 	return slices.Compact(list), nil
 }
 
-// TestTogether: readers see the files of one commit together while two writers replace them.
+// TestTogether checks that readers see each commit atomically while two writers replace the files.
 func TestTogether(t *testing.T) {
 	dir := t.TempDir()
 	names := []string{filepath.Join(dir, "a", "1"), filepath.Join(dir, "a", "2"), filepath.Join(dir, "b", "3")}
@@ -91,7 +92,8 @@ func TestTogether(t *testing.T) {
 	}
 }
 
-// TestKilledCommit: what a process had begun to make visible when it was killed, the next reader goes on with.
+// TestKilledCommit checks that the next reader finishes a commit whose process was killed while
+// publishing.
 func TestKilledCommit(t *testing.T) {
 	t.Chdir(t.TempDir())
 	names := []string{"a", "b", "c"}
@@ -103,7 +105,7 @@ func TestKilledCommit(t *testing.T) {
 	if err == nil {
 		err = killed.writers[1].publish()
 	}
-	if err = errors.Join(err, journal.close(), closeAll(killed.writers)); err != nil { // as the end of a process does
+	if err = errors.Join(err, journal.close(), closeAll(killed.writers)); err != nil { // simulate process exit
 		t.Fatal(err)
 	}
 	if seen, err := readTogether(names); err != nil || !slices.Equal(seen, []string{"new\n"}) {
@@ -114,7 +116,8 @@ func TestKilledCommit(t *testing.T) {
 	}
 }
 
-// TestKilledAppends: rows that a killed process has appended to several files count in all of them, or in none.
+// TestKilledAppends checks that a killed append to several files takes effect in all of them or in
+// none.
 func TestKilledAppends(t *testing.T) {
 	for _, visible := range []bool{false, true} {
 		t.Chdir(t.TempDir())
@@ -139,7 +142,8 @@ func TestKilledAppends(t *testing.T) {
 	}
 }
 
-// TestReplacedMeanwhile: a file that is replaced by what was read from it must be as it was.
+// TestReplacedMeanwhile checks that a read-modify-write fails if the file changed after it was
+// read.
 func TestReplacedMeanwhile(t *testing.T) {
 	t.Chdir(t.TempDir())
 	store(t, "a", "1\n", connect.Replace)

@@ -6,12 +6,12 @@ import (
 	"time"
 )
 
-// fileVersion tells whether a file still has the content that was read.
+// A fileVersion is used to detect whether a file has changed since it was read.
 type fileVersion struct {
 	device, inode uint64
 	size          int64
 	modified      time.Time
-	several       bool // it was read in several versions
+	several       bool // the query read more than one version
 }
 
 func versionOf(info os.FileInfo) fileVersion {
@@ -20,7 +20,7 @@ func versionOf(info os.FileInfo) fileVersion {
 	return v
 }
 
-// isCurrent reports whether a path leads to this version.
+// isCurrent reports whether the file at path is still this version.
 func (v *fileVersion) isCurrent(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && !v.several && versionOf(info) == *v

@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// beginWriteback has the kernel write a range of f to the disk, and does not wait for it. An error changes nothing: the
-// file is synced at its end.
+// beginWriteback asks the kernel to start writing a range of f to disk, without waiting. Errors are
+// ignored because the file is synced later.
 func beginWriteback(f *os.File, from, size int64) {
 	_ = unix.SyncFileRange(int(f.Fd()), from, size, unix.SYNC_FILE_RANGE_WRITE)
 }

@@ -4,5 +4,5 @@ package local
 
 import "os"
 
-// beginWriteback does nothing: these systems have no call for it.
+// beginWriteback does nothing. This platform has no equivalent of sync_file_range.
 func beginWriteback(*os.File, int64, int64) {}

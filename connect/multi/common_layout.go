@@ -4,9 +4,10 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// commonLayout is how the files of a table are written, which has to be one way if more is to be added to them.
+// commonLayout holds the text layout of a table's files. All files must share one layout for
+// appended data to be readable.
 type commonLayout struct {
-	file string // that told it
+	file string // the file that determined the layout
 	how  *connect.TextLayout
 	err  error
 }
@@ -31,5 +32,6 @@ func (w *commonLayout) add(file string, src connect.Source) {
 	}
 }
 
-// Written tells how the files are written, for code that reads on when more is added, or why that is not possible.
+// Written returns the text layout shared by the files, which is needed to read appended data. The
+// error explains why there is no such layout.
 func (s *Source) Written() (*connect.TextLayout, error) { return s.written.how, s.written.err }

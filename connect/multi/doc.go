@@ -1,7 +1,7 @@
-// Package multi reads many files as one table: their rows one behind the
-// other, their columns matched by name.
+// Package multi reads multiple files as one table, concatenating their rows and matching their
+// columns by name.
 //
-// connect/multi matches columns by name, since position goes wrong silently when a program starts to write one more column.
-// Planning opens 512 files in one call (engine/places/prefetch.go), and the graph carries what it saw (multi.FileMetadata),
-// so servers open a small file only to read it.
+// Columns are matched by name because matching by position fails silently when a producer adds a
+// column. Planning opens 512 files per call (engine/places/prefetch.go) and stores the results in
+// the stage graph as [FileMetadata], so servers open a small file only when they read it.
 package multi

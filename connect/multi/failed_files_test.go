@@ -16,7 +16,7 @@ import (
 
 var errLost = errors.New("lost")
 
-// disk has files with one column, and no rows that could be read. One of the calls to it fails.
+// disk is a fake file system of single-column files with no readable rows. One chosen call fails.
 type disk struct{ calls, at, live int }
 
 func (d *disk) call() error {
@@ -53,7 +53,8 @@ func (f fileOfDisk) Close() error {
 	return f.d.call()
 }
 
-// TestFailedFiles has each call to one of many files fail, more than are kept open. The error comes back, and no file stays open.
+// TestFailedFiles fails each call in turn, using more files than the pool keeps open. The error
+// must be returned and no file may be left open.
 func TestFailedFiles(t *testing.T) {
 	var names []string
 	for i := range 70 {
@@ -99,7 +100,8 @@ func TestFailedFiles(t *testing.T) {
 	}
 }
 
-// TestFilesLeftOut: empty files are passed over, and with on_error = 'skip' those whose content cannot be read; not those that are missing or forbidden.
+// TestFilesLeftOut checks that empty files are always skipped, that invalid files are skipped with
+// on_error = 'skip', and that missing or forbidden files are never skipped.
 func TestFilesLeftOut(t *testing.T) {
 	faults := map[string]error{
 		"empty": &connect.Error{Msg: "has nothing", Err: connect.ErrEmpty}, "damaged": &connect.Error{Msg: "is damaged"}, "missing": &connect.Error{Msg: "is missing", Err: fs.ErrNotExist},
@@ -138,7 +140,8 @@ func TestFilesLeftOut(t *testing.T) {
 	}
 }
 
-// TestFindingsAboutFiles: notices tell of the first three files that have any, and a text may stand in the rows of any of the files.
+// TestFindingsAboutFiles checks that notices are limited to the first three files that have any,
+// and that MayContain searches all files.
 func TestFindingsAboutFiles(t *testing.T) {
 	files, names, live := map[string]string{}, []string{}, 0
 	for i := range 6 {
@@ -168,7 +171,7 @@ func TestFindingsAboutFiles(t *testing.T) {
 	}
 }
 
-// TestSearchBesideEmptyFile: a file that is left out has no text, and does not end the search.
+// TestSearchBesideEmptyFile checks that MayContain continues past a skipped file.
 func TestSearchBesideEmptyFile(t *testing.T) {
 	live := 0
 	src, err := multi.Open(t.Context(), []string{"empty", "1.csv"}, connect.Options{}, func(ctx context.Context, name string, o connect.Options) (connect.Source, error) {
@@ -186,7 +189,7 @@ func TestSearchBesideEmptyFile(t *testing.T) {
 	}
 }
 
-// TestFailedFileInFolder: the error of a file comes back through the columns of its folders.
+// TestFailedFileInFolder checks that a PartitionedSource propagates a file's error.
 func TestFailedFileInFolder(t *testing.T) {
 	names := []string{"n=1/a"}
 	src, err := multi.Open(t.Context(), names, connect.Options{}, (&disk{}).open)
@@ -199,7 +202,7 @@ func TestFailedFileInFolder(t *testing.T) {
 	}
 }
 
-// withdrawals notes the splits that will not be counted. It implements connect.Counts.
+// withdrawals records the splits that will not be counted. It implements connect.Counts.
 type withdrawals struct {
 	connect.Counts
 	splits []int
@@ -207,7 +210,8 @@ type withdrawals struct {
 
 func (w *withdrawals) Withdraw(split int) { w.splits = append(w.splits, split) }
 
-// TestCountOfFailedFile: a split whose file cannot be opened is withdrawn, or the readers of later ones would wait for its counts.
+// TestCountOfFailedFile checks that a split is withdrawn if its file cannot be opened. Otherwise,
+// readers of later splits would wait forever for its counts.
 func TestCountOfFailedFile(t *testing.T) {
 	schema := types.Schema{{Name: "x", Type: types.INT}}
 	src, err := multi.OpenWithMetadata(t.Context(), schema, []string{"a"}, []*multi.FileMetadata{{HasTableColumns: true}}, connect.Options{}, (&disk{at: 1}).open)
@@ -216,7 +220,7 @@ func TestCountOfFailedFile(t *testing.T) {
 	}
 	defer src.Close()
 	split, counts := connect.Split{Ordinal: 3, File: "a"}, &withdrawals{}
-	src.CountSplit(t.Context(), split, connect.Scan{}, false) // without counts to share there is nothing to do
+	src.CountSplit(t.Context(), split, connect.Scan{}, false) // a no-op without Scan.Counts
 	if src.CountSplit(t.Context(), split, connect.Scan{Counts: counts}, false); !slices.Equal(counts.splits, []int{3}) {
 		t.Errorf("withdrawn: %v", counts.splits)
 	}

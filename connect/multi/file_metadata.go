@@ -10,15 +10,17 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// FileMetadata is what planning learned from opening a small file, so that workers open it only to read. It is plain data.
+// FileMetadata holds the information that planning collected about a small file, so that workers
+// need to open the file only to read it. It is serializable.
 type FileMetadata struct {
-	Offset          int64 `json:"offset,omitempty"` // of the one split
-	Length          int64 `json:"length,omitempty"` // 0: the file has no rows
+	Offset          int64 `json:"offset,omitempty"` // offset of the file's only split
+	Length          int64 `json:"length,omitempty"` // 0 if the file has no rows
 	Packed          int64 `json:"packed,omitempty"`
-	HasTableColumns bool  `json:"alike,omitempty"` // the file has the columns of the table, in their order
+	HasTableColumns bool  `json:"alike,omitempty"` // the file has the table's columns, in the same order
 }
 
-// metadataOf returns the metadata of a file that is one split at most, or nil.
+// metadataOf returns the metadata of a file with at most one split. It returns nil for larger
+// files.
 func metadataOf(src connect.Source) (*FileMetadata, error) {
 	splits, err := src.Splits(0)
 	switch {
@@ -30,7 +32,8 @@ func metadataOf(src connect.Source) (*FileMetadata, error) {
 	return &FileMetadata{Offset: splits[0].Offset, Length: splits[0].Length, Packed: splits[0].Packed}, nil
 }
 
-// Metadata returns that of each file; nil for those that have to be opened to be cut.
+// Metadata returns the metadata of each file. An element is nil if the file must be opened to
+// compute its splits.
 func (s *Source) Metadata() []*FileMetadata {
 	list := make([]*FileMetadata, len(s.members))
 	for i, p := range s.members {
@@ -43,12 +46,12 @@ func (s *Source) Metadata() []*FileMetadata {
 	return list
 }
 
-// OpenWithMetadata is Open where the columns of the table and the metadata of its files are known. It opens only files that are not like the table, or
-// have no metadata.
+// OpenWithMetadata is like Open, but takes the table's schema and the files' metadata. It opens
+// only the files that have no metadata or whose columns differ from the table's.
 func OpenWithMetadata(ctx context.Context, schema types.Schema, files []string, metadata []*FileMetadata, o connect.Options, open Opener) (*Source, error) {
 	o = o.Normalized()
 	s := &Source{schema: slices.Clone(schema), size: -1, byName: make(map[string]int, len(files))}
-	s.open = newHandles(func(ctx context.Context, at int) (connect.Source, error) {
+	s.open = newFilePool(func(ctx context.Context, at int) (connect.Source, error) {
 		return open(ctx, s.members[at].file, s.members[at].options)
 	})
 	o.KnownColumns = s.schema
@@ -56,7 +59,7 @@ func OpenWithMetadata(ctx context.Context, schema types.Schema, files []string, 
 	o.PartialColumns = o.Header == nil || *o.Header
 	rest := o
 	if o.Header == nil || *o.Header {
-		rest.Columns = nil // the first file has them, and they need not be in each
+		rest.Columns = nil // checked against the first file only, since other files may lack them
 	}
 	for i, file := range files {
 		s.members = append(s.members, memberFile{file: file, options: rest, metadata: metadata[i]})
@@ -83,7 +86,7 @@ func OpenWithMetadata(ctx context.Context, schema types.Schema, files []string, 
 	return s, nil
 }
 
-// splitsOf gives the splits of a file.
+// splitsOf returns the splits of the file at index at.
 func (s *Source) splitsOf(at int, target int64) ([]connect.Split, error) {
 	look := s.members[at].metadata
 	if look != nil && look.Length == 0 {

@@ -9,32 +9,32 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// maxIdleFiles is how many files without readers are kept open, for the next of
-// their splits. To open a csv anew takes milliseconds, as its first rows are looked at.
+// maxIdleFiles is the number of files without readers that are kept open for their next split.
+// Reopening a CSV file takes milliseconds, because its first rows are sampled.
 const maxIdleFiles = 64
 
-// filePool opens files when they are needed and shares them among the readers
-// of their splits. Safe for concurrent use.
+// A filePool opens files on demand and shares them among the readers of their splits. It is safe
+// for concurrent use.
 type filePool struct {
 	openFile func(ctx context.Context, at int) (connect.Source, error)
 
 	mu   sync.Mutex
 	live map[int]*pooledFile
-	idle []int // the longest idle first
+	idle []int // longest idle first
 }
 
 type pooledFile struct {
-	opening chan struct{}  // holds one while the file is opened, which may take a network's time; guards the next two
-	source  connect.Source // nil: it is not open
-	err     error          // why it cannot be
+	opening chan struct{}  // semaphore held while opening the file; guards source and err
+	source  connect.Source // nil if the file is not open
+	err     error          // error from opening the file
 	users   int
 }
 
-func newHandles(open func(ctx context.Context, at int) (connect.Source, error)) *filePool {
+func newFilePool(open func(ctx context.Context, at int) (connect.Source, error)) *filePool {
 	return &filePool{openFile: open, live: map[int]*pooledFile{}}
 }
 
-// acquire returns a file, opened; put gives it back.
+// acquire returns the file at index at, opening it if necessary. The caller must call release.
 func (h *filePool) acquire(ctx context.Context, at int) (connect.Source, error) {
 	h.mu.Lock()
 	one := h.live[at]
@@ -55,7 +55,7 @@ func (h *filePool) acquire(ctx context.Context, at int) (connect.Source, error) 
 	defer h.mu.Unlock()
 	switch one.users--; {
 	case one.users > 0:
-	case one.source != nil: // others have opened it, and put it back since
+	case one.source != nil: // another caller has since opened and released the file
 		return nil, errors.Join(err, h.keepIdle(at))
 	case h.live[at] == one:
 		delete(h.live, at)
@@ -63,7 +63,8 @@ func (h *filePool) acquire(ctx context.Context, at int) (connect.Source, error) 
 	return nil, err
 }
 
-// openOnce opens a file unless it is. A caller that gives up meanwhile leaves it to the next: the file is not at fault.
+// openOnce opens a file unless it is already open. An error caused by cancellation is not cached,
+// so the next caller tries again.
 func (h *filePool) openOnce(ctx context.Context, one *pooledFile, at int) (connect.Source, error) {
 	select {
 	case one.opening <- struct{}{}:
@@ -81,13 +82,13 @@ func (h *filePool) openOnce(ctx context.Context, one *pooledFile, at int) (conne
 	return one.source, one.err
 }
 
-// release gives a file back. It stays open for a while.
+// release returns a file to the pool, which may keep it open.
 func (h *filePool) release(at int) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	one := h.live[at]
 	if one == nil {
-		return nil // closed meanwhile
+		return nil // the pool has been closed
 	}
 	if one.users--; one.users > 0 {
 		return nil
@@ -95,7 +96,7 @@ func (h *filePool) release(at int) error {
 	return h.keepIdle(at)
 }
 
-// keepIdle keeps a file open that has no readers now. h.mu is held.
+// keepIdle adds a file without readers to the idle list. h.mu must be held.
 func (h *filePool) keepIdle(at int) error {
 	h.idle = append(h.idle, at)
 	if len(h.idle) <= maxIdleFiles {
@@ -106,7 +107,7 @@ func (h *filePool) keepIdle(at int) error {
 	return h.drop(oldest)
 }
 
-// closeIdle closes the idle files of which that holds.
+// closeIdle closes the idle files that satisfy the predicate.
 func (h *filePool) closeIdle(of func(at int) bool) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -121,14 +122,14 @@ func (h *filePool) closeIdle(of func(at int) bool) error {
 	return errors.Join(errs...)
 }
 
-// drop closes a file. h.mu is held.
+// drop closes a file. h.mu must be held.
 func (h *filePool) drop(at int) error {
 	one := h.live[at]
 	delete(h.live, at)
 	return one.source.Close()
 }
 
-// close closes all files; their readers are closed by then.
+// close closes all files. Their readers must already be closed.
 func (h *filePool) close() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -13,7 +13,8 @@ import (
 	"github.com/rainsql/rainsql/connect/multi"
 )
 
-// TestOpenedForOthers: a reader that is given up while it opens a file, or waits for it, leaves that to the others who want it.
+// TestOpenedForOthers checks that canceling a reader that is opening a file, or waiting for it,
+// does not affect other readers of that file.
 func TestOpenedForOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		live := 0
@@ -42,7 +43,7 @@ func TestOpenedForOthers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		slow = true // the first file is opened again: not all stay open
+		slow = true // the first file was evicted, so it will be reopened
 		enough := errors.New("enough")
 		var ctxs [4]context.Context
 		var cancels [4]context.CancelCauseFunc

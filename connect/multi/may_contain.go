@@ -5,11 +5,11 @@ import (
 	"errors"
 )
 
-// MayContain tells whether a text stands anywhere in one of the files, or may.
+// MayContain reports whether text may appear anywhere in the files.
 func (s *Source) MayContain(ctx context.Context, text string) (found bool, err error) {
 	for at := 0; at < len(s.members) && !found && err == nil; at++ {
 		src, fault := s.open.acquire(ctx, at)
-		if fault != nil { // a file that is left out
+		if fault != nil { // a skipped file
 			continue
 		}
 		if t, ok := src.(interface {

@@ -20,7 +20,7 @@ import (
 
 const null = conntest.Null
 
-// opener opens files of a map, and counts those that are open.
+// opener opens files from a map and counts the open ones.
 func opener(files map[string]string, live *int) multi.Opener {
 	return func(ctx context.Context, name string, o connect.Options) (connect.Source, error) {
 		in := &counted{File: conntest.File{Data: []byte(files[name])}, live: live}
@@ -67,11 +67,11 @@ func TestReconcile(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			for split := range int64(5) {
 				files, names, live := map[string]string{}, []string{}, 0
-				for i := range 70 { // more than are kept open
+				for i := range 70 { // more files than the pool keeps open
 					f := tt.files[min(i, len(tt.files)-1)]
 					name := strings.Repeat("0", i) + f[0]
 					if i >= len(tt.files) {
-						f[1], _, _ = strings.Cut(f[1], "\n") // no rows, if there is a header
+						f[1], _, _ = strings.Cut(f[1], "\n") // keep only the header, if any
 						if !strings.HasSuffix(f[0], ".csv") || tt.options.Header != nil {
 							continue
 						}
@@ -106,8 +106,8 @@ func TestReconcile(t *testing.T) {
 	}
 }
 
-// The types of a text format are those of the first file: what does not fit
-// them in another is a late value, as it would be in one file.
+// A text format takes its types from the first file. A mismatched value in a later file is an
+// error, just as it would be late in a single file.
 func TestLateValue(t *testing.T) {
 	live := 0
 	src, err := multi.Open(context.Background(), []string{"1.csv", "2.csv"}, connect.Options{}, opener(map[string]string{"1.csv": "a\n1", "2.csv": "a\n2.5"}, &live))
@@ -121,7 +121,7 @@ func TestLateValue(t *testing.T) {
 	}
 }
 
-// Formats with types of their own widen them, to text where nothing else holds both.
+// In self-describing formats, differing types are widened, falling back to STRING.
 func TestTypesOfTheirOwn(t *testing.T) {
 	open := func(a, b types.Type) (*multi.Source, error) {
 		return multi.Open(context.Background(), []string{"1", "2"}, connect.Options{}, func(_ context.Context, name string, o connect.Options) (connect.Source, error) {
@@ -157,7 +157,8 @@ func (t typed) Splits(int64) ([]connect.Split, error) { return nil, nil }
 
 func (t typed) Close() error { return nil }
 
-// TestPlannedFilesWithHeaders: where the plan is known, the option columns may still name a column that only some files have.
+// TestPlannedFilesWithHeaders checks that with a planned schema, the columns option may still name
+// a column that only some files have.
 func TestPlannedFilesWithHeaders(t *testing.T) {
 	yes, live := true, 0
 	schema := types.Schema{{Name: "a", Type: types.INT}, {Name: "b", Type: types.FLOAT}}
@@ -173,7 +174,8 @@ func TestPlannedFilesWithHeaders(t *testing.T) {
 	}
 }
 
-// TestGivenSchemaOfAllRows: the files of a table with known columns are read by these, even after a wrong guess elsewhere has asked for all rows.
+// TestGivenSchemaOfAllRows checks that files are read with the given schema even if a failed
+// inference elsewhere has set SampleAllRows.
 func TestGivenSchemaOfAllRows(t *testing.T) {
 	schema, live := types.Schema{{Name: "a", Type: types.STRING}}, 0
 	o := connect.Options{PlanningNotes: connect.PlanningNotes{SampleAllRows: true}}

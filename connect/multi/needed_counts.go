@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// neededCounts tells which counts of earlier splits the readers of some file need.
+// neededCounts records which counts from earlier splits any file's readers need.
 type neededCounts struct{ always, lines bool }
 
 func (c *neededCounts) add(src connect.Source) {
@@ -37,5 +37,5 @@ func (s *Source) CountSplit(ctx context.Context, split connect.Split, scan conne
 	if one, ok := src.(connect.CountingSource); ok {
 		one.CountSplit(ctx, split, s.members[at].scanOfFile(scan), keepBytes)
 	}
-	_ = s.open.release(at) // an error of closing another file belongs to that file's readers
+	_ = s.open.release(at) // any error comes from closing a different, idle file
 }

@@ -20,15 +20,16 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// noValue is the name that writers of such folders use for NULL.
+// noValue is the directory name that Hive-style partitioning uses for NULL.
 const noValue = "__HIVE_DEFAULT_PARTITION__"
 
-// FolderKeys lists the keys of folders named key=value in the paths of files, in the order in which they come.
+// FolderKeys returns the keys of the key=value directories in the given paths, in order of first
+// appearance.
 func FolderKeys(files []string) []string {
 	var keys []string
 	for _, f := range files {
-		for _, folder := range strings.Split(f, "/") {
-			if key, _, ok := strings.Cut(folder, "="); ok && key != "" && !strings.HasSuffix(f, "/"+folder) && !slices.Contains(keys, key) {
+		for _, dir := range strings.Split(f, "/") {
+			if key, _, ok := strings.Cut(dir, "="); ok && key != "" && !strings.HasSuffix(f, "/"+dir) && !slices.Contains(keys, key) {
 				keys = append(keys, key)
 			}
 		}
@@ -36,21 +37,23 @@ func FolderKeys(files []string) []string {
 	return keys
 }
 
-// PartitionedSource is a Source whose table has further columns from the names of folders. They are the last ones. It implements connect.Source.
+// A PartitionedSource is a Source with additional trailing columns whose values come from directory
+// names. It implements connect.Source.
 type PartitionedSource struct {
 	*Source
 	keys   types.Schema
-	values map[string][]*string // by file: of each key; nil: NULL
+	values map[string][]*string // key values by file; a nil element is NULL
 }
 
-// WithFolders adds key columns to a table that has no such columns. Undeclared types follow from the values.
+// WithFolders adds partition key columns to a table that does not already have them. Types that are
+// not declared are inferred from the values.
 func WithFolders(s *Source, files, keyColumns []string, declaredTypes types.Schema) *PartitionedSource {
 	f := &PartitionedSource{Source: s, values: make(map[string][]*string, len(files))}
 	guesses := make([]infer.ColumnGuess, len(keyColumns))
 	for _, file := range files {
 		values := make([]*string, len(keyColumns))
-		for _, folder := range strings.Split(file, "/") {
-			key, value, _ := strings.Cut(folder, "=")
+		for _, dir := range strings.Split(file, "/") {
+			key, value, _ := strings.Cut(dir, "=")
 			i := slices.Index(keyColumns, key)
 			if i < 0 || value == noValue {
 				continue
@@ -79,14 +82,15 @@ func WithFolders(s *Source, files, keyColumns []string, declaredTypes types.Sche
 // Schema returns the columns of the table.
 func (f *PartitionedSource) Schema() types.Schema { return append(f.Source.Schema(), f.keys...) }
 
-// CompleteReading adds the folders to the findings about the text.
+// CompleteReading returns the detected read settings, including the partition keys.
 func (f *PartitionedSource) CompleteReading(r connect.Reading) connect.Reading {
 	r = f.Source.CompleteReading(r)
 	r.Folders = f.keys.Names()
 	return r
 }
 
-// scanOfFiles returns the part of a scan that the files answer. With rows it has a column at least, so that batches are no longer than usual.
+// scanOfFiles returns the scan without its partition columns. If no column would remain, it adds a
+// placeholder column to keep batches at their usual size, and sets rows.
 func (f *PartitionedSource) scanOfFiles(scan connect.Scan) (own connect.Scan, rows bool) {
 	stored := len(f.schema)
 	own = scan
@@ -111,16 +115,17 @@ func (f *PartitionedSource) CountSplit(ctx context.Context, split connect.Split,
 	f.Source.CountSplit(ctx, split, own, keepBytes)
 }
 
-// Open starts to read a split, unless its folders say that no row of it is wanted.
+// Open returns a reader for a split. The reader is empty if the split's partition values rule out
+// every row.
 func (f *PartitionedSource) Open(ctx context.Context, split connect.Split, scan connect.Scan) (connect.Reader, error) {
 	values, ok := f.values[split.File]
 	if !ok {
-		return nil, &connect.Error{File: split.File, Msg: "has changed since it was opened", Hint: "run the query again"}
+		return nil, &connect.Error{File: split.File, Msg: "the file has changed since it was opened", Hint: "run the query again"}
 	}
 	own, rows := f.scanOfFiles(scan)
 	if slices.ContainsFunc(scan.Where, func(c connect.Condition) bool { return f.excludes(c, values) }) {
 		if scan.Counts != nil {
-			scan.Counts.Withdraw(split.Ordinal) // only splits of the same file would want to know, and they are passed over, too
+			scan.Counts.Withdraw(split.Ordinal) // only other splits of this file need the counts, and they are skipped too
 		}
 		return emptyReader{}, nil
 	}
@@ -131,7 +136,7 @@ func (f *PartitionedSource) Open(ctx context.Context, split connect.Split, scan 
 	return &partitionedReader{Reader: r, of: f, values: values, scan: scan, rows: rows}, nil
 }
 
-// excludes reports that a condition holds for no row of a file in folders with these values.
+// excludes reports whether c is false for every row of a file with the given partition values.
 func (f *PartitionedSource) excludes(c connect.Condition, values []*string) bool {
 	at := c.Index - len(f.schema)
 	if at < 0 {
@@ -157,7 +162,7 @@ func (f *PartitionedSource) excludes(c connect.Condition, values []*string) bool
 	default:
 		return false
 	}
-	switch c.Op { //nolint:exhaustive // NULL has been dealt with
+	switch c.Op { //nolint:exhaustive // NULL is handled above
 	case connect.Equal:
 		return order != 0
 	case connect.Less:
@@ -172,7 +177,7 @@ func (f *PartitionedSource) excludes(c connect.Condition, values []*string) bool
 	return false
 }
 
-// number is an INT, or a DATE in days.
+// number parses v as an INT, or as a DATE in days since the epoch.
 func number(t types.Type, v string) (int64, bool) {
 	if t.Kind == types.Date {
 		d, ok := text.ParseDate([]byte(v))
@@ -181,20 +186,20 @@ func number(t types.Type, v string) (int64, bool) {
 	return text.ParseInt([]byte(v))
 }
 
-// emptyReader is the reader of a split without rows that matter.
+// An emptyReader reads a split that has been pruned.
 type emptyReader struct{}
 
 func (emptyReader) Next() (*connect.Batch, error) { return nil, io.EOF }
 func (emptyReader) Stats() connect.Stats          { return connect.Stats{Pruned: 1} }
 func (emptyReader) Close() error                  { return nil }
 
-// partitionedReader adds the columns of folders to the batches of a reader.
+// A partitionedReader adds the partition columns to the batches of a reader.
 type partitionedReader struct {
 	connect.Reader
 	of     *PartitionedSource
 	values []*string
 	scan   connect.Scan
-	rows   bool // the only column of the reader is there for the number of rows
+	rows   bool // the reader's only column is a placeholder for the row count
 }
 
 // Next returns the next batch, with the columns of the table.
@@ -234,7 +239,7 @@ func (r *partitionedReader) constant(at, ordinal, rows int) (arrow.Array, error)
 	}
 	n, ok := number(t, *v)
 	if !ok {
-		return nil, &connect.Error{Column: r.of.keys[at].Name, Msg: "the folder's value '" + *v + "' is not " + t.String(), Err: errors.ErrUnsupported}
+		return nil, &connect.Error{Column: r.of.keys[at].Name, Msg: "partition directory value '" + *v + "' is not " + t.String(), Err: errors.ErrUnsupported}
 	}
 	if t.Kind == types.Int64 {
 		return column.IntColumn(r.scan.Alloc, ordinal, rows, func(int) int64 { return n }), nil

@@ -18,21 +18,21 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// folderValue is a value of a key: as a condition has it, and as it is printed. That of NULL is nil.
-type folderValue struct {
+// A partitionValue holds a partition key's value and its printed form. The value is nil for NULL.
+type partitionValue struct {
 	value any
 	text  string
 }
 
-// folderValues are those of the keys n INT, s STRING and day DATE.
-var folderValues = [][]folderValue{
+// partitionValues lists test values for the keys n INT, s STRING and day DATE.
+var partitionValues = [][]partitionValue{
 	{{int64(math.MinInt64), "-9223372036854775808"}, {int64(-1), "-1"}, {int64(0), "0"}, {int64(7), "7"}, {int64(math.MaxInt64), "9223372036854775807"}, {nil, null}},
 	{{"", ""}, {"a/b = c", "a/b = c"}, {"Köln", "Köln"}, {"z", "z"}, {nil, null}},
 	{{int64(-1), "1969-12-31"}, {int64(0), "1970-01-01"}, {int64(20_454), "2026-01-01"}, {nil, null}},
 }
 
-// fulfils is the plain meaning of a condition on a folder's value.
-func fulfils(v any, c connect.Condition) bool {
+// satisfies is a reference implementation of a condition on a partition value.
+func satisfies(v any, c connect.Condition) bool {
 	if v == nil || c.Op == connect.IsNull || c.Op == connect.NotNull {
 		return (v == nil) == (c.Op == connect.IsNull)
 	}
@@ -49,15 +49,16 @@ func fulfils(v any, c connect.Condition) bool {
 	return map[connect.Comparison]bool{connect.Equal: order == 0, connect.Less: order < 0, connect.LessEqual: order <= 0, connect.Greater: order > 0, connect.GreaterEqual: order >= 0}[c.Op]
 }
 
-// TestFolderColumns reads files in folders named by values, under conditions on these: just the files whose folders fulfil them are read.
+// TestFolderColumns checks that only files whose partition directories satisfy the conditions are
+// read.
 func TestFolderColumns(t *testing.T) {
 	r := rand.New(rand.NewPCG(6, 7))
 	keys := []string{"n", "s", "day"}
 	for n := range 200 {
-		files, names, folders := map[string]string{}, []string{}, [][]folderValue{}
+		files, names, folders := map[string]string{}, []string{}, [][]partitionValue{}
 		for i := range 1 + r.IntN(8) {
-			path, values := "data", []folderValue{}
-			for k, list := range folderValues {
+			path, values := "data", []partitionValue{}
+			for k, list := range partitionValues {
 				v := list[r.IntN(len(list))]
 				written := url.PathEscape(v.text)
 				if v.value == nil {
@@ -65,7 +66,7 @@ func TestFolderColumns(t *testing.T) {
 				}
 				path, values = path+"/"+keys[k]+"="+written, append(values, v)
 			}
-			path += fmt.Sprintf("/x=%d.csv", i) // which is no folder
+			path += fmt.Sprintf("/x=%d.csv", i) // a file name, so not a partition key
 			files[path] = fmt.Sprintf("a,b\n%d,x\n%d,y\n", i, i)
 			names, folders = append(names, path), append(folders, values)
 		}
@@ -82,7 +83,7 @@ func TestFolderColumns(t *testing.T) {
 		some := r.Perm(len(scan.Columns))[:r.IntN(len(scan.Columns)+1)]
 		for range r.IntN(3) {
 			k := r.IntN(len(keys))
-			c := connect.Condition{Index: 2 + k, Op: connect.Comparison(r.IntN(int(connect.NotNull) + 1)), Value: folderValues[k][r.IntN(len(folderValues[k])-1)].value}
+			c := connect.Condition{Index: 2 + k, Op: connect.Comparison(r.IntN(int(connect.NotNull) + 1)), Value: partitionValues[k][r.IntN(len(partitionValues[k])-1)].value}
 			if text, ok := c.Value.(string); ok && r.IntN(2) == 0 {
 				c.Op, c.Value = connect.Contains, text[r.IntN(len(text)+1):]
 			}
@@ -91,7 +92,7 @@ func TestFolderColumns(t *testing.T) {
 		var want [][]string
 		rows, passed := 0, int64(0)
 		for i, values := range folders {
-			if slices.ContainsFunc(scan.Where, func(c connect.Condition) bool { return !fulfils(values[c.Index-2].value, c) }) {
+			if slices.ContainsFunc(scan.Where, func(c connect.Condition) bool { return !satisfies(values[c.Index-2].value, c) }) {
 				passed++
 				continue
 			}
@@ -121,7 +122,8 @@ func TestFolderColumns(t *testing.T) {
 	}
 }
 
-// TestTypesOfFolders: what the names of folders tell, and values that are not of the type that a query gives their key.
+// TestTypesOfFolders checks type inference for partition values, and the error for a value that
+// does not match its declared type.
 func TestTypesOfFolders(t *testing.T) {
 	for _, c := range []struct {
 		values, given, want string

@@ -16,12 +16,13 @@ import (
 	"github.com/rainsql/rainsql/connect/multi"
 )
 
-// columnValues are those of the columns that random files have.
+// columnValues lists the possible values of each column in random files.
 var columnValues = map[string][]string{
 	"a": {"1", "-7", "12"}, "b": {"x", "yy", "xyz", "two words"}, "c": {"0.5", "-2.25"}, "d": {"2026-01-31", "1999-12-01"},
 }
 
-// randomFile writes some columns in any order as csv or as objects, and returns its rows by column.
+// randomFile returns CSV or JSON text with a random selection and order of columns, along with its
+// rows.
 func randomFile(r *rand.Rand, csv bool) (text string, rows []map[string]string) {
 	names := []string{"a", "b", "c", "d"}
 	r.Shuffle(len(names), func(i, k int) { names[i], names[k] = names[k], names[i] })
@@ -50,7 +51,7 @@ func randomFile(r *rand.Rand, csv bool) (text string, rows []map[string]string) 
 	return text, rows
 }
 
-// randomText is a condition that readers may use to leave out rows, on the column b.
+// randomText adds a random condition on column b to scan and returns the equivalent predicate.
 func randomText(r *rand.Rand, index int, scan *connect.Scan) func(b string) bool {
 	v := columnValues["b"][r.IntN(len(columnValues["b"]))]
 	switch r.IntN(5) {
@@ -70,8 +71,8 @@ func randomText(r *rand.Rand, index int, scan *connect.Scan) func(b string) bool
 	return func(string) bool { return true }
 }
 
-// TestRandomFiles reads files with different columns as one table, by what opening each has shown and by what planning keeps of that. So it does while one of
-// the calls that open a file fails: that is the error.
+// TestRandomFiles reads files with different columns as one table, both directly and from planning
+// metadata. It also checks that a failure to open any file is returned.
 func TestRandomFiles(t *testing.T) {
 	errOpen := errors.New("cannot be opened")
 	r := rand.New(rand.NewPCG(9, 10))

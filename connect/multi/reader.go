@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// scanOfFile turns a scan of the table into one of the file.
+// scanOfFile translates a scan of the table into a scan of the file.
 func (p *memberFile) scanOfFile(of connect.Scan) connect.Scan {
 	if p.columns == nil {
 		return of
@@ -38,8 +38,8 @@ func (p *memberFile) scanOfFile(of connect.Scan) connect.Scan {
 	return own
 }
 
-// addMissingColumns returns what puts columns of NULL where the file has none, nil if it
-// has all that are asked for.
+// addMissingColumns returns a function that inserts NULL columns for those that the file lacks. It
+// returns nil if the file has all requested columns.
 func (p *memberFile) addMissingColumns(table types.Schema, of connect.Scan) func([]arrow.Array, int) []arrow.Array {
 	types := make([]arrow.DataType, len(of.Columns))
 	for i, c := range of.Columns {
@@ -81,7 +81,7 @@ func (r *reader) Next() (*connect.Batch, error) {
 	return b, err
 }
 
-// Close frees the reader and lets go of its file.
+// Close closes the reader and releases its file.
 func (r *reader) Close() error {
 	err := r.Reader.Close()
 	if r.closed {

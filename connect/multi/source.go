@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Opener opens one of the files, as the query would name it.
+// An Opener opens one file, given its name as it would appear in a query.
 type Opener func(ctx context.Context, file string, o connect.Options) (connect.Source, error)
 
 // Source reads several files. It implements connect.Source.
@@ -24,7 +24,7 @@ type Source struct {
 	open    *filePool
 	counts  neededCounts
 
-	reading connect.Reading // findings about the files' text
+	reading connect.Reading // read settings detected from the files
 	written commonLayout
 	notices []string
 	styles  []connect.CSVStyle
@@ -36,27 +36,27 @@ type Source struct {
 type memberFile struct {
 	file            string
 	options         connect.Options
-	columns         []int         // for each column of the table, its place in the file; -1 where it has none. nil: as the table
-	hasTableColumns bool          // it has the columns of the table, in their order and with their types
-	metadata        *FileMetadata // nil: it has to be opened to be cut
-	hasGuessedTypes bool          // its types are guesses, if the query does not say them
-	mustReopen      bool          // it has to be opened once more, to be read as the table has it
+	columns         []int         // file column for each table column, or -1; nil if they are identical
+	hasTableColumns bool          // the file's columns match the table's in order and type
+	metadata        *FileMetadata // nil if the file must be opened to compute its splits
+	hasGuessedTypes bool          // types are inferred unless the query declares them
+	mustReopen      bool          // the file must be reopened to be read with the table's types
 }
 
-// Open looks at each of the files, in order, and returns a source of them all.
+// Open inspects the files in order and returns a source that reads all of them.
 //
-// The first with a value in it tells the type of a column. Columns are matched by
-// name: one that a file lacks is NULL in its rows, one that it has more
-// is a column of the table, and types that differ widen (INT to FLOAT, DATE to
-// TIMESTAMP). Where nothing else holds both they are text, or, where the format has no text for them, the
-// files are refused, two of them named.
+// A column's type comes from the first file that has a value in it. Columns are matched by name. A
+// column that a file lacks is NULL in that file's rows, and an extra column is added to the table.
+// Differing types are widened (INT to FLOAT, DATE to TIMESTAMP), or become STRING if they have no
+// common type. If the format cannot read them as strings, Open returns an error that names two of
+// the files.
 func Open(ctx context.Context, files []string, o connect.Options, open Opener) (*Source, error) {
 	o = o.Normalized()
 	return openAll(ctx, files, o, tableSchema{at: map[string]int{}}, open)
 }
 
-// OpenWithSchema is Open where the columns of the table are known: those that only the
-// files have are left out.
+// OpenWithSchema is like Open, but takes the table's schema. Columns that are not in the schema are
+// ignored.
 func OpenWithSchema(ctx context.Context, schema types.Schema, files []string, o connect.Options, open Opener) (*Source, error) {
 	o = o.Normalized()
 	table := tableSchema{schema: slices.Clone(schema), at: make(map[string]int, len(schema)), fixed: true}
@@ -71,7 +71,7 @@ func openAll(ctx context.Context, files []string, o connect.Options, table table
 	if o.Reading != nil {
 		s.reading = *o.Reading
 	}
-	s.open = newHandles(func(ctx context.Context, at int) (connect.Source, error) {
+	s.open = newFilePool(func(ctx context.Context, at int) (connect.Source, error) {
 		return open(ctx, s.members[at].file, s.members[at].options)
 	})
 	table.isolated = o.SampleAllRows
@@ -82,7 +82,7 @@ func openAll(ctx context.Context, files []string, o connect.Options, table table
 	if err != nil {
 		return nil, err
 	}
-	var first error // of a file that is left out
+	var first error // error from the first skipped file
 	opened := make([]connect.Source, len(files))
 	for i, file := range files {
 		s.members = append(s.members, memberFile{file: file, options: table.optionsFor(o, i, s.reading)})
@@ -118,7 +118,7 @@ func openAll(ctx context.Context, files []string, o connect.Options, table table
 		return nil, errors.Join(first, s.open.close())
 	}
 	s.schema = table.schema
-	if o.PartialColumns && !table.fixed { // each column that the query names must be in some file
+	if o.PartialColumns && !table.fixed { // each declared column must exist in at least one file
 		if err := infer.OverrideTypes(slices.Clone(s.schema), connect.Options{Columns: said}); err != nil {
 			return nil, errors.Join(connect.WithFile(err, files[0]), s.open.close())
 		}
@@ -135,10 +135,11 @@ func openAll(ctx context.Context, files []string, o connect.Options, table table
 	return s, nil
 }
 
-// maxNotices is of how many files is told how they are read: the others are like them, mostly.
+// maxNotices limits the number of files that get a notice about how they are read. The remaining
+// files are usually similar.
 const maxNotices = 3
 
-// addReading takes over what opening a file has shown of its text.
+// addReading merges the read settings detected in one file.
 func (s *Source) addReading(file string, src connect.Source) {
 	text, ok := src.(interface {
 		UserNotices() []string
@@ -152,12 +153,12 @@ func (s *Source) addReading(file string, src connect.Source) {
 	if styled, ok := src.(connect.StyledSource); ok {
 		s.styles = append(s.styles, styled.CSVStyles()...)
 	}
-	if told := text.UserNotices(); len(told) > 0 && len(s.notices) < maxNotices {
-		s.notices = append(s.notices, file+": "+told[0])
+	if notices := text.UserNotices(); len(notices) > 0 && len(s.notices) < maxNotices {
+		s.notices = append(s.notices, file+": "+notices[0])
 	}
 }
 
-// UserNotices returns notices to the user about the way in which the files are read.
+// UserNotices returns notices about how the files are read.
 func (s *Source) UserNotices() []string { return s.notices }
 
 // CSVStyles implements connect.StyledSource.
@@ -172,20 +173,20 @@ func (s *Source) Files() []string {
 	return names
 }
 
-// CompleteReading completes the findings about the text of files with those from opening these.
+// CompleteReading returns the read settings detected while opening the files.
 func (s *Source) CompleteReading(connect.Reading) connect.Reading { return s.reading }
 
-// tableSchema are the columns of the table, from the files opened so far.
+// A tableSchema accumulates the table's columns from the files opened so far.
 type tableSchema struct {
 	schema   types.Schema
-	at       map[string]int // by name
-	unseen   []bool         // no file had a value yet
-	fixed    bool           // no file brings any
-	declared types.Schema   // whose types the query gives
-	isolated bool           // each file is looked at for itself, for its types may be others
+	at       map[string]int // column index by name
+	unseen   []bool         // whether the column has had no values in any file so far
+	fixed    bool           // the schema is given, so files cannot add columns
+	declared types.Schema   // columns whose types the query declares
+	isolated bool           // infer each file's types independently, since they may differ
 }
 
-// optionsFor are those by which a file is opened: it takes the types that are known.
+// optionsFor returns the options for opening a file, including the column types known so far.
 func (t *tableSchema) optionsFor(o connect.Options, at int, reading connect.Reading) connect.Options {
 	if len(t.schema) == 0 && !t.fixed {
 		return o
@@ -201,16 +202,16 @@ func (t *tableSchema) optionsFor(o connect.Options, at int, reading connect.Read
 		}
 		o.HasOtherColumns = !t.fixed
 	}
-	if o.PartialColumns { // an earlier file has told the types of those that it has
+	if o.PartialColumns { // drop the columns whose types an earlier file already established
 		o.Columns = slices.DeleteFunc(slices.Clone(o.Columns), func(c types.Field) bool { _, known, _ := t.schema.Index(c.Name); return known })
 	}
 	return o
 }
 
-// addColumnsOf makes room for the columns of a file.
+// addColumnsOf merges a file's columns into the table.
 func (t *tableSchema) addColumnsOf(src connect.Source) {
 	if t.fixed {
-		return // a value that does not fit is an error where its row is read
+		return // a mismatched value fails when its row is read
 	}
 	for i, f := range src.Schema() {
 		seen := hasValues(src, i)
@@ -243,7 +244,8 @@ func (t *tableSchema) addColumnsOf(src connect.Source) {
 	}
 }
 
-// hasValues reports whether a file may have values in a column: without any, its type there means nothing.
+// hasValues reports whether a file may have non-NULL values in a column. If not, the column's type
+// in that file is meaningless.
 func hasValues(src connect.Source, column int) bool {
 	switch src := src.(type) {
 	case interface{ HasSeen(column int) bool }:
@@ -254,8 +256,8 @@ func hasValues(src connect.Source, column int) bool {
 	return true
 }
 
-// mapColumns notes where the columns of the table are in a file, and asks for those
-// whose type is another there to be read as the table has them.
+// mapColumns records the position of each table column in the file. If a column has a different
+// type in the file, it arranges for the column to be read with the table's type.
 func (p *memberFile) mapColumns(table types.Schema, src connect.Source) {
 	own := src.Schema()
 	places := make(map[string]int, len(own))
@@ -280,9 +282,9 @@ func (p *memberFile) mapColumns(table types.Schema, src connect.Source) {
 	}
 	p.mustReopen = recast
 	switch keyed := strings.HasPrefix(p.options.Format, "json"); {
-	case p.hasGuessedTypes && (recast || keyed && !same): // the types of the table are guesses still
+	case p.hasGuessedTypes && (recast || keyed && !same): // the table's types are still only inferred
 		p.options.KnownColumns, p.options.HasOtherColumns, p.options.SampleAllRows, p.mustReopen = table, false, false, true
-		same = same || keyed // which takes the columns that it is told
+		same = same || keyed // the JSON reader adopts KnownColumns as its schema
 	default:
 		p.options.Columns = given
 	}
@@ -300,7 +302,7 @@ func (s *Source) CanReadFields() bool {
 	return !slices.ContainsFunc(s.members, func(p memberFile) bool { return !strings.HasPrefix(p.options.Format, "json") })
 }
 
-// Size returns the length of all files, or -1 if that of one is not known.
+// Size returns the total size of the files, or -1 if any size is unknown.
 func (s *Source) Size() int64 { return s.size }
 
 // Splits returns the splits of the files, in order.
@@ -320,11 +322,11 @@ func (s *Source) Splits(target int64) ([]connect.Split, error) {
 	return all, nil
 }
 
-// Open starts to read a split.
+// Open returns a reader for a split.
 func (s *Source) Open(ctx context.Context, split connect.Split, scan connect.Scan) (connect.Reader, error) {
 	at, ok := s.byName[split.File]
 	if !ok {
-		return nil, &connect.Error{File: split.File, Msg: "has changed since it was opened", Hint: "run the query again"}
+		return nil, &connect.Error{File: split.File, Msg: "the file has changed since it was opened", Hint: "run the query again"}
 	}
 	src, err := s.open.acquire(ctx, at)
 	if err != nil {
@@ -342,7 +344,7 @@ func (s *Source) Open(ctx context.Context, split connect.Split, scan connect.Sca
 	return r, nil
 }
 
-// OnClose has a function called when the source is closed.
+// OnClose registers a function to call when the source is closed.
 func (s *Source) OnClose(f func() error) { s.finally = f }
 
 // Close closes the files.

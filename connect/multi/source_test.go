@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/connect/multi"
 )
 
-// openTexts opens texts of one format as a table, until the test ends.
+// openTexts opens the given file contents as one table, which is closed when the test ends.
 func openTexts(t *testing.T, format string, texts ...string) *multi.Source {
 	t.Helper()
 	files, names := map[string]string{}, make([]string, len(texts))
@@ -32,7 +32,8 @@ func openTexts(t *testing.T, format string, texts ...string) *multi.Source {
 	return src
 }
 
-// TestNeededCounts: a split of a csv needs the quotes before it counted. A split of JSON lines needs counts only for line numbers.
+// TestNeededCounts checks that a CSV split always needs the quote counts of earlier splits, and
+// that a JSON Lines split needs counts only for line numbers.
 func TestNeededCounts(t *testing.T) {
 	stored := connect.Scan{Columns: []connect.Column{{Index: 0}}}
 	numbered := connect.Scan{Columns: []connect.Column{{Index: -1, Pseudo: connect.PseudoLine}}}
@@ -53,7 +54,8 @@ func TestSizeOfAllFiles(t *testing.T) {
 	}
 }
 
-// TestKeyOfLaterFile: a key that the sample of a file lacks is read from it all the same if a later file makes it a column.
+// TestKeyOfLaterFile checks that a key missing from a file's sample is still read if a later file
+// makes it a column.
 func TestKeyOfLaterFile(t *testing.T) {
 	src := openTexts(t, "jsonl", `{"a":1}`, strings.Repeat(`{"a":1}`+"\n", 3000)+`{"b":7}`+"\n"+strings.Repeat(`{"a":1}`+"\n", 3000), `{"b":2}`)
 	got, err := conntest.Read(src, 0, memory.DefaultAllocator, []connect.Column{{Index: 1}}, 0)
@@ -65,7 +67,8 @@ func TestKeyOfLaterFile(t *testing.T) {
 	}
 }
 
-// TestDatesOfFirstFile: the first file shows whether the day or the month comes first, and later files are read alike.
+// TestDatesOfFirstFile checks that the day and month order detected in the first file also applies
+// to later files.
 func TestDatesOfFirstFile(t *testing.T) {
 	for first, want := range map[string]string{"31/01/2026": "2026-03-02", "01/31/2026": "2026-02-03"} {
 		src := openTexts(t, "csv", "n,day\n1,"+first+"\n", "n,day\n2,02/03/2026\n")

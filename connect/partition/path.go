@@ -9,16 +9,18 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// emptyName stands in a name for a value that is NULL or empty, as in Hive's folders.
+// emptyName represents a NULL or empty value in a path, as in Hive partitioning.
 const emptyName = "__HIVE_DEFAULT_PARTITION__"
 
-// pathTemplate is a path with the places of columns in it: text[0], column keys[0], text[1], …
+// A pathTemplate is a path with column placeholders. It expands to text[0], the value of column
+// keys[0], text[1], and so on.
 type pathTemplate struct {
 	text []string
 	keys []int
 }
 
-// parse reads a path such as out/{country}.csv, in which each of the columns has its place.
+// parse parses a path such as out/{country}.csv, which must contain a placeholder for each of
+// columns.
 func parse(path string, columns []string, schema types.Schema) (pathTemplate, error) {
 	var t pathTemplate
 	left := map[string]bool{}
@@ -32,16 +34,16 @@ func parse(path string, columns []string, schema types.Schema) (pathTemplate, er
 		if !opens || !closes {
 			break
 		}
-		i, _, _ := schema.Index(name) // -1 if there is none
+		i, _, _ := schema.Index(name) // -1 if not found
 		if i < 0 {
-			return t, &connect.Error{File: path, Msg: fmt.Sprintf("there is no column %q for its name", name), Err: errkind.UndefinedColumn.New(name)}
+			return t, &connect.Error{File: path, Msg: fmt.Sprintf("column %q in the path does not exist", name), Err: errkind.UndefinedColumn.New(name)}
 		}
 		known := false
 		for _, k := range columns {
 			known = known || strings.EqualFold(k, name)
 		}
 		if !known {
-			return t, &connect.Error{File: path, Msg: fmt.Sprintf("{%s} is in its name and not in partition_by", name), Hint: fmt.Sprintf("write partition_by = (%s)", strings.Join(append(columns, name), ", "))}
+			return t, &connect.Error{File: path, Msg: fmt.Sprintf("{%s} appears in the path but not in partition_by", name), Hint: fmt.Sprintf("use partition_by = (%s)", strings.Join(append(columns, name), ", "))}
 		}
 		delete(left, strings.ToLower(name))
 		t.text, t.keys, rest = append(t.text, before), append(t.keys, i), behind
@@ -49,13 +51,13 @@ func parse(path string, columns []string, schema types.Schema) (pathTemplate, er
 	t.text = append(t.text, rest)
 	for _, name := range columns {
 		if left[strings.ToLower(name)] {
-			return t, &connect.Error{File: path, Msg: fmt.Sprintf("partition_by has %s, and the name of the files does not", name), Hint: fmt.Sprintf("write it as {%s}, as in 'out/{%[1]s}.csv'", name)}
+			return t, &connect.Error{File: path, Msg: fmt.Sprintf("partition_by column %s does not appear in the path", name), Hint: fmt.Sprintf("add {%s} to the path, as in 'out/{%[1]s}.csv'", name)}
 		}
 	}
 	return t, nil
 }
 
-// Names are the columns that a path names, as in out/{country}.csv.
+// Names returns the names of the column placeholders in a path such as out/{country}.csv.
 func Names(path string) (names []string) {
 	for {
 		_, after, opens := strings.Cut(path, "{")
@@ -67,15 +69,17 @@ func Names(path string) (names []string) {
 	}
 }
 
-// InFolder names the files for each value of some columns in a folder: out/{country}.parquet for out/, if no format is said.
-func InFolder(folder string, keyColumns []string, format string) string {
+// InFolder returns the default path template for partitioned output in a directory, such as
+// out/{country}.parquet for out/. The format defaults to Parquet.
+func InFolder(dir string, keyColumns []string, format string) string {
 	if format == "" {
 		format = "parquet"
 	}
-	return folder + "{" + strings.Join(keyColumns, "}/{") + "}." + strings.Replace(format, "text", "txt", 1)
+	return dir + "{" + strings.Join(keyColumns, "}/{") + "}." + strings.Replace(format, "text", "txt", 1)
 }
 
-// Pattern matches the files that a path with names of columns makes: out/*.csv for out/{country}.csv.
+// Pattern returns a glob that matches the files produced by a path template, such as out/*.csv for
+// out/{country}.csv.
 func Pattern(path string) string {
 	for _, name := range Names(path) {
 		path = strings.Replace(path, "{"+name+"}", "*", 1)
@@ -83,20 +87,21 @@ func Pattern(path string) string {
 	return path
 }
 
-// CheckPath reports what is wrong with a path and its partition_by.
+// CheckPath returns an error if a path template does not match its partition_by columns.
 func CheckPath(path string, columns []string, schema types.Schema) error {
 	_, err := parse(path, columns, schema)
 	return err
 }
 
-// Folder is the part of a path before the first column: the folder below which all files are.
+// Folder returns the directory that precedes the first placeholder in path. All output files are
+// under this directory.
 func Folder(path string) string {
 	path, _, _ = strings.Cut(path, "{")
 	return path[:strings.LastIndexByte(path, '/')+1]
 }
 
-// appendName writes a value as a part of a file's name: what has a meaning there
-// is written as %XX, so that no value leads to another folder.
+// appendName appends a value to a file name. It escapes special characters as %XX, so that a value
+// cannot refer to another directory.
 func appendName(dst, value []byte) []byte {
 	if len(value) == 0 {
 		return append(dst, emptyName...)

@@ -9,14 +9,14 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// TestPathsWithColumns: what paths with names of columns mean, and what is wrong with some.
+// TestPathsWithColumns checks the parsing and validation of path templates.
 func TestPathsWithColumns(t *testing.T) {
 	schema := types.Schema{{Name: "day", Type: types.DATE}, {Name: "Land", Type: types.STRING}, {Name: "n", Type: types.INT}}
 	for _, c := range []struct {
 		path            string
 		columns         []string
 		pattern, folder string
-		wrong           string // the beginning of the error
+		wrong           string // expected error prefix
 	}{
 		{"out/{day}.csv", []string{"day"}, "out/*.csv", "out/", ""}, {"out/{Land}/x{DAY}y.csv", []string{"day", "land"}, "out/*/x*y.csv", "out/", ""}, {"{n}", []string{"n"}, "*", "", ""}, {"a/b{n}{n}", []string{"n"}, "a/b**", "a/", ""},
 		{"out/{day.csv", []string{}, "out/{day.csv", "out/", ""}, {"out/day}.csv", []string{}, "out/day}.csv", "out/", ""},
@@ -36,7 +36,8 @@ func TestPathsWithColumns(t *testing.T) {
 	}
 }
 
-// TestNamesOfValues: each value has a name of its own, which leads to no other folder and says what the value is.
+// TestNamesOfValues checks that each value maps to a unique, decodable name that cannot escape its
+// directory.
 func TestNamesOfValues(t *testing.T) {
 	names := map[string]string{}
 	check := func(value string) {

@@ -1,4 +1,4 @@
-// Package partition writes rows into a file for each value of some columns.
+// Package partition writes rows to a separate file for each combination of partition column values.
 package partition
 
 import (
@@ -14,20 +14,22 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// MaxFiles is how many files a query writes at most: all are open until it ends.
+// MaxFiles is the maximum number of files that one query can write. All of them stay open until the
+// query ends.
 const MaxFiles = 1000
 
-// Sink hands each row to the sink of its file. It implements connect.Sink.
+// A Sink routes each row to the sink for its partition. It implements connect.Sink.
 type Sink struct {
 	path  string
 	to    pathTemplate
 	open  func(path string) (connect.Sink, error)
 	files map[string]connect.Sink
-	order []connect.Sink // as they were opened
+	order []connect.Sink // in the order they were opened
 }
 
-// New returns a sink for a path that Check accepts. open makes the sink of one file. The rows take the place of all those in the
-// existing files: one that gets none is written without rows.
+// New returns a sink for a path that CheckPath accepts. open creates the sink for one file. The
+// written rows replace the contents of all existing files, so an existing file that receives no
+// rows is rewritten as empty.
 func New(path string, columns []string, schema types.Schema, existing []string, open func(path string) (connect.Sink, error)) (*Sink, error) {
 	to, err := parse(path, columns, schema)
 	if err != nil {
@@ -68,13 +70,13 @@ func (s *Sink) Write(cols []arrow.Array, rows int) error {
 	return nil
 }
 
-// file returns the sink of a file, opened when it is first needed.
+// file returns the sink for the named file, opening it on first use.
 func (s *Sink) file(name string) (connect.Sink, error) {
 	if to := s.files[name]; to != nil {
 		return to, nil
 	}
 	if len(s.order) == MaxFiles {
-		return nil, &connect.Error{File: s.path, Msg: fmt.Sprintf("more than %d files would be written", MaxFiles), Hint: "choose a column with fewer values, or FILTER and write in several queries"}
+		return nil, &connect.Error{File: s.path, Msg: fmt.Sprintf("more than %d files would be written", MaxFiles), Hint: "partition by a column with fewer distinct values, or use FILTER to split the write into several queries"}
 	}
 	to, err := s.open(name)
 	if err == nil {

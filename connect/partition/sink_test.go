@@ -16,7 +16,7 @@ import (
 
 var errFile = errors.New("this file fails")
 
-// partFile keeps the rows of one file. One call, by its name, fails.
+// partFile records the rows of one file. The method named by fails returns an error.
 type partFile struct {
 	rows  []int64
 	fails string
@@ -54,7 +54,8 @@ func (f *partFile) Abort() error {
 
 func (f *partFile) Bytes() int64 { return int64(8 * len(f.rows)) }
 
-// TestFilesOfSink writes rows of three values, of which a file of each is there already, and one without rows. The sink reports a failure in any of the files.
+// TestFilesOfSink writes rows to three partitions, with an additional existing file that receives
+// no rows. The sink must report a failure in any of the files.
 func TestFilesOfSink(t *testing.T) {
 	schema := types.Schema{{Name: "n", Type: types.INT}, {Name: "k", Type: types.STRING}}
 	var cols []arrow.Array
@@ -104,7 +105,7 @@ func TestFilesOfSink(t *testing.T) {
 			}
 			for name, f := range files {
 				if want := map[bool]string{true: "aborted", false: "committed"}[fails == "abort"]; f.ended != want {
-					t.Errorf("%s is %s, not %s", name, f.ended, want)
+					t.Errorf("%s returns %s, not %s", name, f.ended, want)
 				}
 			}
 		}

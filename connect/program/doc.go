@@ -1,7 +1,8 @@
-// Package program lets rows go through external programs: a process with rows
-// on its standard input and rows on its standard output.
+// Package program pipes rows through external programs, which read rows from standard input and
+// write rows to standard output.
 //
-// External programs run in a process group that is killed when the query ends, or half a second after the program itself if
-// a child still holds its output. After an error a program is not run again to find an earlier one, as running may have
-// effects; a repeated epoch of a continuous query does run it again.
+// Each program runs in its own process group. The group is killed when the query ends, or half a
+// second after the program exits if a child still holds its output open. Because programs may have
+// side effects, a program is not rerun after an error to look for an earlier error. However, a
+// retried epoch of a continuous query does run it again.
 package program

@@ -7,5 +7,5 @@ import (
 	"os"
 )
 
-// readAvailable gives up what is in a pipe: it cannot be read here without waiting for more.
+// readAvailable always returns io.EOF, because this platform cannot read a pipe without blocking.
 func readAvailable(*os.File, []byte) (int, error) { return 0, io.EOF }

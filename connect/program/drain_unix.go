@@ -10,10 +10,11 @@ import (
 	"time"
 )
 
-// readAvailable reads what is in a pipe. It does not wait for more: if there is nothing, that is the end.
+// readAvailable reads the data buffered in a pipe without blocking. It returns io.EOF if the pipe
+// is empty.
 func readAvailable(f *os.File, p []byte) (n int, err error) {
 	raw, rawErr := f.SyscallConn()
-	if rawErr != nil || f.SetReadDeadline(time.Time{}) != nil { // a pipe past its deadline gives nothing, though it has something
+	if rawErr != nil || f.SetReadDeadline(time.Time{}) != nil { // clear the expired deadline, which would prevent reading buffered data
 		return 0, io.EOF
 	}
 	rawErr = raw.Read(func(fd uintptr) bool {

@@ -2,7 +2,7 @@ package program
 
 import "time"
 
-// SetGrace shortens the time that the children of a program have, until the function that it returns is called.
+// SetGrace overrides killDelay until the returned function is called.
 func SetGrace(d time.Duration) (reset func()) {
 	before := killDelay
 	killDelay = d

@@ -8,11 +8,11 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// FindExecutable returns the file of a program: a path as the language writes local
-// files, or a name that is looked for in PATH.
+// FindExecutable returns the path of a program's executable. name is either a local path in query
+// syntax or a name to look up in PATH.
 func FindExecutable(name string) (string, error) {
 	if name == "" {
-		return "", &connect.ProgramError{Program: "''", Msg: "it has no name"}
+		return "", &connect.ProgramError{Program: "''", Msg: "the program name is empty"}
 	}
 	path := name
 	if connect.IsLocal(name) {
@@ -27,11 +27,11 @@ func FindExecutable(name string) (string, error) {
 	case err == nil:
 		return found, nil
 	case errors.Is(err, fs.ErrPermission):
-		return "", &connect.ProgramError{Program: name, Msg: "may not be executed", Hint: "chmod +x makes a file a program"}
+		return "", &connect.ProgramError{Program: name, Msg: "is not executable", Hint: "make it executable with chmod +x"}
 	case errors.Is(err, exec.ErrDot):
-		return "", &connect.ProgramError{Program: name, Msg: "is in this folder, not in PATH", Hint: "write './" + name + "'"}
+		return "", &connect.ProgramError{Program: name, Msg: "is in the current directory, not in PATH", Hint: "write './" + name + "'"}
 	case connect.IsLocal(name):
 		return "", &connect.ProgramError{Program: name, Msg: "no such file"}
 	}
-	return "", &connect.ProgramError{Program: name, Msg: "not found in PATH", Hint: "a program of this folder is written './" + name + "'"}
+	return "", &connect.ProgramError{Program: name, Msg: "not found in PATH", Hint: "to run a program in the current directory, write './" + name + "'"}
 }

@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// ownGroup makes the program the head of a process group, so that all it
-// starts can be ended with it, and Ctrl-C at the terminal reaches us first.
+// ownGroup runs the program in a new process group, so that its children can be killed with it and
+// Ctrl-C at the terminal reaches rainsql first.
 func ownGroup(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} }
 
-func killGroup(cmd *exec.Cmd) { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) } // it may be gone already
+func killGroup(cmd *exec.Cmd) { _ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) } // the process may have already exited

@@ -20,16 +20,15 @@ import (
 	"github.com/rainsql/rainsql/internal/syserror"
 )
 
-// killDelay is how long the children of a program may go on writing once the
-// program itself has ended.
+// killDelay is how long a program's children may keep writing after the program exits.
 var killDelay = 500 * time.Millisecond
 
-// maxPendingRows is how many batches wait on either side of the program.
+// maxPendingRows is the number of batches that may be queued on either side of the program.
 const maxPendingRows = 2
 
-// process is a program with a goroutine that writes to it, one that reads from
-// it, and one that waits for its end. The goroutine that pushes rows also takes the
-// output, so that neither side can block the other for good.
+// A process is a running program, with one goroutine that writes to it, one that reads from it, and
+// one that waits for it to exit. The goroutine that pushes rows also consumes the output, which
+// prevents deadlock.
 type process struct {
 	p      *connect.Program
 	cmd    *exec.Cmd
@@ -37,24 +36,24 @@ type process struct {
 	stdout *os.File
 	stderr *outputTail
 
-	in      chan columnRows
-	out     chan connect.Batch
-	refused chan struct{} // closed once the program takes no more input
-	over    chan struct{} // closed once the output has ended and the program too
-	failure error         // why; valid after over
-	given   int64         // rows read from it so far
+	in          chan columnRows
+	out         chan connect.Batch
+	inputClosed chan struct{} // closed when the program stops accepting input
+	done        chan struct{} // closed when the output has ended and the program has exited
+	failure     error         // the program's error; valid once done is closed
+	rowsRead    int64         // number of rows read from the program
 
 	stop    func() bool
 	closeIn sync.Once
 	kill    sync.Once
 	exited  atomic.Bool
-	late    atomic.Bool                          // the children's time is over: only what is in the pipe is read
-	cause   atomic.Pointer[connect.ProgramError] // why it was killed
+	late    atomic.Bool                          // killDelay has expired, so only buffered output is read
+	cause   atomic.Pointer[connect.ProgramError] // reason the program was killed
 	alive   *time.Timer                          // fires after Timeout without progress
 	writing sync.WaitGroup
 }
 
-// columnRows are rows on their way to the program.
+// columnRows is a batch of rows to send to the program.
 type columnRows struct {
 	cols []arrow.Array
 	n    int
@@ -66,7 +65,7 @@ func (r columnRows) release() {
 	}
 }
 
-// Start runs a program. It lives until Finish or Close, or the end of ctx.
+// Start starts a program. The program runs until Finish or Close is called, or ctx is done.
 func Start(ctx context.Context, p *connect.Program, mem memory.Allocator) (connect.Process, error) {
 	path, err := FindExecutable(p.Path)
 	if err != nil {
@@ -75,16 +74,16 @@ func Start(ctx context.Context, p *connect.Program, mem memory.Allocator) (conne
 	r := &process{
 		p: p, cmd: exec.Command(path, p.Args...), stderr: &outputTail{},
 		in: make(chan columnRows), out: make(chan connect.Batch, maxPendingRows),
-		refused: make(chan struct{}), over: make(chan struct{}),
+		inputClosed: make(chan struct{}), done: make(chan struct{}),
 	}
 	r.cmd.Args[0] = p.Path
 	r.cmd.Stderr = r.stderr
-	r.cmd.WaitDelay = killDelay // for its children that hold its standard error open
+	r.cmd.WaitDelay = killDelay // in case children hold standard error open
 	ownGroup(r.cmd)
 	started, ready := make(chan error), make(chan struct{})
 	go func() {
-		// Linux ends the program when the thread that started it ends, so that
-		// it does not outlive us: this one lives as long as the program.
+		// Linux kills the program when the thread that started it exits (Pdeathsig), so keep this
+		// thread alive for as long as the program runs.
 		runtime.LockOSThread()
 		err := r.start()
 		started <- err
@@ -107,7 +106,7 @@ func Start(ctx context.Context, p *connect.Program, mem memory.Allocator) (conne
 	return r, nil
 }
 
-// start makes the pipes and the process.
+// start creates the pipes and starts the process.
 func (r *process) start() error {
 	childIn, stdin, err := os.Pipe()
 	if err != nil {
@@ -134,7 +133,7 @@ func withoutProgramName(err error) string {
 	return err.Error()
 }
 
-// supervise reads the output to its end, then notes how the program ended.
+// supervise reads all of the program's output and then records how the program exited.
 func (r *process) supervise(mem memory.Allocator) {
 	exited := make(chan error, 1)
 	leftBehind := time.AfterFunc(time.Hour, func() {
@@ -149,7 +148,7 @@ func (r *process) supervise(mem memory.Allocator) {
 		if errors.Is(err, exec.ErrWaitDelay) {
 			leftBehind.Reset(0)
 		} else {
-			leftBehind.Reset(killDelay) // its children may keep its output open
+			leftBehind.Reset(killDelay) // children may keep standard output open
 		}
 		exited <- err
 	}()
@@ -164,12 +163,12 @@ func (r *process) supervise(mem memory.Allocator) {
 		r.alive.Stop()
 	}
 	r.failure = r.exitError(status, readErr)
-	_ = r.stdout.Close() // read to its end
-	close(r.over)
+	_ = r.stdout.Close() // already fully read
+	close(r.done)
 }
 
-// exitError returns the error of the program, if any: a reason to kill it first, then how
-// it ended, then its own output.
+// exitError returns the program's error, if any. The reason it was killed takes priority, then its
+// exit status, then any error from reading its output.
 func (r *process) exitError(status, readErr error) error {
 	if why := r.cause.Load(); why != nil {
 		return why
@@ -182,13 +181,13 @@ func (r *process) exitError(status, readErr error) error {
 	}
 	switch {
 	case ended && exit.Exited():
-		e.Msg = fmt.Sprintf("ended with status %d", exit.ExitCode())
+		e.Msg = fmt.Sprintf("exited with status %d", exit.ExitCode())
 		return e
 	case signalled && readErr == nil:
-		e.Msg = "was ended by " + signal
+		e.Msg = "was terminated by " + signal
 		return e
 	case readErr != nil:
-		e.Msg = "its output cannot be read: " + readErr.Error()
+		e.Msg = "cannot read its output: " + readErr.Error()
 		return e
 	case status != nil && !errors.Is(status, exec.ErrWaitDelay):
 		e.Msg = status.Error()
@@ -197,12 +196,12 @@ func (r *process) exitError(status, readErr error) error {
 	return nil
 }
 
-// killIfIdle ends a program that has neither read nor written for too long.
+// killIfIdle kills a program that has neither read nor written within the timeout.
 func (r *process) killIfIdle() {
 	r.end(&connect.ProgramError{
 		Program: r.p.Path, Stderr: r.stderr.String(),
-		Msg:  fmt.Sprintf("has neither read nor written anything for %s", r.p.Timeout),
-		Hint: "the option timeout gives it more time",
+		Msg:  fmt.Sprintf("did not read or write anything for %s", r.p.Timeout),
+		Hint: "increase the timeout option",
 	})
 }
 
@@ -212,7 +211,7 @@ func (r *process) noteActivity() {
 	}
 }
 
-// end kills the program and all of its group.
+// end kills the program's process group.
 func (r *process) end(cause *connect.ProgramError) {
 	r.kill.Do(func() {
 		if cause != nil {
@@ -225,13 +224,14 @@ func (r *process) end(cause *connect.ProgramError) {
 	})
 }
 
-// maxPipeBytes is the largest pipe that Linux gives a process without privileges.
+// maxPipeBytes is the largest pipe buffer that Linux allows an unprivileged process.
 const maxPipeBytes = 1 << 20
 
-// programOutput is the program's output. A reader that is late still gets what is in the pipe, but does not wait for more.
+// programOutput reads the program's standard output. After killDelay expires, it still returns the
+// data buffered in the pipe but does not wait for more.
 type programOutput struct {
 	r    *process
-	left int // bytes that may still come once it is late: a child that was not found may go on writing
+	left int // bytes still allowed after killDelay, in case a child keeps writing
 }
 
 // Read implements io.Reader.
@@ -244,14 +244,14 @@ func (w *programOutput) Read(p []byte) (int, error) {
 		}
 	}
 	if !w.r.late.Load() || w.left == 0 {
-		return 0, io.EOF // how the program ended tells whether that is all right
+		return 0, io.EOF // the exit status determines whether this is an error
 	}
 	n, err := readAvailable(w.r.stdout, p[:min(len(p), w.left)])
 	w.left -= n
 	return n, err
 }
 
-// interruptPipes ends reads and writes, even if other processes hold the other ends.
+// interruptPipes cancels blocked reads and writes, even if other processes hold the pipes open.
 func (r *process) interruptPipes() {
 	past := time.Unix(1, 0)
 	_ = r.stdout.SetReadDeadline(past)
@@ -272,14 +272,14 @@ func (r *process) Push(ctx context.Context, cols []arrow.Array, n int, emit func
 		case b, ok := <-r.out:
 			if !ok {
 				next.release()
-				<-r.over
+				<-r.done
 				return false, r.failure
 			}
 			if err := emitAndRelease(&b, emit); err != nil {
 				next.release()
 				return false, err
 			}
-		case <-r.refused:
+		case <-r.inputClosed:
 			next.release()
 			return false, nil
 		case <-ctx.Done():
@@ -301,7 +301,7 @@ func (r *process) Finish(ctx context.Context, emit func(*connect.Batch) error) e
 		select {
 		case b, ok := <-r.out:
 			if !ok {
-				<-r.over
+				<-r.done
 				return r.failure
 			}
 			if err := emitAndRelease(&b, emit); err != nil {
@@ -317,19 +317,19 @@ func (r *process) Finish(ctx context.Context, emit func(*connect.Batch) error) e
 func (r *process) Close() error {
 	r.closeIn.Do(func() { close(r.in) })
 	select {
-	case <-r.over:
+	case <-r.done:
 	default:
 		r.end(nil)
 	}
 	for b := range r.out {
 		b.Release()
 	}
-	<-r.over
+	<-r.done
 	r.writing.Wait()
 	return nil
 }
 
-// brokenPipe reports that the other end takes no more.
+// brokenPipe reports whether err means that the other end no longer accepts data.
 func brokenPipe(err error) bool {
 	return syserror.IsBrokenPipe(err) || errors.Is(err, os.ErrClosed) || errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, io.ErrClosedPipe)
 }

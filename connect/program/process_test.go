@@ -21,14 +21,15 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// ints is what the programs of these tests read and write.
+// ints is the schema that the test programs read and write.
 var ints = types.Schema{{Name: "n", Type: types.INT}}
 
 func script(text string) *connect.Program {
 	return &connect.Program{Path: "sh", Args: []string{"-c", text}, Options: connect.Options{Format: "jsonl"}, In: ints, Out: ints}
 }
 
-// pass sends 0 to count-1 through a program, in batches of 100, and counts what comes back.
+// pass sends the integers 0 to count-1 through a program in batches of 100, and counts the rows
+// returned.
 func pass(t *testing.T, p *connect.Program, count int) (rows int, err error) {
 	t.Helper()
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
@@ -65,18 +66,18 @@ func pass(t *testing.T, p *connect.Program, count int) (rows int, err error) {
 	return rows, proc.Finish(t.Context(), emit)
 }
 
-// TestLargerThanPipes has both sides of a program wait for each other, if they could.
+// TestLargerThanPipes checks that data larger than the pipe buffers does not cause a deadlock.
 func TestLargerThanPipes(t *testing.T) {
-	const many = 200_000 // rows, some 2 MB: pipes hold 64 KB
+	const many = 200_000 // about 2 MB of rows; a pipe holds 64 KB
 	for text, want := range map[string]int{
 		"cat":                    many,
-		"sort -r":                many, // nothing comes before all is there
+		"sort -r":                many, // produces no output until it has read all input
 		"sed p":                  2 * many,
 		"cat > /dev/null":        0,
-		"head -n 3":              3, // the input is not read to its end
+		"head -n 3":              3, // stops reading early
 		"exec <&-; echo '{}'":    1,
 		"echo '{\"n\":1}'; cat":  many + 1,
-		"cat; yes noise >&2 & :": many, // standard error is read along
+		"cat; yes noise >&2 & :": many, // standard error is drained concurrently
 	} {
 		got, err := pass(t, script(text), many)
 		if err != nil || got != want {
@@ -85,7 +86,7 @@ func TestLargerThanPipes(t *testing.T) {
 	}
 }
 
-// TestLeftBehind sees to it that what a program started does not hold up its end.
+// TestLeftBehind checks that a program's background children do not delay its completion.
 func TestLeftBehind(t *testing.T) {
 	for _, text := range []string{"cat; sleep 100 &", "cat; setsid sleep 3 &"} {
 		if got, err := pass(t, script(text), 100); err != nil || got != 100 {
@@ -94,10 +95,11 @@ func TestLeftBehind(t *testing.T) {
 	}
 }
 
-// TestSlowReader has programs end while their reader is busy with what it has read before, and the last of their output is in the pipe.
+// TestSlowReader checks that no output is lost if a program exits while its last rows are still in
+// the pipe.
 func TestSlowReader(t *testing.T) {
 	defer program.SetGrace(time.Millisecond)()
-	for count := 60_000; count < 105_000; count += 4_000 { // half a megabyte is read at once, and a pipe has 64 KB: one of these leaves a rest
+	for count := 60_000; count < 105_000; count += 4_000 { // reads are 512 KB and pipes hold 64 KB, so some count leaves a remainder
 		proc, err := program.Start(t.Context(), script("cat"), memory.DefaultAllocator)
 		if err != nil {
 			t.Fatal(err)
@@ -154,7 +156,7 @@ func TestCancelled(t *testing.T) {
 }
 
 func TestErrors(t *testing.T) {
-	const many = 20_000 // more than a batch
+	const many = 20_000 // more than one batch
 	for text, want := range map[string]string{
 		"exit 7":                        "ended with status 7",
 		"cat; echo because >&2; exit 1": "ended with status 1\nits standard error ended with:\nbecause",
@@ -168,7 +170,8 @@ func TestErrors(t *testing.T) {
 	}
 }
 
-// TestFailedStart has a program that is not there, and a file that may be executed and is no program.
+// TestFailedStart checks the errors for a missing program and for an executable file that is not a
+// valid program.
 func TestFailedStart(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "text"), []byte("no program\n"), 0o755); err != nil {
@@ -183,7 +186,8 @@ func TestFailedStart(t *testing.T) {
 	}
 }
 
-// TestFormatsOfPrograms has rows that the format cannot hold, output that is not of the format, and a header that the options ask for.
+// TestFormatsOfPrograms checks the errors for rows that the format cannot represent, malformed
+// output, and a mismatched header.
 func TestFormatsOfPrograms(t *testing.T) {
 	yes := true
 	for _, c := range []struct {
@@ -191,7 +195,7 @@ func TestFormatsOfPrograms(t *testing.T) {
 		text, want string
 	}{
 		{connect.Options{Format: "text"}, "cat", "exactly one STRING column"},
-		{connect.Options{Format: "csv"}, `cat > /dev/null; echo '"n'`, "a quote that opens here is never closed"},
+		{connect.Options{Format: "csv"}, `cat > /dev/null; echo '"n'`, "unterminated quoted field"},
 		{connect.Options{Format: "csv", Header: &yes}, "cat > /dev/null; echo other; echo 1", "other"},
 	} {
 		p := script(c.text)

@@ -16,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/internal/human"
 )
 
-// write puts rows into the program until there are no more or it wants no more.
+// write sends rows to the program until the input ends or the program stops reading.
 func (r *process) write() {
 	defer r.writing.Done()
 	err := r.writeAll()
@@ -24,9 +24,9 @@ func (r *process) write() {
 		err = cerr
 	}
 	if err != nil && !brokenPipe(err) {
-		r.end(&connect.ProgramError{Program: r.p.Path, Msg: "its input cannot be written: " + err.Error()})
+		r.end(&connect.ProgramError{Program: r.p.Path, Msg: "cannot write to its input: " + err.Error()})
 	}
-	close(r.refused)
+	close(r.inputClosed)
 	for next := range r.in {
 		next.release()
 	}
@@ -52,7 +52,7 @@ func (r *process) writeAll() error {
 	return sink.Commit()
 }
 
-// activityWriter is a pipe whose traffic counts as a sign of life.
+// An activityWriter resets the idle timeout on each write.
 type activityWriter struct {
 	io.Writer
 	moved func()
@@ -64,13 +64,13 @@ func (w activityWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// outputInput is the program's standard output as an input that is read once.
+// outputInput adapts the program's standard output to a sequential scan.Input.
 type outputInput struct{ *scan.BufferedStream }
 
 func (outputInput) Size() int64  { return -1 }
-func (outputInput) Close() error { return nil } // the process closes it
+func (outputInput) Close() error { return nil } // the process owns and closes the pipe
 
-// read parses the program's output, and hands it on batch by batch.
+// read parses the program's output and sends the batches to r.out.
 func (r *process) read(mem memory.Allocator) error {
 	defer close(r.out)
 	o := r.p.Options
@@ -80,15 +80,15 @@ func (r *process) read(mem memory.Allocator) error {
 	}
 	in := outputInput{scan.NewBufferedStream(&programOutput{r, maxPipeBytes})}
 	if n, err := in.ReadAt(make([]byte, 1), 0); n == 0 && errors.Is(err, io.EOF) {
-		return nil // no header either: no rows
+		return nil // empty output means no rows, even if a header was expected
 	}
-	// The reader's life is bounded by the pipe's: the end of the program ends it.
+	// No cancellation is needed, because the reader stops when the pipe closes.
 	ctx := context.Background()
 	src, err := formats.Open(ctx, in, "", r.p.Path, o)
 	if err != nil {
 		return r.withoutFileName(err)
 	}
-	defer src.Close() //nolint:errcheck // a pipe that was read
+	defer src.Close() //nolint:errcheck // read-only
 	columns, err := r.columns(src)
 	if err != nil {
 		return err
@@ -116,13 +116,13 @@ func (r *process) emitBatches(reader connect.Reader) error {
 			return nil
 		}
 		if err != nil {
-			if err = r.withoutFileName(err); r.given > 0 {
-				err = fmt.Errorf("after %s: %w", human.Count(r.given, "row"), err)
+			if err = r.withoutFileName(err); r.rowsRead > 0 {
+				err = fmt.Errorf("after %s: %w", human.Count(r.rowsRead, "row"), err)
 			}
 			return err
 		}
-		b.Origin = nil // there is no file to read again
-		r.given += int64(b.Rows)
+		b.Origin = nil // there is no file to reread
+		r.rowsRead += int64(b.Rows)
 		r.out <- *b
 	}
 }
@@ -134,14 +134,15 @@ func (r *process) columns(src connect.Source) ([]connect.Column, error) {
 	for i, f := range r.p.Out {
 		at, ok, _ := have.Index(f.Name)
 		if !ok {
-			return nil, errors.New("it has no column " + f.Name + ", only " + strings.Join(have.Names(), ", "))
+			return nil, errors.New("missing column " + f.Name + "; the output has columns " + strings.Join(have.Names(), ", "))
 		}
 		out[i] = connect.Column{Index: at}
 	}
 	return out, nil
 }
 
-// withoutFileName leaves the program's name out of an error that says it already.
+// withoutFileName removes the file name from err, because the enclosing error already names the
+// program.
 func (r *process) withoutFileName(err error) error {
 	var ce *connect.Error
 	if errors.As(err, &ce) {
@@ -152,10 +153,10 @@ func (r *process) withoutFileName(err error) error {
 	return err
 }
 
-// tailBytes is how much of a program's standard error is kept.
+// tailBytes is the number of trailing bytes of standard error that are kept.
 const tailBytes = 2048
 
-// outputTail keeps the end of the text written to it.
+// An outputTail keeps the last bytes written to it.
 type outputTail struct {
 	mu  sync.Mutex
 	buf []byte

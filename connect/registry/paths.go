@@ -8,8 +8,8 @@ import (
 	"github.com/rainsql/rainsql/connect/local"
 )
 
-// LocalFallback returns the local path that a bare name means if the store has no such file. Other
-// paths are unambiguous, and are returned unchanged with false.
+// LocalFallback returns the local path to use for a bare name if the store has no such file. For
+// any other path, it returns the path unchanged and false.
 func LocalFallback(path string) (string, bool) {
 	if !connect.IsStored(path) {
 		return path, false
@@ -23,18 +23,18 @@ func IsRelative(path string) bool {
 	return connect.IsLocal(path) && err == nil && !filepath.IsAbs(name)
 }
 
-// Absolute returns a path in a form that depends on neither the working directory nor the home
-// directory. It returns the path and false if its connector has no such forms.
+// Absolute returns a form of path that depends on neither the working directory nor the home
+// directory. If the path's connector has no such form, it returns the path unchanged and false.
 func Absolute(path string) (string, bool) {
 	name, err := connect.LocalPath(path)
 	if !connect.IsLocal(path) || err != nil {
 		return path, false
 	}
-	full, _ := filepath.Abs(name) // without a working directory, opening the file fails
+	full, _ := filepath.Abs(name) // if this fails, opening the file will fail too
 	return full, true
 }
 
-// Identity returns the same string for all spellings of a path, through symbolic links too.
+// Identity returns a canonical form of path, with symbolic links resolved.
 func Identity(path string) string {
 	if !connect.IsLocal(path) {
 		return path

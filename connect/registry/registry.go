@@ -13,13 +13,14 @@ import (
 	"github.com/rainsql/rainsql/internal/secrets"
 )
 
-// drivers are the connectors that have URLs. To add one, add a line.
+// drivers lists the connectors that have URL schemes. Add new connectors here.
 var drivers = []*connector.Driver{
 	fileSystem(&web.System),
 	fileSystem(&s3.System),
 }
 
-// The connectors without URLs. They take part in a session's transaction, so engine/places creates them.
+// Connectors without URL schemes. They are created by engine/places, because they take part in a
+// session's transaction.
 var (
 	// Disk is the local disk, for paths such as ./name.
 	Disk = &connector.Driver{Capabilities: connector.Capabilities{Files: true, Appendable: true}}
@@ -29,7 +30,8 @@ var (
 	}}
 )
 
-// unknown lets planning treat any other URL as a remote file, until opening it reports the error.
+// unknown is the driver for URLs with an unrecognized scheme. Planning treats them as remote files,
+// and the error is reported when they are opened.
 var unknown = fileSystem(&external.System{})
 
 func fileSystem(s *external.System) *connector.Driver {
@@ -39,10 +41,11 @@ func fileSystem(s *external.System) *connector.Driver {
 	}
 }
 
-// Register adds a connector of a program that embeds the engine. Call it from an init function.
+// Register adds a connector. It is meant for programs that embed the engine, and must be called
+// from an init function.
 func Register(d *connector.Driver) { drivers = append(drivers, d) }
 
-// Lookup returns the driver of a path. It is never nil.
+// Lookup returns the driver for a path. It never returns nil.
 func Lookup(path string) *connector.Driver {
 	switch {
 	case connect.IsLocal(path):
@@ -59,7 +62,7 @@ func Lookup(path string) *connector.Driver {
 	return unknown
 }
 
-// LookupURL is Lookup for a URL, with an error if no connector has its scheme.
+// LookupURL is like Lookup, but returns an error if no connector handles the URL's scheme.
 func LookupURL(url string) (*connector.Driver, error) {
 	if d := Lookup(url); len(d.Schemes) > 0 {
 		return d, nil
@@ -70,7 +73,7 @@ func LookupURL(url string) (*connector.Driver, error) {
 	}
 	scheme := schemeOf(url)
 	return nil, &connect.Error{
-		File: secrets.Mask(url), Msg: scheme + ":// is not a kind of address that is known", Hint: connect.Suggest(scheme, known),
+		File: secrets.Mask(url), Msg: scheme + ":// is not a supported URL scheme", Hint: connect.Suggest(scheme, known),
 	}
 }
 

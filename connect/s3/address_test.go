@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestAddressOfRequest: Amazon has a bucket in the host's name unless it has dots, other stores have it in the path.
+// TestAddressOfRequest checks when the bucket goes in the host name and when it goes in the path.
 func TestAddressOfRequest(t *testing.T) {
 	for _, c := range []struct{ endpoint, bucket, key, want string }{
 		{"", "b", "k/ü a+b", "https://b.s3.eu-north-1.amazonaws.com/k/%C3%BC%20a%2Bb?x=1%202"},

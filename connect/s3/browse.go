@@ -8,7 +8,8 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// Browse implements external.Browser: buckets first, then folders and objects.
+// Browse implements external.Browser. It completes bucket names, and then directories and objects
+// within a bucket.
 func (c *client) Browse(ctx context.Context, typed string) ([]external.Entry, error) {
 	if err := c.prepare(); err != nil {
 		return nil, err
@@ -22,8 +23,8 @@ func (c *client) Browse(ctx context.Context, typed string) ([]external.Entry, er
 		return nil, c.explain(err, typed)
 	}
 	var list []external.Entry
-	for _, folder := range page.CommonPrefixes {
-		list = append(list, external.Entry{Address: "s3://" + bucket + "/" + folder.Prefix})
+	for _, dir := range page.CommonPrefixes {
+		list = append(list, external.Entry{Address: "s3://" + bucket + "/" + dir.Prefix})
 	}
 	for _, o := range page.Contents {
 		if !strings.HasSuffix(o.Key, "/") {

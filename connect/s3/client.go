@@ -1,10 +1,11 @@
-// Package s3 reads, lists and writes the objects of stores that speak the protocol of Amazon S3. Their addresses are s3://BUCKET/KEY.
+// Package s3 reads, lists and writes objects in Amazon S3 and compatible stores. URLs have the form
+// s3://BUCKET/KEY.
 //
-// Profiles and credentials come from the AWS SDK. Without credentials, requests are not signed, which
-// is enough for public buckets.
+// Profiles and credentials come from the AWS SDK. Without credentials, requests are unsigned, which
+// is sufficient for public buckets.
 //
-// The few S3 requests are built here and signed by the SDK, because the initialization of a complete
-// client would slow down the start of every query.
+// This package builds the few S3 requests it needs and uses the SDK only to sign them, because
+// initializing the full S3 client would slow down the start of every query.
 package s3
 
 import (
@@ -20,7 +21,7 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// System is the object stores.
+// System describes S3-compatible object storage.
 var System = external.System{Schemes: []string{"s3"}, CanWrite: true, CanList: true, New: newClient}
 
 const defaultRegion = "us-east-1"
@@ -31,23 +32,23 @@ type client struct {
 
 	once        sync.Once
 	err         error
-	http        *http.Client            // for the store
-	restricted  *http.Client            // for other hosts, to which a server's rules apply
-	endpoint    *url.URL                // nil: Amazon S3
-	credentials aws.CredentialsProvider // nil: requests are not signed
+	http        *http.Client            // client for the configured endpoint
+	restricted  *http.Client            // client for other hosts, subject to the server's access rules
+	endpoint    *url.URL                // nil for Amazon S3
+	credentials aws.CredentialsProvider // nil if requests are unsigned
 	region      string
 
-	enforcesConditions atomic.Pointer[bool] // on writes; nil: not probed yet
+	enforcesConditions atomic.Pointer[bool] // whether conditional writes are enforced; nil until probed
 
 	mu      sync.Mutex
-	regions map[string]string // of buckets that are not in region
+	regions map[string]string // regions of the buckets outside the default region
 }
 
 func newClient(access external.Access) external.Client {
 	return &client{access: access, regions: map[string]string{}}
 }
 
-// prepare reads the settings when the first address is used.
+// prepare loads the settings on first use.
 func (c *client) prepare() error {
 	c.once.Do(func() { c.err = c.configure() })
 	return c.err
@@ -66,7 +67,7 @@ func (c *client) configure() error {
 		return err
 	}
 	c.restricted = newHTTPClient(access)
-	access.CheckIP = nil // for endpoints that the operator has named, and no query can choose
+	access.CheckIP = nil // trust endpoints set by the operator, since queries cannot choose them
 	trusted := newHTTPClient(access)
 	if c.region, c.http = s.region(), c.restricted; c.endpoint != nil {
 		c.http = trusted
@@ -82,11 +83,11 @@ func newHTTPClient(access external.Access) *http.Client {
 	}
 }
 
-// split parts an address into bucket and key.
+// split splits a URL into its bucket and key.
 func split(address string) (bucket, key string, err error) {
 	bucket, key, _ = strings.Cut(strings.TrimPrefix(address, "s3://"), "/")
 	if bucket == "" || key == "" {
-		return "", "", &connect.Error{File: address, Msg: "names no object", Hint: "an address is s3://BUCKET/NAME; s3://BUCKET/** means all of them"}
+		return "", "", &connect.Error{File: address, Msg: "URL does not name an object", Hint: "use s3://BUCKET/KEY, or s3://BUCKET/** for all objects in the bucket"}
 	}
 	return bucket, key, nil
 }

@@ -30,7 +30,7 @@ func (u *upload) Commit() error {
 	if !u.precondition.Absent && u.precondition.Version == "" {
 		return &connect.Error{
 			File: u.address, Msg: "cannot be updated safely: the store returns no ETag for it",
-			Hint: "enable ETags in the store, or write to another object",
+			Hint: "enable ETags in the store, or write to a different object",
 		}
 	}
 	enforced, err := u.enforcesConditions()
@@ -66,8 +66,8 @@ func (u *upload) finalRequest() (request, error) {
 	return u.request(http.MethodPost, url.Values{"uploadId": {u.id}}, list), err
 }
 
-// publish sends the final request. If that fails it looks at the object, since an attempt may have
-// succeeded although its response was lost.
+// publish sends the final request. If the request fails, publish checks the object's state, since
+// an attempt may have succeeded even though its response was lost.
 func (u *upload) publish(ctx context.Context, end request) error {
 	uncertain := false
 	err := external.Retry(ctx, func() (bool, error) {
@@ -89,7 +89,7 @@ func (u *upload) publish(ctx context.Context, end request) error {
 		if uncertain { // running the query again could apply its changes twice
 			return &connect.Error{
 				File: u.address,
-				Msg:  "may or may not have been updated: the store did not confirm the write, and another writer followed",
+				Msg:  "may or may not have been updated: the store did not confirm the write, and another writer has since changed the object",
 				Hint: "check its rows before you run the query again",
 			}
 		}
@@ -102,7 +102,7 @@ func (u *upload) publish(ctx context.Context, end request) error {
 
 // mayHaveSucceeded reports whether the store may have carried out a request that failed with err.
 func mayHaveSucceeded(err error) bool {
-	if refused, ok := errors.AsType[*refusal](err); ok {
+	if refused, ok := errors.AsType[*apiError](err); ok {
 		return refused.status/100 != 4 && refused.status != http.StatusServiceUnavailable
 	}
 	return errors.As(err, new(*external.TemporaryError))
@@ -116,7 +116,7 @@ type objectState struct {
 
 func (u *upload) stat(ctx context.Context) (objectState, error) {
 	header, err := u.client.call(ctx, u.request(http.MethodHead, nil, nil), nil)
-	if refused, ok := errors.AsType[*refusal](err); ok && refused.status == http.StatusNotFound {
+	if refused, ok := errors.AsType[*apiError](err); ok && refused.status == http.StatusNotFound {
 		return objectState{}, nil
 	}
 	return objectState{exists: err == nil, tag: tagOf(header), writer: header.Get(writerHeader)}, err

@@ -8,16 +8,17 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// objectLock protects one object on stores that accept If-Match on a write and ignore it.
+// objectLock returns the lock that protects the object on stores that accept but ignore If-Match on
+// writes.
 func (u *upload) objectLock() lock {
 	directory, name := path.Split(u.key)
 	return lock{u.client, u.address, u.bucket, directory + "." + name + ".rainsql-lock-", u.writer}
 }
 
-// enforcesConditions reports whether the store rejects a write whose If-Match is false. It tries
-// such a write on the lock object, once per client.
+// enforcesConditions reports whether the store rejects a write whose If-Match condition fails. It
+// finds out, once per client, by attempting such a write to the lock object.
 func (u *upload) enforcesConditions() (bool, error) {
-	if u.client.endpoint == nil { // Amazon S3 does
+	if u.client.endpoint == nil { // Amazon S3 enforces conditions
 		return true, nil
 	}
 	if known := u.client.enforcesConditions.Load(); known != nil {
@@ -31,7 +32,7 @@ func (u *upload) enforcesConditions() (bool, error) {
 		_, err = u.client.call(u.ctx, probe, nil)
 	}
 	enforced := err != nil
-	refused, isRefusal := errors.AsType[*refusal](err)
+	refused, isRefusal := errors.AsType[*apiError](err)
 	switch {
 	case err == nil, errors.Is(err, external.ErrChanged):
 	case !isRefusal || external.IsTemporary(refused.status):
@@ -39,8 +40,9 @@ func (u *upload) enforcesConditions() (bool, error) {
 	case refused.status == http.StatusNotImplemented, refused.code == "InvalidArgument":
 		enforced = false
 	case refused.status != http.StatusNotFound:
-		// No test and no lock is possible, as when the credentials are limited to the target. In case the
-		// store ignores the condition, check it here, which leaves only a short race.
+		// Neither probing nor locking is possible, for example because the credentials cover only
+		// the target. In case the store ignores the condition, check it here, which leaves only a
+		// short race window.
 		now, err := u.stat(u.ctx)
 		if err == nil && !u.holds(now) {
 			err = external.ErrChanged
@@ -51,7 +53,8 @@ func (u *upload) enforcesConditions() (bool, error) {
 	return enforced, nil
 }
 
-// publishUnderLock checks the precondition and sends the final request while it holds the lock.
+// publishUnderLock checks the precondition and sends the final request while holding the object's
+// lock.
 func (u *upload) publishUnderLock(end request) error {
 	held, release, err := u.objectLock().acquire(u.ctx)
 	if err != nil {

@@ -12,11 +12,12 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials/processcreds"
 )
 
-// credentialProcess is the command of a profile's credential_process. The SDK's provider is not used
-// because it puts the secret output into its errors and gives the command the query's standard input.
+// credentialProcess is the command in a profile's credential_process setting. The SDK's provider is
+// not used because it includes the secret output in errors and passes the query's standard input to
+// the command.
 type credentialProcess string
 
-// maxProcessTime leaves time for a login in a browser.
+// maxProcessTime is long enough for an interactive login in a browser.
 const maxProcessTime = 5 * time.Minute
 
 // Retrieve implements aws.CredentialsProvider.
@@ -27,11 +28,11 @@ func (command credentialProcess) Retrieve(ctx context.Context) (aws.Credentials,
 	if err != nil {
 		return aws.Credentials{}, err
 	}
-	cmd.Stdin, cmd.Stderr = nil, os.Stderr // it may show secrets, so a server must not send it to clients
+	cmd.Stdin, cmd.Stderr = nil, os.Stderr // stderr may contain secrets, so a server must not send it to clients
 	output, err := cmd.Output()
 	var keys processcreds.CredentialProcessResponse
 	if err == nil && (json.Unmarshal(output, &keys) != nil || keys.AccessKeyID == "") {
-		err = errors.New("it did not print keys as JSON")
+		err = errors.New("its output is not valid JSON credentials")
 	}
 	if err != nil {
 		return aws.Credentials{}, fmt.Errorf("credential_process failed: %w", err)

@@ -2,7 +2,7 @@ package s3
 
 import (
 	"cmp"
-	"crypto/sha1" //nolint:gosec // the AWS CLI names its token files by it
+	"crypto/sha1" //nolint:gosec // the AWS CLI uses it to name token files
 	"errors"
 	"fmt"
 	"io/fs"
@@ -30,16 +30,17 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// credentialChain selects one of the SDK's credential providers, in the order of its default chain.
-// Unlike that chain, it uses instance metadata only on request.
+// credentialChain selects one of the SDK's credential providers, in the same order as the SDK's
+// default chain. Unlike that chain, it uses instance metadata only if explicitly enabled.
 type credentialChain struct {
 	*settings
-	// Requests to endpoints that the settings name use trusted. All others use restricted, which
-	// applies the server's rules. Neither follows redirects.
+	// trusted is used for the endpoints named in the settings. restricted applies the server's
+	// access rules and is used for all other requests. Neither follows redirects.
 	trusted, restricted *http.Client
 }
 
-// provider returns nil if there are no credentials, so that requests are not signed.
+// provider returns the credential provider, or nil if there are no credentials and requests should
+// be unsigned.
 func (c credentialChain) provider() (p aws.CredentialsProvider, err error) {
 	switch keys, tokenFile := c.environmentKeys(), c.getenv("AWS_WEB_IDENTITY_TOKEN_FILE"); {
 	case keys.HasKeys():
@@ -59,7 +60,8 @@ func cached(p aws.CredentialsProvider) aws.CredentialsProvider {
 	return aws.NewCredentialsCache(p, func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = time.Minute })
 }
 
-// credentialsError does not wrap its cause: a missing token file must not pass for a missing object.
+// credentialsError returns a user-facing error. It does not wrap err, because a missing token file
+// must not be mistaken for a missing object.
 func credentialsError(err error) error {
 	if err == nil {
 		return nil
@@ -111,7 +113,7 @@ func (c credentialChain) fromSource(source string) (aws.CredentialsProvider, err
 	case "Ec2InstanceMetadata":
 		return c.instanceMetadata()
 	}
-	return nil, fmt.Errorf("credential_source %q is not Environment, EcsContainer or Ec2InstanceMetadata", source)
+	return nil, fmt.Errorf("credential_source %q must be Environment, EcsContainer or Ec2InstanceMetadata", source)
 }
 
 // service returns the configured endpoint of a service, if any, and the HTTP client for it.
@@ -133,7 +135,7 @@ func (c credentialChain) assumeRole(profile *config.SharedConfig, source aws.Cre
 	case source == nil:
 		return nil, fmt.Errorf("profile %q has role_arn, but neither source_profile nor credential_source", profile.Profile)
 	case profile.MFASerial != "":
-		return nil, fmt.Errorf("profile %q needs an MFA code; run: eval \"$(aws configure export-credentials --format env)\"",
+		return nil, fmt.Errorf(`profile %q requires an MFA code; run: eval "$(aws configure export-credentials --format env)"`,
 			profile.Profile)
 	}
 	return stscreds.NewAssumeRoleProvider(c.sts(cached(source)), profile.RoleARN, func(o *stscreds.AssumeRoleOptions) {
@@ -149,7 +151,7 @@ func (c credentialChain) assumeRole(profile *config.SharedConfig, source aws.Cre
 
 func (c credentialChain) webIdentity(tokenFile, role, session string) (aws.CredentialsProvider, error) {
 	if role == "" {
-		return nil, errors.New("AWS_WEB_IDENTITY_TOKEN_FILE needs AWS_ROLE_ARN")
+		return nil, errors.New("AWS_WEB_IDENTITY_TOKEN_FILE requires AWS_ROLE_ARN")
 	}
 	return stscreds.NewWebIdentityRoleProvider(c.sts(nil), role, stscreds.IdentityTokenFile(tokenFile),
 		func(o *stscreds.WebIdentityRoleOptions) { o.RoleSessionName = session }), nil
@@ -177,7 +179,7 @@ func (c credentialChain) singleSignOn(profile *config.SharedConfig) (aws.Credent
 	}), nil
 }
 
-// consoleLogin uses the session of `aws login`.
+// consoleLogin returns a provider for the session created by `aws login`.
 func (c credentialChain) consoleLogin(session string) (aws.CredentialsProvider, error) {
 	directory := cmp.Or(c.getenv("AWS_LOGIN_CACHE_DIRECTORY"), c.inAWSDirectory("login/cache"))
 	if directory == "" {
@@ -196,11 +198,11 @@ func (c credentialChain) containerURL() string {
 	return c.getenv("AWS_CONTAINER_CREDENTIALS_FULL_URI")
 }
 
-// container uses the credential endpoint of ECS or EKS Pod Identity.
+// container returns a provider for the credential endpoint of ECS or EKS Pod Identity.
 func (c credentialChain) container() (aws.CredentialsProvider, error) {
 	u, err := url.Parse(c.containerURL())
 	if err != nil || u.Scheme != "https" && !isContainerHost(u.Hostname()) {
-		return nil, errors.New("AWS_CONTAINER_CREDENTIALS_FULL_URI must use https, loopback or the address of ECS or EKS")
+		return nil, errors.New("AWS_CONTAINER_CREDENTIALS_FULL_URI must use https, a loopback address, or the ECS or EKS address")
 	}
 	return endpointcreds.New(u.String(), func(o *endpointcreds.Options) {
 		o.HTTPClient, o.AuthorizationToken = c.trusted, c.getenv("AWS_CONTAINER_AUTHORIZATION_TOKEN")
@@ -221,14 +223,15 @@ func isContainerHost(host string) bool {
 
 func (c credentialChain) instanceMetadata() (aws.CredentialsProvider, error) {
 	if strings.EqualFold(c.getenv("AWS_EC2_METADATA_DISABLED"), "true") {
-		return nil, errors.New("the profile needs instance metadata, which AWS_EC2_METADATA_DISABLED turns off")
+		return nil, errors.New("the profile requires instance metadata, which is disabled by AWS_EC2_METADATA_DISABLED")
 	}
 	standard := "http://169.254.169.254"
 	if strings.EqualFold(c.getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE"), "IPv6") ||
 		c.profile.EC2IMDSEndpointMode == imds.EndpointModeStateIPv6 {
 		standard = "http://[fd00:ec2::254]"
 	}
-	// The endpoint and the state are explicit, or the SDK would take them from the process.
+	// Set the endpoint and state explicitly, or the SDK would read them from the process
+	// environment.
 	client := imds.New(imds.Options{
 		Endpoint:          cmp.Or(c.getenv("AWS_EC2_METADATA_SERVICE_ENDPOINT"), c.profile.EC2IMDSEndpoint, standard),
 		ClientEnableState: imds.ClientEnabled, EnableFallback: aws.FalseTernary, HTTPClient: c.trusted,

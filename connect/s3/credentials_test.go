@@ -63,7 +63,8 @@ func mockAWS(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// newHome creates a home directory. In the texts, $HOME and $URL are expanded.
+// newHome creates a home directory with the given files, expanding $HOME and $URL in their
+// contents.
 func newHome(t *testing.T, url string, files map[string]string) string {
 	home := t.TempDir()
 	for name, text := range files {
@@ -76,8 +77,8 @@ func newHome(t *testing.T, url string, files map[string]string) string {
 	return home
 }
 
-// clientWith returns a client with the variables in pairs such as "A=1 B=2". It refuses to connect
-// to any endpoint that the variables do not name.
+// clientWith returns a client whose environment is given as pairs such as "A=1 B=2". The client can
+// connect only to endpoints named in that environment.
 func clientWith(pairs string) external.Client {
 	env := map[string]string{}
 	for pair := range strings.FieldsSeq(pairs) {
@@ -227,7 +228,7 @@ func TestCABundle(t *testing.T) {
 	}
 }
 
-// A server's rules apply to any host that the store or a credential service redirects to.
+// The server's access rules apply to any host that the store or a credential service redirects to.
 func TestRedirectsObeyServerRules(t *testing.T) {
 	var reached atomic.Int64
 	other := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

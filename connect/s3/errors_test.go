@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// TestExplain: what a store says when it refuses, whether that may pass, and what a user is told of it.
+// TestExplain checks how each error response is classified and reported to the user.
 func TestExplain(t *testing.T) {
 	xml := func(code, message string) string {
 		return "<Error><Code>" + code + "</Code><Message>" + message + "</Message></Error>"
@@ -36,7 +36,7 @@ func TestExplain(t *testing.T) {
 		{400, xml("InvalidArgument", "no."), "s3://b/x: store:9000 answered InvalidArgument: no", false, nil}, {412, "", external.ErrChanged.Error(), false, external.ErrChanged},
 	} {
 		answer := &http.Response{StatusCode: c.status, Status: fmt.Sprint(c.status, " ", http.StatusText(c.status)), Header: http.Header{}, Body: io.NopCloser(strings.NewReader(c.body))}
-		err := newRefusal(answer).asError(answer)
+		err := newAPIError(answer).asError(answer)
 		_, passes := errors.AsType[*external.TemporaryError](err)
 		client := &client{endpoint: &url.URL{Host: "store:9000"}}
 		if got := client.explain(err, "s3://b/x"); got.Error() != c.told || passes != c.passes || c.is != nil && !errors.Is(got, c.is) {
@@ -54,7 +54,7 @@ func TestExplain(t *testing.T) {
 	}
 }
 
-// TestRegionOfRefusal: an answer tells in which region a bucket is, in a header or in words.
+// TestRegionOfRefusal checks that the bucket's region is taken from the response header or body.
 func TestRegionOfRefusal(t *testing.T) {
 	for body, header := range map[string]string{"": "eu-1", "<Error><Region>eu-2</Region></Error>": "", "<Error><Region>eu-3</Region></Error>": "eu-1"} {
 		answer := &http.Response{Header: http.Header{"X-Amz-Bucket-Region": {header}}, Body: io.NopCloser(strings.NewReader(body))}
@@ -62,7 +62,7 @@ func TestRegionOfRefusal(t *testing.T) {
 		if header == "" {
 			want = "eu-2"
 		}
-		if got := newRefusal(answer).region; got != want {
+		if got := newAPIError(answer).region; got != want {
 			t.Errorf("%s with header %q: %s, not %s", body, header, got, want)
 		}
 	}

@@ -14,7 +14,8 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// List implements external.Client. An object whose key equals the glob is the only match.
+// List implements external.Client. If an object's key is literally equal to the glob, only that
+// object is returned.
 func (c *client) List(ctx context.Context, pattern string) ([]external.FileInfo, error) {
 	bucket, glob, err := split(pattern)
 	if err != nil {
@@ -27,7 +28,7 @@ func (c *client) List(ctx context.Context, pattern string) ([]external.FileInfo,
 	if i := strings.IndexAny(glob, `*?[{\`); i >= 0 {
 		prefix = glob[:i]
 	}
-	delimiter := "/" // a glob with one level does not need the keys of deeper directories
+	delimiter := "/" // a single-level glob does not need keys in subdirectories
 	if strings.Contains(glob[len(prefix):], "/") || strings.Contains(glob, "**") {
 		delimiter = ""
 	}
@@ -52,7 +53,7 @@ func (c *client) List(ctx context.Context, pattern string) ([]external.FileInfo,
 		return exact, nil
 	case !valid:
 		return nil, &connect.Error{
-			File: pattern, Msg: "is not a valid pattern", Hint: "close its brackets; * ? [a-z] {a,b} and ** have a meaning",
+			File: pattern, Msg: "is not a valid glob", Hint: "check for unclosed brackets; *, ?, [a-z], {a,b} and ** are special",
 		}
 	}
 	return matches, nil
@@ -64,7 +65,7 @@ type listedObject struct {
 	LastModified time.Time
 }
 
-// page is one response of a listing.
+// A page is one response to a list request.
 type page struct {
 	IsTruncated           bool
 	NextContinuationToken string
@@ -85,16 +86,16 @@ func (c *client) listAll(ctx context.Context, bucket, prefix, delimiter string, 
 		if !p.IsTruncated {
 			return nil
 		}
-		if p.NextContinuationToken == "" || p.NextContinuationToken == token { // the store lacks ListObjectsV2
+		if p.NextContinuationToken == "" || p.NextContinuationToken == token { // the store does not support ListObjectsV2
 			return errIncompleteListing
 		}
 		token = p.NextContinuationToken
 	}
 }
 
-var errIncompleteListing = errors.New("the store lists only some of the objects, and names no page with the others")
+var errIncompleteListing = errors.New("the store returned a truncated listing without a continuation token")
 
-// listPage returns a page with decoded keys.
+// listPage fetches one page of a listing and decodes its keys.
 func (c *client) listPage(ctx context.Context, bucket, prefix, delimiter, token string) (p page, err error) {
 	query := url.Values{"list-type": {"2"}, "encoding-type": {"url"}, "prefix": {prefix}}
 	if delimiter != "" {
@@ -104,7 +105,7 @@ func (c *client) listPage(ctx context.Context, bucket, prefix, delimiter, token 
 		query.Set("continuation-token", token)
 	}
 	_, err = c.call(ctx, request{method: http.MethodGet, bucket: bucket, query: query}, &p)
-	if p.EncodingType == "url" { // some stores ignore the request to encode
+	if p.EncodingType == "url" { // some stores ignore the encoding-type parameter
 		for i := range p.Contents {
 			p.Contents[i].Key = unescape(p.Contents[i].Key)
 		}

@@ -14,8 +14,8 @@ import (
 	"github.com/rainsql/rainsql/internal/backoff"
 )
 
-// A lock is a lease. Its holder stops writing after lockValidity without a renewal, and other
-// writers ignore it after lockExpiry, measured by the clock of the store.
+// Locks are leases. The holder stops writing after lockValidity without a renewal. Other writers
+// ignore the lock after lockExpiry, as measured by the store's clock.
 const (
 	lockRenewal  = 4 * time.Second
 	lockValidity = 20 * time.Second
@@ -23,14 +23,14 @@ const (
 	maxLockWait  = 5 * time.Minute
 )
 
-var errListingsLag = errors.New("it ignores conditional writes and its listings lag, so the object cannot be updated safely")
+var errListingsLag = errors.New("the store ignores conditional writes and its listings are not consistent, so the object cannot be updated safely")
 
-// lock excludes other writers without conditional writes: each writer creates its own hidden
-// object, and holds the lock if a listing then shows no other with the same prefix. This needs only
-// listings that include completed writes.
+// A lock provides mutual exclusion without conditional writes. Each writer creates its own hidden
+// object, and holds the lock if a subsequent listing shows no other object with the same prefix.
+// This requires only that listings include all completed writes.
 type lock struct {
 	client                *client
-	address               string // of what the lock protects, for messages
+	address               string // URL of the protected object or directory, for messages
 	bucket, prefix, owner string
 }
 
@@ -54,12 +54,14 @@ func (c *client) LockDirectory(ctx context.Context, address string) (context.Con
 	return held, release, err
 }
 
-// request addresses the lock object of this writer. An empty lock object claims nothing.
+// request returns a request for this writer's lock object. An empty lock object does not hold the
+// lock.
 func (l lock) request(method, body string) request {
 	return request{method: method, bucket: l.bucket, key: l.prefix + l.owner, body: []byte(body), header: http.Header{}}
 }
 
-// acquire waits for the lock and renews it until release is called. held ends if the lock is lost.
+// acquire waits for the lock and renews it until release is called. held is canceled if the lock is
+// lost.
 func (l lock) acquire(ctx context.Context) (held context.Context, release func(), err error) {
 	for retry, began := 0, time.Now(); ; retry++ {
 		claimed := time.Now()
@@ -84,7 +86,7 @@ func (l lock) acquire(ctx context.Context) (held context.Context, release func()
 	}
 }
 
-// claim writes the lock object, and returns the key of a competing one if there is any.
+// claim writes the lock object and returns the key of a competing lock object, if any.
 func (l lock) claim(ctx context.Context) (holder string, err error) {
 	claim := l.request(http.MethodPut, "locked")
 	if _, err := l.client.call(ctx, claim, nil); err != nil {
@@ -106,11 +108,12 @@ func (l lock) claim(ctx context.Context) (holder string, err error) {
 	return "", nil
 }
 
-// keep renews a lock whose object was written after the time claimed.
+// keep renews the lock in the background. claimed is a time just before the lock object was
+// written.
 func (l lock) keep(ctx context.Context, claimed time.Time) (held context.Context, release func()) {
 	held, cancel := context.WithCancelCause(ctx)
 	expiry := time.AfterFunc(lockValidity-time.Since(claimed), func() {
-		cancel(&connect.Error{File: l.address, Msg: "its lock could not be renewed", Hint: "check the connection to the store"})
+		cancel(&connect.Error{File: l.address, Msg: "cannot renew the lock", Hint: "check the connection to the store"})
 	})
 	stop, stopped := make(chan struct{}), make(chan struct{})
 	go func() {
@@ -131,15 +134,15 @@ func (l lock) keep(ctx context.Context, claimed time.Time) (held context.Context
 	}()
 	return held, func() {
 		close(stop)
-		<-stopped // a renewal in flight would create the object again
+		<-stopped // an in-flight renewal would recreate the object
 		expiry.Stop()
 		cancel(nil)
 		l.remove(ctx)
 	}
 }
 
-// remove deletes the lock object, or empties it if deleting is not permitted. Failure is not an
-// error of the write, because the lock expires.
+// remove deletes the lock object, or empties it if deletion is not permitted. Errors are ignored,
+// because the lock expires anyway.
 func (l lock) remove(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), abortTimeout)
 	defer cancel()

@@ -51,7 +51,7 @@ func write(t *testing.T, c external.Client, address string, mode connect.WriteMo
 	return errors.Join(end(out), out.Abort())
 }
 
-// large is longer than a part of an upload.
+// large is larger than one upload part.
 var large = strings.Repeat(strings.Repeat("0123456789", 99_999)+"0123456789\n", 17)
 
 func TestRoundTrip(t *testing.T) {
@@ -77,7 +77,8 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// A store fails in each way at random calls. An object whose Commit has succeeded is there, whole.
+// TestFailingStore injects various failures at random calls. If Commit succeeds, the object must be
+// complete.
 func TestFailingStore(t *testing.T) {
 	r := rand.New(rand.NewPCG(5, 6))
 	for round := range 30 {
@@ -154,7 +155,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// A bucket may be in another region than the settings say.
+// A bucket may be in a region other than the configured one.
 func TestOtherRegion(t *testing.T) {
 	store := objectstore.Start(t)
 	store.Put("b/x", "1")

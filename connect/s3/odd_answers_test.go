@@ -19,7 +19,7 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// scriptedStore answers requests without a network. It implements http.RoundTripper.
+// scriptedStore handles requests without a network. It implements http.RoundTripper.
 type scriptedStore func(w http.ResponseWriter, r *http.Request) (breaksOff bool)
 
 func (s scriptedStore) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -32,16 +32,16 @@ func (s scriptedStore) RoundTrip(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// clientOf returns a client of a store. settings are variables of its environment.
+// clientOf returns a client for store, with settings as its environment.
 func clientOf(store scriptedStore, settings map[string]string) *client {
 	c := newClient(external.Access{Getenv: func(name string) string { return settings[name] }}).(*client)
-	_ = c.prepare() // its error comes again with each use
+	_ = c.prepare() // each later call returns the same error
 	c.http = &http.Client{Transport: store}
 	c.restricted = c.http
 	return c
 }
 
-// uses are the calls of a client that take an address.
+// uses lists the client methods that take a URL.
 var uses = map[string]func(ctx context.Context, c *client, address string) error{
 	"open": func(ctx context.Context, c *client, a string) error { _, err := c.Open(ctx, a, ""); return err },
 	"list": func(ctx context.Context, c *client, a string) error { _, err := c.List(ctx, a); return err },
@@ -52,7 +52,8 @@ var uses = map[string]func(ctx context.Context, c *client, address string) error
 	"browse": func(ctx context.Context, c *client, a string) error { _, err := c.Browse(ctx, a); return err },
 }
 
-// TestWrongSettings: a wrong endpoint, profile or address is told as it is by each use, and no request is sent.
+// TestWrongSettings checks that every method reports an invalid endpoint, profile or URL without
+// sending a request.
 func TestWrongSettings(t *testing.T) {
 	config := filepath.Join(t.TempDir(), "config")
 	if err := os.WriteFile(config, []byte("[default]\nsso_session = x\n"), 0o600); err != nil {
@@ -62,12 +63,12 @@ func TestWrongSettings(t *testing.T) {
 		settings      map[string]string
 		address, want string
 	}{
-		{map[string]string{"AWS_ENDPOINT_URL": "ftp://127.0.0.1"}, "s3://b/x", "AWS_ENDPOINT_URL is not the address of a server"},
+		{map[string]string{"AWS_ENDPOINT_URL": "ftp://127.0.0.1"}, "s3://b/x", "AWS_ENDPOINT_URL is not a valid HTTP or HTTPS URL"},
 		{map[string]string{"AWS_CONFIG_FILE": config}, "s3://b/x", `AWS profile "default" is invalid`},
 		{nil, "s3://b/", "s3://b/: names no object"},
 	} {
 		for name, use := range uses {
-			if name == "browse" && c.settings == nil { // it takes the beginning of an address
+			if name == "browse" && c.settings == nil { // Browse accepts a partial URL
 				continue
 			}
 			client := clientOf(func(http.ResponseWriter, *http.Request) bool { t.Errorf("%s: a request is sent", name); return false }, c.settings)
@@ -81,7 +82,7 @@ func TestWrongSettings(t *testing.T) {
 	}
 }
 
-// TestAnswersThatBreakOff: the first bytes of an object, and a list, are asked for again if they do not come whole.
+// TestAnswersThatBreakOff checks that truncated responses to Open and List are retried.
 func TestAnswersThatBreakOff(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const text = "<ListBucketResult><Contents><Key>x</Key></Contents></ListBucketResult>"
@@ -105,7 +106,7 @@ func TestAnswersThatBreakOff(t *testing.T) {
 	})
 }
 
-// TestListThatIsNoXML: the page of a proxy is not an empty list.
+// TestListThatIsNoXML checks that a proxy's error page is not mistaken for an empty listing.
 func TestListThatIsNoXML(t *testing.T) {
 	c := clientOf(func(w http.ResponseWriter, _ *http.Request) bool {
 		_, _ = io.WriteString(w, "Please log in")
@@ -116,7 +117,7 @@ func TestListThatIsNoXML(t *testing.T) {
 	}
 }
 
-// TestRefusalInOwnRegion: a refusal that names the region of the request is final.
+// TestRefusalInOwnRegion checks that an error naming the request's own region is not retried.
 func TestRefusalInOwnRegion(t *testing.T) {
 	calls := 0
 	c := clientOf(func(w http.ResponseWriter, _ *http.Request) bool {
@@ -130,7 +131,8 @@ func TestRefusalInOwnRegion(t *testing.T) {
 	}
 }
 
-// TestUploadEndsAtRefusedPart: the writer learns of a refused part with the next one, not only at the end.
+// TestUploadEndsAtRefusedPart checks that a rejected part is reported when the next part is
+// written, not only at the end.
 func TestUploadEndsAtRefusedPart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		out, err := clientOf(func(w http.ResponseWriter, r *http.Request) bool {
@@ -157,7 +159,8 @@ func TestUploadEndsAtRefusedPart(t *testing.T) {
 	})
 }
 
-// TestListWithoutItsRest: a store that cuts a list off and names no next page must not make a table of some of the objects.
+// TestListWithoutItsRest checks that a truncated listing without a continuation token is an error
+// rather than a partial table.
 func TestListWithoutItsRest(t *testing.T) {
 	c := clientOf(func(w http.ResponseWriter, _ *http.Request) bool {
 		_, _ = io.WriteString(w, "<ListBucketResult><IsTruncated>true</IsTruncated><Contents><Key>x</Key></Contents></ListBucketResult>")

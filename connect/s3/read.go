@@ -34,6 +34,6 @@ func (c *client) Open(ctx context.Context, address, version string) (*external.F
 
 func tagOf(h http.Header) string { return bareTag(h.Get("ETag")) }
 
-// bareTag returns an ETag in the form in which listings and responses can be compared. Proxies mark
-// the tag of a store as weak when they may compress the response.
+// bareTag normalizes an ETag so that tags from listings and responses can be compared. It strips
+// the weak prefix, which proxies add when they may compress the response.
 func bareTag(tag string) string { return strings.Trim(strings.TrimPrefix(tag, "W/"), `"`) }

@@ -7,11 +7,11 @@ import (
 	"strings"
 )
 
-// maxRedirects bounds the redirects of one request.
+// maxRedirects is the maximum number of redirects per request.
 const maxRedirects = 5
 
-// redirectTarget returns the URL at which a response asks to repeat the request, or nil. The target
-// must pass the server's allow list unless it belongs to the store.
+// redirectTarget returns the URL that a response redirects to, or nil. Unless the target belongs to
+// the store, it must be in the server's allow list.
 func (c *client) redirectTarget(r request, from *url.URL, response *http.Response) (*url.URL, error) {
 	location, status := response.Header.Get("Location"), response.StatusCode
 	keepsMethod := status == http.StatusTemporaryRedirect || status == http.StatusPermanentRedirect
@@ -22,16 +22,17 @@ func (c *client) redirectTarget(r request, from *url.URL, response *http.Respons
 	to, err := from.Parse(location)
 	switch {
 	case err != nil:
-		return nil, errors.New("it redirects to an invalid URL")
+		return nil, errors.New("redirected to an invalid URL")
 	case from.Scheme == "https" && to.Scheme != "https":
-		return nil, errors.New("it redirects to an unencrypted URL")
+		return nil, errors.New("redirected to an unencrypted URL")
 	case c.access.CheckAddress != nil && !c.isStore(to):
 		err = c.access.CheckAddress(to.String())
 	}
 	return to, err
 }
 
-// isStore reports whether a URL belongs to the configured endpoint, or without one to Amazon.
+// isStore reports whether a URL belongs to the configured endpoint, or to Amazon if no endpoint is
+// configured.
 func (c *client) isStore(u *url.URL) bool {
 	if c.endpoint != nil {
 		return strings.EqualFold(u.Host, c.endpoint.Host)
@@ -39,8 +40,8 @@ func (c *client) isStore(u *url.URL) bool {
 	return strings.HasSuffix(u.Host, ".amazonaws.com") || strings.HasSuffix(u.Host, ".amazonaws.com.cn")
 }
 
-// maySign reports whether a request to a URL may carry the signature and the session token. Other
-// ports and subdomains of the endpoint may, since clustered stores redirect there.
+// maySign reports whether a request to u may include the signature and session token. This is
+// allowed for other ports and subdomains of the endpoint, since clustered stores redirect to them.
 func (c *client) maySign(u *url.URL) bool {
 	if u.Query().Has("X-Amz-Signature") { // presigned
 		return false

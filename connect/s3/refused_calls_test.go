@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/test/objectstore"
 )
 
-// TestRefusedCalls has a store refuse each call of a use in turn. That is an error with the cause, nothing is written, and no parts of it are left.
+// TestRefusedCalls rejects each request of an operation in turn. The operation must return the
+// cause and leave no object or parts behind.
 func TestRefusedCalls(t *testing.T) {
 	writing := func(mode connect.WriteMode, text string) func(external.Client) (string, error) {
 		return func(c external.Client) (string, error) {
@@ -78,7 +79,8 @@ func TestRefusedCalls(t *testing.T) {
 	}
 }
 
-// TestWanderingBucket: a bucket that each answer says to be in another region is an error, not an endless search.
+// TestWanderingBucket checks that a request fails instead of looping if every response names a
+// different region.
 func TestWanderingBucket(t *testing.T) {
 	store := objectstore.Start(t)
 	store.Put("b/x", "1")

@@ -21,7 +21,7 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// request is one call of the store.
+// A request is one S3 API call.
 type request struct {
 	method      string
 	bucket, key string
@@ -30,25 +30,26 @@ type request struct {
 	body        []byte
 }
 
-// maxAnswerBytes bounds the answers that are read whole: a listing has 1,000 keys of 1 KB at most.
-const maxAnswerBytes = 16 << 20
+// maxResponseBytes limits the size of responses that are read into memory. A listing has at most
+// 1,000 keys of at most 1 KB each.
+const maxResponseBytes = 16 << 20
 
-// do sends a request. It follows redirects, and repeats the request once if the bucket is in another
-// region. An error response becomes a *refusal, possibly inside an external.TemporaryError.
+// do sends a request. It follows redirects, and retries once if the bucket is in another region. An
+// error response is returned as an *apiError, possibly wrapped in an external.TemporaryError.
 func (c *client) do(ctx context.Context, r request) (*http.Response, error) {
 	region := c.regionOf(r.bucket)
 	to, moved := c.address(r, region), false
 	for redirects := 0; ; redirects++ {
-		answer, err := c.send(ctx, r, to, region)
+		response, err := c.send(ctx, r, to, region)
 		if err != nil {
 			return nil, err
 		}
-		unsatisfiable := answer.StatusCode == http.StatusRequestedRangeNotSatisfiable && r.header.Get("Range") != ""
-		if answer.StatusCode/100 == 2 || unsatisfiable {
-			return answer, nil
+		unsatisfiable := response.StatusCode == http.StatusRequestedRangeNotSatisfiable && r.header.Get("Range") != ""
+		if response.StatusCode/100 == 2 || unsatisfiable {
+			return response, nil
 		}
-		refused := newRefusal(answer)
-		next, err := c.redirectTarget(r, to, answer)
+		refused := newAPIError(response)
+		next, err := c.redirectTarget(r, to, response)
 		if err != nil {
 			return nil, err
 		}
@@ -60,7 +61,7 @@ func (c *client) do(ctx context.Context, r request) (*http.Response, error) {
 			next = cmp.Or(next, c.address(r, region))
 		}
 		if to = next; to == nil || redirects == maxRedirects {
-			return nil, refused.asError(answer)
+			return nil, refused.asError(response)
 		}
 	}
 }
@@ -83,10 +84,10 @@ func (c *client) send(ctx context.Context, r request, to *url.URL, region string
 		q.Header[name] = values
 	}
 	q.Header.Set("User-Agent", "rainsql")
-	q.Header.Set("Accept-Encoding", "identity") // or offsets would be those of packed bytes
+	q.Header.Set("Accept-Encoding", "identity") // otherwise offsets would refer to compressed bytes
 	sum := sha256.Sum256(r.body)
 	hash := hex.EncodeToString(sum[:])
-	q.Header.Set("X-Amz-Content-Sha256", hash) // the store checks the body against it
+	q.Header.Set("X-Amz-Content-Sha256", hash) // the store verifies the body against this hash
 	if c.credentials != nil && c.maySign(to) {
 		keys, err := c.credentials.Retrieve(ctx)
 		if err != nil {
@@ -101,14 +102,15 @@ func (c *client) send(ctx context.Context, r request, to *url.URL, region string
 	if c.isStore(to) {
 		client = c.http
 	}
-	answer, err := client.Do(q)
+	response, err := client.Do(q)
 	if err != nil {
 		return nil, external.TransportError(ctx, err)
 	}
-	return answer, nil
+	return response, nil
 }
 
-// address returns that of a request. Amazon wants the bucket in the host's name, which certificates allow if it has no dots; other stores have it in the path.
+// address returns the URL for a request. For Amazon, the bucket goes in the host name unless it
+// contains dots, which the TLS certificate does not allow. For other stores, it goes in the path.
 func (c *client) address(r request, region string) *url.URL {
 	u := &url.URL{Scheme: "https", Host: "s3." + region + ".amazonaws.com", RawQuery: strings.ReplaceAll(r.query.Encode(), "+", "%20")}
 	if strings.HasPrefix(region, "cn-") {
@@ -116,7 +118,7 @@ func (c *client) address(r request, region string) *url.URL {
 	}
 	path := "/" + r.key
 	switch {
-	case r.bucket == "" && c.endpoint == nil: // a list of buckets
+	case r.bucket == "" && c.endpoint == nil: // ListBuckets
 	case c.endpoint != nil:
 		u.Scheme, u.Host = c.endpoint.Scheme, c.endpoint.Host
 		if r.bucket != "" {
@@ -132,7 +134,7 @@ func (c *client) address(r request, region string) *url.URL {
 	return u
 }
 
-// call is callOnce with retries.
+// call is like callOnce, but retries temporary errors.
 func (c *client) call(ctx context.Context, r request, into any) (header http.Header, err error) {
 	err = external.Retry(ctx, func() (bool, error) {
 		header, err = c.callOnce(ctx, r, into)
@@ -141,76 +143,76 @@ func (c *client) call(ctx context.Context, r request, into any) (header http.Hea
 	return header, err
 }
 
-// callOnce sends a request and decodes the XML response into a value, unless that is nil.
+// callOnce sends a request and decodes the XML response into into, unless into is nil.
 func (c *client) callOnce(ctx context.Context, r request, into any) (http.Header, error) {
-	answer, err := c.do(ctx, r)
+	response, err := c.do(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	defer answer.Body.Close() //nolint:errcheck // it was only read
-	text, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswerBytes))
+	defer response.Body.Close() //nolint:errcheck // read-only
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponseBytes))
 	if err != nil {
 		return nil, &external.TemporaryError{Err: err}
 	}
-	// A slow operation sends status 200 and whitespace before it knows its outcome.
+	// For a slow operation, the store sends status 200 and whitespace before it knows the outcome.
 	text = bytes.TrimSpace(text)
 	head := text[:min(len(text), 1024)]
 	if bytes.Contains(head, []byte("<Error>")) {
-		return nil, parseRefusal(answer, text).asError(answer)
+		return nil, parseAPIError(response, text).asError(response)
 	}
 	if external.IsWebPage(head, "") {
-		return nil, errors.New("it answered with a web page, such as the login page of a proxy")
+		return nil, errors.New("the response is a web page, possibly the login page of a proxy")
 	}
 	if into != nil {
 		if err := xml.Unmarshal(text, into); err != nil {
-			return nil, fmt.Errorf("an answer that is not understood: %w", err)
+			return nil, fmt.Errorf("cannot parse the response: %w", err)
 		}
 	}
-	return answer.Header, nil
+	return response.Header, nil
 }
 
-// refusal is an answer that refuses.
-type refusal struct {
+// An apiError is an error response from the store.
+type apiError struct {
 	status        int
 	code, message string
-	region        string // where the bucket is, if the answer tells
+	region        string // the bucket's region, if the response includes it
 }
 
-// Error returns what the store said.
-func (r *refusal) Error() string {
+// Error returns the store's error code and message.
+func (r *apiError) Error() string {
 	if r.message == "" {
-		return "answered " + r.code
+		return "returned " + r.code
 	}
-	return "answered " + r.code + ": " + strings.TrimSuffix(r.message, ".")
+	return "returned " + r.code + ": " + strings.TrimSuffix(r.message, ".")
 }
 
-func newRefusal(answer *http.Response) *refusal {
-	defer answer.Body.Close()                                  //nolint:errcheck // it was only read
-	text, _ := io.ReadAll(io.LimitReader(answer.Body, 64<<10)) // without it the status is enough
-	return parseRefusal(answer, text)
+func newAPIError(response *http.Response) *apiError {
+	defer response.Body.Close()                                  //nolint:errcheck // read-only
+	text, _ := io.ReadAll(io.LimitReader(response.Body, 64<<10)) // the status is sufficient if the body is unreadable
+	return parseAPIError(response, text)
 }
 
-func parseRefusal(answer *http.Response, text []byte) *refusal {
+func parseAPIError(response *http.Response, text []byte) *apiError {
 	var said struct{ Code, Message, Region string }
 	_ = xml.Unmarshal(text, &said)
-	r := &refusal{status: answer.StatusCode, code: said.Code, message: said.Message, region: answer.Header.Get("X-Amz-Bucket-Region")}
+	r := &apiError{status: response.StatusCode, code: said.Code, message: said.Message, region: response.Header.Get("X-Amz-Bucket-Region")}
 	if r.region == "" {
 		r.region = said.Region
 	}
 	if r.code == "" {
-		r.code = answer.Status
+		r.code = response.Status
 	}
 	return r
 }
 
-// asError returns the error of a refusal, which may pass.
-func (r *refusal) asError(answer *http.Response) error {
+// asError converts r to external.ErrChanged or an external.TemporaryError where appropriate.
+func (r *apiError) asError(response *http.Response) error {
 	switch {
 	case r.status == http.StatusPreconditionFailed:
 		return external.ErrChanged
 	case external.IsTemporary(r.status), r.code == "SlowDown", r.code == "InternalError", r.code == "RequestTimeout", r.code == "ServiceUnavailable",
 		r.code == "ConditionalRequestConflict", r.code == "OperationAborted":
-		return &external.TemporaryError{Err: r, After: external.RetryAfter(answer)}
+		return &external.TemporaryError{Err: r, After: external.RetryAfter(response)}
 	}
 	return r
 }

@@ -16,10 +16,10 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// settings are the AWS variables and the profile that they select.
+// settings holds the AWS environment variables and the profile that they select.
 //
-// They are not loaded with config.LoadDefaultConfig, which always reads the environment and the home
-// directory of the process. A server must use only what its operator lists in --secrets.
+// config.LoadDefaultConfig is not used because it always reads the process's environment and home
+// directory. A server must use only the settings that its operator lists in --secrets.
 type settings struct {
 	getenv  func(string) string
 	profile config.SharedConfig
@@ -29,7 +29,7 @@ func loadSettings(getenv func(string) string) (*settings, error) {
 	s := &settings{getenv: getenv}
 	name := cmp.Or(getenv("AWS_PROFILE"), getenv("AWS_DEFAULT_PROFILE"), "default")
 	profile, err := config.LoadSharedConfigProfile(context.Background(), name, func(o *config.LoadSharedConfigOptions) {
-		// The lists are never nil, since nil selects the files of the process.
+		// The lists must not be nil, because nil selects the process's default files.
 		o.ConfigFiles = []string{cmp.Or(getenv("AWS_CONFIG_FILE"), s.inAWSDirectory("config"))}
 		o.CredentialsFiles = []string{cmp.Or(getenv("AWS_SHARED_CREDENTIALS_FILE"), s.inAWSDirectory("credentials"))}
 	})
@@ -40,18 +40,18 @@ func loadSettings(getenv func(string) string) (*settings, error) {
 	case !isMissing:
 		return nil, &connect.Error{
 			Msg:  fmt.Sprintf("AWS profile %q is invalid: %s", name, strings.TrimSpace(err.Error())),
-			Hint: "correct it in ~/.aws/config or ~/.aws/credentials",
+			Hint: "fix it in ~/.aws/config or ~/.aws/credentials",
 		}
 	case name != "default" && !s.environmentKeys().HasKeys():
 		return nil, &connect.Error{
-			Msg:  fmt.Sprintf("there is no AWS profile %q", name),
+			Msg:  fmt.Sprintf("AWS profile %q does not exist", name),
 			Hint: fmt.Sprintf("check AWS_PROFILE, or add [profile %s] to ~/.aws/config", name),
 		}
 	}
 	return s, nil
 }
 
-// inAWSDirectory returns a path below ~/.aws, or "" if there is no home directory.
+// inAWSDirectory returns a path under ~/.aws, or "" if there is no home directory.
 func (s *settings) inAWSDirectory(path string) string {
 	home := cmp.Or(s.getenv("HOME"), s.getenv("USERPROFILE"))
 	if home == "" {
@@ -64,7 +64,8 @@ func (s *settings) region() string {
 	return cmp.Or(s.getenv("AWS_REGION"), s.getenv("AWS_DEFAULT_REGION"), s.profile.Region, defaultRegion)
 }
 
-// endpoint returns the configured URL of a service such as "s3" or "sso_oidc", or "" for Amazon's.
+// endpoint returns the configured URL of a service such as "s3" or "sso_oidc", or "" to use
+// Amazon's default.
 func (s *settings) endpoint(service string) string {
 	ignored := s.profile.IgnoreConfiguredEndpoints != nil && *s.profile.IgnoreConfiguredEndpoints
 	if value := s.getenv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"); value != "" {
@@ -77,7 +78,7 @@ func (s *settings) endpoint(service string) string {
 		s.profile.Services.ServiceValues[service]["endpoint_url"], s.profile.BaseEndpoint)
 }
 
-// s3Endpoint returns nil for Amazon S3.
+// s3Endpoint returns the configured S3 endpoint, or nil for Amazon S3.
 func (s *settings) s3Endpoint() (*url.URL, error) {
 	endpoint := s.endpoint("s3")
 	if endpoint == "" {
@@ -86,7 +87,7 @@ func (s *settings) s3Endpoint() (*url.URL, error) {
 	u, err := url.Parse(endpoint)
 	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return nil, &connect.Error{
-			Msg: "AWS_ENDPOINT_URL is not the address of a server", Hint: "use a URL such as https://minio.example.org:9000",
+			Msg: "AWS_ENDPOINT_URL is not a valid HTTP or HTTPS URL", Hint: "use a URL such as https://minio.example.org:9000",
 		}
 	}
 	return u, nil

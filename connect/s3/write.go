@@ -18,32 +18,33 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// How an object is sent: in parts of one size, as some stores want it, of which there may be 10,000.
+// Multipart upload limits. Parts have a fixed size because some stores require it, and S3 allows at
+// most 10,000 parts.
 const (
-	partBytes     = 16 << 20
-	maxParts      = 10_000
-	partsUnderWay = 3
+	partBytes        = 16 << 20
+	maxParts         = 10_000
+	maxPartsInFlight = 3
 )
 
-// writerHeader is the metadata that tells which writer has made an object.
+// writerHeader is the metadata header that identifies the writer that created an object.
 const writerHeader = "X-Amz-Meta-Rainsql-Writer"
 
-// upload is an object that is being written. It implements external.Output.
+// An upload is an object being written. It implements external.Output.
 type upload struct {
 	ctx         context.Context
 	client      *client
 	address     string
 	bucket, key string
 	mustBeNew   bool
-	writer      string // a random text that tells this writer from others
+	writer      string // random ID of this writer
 
-	precondition *external.Precondition // nil: the write is unconditional
+	precondition *external.Precondition // nil for an unconditional write
 
-	part  []byte // that is being filled
-	id    string // of the upload in parts; "": the object has been smaller than a part
+	part  []byte // the part being filled
+	id    string // multipart upload ID; "" while the object is smaller than a part
 	done  bool
 	count int
-	turns chan struct{} // holds one for each part under way
+	slots chan struct{} // semaphore that limits the parts in flight
 	all   sync.WaitGroup
 
 	mu    sync.Mutex
@@ -51,7 +52,7 @@ type upload struct {
 	err   error
 }
 
-// completedPart is a part that the store has.
+// A completedPart is a part that has been uploaded.
 type completedPart struct {
 	PartNumber int
 	ETag       string
@@ -66,7 +67,7 @@ func (c *client) Create(ctx context.Context, address string, mode connect.WriteM
 	if err := c.prepare(); err != nil {
 		return nil, err
 	}
-	u := &upload{ctx: ctx, client: c, address: address, bucket: bucket, key: key, mustBeNew: mode == connect.MustFail, writer: rand.Text(), turns: make(chan struct{}, partsUnderWay)}
+	u := &upload{ctx: ctx, client: c, address: address, bucket: bucket, key: key, mustBeNew: mode == connect.MustFail, writer: rand.Text(), slots: make(chan struct{}, maxPartsInFlight)}
 	if u.mustBeNew {
 		if now, err := u.stat(ctx); err != nil || now.exists {
 			return nil, u.explain(err, now.exists)
@@ -75,10 +76,11 @@ func (c *client) Create(ctx context.Context, address string, mode connect.WriteM
 	return u, nil
 }
 
-// explain makes an error for users.
+// explain converts err to a user-facing error. If err is nil and exists is true, it reports that
+// the object already exists.
 func (u *upload) explain(err error, exists bool) error {
 	if err == nil && exists {
-		return &connect.Error{File: u.address, Msg: "exists already", Hint: "mode = 'replace' would replace it", Err: fs.ErrExist}
+		return &connect.Error{File: u.address, Msg: "already exists", Hint: "use mode = 'replace' to overwrite it", Err: fs.ErrExist}
 	}
 	return u.client.explain(err, u.address)
 }
@@ -94,7 +96,7 @@ var contentTypes = map[string]string{
 	".parquet": "application/vnd.apache.parquet", ".gz": "application/gzip", ".zst": "application/zstd",
 }
 
-// describe adds the metadata of the object to the request that creates it.
+// describe adds the object's metadata to the headers of the request that creates it.
 func (u *upload) describe(h http.Header) {
 	h.Set(writerHeader, u.writer)
 	h.Set("Content-Type", cmp.Or(contentTypes[path.Ext(u.key)], "application/octet-stream"))
@@ -119,7 +121,7 @@ func (u *upload) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-// sendPart sends what was gathered, beside others.
+// sendPart uploads the buffered part in the background.
 func (u *upload) sendPart() error {
 	u.mu.Lock()
 	u.parts = append(u.parts, completedPart{})
@@ -131,24 +133,24 @@ func (u *upload) sendPart() error {
 	if u.id == "" {
 		begin := u.request(http.MethodPost, url.Values{"uploads": {""}}, nil)
 		u.describe(begin.header)
-		var begun struct{ UploadId string } //nolint:revive // as the answer has it
+		var begun struct{ UploadId string } //nolint:revive // matches the XML element
 		if _, err := u.client.call(u.ctx, begin, &begun); err != nil {
 			return u.explain(err, false)
 		}
 		u.id = begun.UploadId
 	}
 	if u.count++; u.count > maxParts {
-		return &connect.Error{File: u.address, Msg: fmt.Sprintf("an object has up to %d GB", maxParts*partBytes>>30), Hint: "write several, such as one for each day: s3://…/{day}.parquet"}
+		return &connect.Error{File: u.address, Msg: fmt.Sprintf("an object cannot be larger than %d GB", maxParts*partBytes>>30), Hint: "write several objects, such as one per day: s3://…/{day}.parquet"}
 	}
 	data, number := u.part, u.count
 	u.part = nil
 	select {
-	case u.turns <- struct{}{}:
+	case u.slots <- struct{}{}:
 	case <-u.ctx.Done():
 		return context.Cause(u.ctx)
 	}
 	u.all.Go(func() {
-		defer func() { <-u.turns }()
+		defer func() { <-u.slots }()
 		header, err := u.client.call(u.ctx, u.request(http.MethodPut, url.Values{"partNumber": {strconv.Itoa(number)}, "uploadId": {u.id}}, data), nil)
 		u.mu.Lock()
 		defer u.mu.Unlock()
@@ -158,7 +160,7 @@ func (u *upload) sendPart() error {
 	return nil
 }
 
-// Prepare implements external.Output. An object that is smaller than a part is sent by Commit.
+// Prepare implements external.Output. An object smaller than one part is not sent until Commit.
 func (u *upload) Prepare() error {
 	if u.id == "" {
 		return nil
@@ -172,10 +174,11 @@ func (u *upload) Prepare() error {
 	return u.explain(u.err, false)
 }
 
-// abortTimeout bounds how long the store is waited for when an upload is given up.
+// abortTimeout limits the wait for the store when aborting an upload.
 const abortTimeout = 10 * time.Second
 
-// Abort implements external.Output. Parts that are left behind cost money, so they are removed even if the query was stopped.
+// Abort implements external.Output. Abandoned parts incur storage charges, so they are removed even
+// if the query was canceled.
 func (u *upload) Abort() error {
 	if u.done {
 		return nil

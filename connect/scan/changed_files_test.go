@@ -18,7 +18,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// changingFile has a size that its bytes need not reach. A read that includes the byte at unreadable fails; -1: none does.
+// changingFile may report a size larger than its data. A read that includes offset unreadable
+// fails, unless unreadable is -1.
 type changingFile struct {
 	conntest.File
 	size, from, unreadable int64
@@ -33,9 +34,9 @@ func (f *changingFile) ReadAt(p []byte, off int64) (int, error) {
 	case off <= f.unreadable && f.unreadable < f.from:
 		return 0, syscall.EIO
 	case off <= f.unreadable && f.unreadable < end:
-		return n, syscall.EIO // though all bytes are there
+		return n, syscall.EIO // an error despite a full read
 	case end == int64(len(f.Data)):
-		return n, io.EOF // also with the last byte, as io.ReaderAt allows
+		return n, io.EOF // io.ReaderAt may return EOF along with the last byte
 	}
 	return n, err
 }
@@ -48,7 +49,8 @@ func linesOf(in scan.Input) *scan.Source {
 	})
 }
 
-// TestReadsThatFail: a file that has lost its end, or cannot be read, is an error and not a shorter table.
+// TestReadsThatFail checks that a truncated or unreadable file causes an error rather than a
+// shorter table.
 func TestReadsThatFail(t *testing.T) {
 	const size = int64(len(threeLines))
 	for _, c := range []struct {
@@ -73,7 +75,8 @@ func TestReadsThatFail(t *testing.T) {
 	}
 }
 
-// TestPlansOfOtherFiles opens splits and columns as they were planned for another version of a file.
+// TestPlansOfOtherFiles opens splits and columns that were planned for a different version of the
+// file.
 func TestPlansOfOtherFiles(t *testing.T) {
 	file, stream, empty := conntest.File{Data: []byte(threeLines)}, conntest.File{Data: []byte(threeLines), Stream: true}, conntest.File{}
 	for _, c := range []struct {
@@ -81,7 +84,7 @@ func TestPlansOfOtherFiles(t *testing.T) {
 		in     conntest.File
 		split  connect.Split
 		column connect.Column
-		rows   int // -1: it is refused
+		rows   int // -1 if an error is expected
 	}{
 		{"all of a file", file, connect.Split{Length: -1}, connect.Column{}, 3},
 		{"no bytes", file, connect.Split{Offset: 4}, connect.Column{}, 0},
@@ -99,7 +102,7 @@ func TestPlansOfOtherFiles(t *testing.T) {
 	}
 }
 
-// oneSplit is a source with a given split.
+// oneSplit is a source with a single, fixed split.
 type oneSplit struct {
 	connect.Source
 	split connect.Split
@@ -107,7 +110,7 @@ type oneSplit struct {
 
 func (s oneSplit) Splits(int64) ([]connect.Split, error) { return []connect.Split{s.split}, nil }
 
-// growingFile notes where a half-written row begins. It implements scan.GrowingInput.
+// growingFile records where partial rows start. It implements scan.GrowingInput.
 type growingFile struct {
 	conntest.File
 	rests *[]int64
@@ -115,7 +118,8 @@ type growingFile struct {
 
 func (f growingFile) Rest(off int64) { *f.rests = append(*f.rests, off) }
 
-// TestRestOfGrowingFile: a rest is reported only if the last row is not whole, and never by a sample.
+// TestRestOfGrowingFile checks that Rest is called only for an incomplete last row, and never while
+// sampling.
 func TestRestOfGrowingFile(t *testing.T) {
 	for text, want := range map[string][]int64{"one\ntwo\n": nil, "one\ntw": {4}} {
 		var rests []int64

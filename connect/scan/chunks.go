@@ -18,37 +18,38 @@ import (
 
 var newline = []byte{'\n'}
 
-// chunkReader reads a split piece by piece. Each piece begins where a row does, but
-// for the first, which may begin within one.
+// A chunkReader reads a split in chunks. Every chunk starts at a row boundary, except possibly the
+// first.
 type chunkReader struct {
 	src  *Source
 	ctx  context.Context
 	pool *recycle.Pool
-	// budget covers what can be far larger than a normal chunk: Format.HeldBytes and long rows.
+	// budget accounts for memory that can far exceed a normal chunk, namely Format.HeldBytes and
+	// long rows.
 	budget    *vec.MeteredAllocator
-	hasBudget bool // false while a file is sampled
+	hasBudget bool // false while the file is being sampled
 
 	split     connect.Split
-	from, end int64          // the split
-	until     int64          // its rows begin before
-	pos       int64          // the next byte to look at
-	mid       bool           // pos may lie within a row
-	inQuote   bool           // and within quotes
-	counts    connect.Counts // where the split's quotes and lines are published; nil: in the source's counters
-	counted   bool           // they have been
-	oriented  bool           // it is known whether the split begins within quotes
+	from, end int64          // byte range of the split
+	until     int64          // the split's rows start before this offset
+	pos       int64          // offset of the next byte to process
+	mid       bool           // pos may be in the middle of a row
+	inQuote   bool           // pos is inside quotes
+	counts    connect.Counts // receives the quote and line counts; if nil, the source's counters do
+	counted   bool           // the counts have been published
+	oriented  bool           // the split's initial quote state is known
 	announced bool
-	want      int // bytes to read at least, where a row is long
+	want      int // minimum read size, increased for long rows
 
-	buf   *memory.Buffer // the chunk; nil when there is none
+	buf   *memory.Buffer // buffer for the current chunk, or nil
 	data  []byte
-	base  int64 // of data, in the file
-	first int   // where its first row begins
-	last  bool  // the file ends with it
-	tail  bool  // so it does, and its last row may not be whole yet
+	base  int64 // file offset of data
+	first int   // index in data of the first row
+	last  bool  // the chunk is the last in the file
+	tail  bool  // the chunk ends a growing file, so its last row may be incomplete
 
 	wantLines   bool
-	linesAt     int64 // newlines have been counted up to here
+	linesAt     int64 // offset up to which newlines have been counted
 	linesBefore int64
 }
 
@@ -61,7 +62,7 @@ func newChunks(ctx context.Context, s *Source, split connect.Split, end int64, p
 		c.pos, c.mid = max(from, s.DataStart), false
 	}
 	if end < s.in.Size() {
-		c.until++ // that a row begins at from is told by the byte before it, which a reader would fetch for that alone
+		c.until++ // own the row that starts at end, so the next reader need not fetch the byte before its split
 	}
 	if !s.Probe {
 		Prefetch(s.in, from, end+lookahead)
@@ -81,7 +82,7 @@ func (s *Source) needsLineNumbers(scan connect.Scan) bool {
 	return s.in.Size() < 0 || slices.ContainsFunc(scan.Columns, func(c connect.Column) bool { return c.Pseudo == connect.PseudoLine })
 }
 
-// eachCounter calls f with the counters that the scan needs.
+// eachCounter calls f for each counter that the scan needs.
 func (c *chunkReader) eachCounter(f func(*Counter)) {
 	if c.src.quotes != nil {
 		f(c.src.quotes)
@@ -91,12 +92,12 @@ func (c *chunkReader) eachCounter(f func(*Counter)) {
 	}
 }
 
-// splitEnd is where in the chunk the split ends: rows that begin from there on
-// are another's.
+// splitEnd returns the index in the chunk at which the split ends. Rows that start at or after it
+// belong to the next split.
 func (c *chunkReader) splitEnd() int { return int(min(c.until-c.base, math.MaxInt32)) }
 
-// load reads the next chunk, or returns io.EOF after the last. Its buffer is
-// c.buf, which drop or skipChunk releases.
+// load reads the next chunk, or returns io.EOF if there are no more. The chunk's buffer is c.buf,
+// which drop or skipChunk releases.
 func (c *chunkReader) load() (Chunk, error) {
 	if err := c.ctx.Err(); err != nil {
 		return Chunk{}, context.Cause(c.ctx)
@@ -125,10 +126,10 @@ func (c *chunkReader) load() (Chunk, error) {
 	return Chunk{Data: c.data, Mid: c.mid, InQuote: c.inQuote, Last: c.last}, nil
 }
 
-// finish notes that no row begins any more: the file has ended.
+// finish records that the file has ended, so no more rows can start.
 func (c *chunkReader) finish() { c.end, c.until = min(c.end, c.pos), c.pos }
 
-// read fills the chunk from pos on.
+// read fills the chunk starting at pos.
 func (c *chunkReader) read() error {
 	off := c.pos
 	n := int64(max(ChunkBytes+lookahead, c.want))
@@ -159,14 +160,15 @@ func (c *chunkReader) read() error {
 		c.last = size >= 0 && off+n == size
 	}
 	c.tail = c.last && c.src.growing != nil
-	c.last = c.last && !c.tail // its last row ends with a line only
+	c.last = c.last && !c.tail // in a growing file, only a newline ends the last row
 	clear(room[got : got+column.Padding])
 	c.data = room[: got : got+column.Padding]
 	c.base = off
 	return nil
 }
 
-// findQuoteState publishes the counts of the split, and learns whether the chunk begins within quotes.
+// findQuoteState publishes the split's counts and determines whether the chunk starts inside
+// quotes.
 func (c *chunkReader) findQuoteState() error {
 	if c.oriented {
 		return nil
@@ -179,7 +181,7 @@ func (c *chunkReader) findQuoteState() error {
 	c.linesAt = max(c.from, c.src.DataStart)
 	var before connect.SplitCounts
 	var err error
-	if c.counts != nil && c.from > max(c.src.DataStart, c.src.start.from) { // what comes before the first row is little, and read already
+	if c.counts != nil && c.from > max(c.src.DataStart, c.src.start.from) { // for the first split, the preceding data is small and already read
 		before, err = c.sumBefore()
 		if lines && err == nil {
 			var above int64
@@ -202,8 +204,8 @@ func (c *chunkReader) findQuoteState() error {
 	return nil
 }
 
-// publish counts the split, in the chunk if that holds it whole. It comes
-// before any waiting: the counts of a split depend on no other.
+// publish counts the split and publishes the result, using the chunk if it holds the entire split.
+// It must be called before waiting for other splits, so that no split's counts depend on another's.
 func (c *chunkReader) publish() error {
 	if c.counted {
 		return nil
@@ -214,7 +216,7 @@ func (c *chunkReader) publish() error {
 			c.counted = true
 			c.counts.Publish(c.split.Ordinal, t)
 		}
-		return c.readError(err) // and close withdraws the split
+		return c.readError(err) // on error, close withdraws the split
 	}
 	c.counted = true
 	if !c.announced {
@@ -235,7 +237,7 @@ func (c *chunkReader) publish() error {
 	return c.readError(err)
 }
 
-// wholeSplit is the bytes of the split if the chunk holds all of them, else nil.
+// wholeSplit returns the split's bytes if the chunk holds all of them, or nil otherwise.
 func (c *chunkReader) wholeSplit() []byte {
 	if c.buf == nil || c.base > c.from || c.base+int64(len(c.data)) < c.end {
 		return nil
@@ -250,10 +252,10 @@ func (c *chunkReader) readError(err error) error {
 	return ReadError(err, c.src.Display)
 }
 
-// begin notes where the chunk's first row begins.
+// begin records where the chunk's first row starts.
 func (c *chunkReader) begin(first int) { c.first, c.mid, c.inQuote = first, false, false }
 
-// skipChunk passes over a chunk in which no row begins.
+// skipChunk skips a chunk in which no row starts.
 func (c *chunkReader) skipChunk(inQuote bool) {
 	c.pos = c.base + int64(len(c.data))
 	c.inQuote = inQuote
@@ -266,14 +268,14 @@ func (c *chunkReader) skipChunk(inQuote bool) {
 	c.release()
 }
 
-// drop is done with the chunk up to at, where the next row begins.
+// drop discards the chunk and continues at index at, where the next row starts.
 func (c *chunkReader) drop(at int) error {
 	c.pos = c.base + int64(at)
 	if c.wantLines {
 		c.advanceLines(c.pos)
 	}
 	if c.tail && at >= c.splitEnd() {
-		c.tail = false // the next rows are another reader's
+		c.tail = false // the remaining rows belong to another reader
 	}
 	if c.tail {
 		if at < len(c.data) {
@@ -309,7 +311,7 @@ func (c *chunkReader) drop(at int) error {
 	return nil
 }
 
-// advanceLines counts newlines up to off, which lies in the chunk.
+// advanceLines counts newlines up to off, which must be within the chunk.
 func (c *chunkReader) advanceLines(off int64) {
 	if off > c.linesAt {
 		c.linesBefore += int64(bytes.Count(c.data[c.linesAt-c.base:off-c.base], newline))

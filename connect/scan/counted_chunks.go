@@ -10,14 +10,15 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// countedChunks is chunks of splits that have been counted and not opened yet. Safe for concurrent use.
+// countedChunks caches the chunks of splits that have been counted but not yet opened. It is safe
+// for concurrent use.
 type countedChunks struct {
 	mu     sync.Mutex
-	chunks map[int]countedChunk // by the split's position
+	chunks map[int]countedChunk // by split ordinal
 	closed bool
 }
 
-// countedChunk is a chunk that holds a split whole, as read has it.
+// A countedChunk is a chunk, as produced by read, that holds an entire split.
 type countedChunk struct {
 	buf  *memory.Buffer
 	data []byte
@@ -65,7 +66,7 @@ func (s *Source) NeedsCounts(scan connect.Scan) bool {
 func (s *Source) CountSplit(ctx context.Context, split connect.Split, scan connect.Scan, keepBytes bool) {
 	end, ok := s.end(split)
 	if !ok || scan.Counts == nil || !s.NeedsCounts(scan) {
-		return // Open returns the error
+		return // Open will report any error
 	}
 	c := newChunks(ctx, s, split, end, s.pools.Of(scan.Alloc), scan)
 	defer c.close()
@@ -78,7 +79,8 @@ func (s *Source) CountSplit(ctx context.Context, split connect.Split, scan conne
 	}
 }
 
-// takeCountedChunk takes over the bytes that were read when the split was counted, if it was.
+// takeCountedChunk reuses the chunk that was read when the split was counted, and reports whether
+// there was one.
 func (c *chunkReader) takeCountedChunk() bool {
 	if c.counts == nil || c.oriented {
 		return false
@@ -88,7 +90,7 @@ func (c *chunkReader) takeCountedChunk() bool {
 		return false
 	}
 	c.buf, c.data, c.base, c.last, c.counted = got.buf, got.data, got.base, got.last, true
-	if c.base != c.pos { // it was not for this split
+	if c.base != c.pos { // the chunk was read for a different split
 		c.release()
 		return false
 	}
@@ -103,7 +105,7 @@ func (c *chunkReader) countSplit() (connect.SplitCounts, error) {
 	return c.countRange(c.from, c.end)
 }
 
-// countRange is tally of a range that is read for it.
+// countRange reads a byte range and counts its quotes and lines.
 func (c *chunkReader) countRange(from, to int64) (t connect.SplitCounts, err error) {
 	err = eachPiece(c.ctx, c.src.in, from, to, func(part []byte) bool {
 		t = t.Add(c.countBytes(part))
@@ -122,7 +124,8 @@ func (c *chunkReader) countBytes(data []byte) (t connect.SplitCounts) {
 	return t
 }
 
-// sumBefore returns the sum of the splits before this one. It counts those that have no other reader.
+// sumBefore returns the total counts of the preceding splits. It counts any split that has no other
+// reader.
 func (c *chunkReader) sumBefore() (connect.SplitCounts, error) {
 	for {
 		t, upto, err := c.counts.Before(c.ctx, c.split.Ordinal)
@@ -130,7 +133,7 @@ func (c *chunkReader) sumBefore() (connect.SplitCounts, error) {
 			return t, err
 		}
 		start := c.src.start.from
-		each := (c.split.Offset - start) / int64(c.split.Ordinal-c.split.First) // all but the last of a file are of one size
+		each := (c.split.Offset - start) / int64(c.split.Ordinal-c.split.First) // all splits of a file except the last have the same size
 		from := start + each*int64(upto-c.split.First)
 		if t, err = c.countRange(from, from+each); err != nil {
 			return t, err

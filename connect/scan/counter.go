@@ -9,37 +9,37 @@ import (
 	"sync"
 )
 
-// Counter knows how often a byte occurs between a place in a file, its beginning
-// or that of a slice, and an offset behind that. Readers of
-// splits publish what they count, so that a file read in splits is counted
-// once; it counts ranges itself that were not announced. Safe for concurrent use.
+// A Counter counts the occurrences of a byte between a starting offset, such as the start of a file
+// or slice, and any later offset. Split readers publish their counts so that each range is counted
+// only once. The Counter itself reads any range that was not announced. It is safe for concurrent
+// use.
 type Counter struct {
 	in io.ReaderAt
 	c  byte
 
 	mu      sync.Mutex
-	known   []knownCount            // ascending; the first is where counting begins
-	pending map[int64]*countedRange // by where they end
+	known   []knownCount            // sorted by offset; the first is the starting offset
+	pending map[int64]*countedRange // by end offset
 }
 
-// knownCount is how often the byte occurs up to an offset.
+// A knownCount is the number of occurrences before an offset.
 type knownCount struct{ off, count int64 }
 
-// countedRange is a range of the file that some reader counts or has counted.
+// A countedRange is a range of the file that a reader is counting or has counted.
 type countedRange struct {
 	from  int64
 	count int64
-	owner int           // readers that have announced it and not withdrawn
-	done  chan struct{} // closed when counted, or given up by all of them
+	owner int           // number of readers that announced the range and have not withdrawn
+	done  chan struct{} // closed when the range is counted or all readers have withdrawn
 	ready bool
 }
 
-// NewCounter returns a counter of the byte c in the file from an offset on.
+// NewCounter returns a counter of the byte c in the file, starting at offset from.
 func NewCounter(in io.ReaderAt, c byte, from int64) *Counter {
 	return &Counter{in: in, c: c, known: []knownCount{{off: from}}, pending: map[int64]*countedRange{}}
 }
 
-// Announce notes that the range will be published, or withdrawn.
+// Announce declares that the caller will publish or withdraw the count for a range.
 func (k *Counter) Announce(from, to int64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -53,7 +53,7 @@ func (k *Counter) Announce(from, to int64) {
 	}
 }
 
-// Publish adds the count of the byte in the range.
+// Publish records the count for a range.
 func (k *Counter) Publish(from, to, count int64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -66,8 +66,8 @@ func (k *Counter) Publish(from, to, count int64) {
 	}
 }
 
-// Withdraw takes an announcement back; it must follow every Announce, also
-// after Publish. A goroutine that waited for a range which was not published then counts it.
+// Withdraw cancels an announcement. It must be called after every Announce, even if Publish was
+// called. If the range was not published, a goroutine waiting for it counts the range itself.
 func (k *Counter) Withdraw(from, to int64) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -81,8 +81,8 @@ func (k *Counter) Withdraw(from, to int64) {
 	}
 }
 
-// Before returns how often the byte occurs before off, where that is not before the place where counting begins. It waits for ranges
-// that are announced, and reads those that are not.
+// Before returns the number of occurrences before off, which must not precede the starting offset.
+// It waits for announced ranges and reads the others.
 func (k *Counter) Before(ctx context.Context, off int64) (int64, error) {
 	for {
 		st := k.sumKnownRanges(off)
@@ -111,8 +111,8 @@ func (k *Counter) Before(ctx context.Context, off int64) (int64, error) {
 	}
 }
 
-// minRememberedDistance is how far apart places must be to be remembered that no range
-// ends at: rows that errors point to come in any number.
+// minRememberedDistance is the minimum spacing of cached offsets that are not range boundaries. It
+// bounds the cache, since errors can refer to any number of rows.
 const minRememberedDistance = 64 << 10
 
 func (k *Counter) remember(off, from, count int64) {
@@ -124,8 +124,8 @@ func (k *Counter) remember(off, from, count int64) {
 	k.recordRowsBefore(off, count)
 }
 
-// countState is the state of a place: its count, or a range to wait for, or the
-// range to read first.
+// A countState holds either the count at an offset, a channel to wait on, or a range that must be
+// read first.
 type countState struct {
 	ok    bool
 	count int64
@@ -134,7 +134,7 @@ type countState struct {
 	to    int64
 }
 
-// sumKnownRanges walks back from off over counted ranges to a known place.
+// sumKnownRanges walks backward from off over counted ranges until it reaches a known offset.
 func (k *Counter) sumKnownRanges(off int64) countState {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -159,7 +159,7 @@ func (k *Counter) sumKnownRanges(off int64) countState {
 	}
 }
 
-// find returns the place of off among the known ones, or where it would be.
+// find returns the index of off in k.known, or the index at which to insert it.
 func (k *Counter) find(off int64) (int, bool) {
 	if last := len(k.known) - 1; off > k.known[last].off {
 		return last + 1, false
@@ -173,7 +173,7 @@ func (k *Counter) recordRowsBefore(offset, rowsBefore int64) {
 	}
 }
 
-// Count reads a range and counts the byte c in it.
+// Count reads a range and returns the number of occurrences of c in it.
 func Count(ctx context.Context, in io.ReaderAt, c byte, from, to int64) (int64, error) {
 	n := int64(0)
 	err := eachPiece(ctx, in, from, to, func(part []byte) bool {
@@ -183,10 +183,10 @@ func Count(ctx context.Context, in io.ReaderAt, c byte, from, to int64) (int64, 
 	return n, err
 }
 
-// pieceBytes is how much is read at once to be counted.
+// pieceBytes is the read size used for counting.
 const pieceBytes = 256 << 10
 
-// eachPiece reads a range piece by piece, until f wants no more.
+// eachPiece reads a range in chunks and calls f for each, until f returns false.
 func eachPiece(ctx context.Context, in io.ReaderAt, from, to int64, f func([]byte) (more bool)) error {
 	buf := make([]byte, min(pieceBytes, max(to-from, 0)))
 	for more := true; more && from < to; {

@@ -14,18 +14,18 @@ const (
 	freeExpansionBytes    = 16 << 20
 )
 
-// Expansion counts decompressed data against the query's memory budget where it is out of
-// proportion to the file: beyond usualCompressionRatio, and beyond freeExpansionBytes for the
-// reader. Ordinary files are therefore never refused, however small the budget is. It is safe for
+// An Expansion charges decompressed data to the query's memory budget when it is out of proportion
+// to the file. Only data beyond usualCompressionRatio, and beyond freeExpansionBytes per reader, is
+// charged, so ordinary files are never rejected however small the budget is. It is safe for
 // concurrent use.
 type Expansion struct {
 	mu      sync.Mutex
 	budget  *vec.MeteredAllocator
 	bytes   int64
-	retired int64 // the part of bytes that DropRetired frees
+	retired int64 // the portion of bytes that DropRetired frees
 }
 
-// NewExpansion returns an Expansion for one reader of a file. Release must follow.
+// NewExpansion returns an Expansion for one reader of a file. The caller must call Release.
 func NewExpansion(mem memory.Allocator) *Expansion {
 	return &Expansion{budget: vec.NewMeteredAllocator(mem, "decompressed data")}
 }
@@ -50,7 +50,7 @@ func (e *Expansion) Retire(counted int64) {
 	}
 }
 
-// DropRetired is called between batches.
+// DropRetired returns the retired bytes to the budget. It is called between batches.
 func (e *Expansion) DropRetired() error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -62,7 +62,7 @@ func (e *Expansion) DropRetired() error {
 	return e.request()
 }
 
-// Release returns everything to the budget.
+// Release returns all bytes to the budget.
 func (e *Expansion) Release() {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -9,19 +9,19 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// ReadError returns what tells a user that reading the file display failed. An
-// input may have told it better already.
+// ReadError returns a user-facing error for a failed read of the file named display. If err is
+// already a *connect.Error, it only adds the file name.
 func ReadError(err error, display string) error {
-	if told := (*connect.Error)(nil); errors.As(err, &told) {
+	if known := (*connect.Error)(nil); errors.As(err, &known) {
 		return connect.WithFile(err, display)
 	}
 	if errors.Is(err, io.EOF) {
-		return &connect.Error{File: display, Msg: "became shorter while it was read", Hint: "run the query again", Err: io.ErrUnexpectedEOF}
+		return &connect.Error{File: display, Msg: "was truncated while being read", Hint: "run the query again", Err: io.ErrUnexpectedEOF}
 	}
 	return &connect.Error{File: display, Msg: "read failed: " + err.Error(), Err: err}
 }
 
-// ReadHead reads up to n bytes from off on; eof tells that the file ends with them.
+// ReadHead reads up to n bytes starting at off. eof reports whether it reached the end of the file.
 func ReadHead(in Input, off int64, n int) (head []byte, eof bool, err error) {
 	if size := in.Size(); size >= 0 {
 		n = int(min(int64(n), size-off+1))
@@ -37,8 +37,8 @@ func ReadHead(in Input, off int64, n int) (head []byte, eof bool, err error) {
 	return head[:got], false, err
 }
 
-// TextStart returns where the text of a file begins, behind a byte order mark,
-// or an error if this is not text that can be read.
+// TextStart returns the offset at which a file's text starts, after any byte order mark. It returns
+// an error if the file is not readable text.
 func TextStart(in Input, display string) (int64, error) {
 	head, _, err := ReadHead(in, 0, enoughHead)
 	if err != nil {
@@ -48,8 +48,8 @@ func TextStart(in Input, display string) (int64, error) {
 	return int64(bom), err
 }
 
-// BOMEnd returns where a text begins of unknown content: a log that was
-// truncated under its writer begins with as many NUL bytes as it had.
+// BOMEnd is like TextStart, but does not validate the content. A log that was truncated while its
+// writer had it open can start with any number of NUL bytes.
 func BOMEnd(in Input, display string) (int64, error) {
 	head, _, err := ReadHead(in, 0, len(BOM))
 	if err != nil {
@@ -61,15 +61,14 @@ func BOMEnd(in Input, display string) (int64, error) {
 	return 0, nil
 }
 
-// enoughHead is how much of a file is looked at for signs that it is no text.
+// enoughHead is the number of leading bytes examined to detect binary files.
 const enoughHead = 4096
 
-// BOM is the mark of UTF-8 that some programs put before the first byte.
+// BOM is the UTF-8 byte order mark.
 var BOM = []byte("\xEF\xBB\xBF")
 
-// CheckHead looks at the first bytes of what should be text. It returns how
-// long a byte order mark is, which is not part of the text, or an error if
-// this is not text that can be read.
+// CheckHead validates the first bytes of a text file and returns the length of its byte order mark,
+// if any. It returns an error if the file is not readable text.
 func CheckHead(head []byte, display string) (bom int, err error) {
 	switch {
 	case bytes.HasPrefix(head, BOM):
@@ -83,7 +82,7 @@ func CheckHead(head []byte, display string) (bom int, err error) {
 	return bom, checkNUL(head, display)
 }
 
-// CheckText is CheckHead for a file whose encoding is known: text is what head stands for in UTF-8.
+// CheckText is like CheckHead for a file whose encoding is known. text is head converted to UTF-8.
 func CheckText(head, text []byte, display string) error {
 	if err := checkForeign(head, display); err != nil {
 		return err
@@ -94,12 +93,13 @@ func CheckText(head, text []byte, display string) error {
 func checkNUL(text []byte, display string) error {
 	if i := strayNUL(text[:min(len(text), enoughHead)]); i >= 0 {
 		line := int64(bytes.Count(text[:i], []byte{'\n'})) + 1
-		return &connect.Error{File: display, Line: line, Msg: "holds NUL bytes, so it is not text", Hint: "give its true format: (format = '…')"}
+		return &connect.Error{File: display, Line: line, Msg: "contains NUL bytes, so it is not a text file", Hint: "specify its actual format: (format = '…')"}
 	}
 	return nil
 }
 
-// strayNUL finds a byte that text has not; -1: there is none. A few between quotes belong to a value.
+// strayNUL returns the index of a NUL byte that indicates binary data, or -1. A few NUL bytes
+// inside quotes are allowed.
 func strayNUL(head []byte) int {
 	first := bytes.IndexByte(head, 0)
 	if first < 0 || bytes.Count(head, []byte{0}) > 8+len(head)/16 {
@@ -117,15 +117,16 @@ func strayNUL(head []byte) int {
 	return -1
 }
 
-// FindFirstLine is Walker.Begin for formats whose rows are lines: pos is where the
-// first begins, 0 if none does.
+// FindFirstLine implements Walker.Begin for formats with one row per line. pos is the start of the
+// first row, or 0 if no row starts in the chunk.
 func FindFirstLine(c Chunk) (b ChunkSummary, pos int) {
 	b, pos = FindFirstLineOnly(c)
 	b.High = hasNonASCII(c.Data)
 	return b, pos
 }
 
-// FindFirstLineOnly is FindFirstLine without a look at all bytes: it leaves ChunkSummary.High to the caller.
+// FindFirstLineOnly is like FindFirstLine, but does not scan the entire chunk. The caller must set
+// ChunkSummary.High.
 func FindFirstLineOnly(c Chunk) (b ChunkSummary, pos int) {
 	if c.Mid {
 		if pos = bytes.IndexByte(c.Data, '\n') + 1; pos == 0 {
@@ -137,7 +138,7 @@ func FindFirstLineOnly(c Chunk) (b ChunkSummary, pos int) {
 	return b, pos
 }
 
-// hasNonASCII reports whether data has a byte beyond ASCII.
+// hasNonASCII reports whether data contains a non-ASCII byte.
 func hasNonASCII(data []byte) bool {
 	var or uint64
 	for len(data) >= 8 {

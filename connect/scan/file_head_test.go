@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// TestHeadsThatAreNoText has NUL bytes at the very beginning, and few or many in quotes.
+// TestHeadsThatAreNoText checks NUL bytes at the start of a file and inside quotes.
 func TestHeadsThatAreNoText(t *testing.T) {
 	for head, want := range map[string]string{
 		"\x00a,b\n":     "f:1: holds NUL bytes",

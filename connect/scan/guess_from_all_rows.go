@@ -15,12 +15,12 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// borrowedInput is an input that stays open: it is its owner's to close.
+// A borrowedInput is an Input whose Close does nothing, because the caller owns it.
 type borrowedInput struct{ Input }
 
 func (borrowedInput) Close() error { return nil }
 
-// guessAll is guess over all rows of a file that can be read in splits, several at once.
+// guessAll is like guess, but examines all rows of a splittable file in parallel.
 func (f *Format) guessAll(ctx context.Context, in Input) ([]infer.ColumnGuess, error) {
 	own := *f
 	own.How, own.RawBytes = nil, true
@@ -31,7 +31,7 @@ func (f *Format) guessAll(ctx context.Context, in Input) ([]infer.ColumnGuess, e
 		w.columns[i].Index = i
 	}
 	w.src = NewSource(borrowedInput{in}, own)
-	defer w.src.Close() //nolint:errcheck // the input stays the caller's
+	defer w.src.Close() //nolint:errcheck // the caller owns the input
 	var err error
 	if w.splits, err = w.src.Splits(0); err != nil {
 		return nil, err
@@ -53,7 +53,7 @@ func (f *Format) guessAll(ctx context.Context, in Input) ([]infer.ColumnGuess, e
 	return w.guesses, nil
 }
 
-// parallelGuess is the common state of the goroutines that look at the splits of a file.
+// parallelGuess holds the state shared by the goroutines of guessAll.
 type parallelGuess struct {
 	of      *Format
 	src     *Source
@@ -65,12 +65,13 @@ type parallelGuess struct {
 	guesses []infer.ColumnGuess
 }
 
-// open opens the next split; nil: there is none. They are opened in order, for later ones wait for what earlier ones count.
+// open opens the next split, or returns nil if none remain. Splits must be opened in order, because
+// later splits wait for the counts of earlier ones.
 func (w *parallelGuess) open(ctx context.Context) (connect.Reader, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.next == len(w.splits) {
-		return nil, nil //nolint:nilnil // as it says
+		return nil, nil //nolint:nilnil // nil means no more splits
 	}
 	w.next++
 	return w.src.Open(ctx, w.splits[w.next-1], connect.Scan{Columns: w.columns, BatchRows: 2048, Alloc: memory.DefaultAllocator})
@@ -105,7 +106,7 @@ func (w *parallelGuess) read(r connect.Reader, guesses []infer.ColumnGuess) erro
 			return nil
 		}
 		if err == nil {
-			err = w.of.note(guesses, b, b.Rows, true)
+			err = w.of.addSample(guesses, b, b.Rows, true)
 			b.Release()
 		}
 		if err != nil {
@@ -114,10 +115,11 @@ func (w *parallelGuess) read(r connect.Reader, guesses []infer.ColumnGuess) erro
 	}
 }
 
-// note adds the first n rows of a batch. When all rows are read, it is an error if text is not UTF-8 that could be read otherwise.
-func (f *Format) note(guesses []infer.ColumnGuess, b *connect.Batch, n int, allRows bool) error {
+// addSample adds the first n rows of a batch to guesses. If allRows is set, it returns an error for
+// invalid UTF-8 in a column that could be read another way.
+func (f *Format) addSample(guesses []infer.ColumnGuess, b *connect.Batch, n int, allRows bool) error {
 	for i := range guesses {
-		if row := note(&guesses[i], b.Columns[i].(*array.BinaryView), n, f.Null, allRows && f.How != nil && f.How[i].Odd); row >= 0 {
+		if row := addColumnSample(&guesses[i], b.Columns[i].(*array.BinaryView), n, f.Null, allRows && f.How != nil && f.How[i].Odd); row >= 0 {
 			_, line := b.Origin.Locate(row)
 			return &connect.Error{Line: line, Column: f.Schema[i].Name, Msg: "text is not valid UTF-8", Err: connect.ErrOdd}
 		}

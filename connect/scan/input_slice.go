@@ -6,12 +6,11 @@ import (
 	"sync"
 )
 
-// Slice is implemented by an Input of which only the end is to be read: the rows that
-// begin at From or behind it. The first begins right there. The part before can
-// be read, too: the header of a csv is.
+// A Slice is an Input in which only the rows starting at or after From are to be read. From is a
+// row boundary. Earlier bytes remain readable, for example to get a CSV header.
 type Slice interface{ From() int64 }
 
-// LimitInput returns the input up to a place.
+// LimitInput returns a view of in that ends at offset end.
 func LimitInput(in Input, end int64) Input { return &limitedInput{in, end} }
 
 type limitedInput struct {
@@ -35,27 +34,27 @@ func (l *limitedInput) ReadAt(p []byte, off int64) (int, error) {
 	return n, err
 }
 
-// NumberedSlice is implemented by a Slice that may know how many lines end before
-// it. Where it does not (0) they are counted, if a query or an error asks.
+// A NumberedSlice is a Slice that may know the number of lines before it. If LinesBefore returns 0,
+// the lines are counted when a query or an error message needs them.
 type NumberedSlice interface{ LinesBefore() int64 }
 
-// GrowingInput is implemented by an Input whose last row may be half-written. The row is
-// left out then, and Rest is called with its beginning: the next slice begins at
-// the least of these. Safe for concurrent use.
+// A GrowingInput is an Input whose last row may be partially written. The reader skips such a row
+// and calls Rest with its offset. The next slice starts at the smallest offset reported. Rest must
+// be safe for concurrent use.
 type GrowingInput interface{ Rest(off int64) }
 
-// sourceStart is where a source's rows begin in the file.
+// sourceStart describes where a source's rows start in the file.
 type sourceStart struct {
 	from int64
 
-	mu    sync.Mutex // held while lines are counted: readers that want them, too, wait
+	mu    sync.Mutex // held while counting lines, so that other readers wait for the result
 	known bool
-	lines int64 // that end before from
+	lines int64 // number of lines before from
 }
 
-// setStart takes the start from the input, if that has one.
+// setStart initializes the start offset from the input, if it is a Slice.
 func (s *Source) setStart() {
-	if in, ok := s.in.(Slice); ok && !s.Probe { // a sample is of the head of the file
+	if in, ok := s.in.(Slice); ok && !s.Probe { // a sample always comes from the start of the file
 		s.start.from = in.From()
 	}
 	if in, ok := s.in.(GrowingInput); ok && !s.Probe {
@@ -66,7 +65,7 @@ func (s *Source) setStart() {
 	}
 }
 
-// linesBefore is how many lines end before off, which is no place before the slice.
+// linesBefore returns the number of lines that end before off, which must not precede the slice.
 func (s *Source) linesBefore(ctx context.Context, off int64) (int64, error) {
 	above, err := s.linesAbove(ctx)
 	if err != nil {
@@ -76,7 +75,7 @@ func (s *Source) linesBefore(ctx context.Context, off int64) (int64, error) {
 	return above + n, err
 }
 
-// linesAbove is how many lines end before the slice.
+// linesAbove returns the number of lines that end before the slice.
 func (s *Source) linesAbove(ctx context.Context) (int64, error) {
 	count := func() (int64, error) { return Count(ctx, s.in, '\n', 0, s.start.from) }
 	if in, ok := s.in.(*rewrittenInput); ok {

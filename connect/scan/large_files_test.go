@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// TestMayContain finds a text wherever it stands in a large file, and no part of it.
+// TestMayContain checks that a string is found at any offset in a large file, and that partial
+// matches are ignored.
 func TestMayContain(t *testing.T) {
 	const size, sought = 5<<19 + 7, "needle"
 	text := bytes.Repeat([]byte("need\n"), size/5+1)[:size]
@@ -32,7 +33,8 @@ func TestMayContain(t *testing.T) {
 	}
 }
 
-// TestRowEndsOfLargeFiles finds the last whole row of files whose rows are longer than what is read at once, with line ends in quotes and without.
+// TestRowEndsOfLargeFiles finds the last complete row in files whose rows exceed the read size,
+// with and without quoted newlines.
 func TestRowEndsOfLargeFiles(t *testing.T) {
 	r := rand.New(rand.NewPCG(8, 1))
 	for _, quote := range []int{-1, '"'} {
@@ -65,7 +67,8 @@ func TestRowEndsOfLargeFiles(t *testing.T) {
 	}
 }
 
-// TestLinesOfLargeFiles tells the line of any byte of a file that is longer than what is read at once, in any order, and whatever readers have counted.
+// TestLinesOfLargeFiles checks line numbers at arbitrary offsets in a file larger than the read
+// size, regardless of which ranges readers have published.
 func TestLinesOfLargeFiles(t *testing.T) {
 	text := bytes.Repeat([]byte("nine more\n"), 90_000)
 	in := conntest.File{Data: text}
@@ -84,7 +87,7 @@ func TestLinesOfLargeFiles(t *testing.T) {
 	k.Withdraw(300_000, 600_000)
 }
 
-// TestFirstRowEnd: the first rows come behind the lines to skip and the header, which are no rows of their own.
+// TestFirstRowEnd checks that skipped lines and the header are not treated as rows.
 func TestFirstRowEnd(t *testing.T) {
 	const text = "title\n\"a\nb\"\n1\n2\n"
 	for _, tt := range []struct {

@@ -1,14 +1,14 @@
 package scan
 
-// origin finds the line of a row by counting newlines up to where it begins.
+// An origin finds a row's line number by counting the newlines before it.
 type origin struct {
 	src    *Source
-	base   int64    // of the chunk
-	starts []uint32 // where in it each row begins
-	lines  []int64  // of each row, where the file cannot be read again
+	base   int64    // file offset of the chunk
+	starts []uint32 // start of each row within the chunk
+	lines  []int64  // line number of each row, if the file cannot be reread
 }
 
-// Locate returns the file and line of a row of the batch; line 0 if it cannot be found.
+// Locate returns the file and line of a row in the batch. The line is 0 if it is unknown.
 func (o *origin) Locate(row int) (file string, line int64) {
 	switch {
 	case row < 0 || row >= len(o.starts):

@@ -9,17 +9,18 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// outlierColumns are the columns that are text for a few values only.
+// outlierColumns describes the columns that were inferred as text only because of a few values.
 type outlierColumns struct {
-	value string // one of them
-	one   bool   // there is no other
+	value string // one of the outlier values
+	one   bool   // value is the only outlier
 	at    []int
 	names []string
 	types []types.Type
 }
 
-// exceptionsOf finds those that an option behind the name of the file makes NULL. Several values need types, which dates in another form than
-// ISO 8601 cannot be read by.
+// exceptionsOf finds the columns whose outliers a source option could turn into NULL. If there are
+// several distinct outliers, the columns' types must be declared, so columns of non-ISO 8601 dates
+// are excluded.
 func exceptionsOf(guesses []infer.ColumnGuess, names []string) *outlierColumns {
 	e := &outlierColumns{one: true}
 	for _, all := range []bool{true, false} {
@@ -53,13 +54,14 @@ func (e *outlierColumns) has(i int) bool {
 	return false
 }
 
-// maxWordLength is how long a word for a missing value may be.
+// maxWordLength is the maximum length of a marker for missing values.
 const maxWordLength = 40
 
-// maxNamedColumns is how many columns a notice names.
+// maxNamedColumns is the maximum number of columns listed in a notice.
 const maxNamedColumns = 8
 
-// notices tells of all of them at once, with the options that read the other values as what they are.
+// notices returns a single notice for all the columns, with the options that would give them their
+// proper types.
 func (e *outlierColumns) notices() []string {
 	if len(e.at) == 0 {
 		return nil
@@ -70,7 +72,7 @@ func (e *outlierColumns) notices() []string {
 		if len(named) > maxNamedColumns {
 			named = append(named[:maxNamedColumns:maxNamedColumns], "…")
 		}
-		return []string{fmt.Sprintf("%s makes text of %s; (null = '%s') reads it as NULL", value, strings.Join(named, ", "), strings.ReplaceAll(e.value, "'", "''"))}
+		return []string{fmt.Sprintf("the value %s causes %s to be read as text; use (null = '%s') to read it as NULL", value, strings.Join(named, ", "), strings.ReplaceAll(e.value, "'", "''"))}
 	}
 	columns := make([]string, len(e.at))
 	for i, name := range e.names {
@@ -79,5 +81,5 @@ func (e *outlierColumns) notices() []string {
 	if len(columns) > maxNamedColumns {
 		columns = append(columns[:maxNamedColumns], "…")
 	}
-	return []string{fmt.Sprintf("a few values such as %s make text of columns; (columns = (%s), on_error = 'null') reads those as NULL", value, strings.Join(columns, ", "))}
+	return []string{fmt.Sprintf("a few values such as %s cause columns to be read as text; use (columns = (%s), on_error = 'null') to read those values as NULL", value, strings.Join(columns, ", "))}
 }

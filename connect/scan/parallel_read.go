@@ -2,11 +2,12 @@ package scan
 
 import "os"
 
-// maxReadBytes is the bytes that one system call reads. Go takes the processor from a call that lasts for more than some
-// 20 µs, and all goroutines then change threads: whole megabytes at once made queries a fifth slower.
+// maxReadBytes is the maximum size of one read system call. The Go runtime hands off the P of a
+// thread whose system call lasts more than about 20 µs, which makes goroutines migrate between
+// threads. Megabyte-sized reads slow queries down by about 20%.
 const maxReadBytes = 128 << 10
 
-// ReadAt is f.ReadAt by several calls.
+// ReadAt is like f.ReadAt, but splits a large read into several system calls.
 func ReadAt(f *os.File, p []byte, off int64) (n int, err error) {
 	for n < len(p) && err == nil {
 		var got int

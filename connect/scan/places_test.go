@@ -15,12 +15,13 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// brokenFile can be read no more.
+// brokenFile fails every read.
 type brokenFile struct{ conntest.File }
 
 func (brokenFile) ReadAt([]byte, int64) (int, error) { return 0, syscall.EIO }
 
-// TestPlaces: where the rows of a split lie is known of files, and the line of a byte as long as the file can be read.
+// TestPlaces checks the offset ranges of splits, and that line numbers are available only while the
+// file is readable.
 func TestPlaces(t *testing.T) {
 	file := conntest.File{Data: []byte("one\ntwo\nthree\n")}
 	format := scan.Format{Quote: -1, Schema: types.Schema{{Name: "line", Type: types.STRING}}}
@@ -54,13 +55,14 @@ func TestPlaces(t *testing.T) {
 	}
 }
 
-// TestAnnouncedRanges: a range counts as its reader has told, and is read if that has given it up. Another range with the same end is not taken for it.
+// TestAnnouncedRanges checks that a published count is used, that a withdrawn range is read
+// instead, and that ranges with the same end are not confused.
 func TestAnnouncedRanges(t *testing.T) {
 	in := conntest.File{Data: bytes.Repeat([]byte("nine more\n"), 30)}
 	for _, tt := range []struct {
 		what string
 		do   func(k *scan.Counter)
-		want int64 // before byte 200, where 20 lines have ended. Readers tell other numbers here, to be told apart
+		want int64 // count before byte 200; the true count is 20, so published counts differ
 	}{
 		{"nothing", func(*scan.Counter) {}, 20},
 		{"published", func(k *scan.Counter) { k.Announce(100, 200); k.Publish(100, 200, 7) }, 17},
@@ -101,7 +103,8 @@ func TestAnnouncedRanges(t *testing.T) {
 	}
 }
 
-// TestLinesOfBatch: the rows of a batch have their lines, and a row behind it has none.
+// TestLinesOfBatch checks that each row in a batch has a line number, and that an out-of-range row
+// does not.
 func TestLinesOfBatch(t *testing.T) {
 	src := linesOf(conntest.File{Data: []byte(threeLines)})
 	r, err := src.Open(t.Context(), connect.Split{Length: -1}, connect.Scan{Columns: conntest.Columns(src), BatchRows: 2, Alloc: memory.DefaultAllocator})

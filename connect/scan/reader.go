@@ -21,22 +21,22 @@ type reader struct {
 	src   *Source
 	ctx   context.Context
 	scan  connect.Scan
-	slots []int // for each column asked for, its place in the set; -1 a pseudo-column
+	slots []int // index in set of each requested column; -1 for a pseudo-column
 	chunkReader
 	walker    Walker
 	set       *column.ColumnSet
 	text      column.ChunkText
 	spans     *column.Spans
-	starts    []uint32 // of the rows of the batch
-	lines     []int64  // of the rows of the batch, where they are wanted
+	starts    []uint32 // start of each row in the batch
+	lines     []int64  // line number of each row in the batch, if needed
 	rows      int64
 	fault     error // returned after the rows that precede it
-	blockRows int   // rows that spans has room for
+	blockRows int   // capacity of spans, in rows
 	closed    bool
-	stats     connect.Stats // in the end, once closed
+	stats     connect.Stats // final statistics, set by Close
 }
 
-// maxBlockSpans bounds the fields that a reader of a wide file locates at once.
+// maxBlockSpans limits the number of fields located per block, which matters for wide files.
 const maxBlockSpans = 128 << 10
 
 func newReader(ctx context.Context, s *Source, split connect.Split, end int64, scan connect.Scan) (*reader, error) {
@@ -69,7 +69,8 @@ func newReader(ctx context.Context, s *Source, split connect.Split, end int64, s
 		fields[i], how[i] = c.Field, c.How
 		values += c.Field.Type.ValuesPerRow()
 	}
-	// The size of a chunk does not bound a batch, because a missing value takes no room in a file.
+	// The chunk size does not bound the batch size, because missing values take no space in the
+	// file.
 	r.scan.BatchRows = min(scan.BatchRows, vec.RowsPerBatch(values))
 	r.blockRows = min(column.BlockRows, r.scan.BatchRows, max(1, maxBlockSpans/max(1, len(wanted))))
 	r.spans = column.NewShortSpans(len(wanted), r.blockRows)
@@ -86,15 +87,15 @@ func newReader(ctx context.Context, s *Source, split connect.Split, end int64, s
 	return r, nil
 }
 
-// wantedColumns lists the columns that a scan asks for, each once, in the order of the file, and notes in slots which one each of columns is; -1: a
-// pseudo-column.
+// wantedColumns returns the distinct columns that a scan requests, in file order. It sets slots[i]
+// to the index of columns[i] in the result, or to -1 for a pseudo-column.
 func (s *Source) wantedColumns(columns []connect.Column, slots []int) (list []WantedColumn, err error) {
 	for _, c := range columns {
 		if c.Pseudo != "" {
 			continue
 		}
 		if t, ok := c.TypeIn(s.Format.Schema); !ok || !s.CanReadFields() && !t.Equal(s.Format.Schema[c.Index].Type) {
-			return nil, &connect.Error{File: s.Display, Msg: "has changed since the query was planned", Hint: "run the query again"}
+			return nil, &connect.Error{File: s.Display, Msg: "the file has changed since the query was planned", Hint: "run the query again"}
 		}
 		list = append(list, WantedColumn{From: c})
 	}
@@ -128,7 +129,7 @@ func (s *Source) wantedColumns(columns []connect.Column, slots []int) (list []Wa
 	return list, nil
 }
 
-// find returns the place of a column in a list in the order of the file; -1: it is not there.
+// find returns the index of c in list, which is in file order, or -1 if it is absent.
 func find(list []WantedColumn, c connect.Column) int {
 	at, _ := slices.BinarySearchFunc(list, c.Index, func(w WantedColumn, index int) int { return w.From.Index - index })
 	for ; at < len(list) && list[at].From.Index == c.Index; at++ {
@@ -165,7 +166,8 @@ func (r *reader) Next() (*connect.Batch, error) {
 	}
 }
 
-// ensureChunk makes sure that a chunk with rows to find is at hand, or returns io.EOF.
+// ensureChunk loads a chunk that contains the start of a row, unless one is already loaded. It
+// returns io.EOF at the end of the split.
 func (r *reader) ensureChunk() error {
 	for r.buf == nil {
 		c, err := r.load()
@@ -183,7 +185,7 @@ func (r *reader) ensureChunk() error {
 	return nil
 }
 
-// fill makes a batch of rows of the chunk, and drops the chunk when it has no more.
+// fill builds a batch from the current chunk, and drops the chunk once it is exhausted.
 func (r *reader) fill() (*connect.Batch, error) {
 	if len(r.scan.Columns) == 0 {
 		return r.count()
@@ -212,8 +214,8 @@ func (r *reader) fill() (*connect.Batch, error) {
 	return b, nil
 }
 
-// reserve makes room in the columns for the rest of the chunk, at the first
-// block of a batch, going by how long its rows are.
+// reserve preallocates the columns for the rest of the chunk, estimating the row count from the
+// first block of the batch.
 func (r *reader) reserve() {
 	if r.set.Rows() > 0 {
 		return
@@ -227,12 +229,12 @@ func (r *reader) reserve() {
 	}
 }
 
-// count passes over all rows of the chunk.
+// count counts the rows in the chunk without converting them.
 func (r *reader) count() (*connect.Batch, error) {
 	n, err := r.walker.Count(r.spans, r.splitEnd())
 	r.fault = r.locateFault(err)
 	r.rows += int64(n)
-	err = nil // a fault is given out, with its place, behind the rows before it
+	err = nil // a parse error is saved and returned after the preceding rows
 	if r.fault == nil {
 		err = r.drop(r.walker.At())
 	}
@@ -242,7 +244,7 @@ func (r *reader) count() (*connect.Batch, error) {
 	return &connect.Batch{Rows: n}, err
 }
 
-// locateFault adds file and line to a walker's error.
+// locateFault adds the file and line to a walker's error.
 func (r *reader) locateFault(err error) error {
 	f, ok := errors.AsType[*Fault](err)
 	if !ok {
@@ -253,7 +255,7 @@ func (r *reader) locateFault(err error) error {
 	return &e
 }
 
-// batch hands out the columns made so far.
+// batch returns the columns built so far as a batch.
 func (r *reader) batch() *connect.Batch {
 	n := r.set.Rows()
 	stored := r.set.Finish(&r.text)
@@ -297,7 +299,7 @@ func (r *reader) pseudoColumn(p connect.Pseudo, ordinal, n int) arrow.Array {
 	return column.ConstantColumn(r.scan.Alloc, ordinal, n, r.src.Display)
 }
 
-// lineOf returns the line of a place in the chunk, for an error.
+// lineOf returns the line number of an index in the chunk, for error messages.
 func (r *reader) lineOf(at int) int64 {
 	off := r.base + int64(at)
 	if r.wantLines && off >= r.linesAt {
@@ -324,7 +326,7 @@ func (r *reader) Stats() connect.Stats {
 	}
 }
 
-// Close frees the reader.
+// Close releases the reader's resources.
 func (r *reader) Close() error {
 	if r.closed {
 		return nil

@@ -5,12 +5,14 @@ import (
 	"io"
 )
 
-// Rewrite returns an input that holds what read makes of the text of in, from a place on. It owns in.
+// Rewrite returns an input that yields the contents of in, starting at offset from and transformed
+// by read. The result takes ownership of in.
 func Rewrite(in Input, from int64, read func(io.Reader) io.Reader) Input {
 	return &rewrittenInput{BufferedStream: NewBufferedStream(read(&inputReader{in: in, off: from})), under: in, from: from}
 }
 
-// inputReader reads an input from a place on, to its Size: a Slice may end before its file.
+// An inputReader reads an input sequentially from an offset up to its Size, which for a Slice may
+// be less than the file's size.
 type inputReader struct {
 	in  Input
 	off int64
@@ -32,14 +34,15 @@ func (f *inputReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// rewrittenInput is the stream that a reader makes of an input.
+// A rewrittenInput is the stream returned by Rewrite.
 type rewrittenInput struct {
 	*BufferedStream
 	under Input
-	from  int64 // where the text begins in it
+	from  int64 // offset in under at which the text starts
 }
 
-// linesAbove is how many lines end before the text. Only of a Slice are there any: what else is rewritten begins with its file.
+// linesAbove returns the number of lines before the rewritten text. The result is nonzero only for
+// a Slice, since other inputs are rewritten from the start of the file.
 func (r *rewrittenInput) linesAbove(ctx context.Context) (int64, error) {
 	if _, ok := r.under.(Slice); !ok {
 		return 0, nil
@@ -50,7 +53,7 @@ func (r *rewrittenInput) linesAbove(ctx context.Context) (int64, error) {
 	return Count(ctx, r.under, '\n', 0, r.from)
 }
 
-// Interrupt ends a read that waits for a pipe.
+// Interrupt cancels a read that is blocked on a pipe.
 func (r *rewrittenInput) Interrupt() {
 	if f, ok := r.under.(interface{ Interrupt() }); ok {
 		f.Interrupt()

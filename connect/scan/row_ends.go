@@ -9,9 +9,12 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// WholeRowsEnd finds the last whole row of a file that grows piece by piece, where quotes and line ends alone do not tell it. Rows are looked for from
-// begin on. next receives bytes that no call has consumed; it returns how many it consumes, and where the last whole row in them ends, 0 if none does.
-// Once the rows have more than maxBytes it is not asked for further ones (0: any number). The result is from if no row is whole.
+// WholeRowsEnd returns the end of the last complete row in a growing file, for formats in which
+// quotes and newlines alone do not determine it. It returns from if no row is complete.
+//
+// The search starts at offset begin. next is called with the unconsumed bytes, and returns the
+// number of bytes it consumed and the end of the last complete row in them, or 0. The search stops
+// once the rows reach maxBytes, unless maxBytes is 0.
 func WholeRowsEnd(ctx context.Context, in Input, display string, begin, from, maxBytes int64, next func(data []byte) (pos, end int)) (to int64, err error) {
 	to = from
 	for at, size, want := begin, in.Size(), int64(ChunkBytes); at < size; {
@@ -30,7 +33,7 @@ func WholeRowsEnd(ctx context.Context, in Input, display string, begin, from, ma
 		case at+int64(len(data)) == size || maxBytes > 0 && to-from >= maxBytes:
 			return to, nil
 		case pos == 0 && want >= MaxRow:
-			return size, nil // the reader of the rows reports it
+			return size, nil // the row reader will report the oversized row
 		case pos == 0:
 			want *= 4
 		default:
@@ -41,19 +44,20 @@ func WholeRowsEnd(ctx context.Context, in Input, display string, begin, from, ma
 	return to, nil
 }
 
-// RowEndFinder finds where rows end in a file that grows.
+// A RowEndFinder finds row boundaries in a growing file.
 type RowEndFinder struct {
-	Display string // the file, for errors
-	Quote   int    // as a Format has it
-	Skip    int    // lines above the first row
-	Header  bool   // the first row holds the names of the columns
-	// Inspect returns the fault in the first bytes of a row that has not
-	// ended, such as a quote by which it never would; nil: there is none.
+	Display string // file name for error messages
+	Quote   int    // same as Format.Quote
+	Skip    int    // number of lines to skip before the first row
+	Header  bool   // the first row holds the column names
+	// Inspect checks the first bytes of an unterminated row for an error that would prevent it from
+	// ever ending, such as a stray quote.
 	Inspect func(head []byte) error
 }
 
-// LastRowEnd returns where the last whole row ends of those that begin at from and behind it, which is where the next will begin; it is from if no row is whole
-// yet. Together the rows have at most maxBytes (0: any number), unless the first has more. The header is no row, and belongs to the first one.
+// LastRowEnd returns the end of the last complete row that starts at or after from. It returns from
+// if no row is complete yet. The rows total at most maxBytes, unless the first row alone is larger
+// or maxBytes is 0. A header is not a row, and is included with the first row.
 func (c *RowEndFinder) LastRowEnd(ctx context.Context, in Input, from, maxBytes int64) (to int64, err error) {
 	size := in.Size()
 	begin := from
@@ -73,10 +77,10 @@ func (c *RowEndFinder) LastRowEnd(ctx context.Context, in Input, from, maxBytes 
 	return max(from, end), err
 }
 
-// begin returns where the first row of the file does; -1 if the header has not ended.
+// begin returns the offset of the file's first row, or -1 if the header is incomplete.
 func (c *RowEndFinder) begin(ctx context.Context, in Input) (int64, error) {
 	if !c.Header && c.Skip == 0 {
-		return BOMEnd(in, c.Display) // the reader of the first row reports its faults
+		return BOMEnd(in, c.Display) // any errors are reported by the reader of the first row
 	}
 	start, err := TextStart(in, c.Display)
 	if err != nil {
@@ -99,9 +103,8 @@ func (c *RowEndFinder) begin(ctx context.Context, in Input) (int64, error) {
 	return end, err
 }
 
-// lastRowEnd returns where the last row ends that does so between two places, the
-// first of which is where a row begins; 0 if none does. inside tells that the
-// second lies within quotes.
+// lastRowEnd returns the last row boundary between from and to, or 0 if none exists. from must be
+// the start of a row. inside reports whether to is inside quotes.
 func (c *RowEndFinder) lastRowEnd(ctx context.Context, in Input, from, to int64) (end int64, inside bool, err error) {
 	if c.Quote < 0 {
 		end, err = c.lastLine(ctx, in, from, to)
@@ -118,8 +121,8 @@ func (c *RowEndFinder) lastRowEnd(ctx context.Context, in Input, from, to int64)
 	return end, inside, c.wrapReadError(ctx, err)
 }
 
-// lastLine is last where every newline ends a row. It looks from the end on, so
-// that it takes no longer for a file that has grown a lot.
+// lastLine implements lastRowEnd for formats without quoting. It searches backward, so its cost
+// does not depend on how much the file has grown.
 func (c *RowEndFinder) lastLine(ctx context.Context, in Input, from, to int64) (end int64, err error) {
 	for n := int64(lookahead); end == 0 && from < to && err == nil; n = min(2*n, pieceBytes) {
 		at := max(from, to-n)
@@ -134,8 +137,8 @@ func (c *RowEndFinder) lastLine(ctx context.Context, in Input, from, to int64) (
 	return end, c.wrapReadError(ctx, err)
 }
 
-// nextRowEnd returns where the row that begins at row ends, whose bytes before at
-// hold no end; 0 if it has none yet.
+// nextRowEnd returns the end of the row that starts at offset row, or 0 if the row is incomplete.
+// The row is known not to end before at.
 func (c *RowEndFinder) nextRowEnd(ctx context.Context, in Input, row, at int64, inside bool) (end int64, err error) {
 	size := in.Size()
 	err = eachPiece(ctx, in, at, min(size, row+MaxRow), func(part []byte) bool {
@@ -160,7 +163,7 @@ func (c *RowEndFinder) nextRowEnd(ctx context.Context, in Input, row, at int64, 
 		return 0, c.wrapReadError(ctx, err)
 	}
 	if bytes.IndexByte(head, '\n') < 0 {
-		return 0, nil // it is not clear yet that something is wrong
+		return 0, nil // too early to diagnose an error
 	}
 	return 0, c.locate(ctx, in, row, c.Inspect(head))
 }
@@ -171,12 +174,12 @@ func (c *RowEndFinder) locate(ctx context.Context, in Input, row int64, err erro
 	if !ok {
 		return err
 	}
-	told := *e
-	told.File = c.Display
+	located := *e
+	located.File = c.Display
 	if lines, err := Count(ctx, in, '\n', 0, row); err == nil {
-		told.Line = lines + max(1, e.Line)
+		located.Line = lines + max(1, e.Line)
 	}
-	return &told
+	return &located
 }
 
 func (c *RowEndFinder) wrapReadError(ctx context.Context, err error) error {
@@ -186,16 +189,17 @@ func (c *RowEndFinder) wrapReadError(ctx context.Context, err error) error {
 	return ReadError(err, c.Display)
 }
 
-// tooLong refuses a row whose end is too far away.
+// tooLong returns the error for a row that exceeds MaxRow.
 func tooLong(quote int) *connect.Error {
-	e := &connect.Error{Msg: fmt.Sprintf("row is longer than %d MB", MaxRow>>20), Hint: "give its true format: (format = '…')"}
+	e := &connect.Error{Msg: fmt.Sprintf("row is longer than %d MB", MaxRow>>20), Hint: "specify its actual format: (format = '…')"}
 	if quote >= 0 {
-		e.Hint = "a quote may be left open; quote = '' turns quoting off"
+		e.Hint = "check for an unclosed quote, or use quote = '' to disable quoting"
 	}
 	return e
 }
 
-// lastRowEnd returns the length of data up to and with its last newline outside quotes, 0 if there is none. inside tells that data ends within quotes.
+// lastRowEnd returns the length of data up to and including its last unquoted newline, or 0 if it
+// has none. inside specifies whether data ends inside quotes.
 func lastRowEnd(data []byte, quote byte, inside bool) int {
 	for {
 		at := bytes.LastIndexByte(data, '\n')
@@ -209,13 +213,14 @@ func lastRowEnd(data []byte, quote byte, inside bool) int {
 	}
 }
 
-// firstRowEnd returns the length of data up to and with its first newline outside quotes, 0 if there is none. inside tells whether data begins, then
-// whether it ends, within quotes.
+// firstRowEnd returns the length of data up to and including its first unquoted newline, or 0 if it
+// has none. inside specifies whether data starts inside quotes, and the second result reports
+// whether the scan ended inside quotes.
 func firstRowEnd(data []byte, quote int, inside bool) (n int, _ bool) {
 	if quote < 0 {
 		return bytes.IndexByte(data, '\n') + 1, false
 	}
-	line := 0 // how long data is up to and with a newline
+	line := 0 // index just past the next newline
 	for at := 0; ; inside = !inside {
 		if !inside && line <= at {
 			if line = at + bytes.IndexByte(data[at:], '\n') + 1; line == at {

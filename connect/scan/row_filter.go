@@ -7,13 +7,15 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// RowFilter is a Walker that can pass over rows quickly: those of a Format that Sifts have it.
+// A RowFilter is a Walker that can skip rows quickly. A Format that sets Sifts must provide one.
 type RowFilter interface {
-	// FilterRows has it find rows only that have one of some texts. It comes before the first chunk.
+	// FilterRows restricts the walker to rows that contain at least one of texts. It is called
+	// before the first chunk.
 	FilterRows(texts [][]byte)
 }
 
-// requiredTexts returns texts of which the bytes of each row must have one that fulfils the conditions; none if they ask for none.
+// requiredTexts returns substrings such that every row satisfying the scan's conditions contains at
+// least one of them. It returns nil if the conditions imply no such substrings.
 func requiredTexts(scan connect.Scan) [][]byte {
 	longest := ""
 	for _, c := range scan.Where {
@@ -41,10 +43,11 @@ func requiredTexts(scan connect.Scan) [][]byte {
 	return nil
 }
 
-// maxRequiredTexts is how many texts are looked for at once: each costs a pass over the file.
+// maxRequiredTexts limits the number of substrings searched for, since each costs a pass over the
+// file.
 const maxRequiredTexts = 8
 
-// longestPlainPart is the longest part of a text that is written as it is, whatever is around it.
+// longestPlainPart returns the longest substring of text that never needs escaping.
 func longestPlainPart(text string) (longest string) {
 	for piece := range strings.FieldsFuncSeq(text, func(r rune) bool {
 		return r == '"' || r == '\\' || r == unicode.ReplacementChar || unicode.IsControl(r)

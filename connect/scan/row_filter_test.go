@@ -7,7 +7,8 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// TestRequiredTexts: a character that may stand for other bytes of the file is not looked for.
+// TestRequiredTexts checks that characters that may be encoded differently in the file are excluded
+// from the search.
 func TestRequiredTexts(t *testing.T) {
 	for value, want := range map[string]string{"a\uFFFDbc": "[bc]", `ab"c`: "[ab]", "\uFFFD": "[]"} {
 		texts := requiredTexts(connect.Scan{Where: []connect.Condition{{Op: connect.Equal, Value: value}}})
@@ -17,7 +18,8 @@ func TestRequiredTexts(t *testing.T) {
 	}
 }
 
-// TestRequiredTextsOfList: a row must have one of the values of a list. A value without a part to look for lets any row pass.
+// TestRequiredTextsOfList checks the substrings for a list of values. A value with no searchable
+// part disables filtering.
 func TestRequiredTextsOfList(t *testing.T) {
 	for want, values := range map[string][]string{"[ab cd]": {"ab", `cd"e`}, "[]": {"ab", `"`}} {
 		texts := requiredTexts(connect.Scan{OneOf: []connect.OneOf{{Values: values}}})

@@ -19,13 +19,15 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// maxSampleBytes bounds how far a stream is read for its types: the bytes stay in memory, for a stream is read once.
+// maxSampleBytes limits how much of a stream is read to infer its types. The bytes stay in memory,
+// because a stream can be read only once.
 const maxSampleBytes = 64 << 20
 
-// MaxCachedColumns is the widest sample that is cached. The cache bounds entries, not bytes.
+// MaxCachedColumns is the maximum number of columns in a cached sample. It is needed because the
+// cache limits entries, not bytes.
 const MaxCachedColumns = 1000
 
-// Sample reads the first rows of a file, for a look at them.
+// Sample returns a reader for the first rows of the file.
 func (s *Source) Sample(ctx context.Context, columns []connect.Column) (connect.Reader, error) {
 	end := s.in.Size()
 	switch {
@@ -38,7 +40,7 @@ func (s *Source) Sample(ctx context.Context, columns []connect.Column) (connect.
 	return newReader(ctx, s, connect.Split{}, max(end, s.DataStart), connect.Scan{Columns: columns, BatchRows: 2048, Alloc: memory.DefaultAllocator})
 }
 
-// BytesLoaded returns up to where the reader of a sample has read the file.
+// BytesLoaded returns the offset up to which a sample reader has read the file.
 func BytesLoaded(sample connect.Reader) int64 {
 	r, ok := sample.(*reader)
 	if !ok {
@@ -47,8 +49,8 @@ func BytesLoaded(sample connect.Reader) int64 {
 	return max(r.pos, r.base+int64(len(r.data)))
 }
 
-// Infer sets the types of some columns of f.Schema, and further details of them, from the first rows of the file. Faults of those rows are errors as
-// they would be later.
+// Infer infers the types and details of the given columns of f.Schema from the first rows of the
+// file. Malformed rows cause the same errors as in a full scan.
 func (f *Format) Infer(ctx context.Context, in Input, columns []int, o connect.Options) error {
 	if found, ok := o.Samples.Find(in, f.Display, o); ok {
 		f.ApplyGuesses(columns, slices.Clone(found.([]infer.ColumnGuess)))
@@ -64,7 +66,7 @@ func (f *Format) Infer(ctx context.Context, in Input, columns []int, o connect.O
 	return err
 }
 
-// InferWhole is Infer for all columns, from all rows.
+// InferWhole is like Infer, but examines all columns and all rows.
 func (f *Format) InferWhole(ctx context.Context, in Input) error {
 	all := make([]int, len(f.Schema))
 	for i := range all {
@@ -84,14 +86,14 @@ func (f *Format) InferWhole(ctx context.Context, in Input) error {
 	return err
 }
 
-// ApplyGuesses sets the types of the columns, and adds the notices and advice about them.
+// ApplyGuesses sets the types of the given columns and records related notices and parsing advice.
 func (f *Format) ApplyGuesses(columns []int, guesses []infer.ColumnGuess) {
 	names := make([]string, len(columns))
 	for at, i := range columns {
 		names[at] = column.QuoteName(f.Schema[i].Name)
 	}
 	f.Unseen = make([]bool, len(f.Schema))
-	cures := infer.ParsingAdviceFor(guesses)
+	advice := infer.ParsingAdviceFor(guesses)
 	odd := exceptionsOf(guesses, names)
 	for at, g := range guesses {
 		i := columns[at]
@@ -104,15 +106,16 @@ func (f *Format) ApplyGuesses(columns []int, guesses []infer.ColumnGuess) {
 		if dates := g.Spelling(); dates.IsSingle() {
 			f.How[i].Dates = dates
 		}
-		if cures[at] != nil && !odd.has(at) {
+		if advice[at] != nil && !odd.has(at) {
 			f.Schema[i].Type = types.STRING
-			f.adviceFor(f.Schema[i].Name, names[at], cures[at])
+			f.adviceFor(f.Schema[i].Name, names[at], advice[at])
 		}
 	}
 	f.Notices = append(f.Notices, odd.notices()...)
 }
 
-// adviceFor tells how to read a column of text that holds numbers or dates.
+// adviceFor records how to parse a text column that contains numbers or dates, and adds a notice
+// about it.
 func (f *Format) adviceFor(column, name string, c *infer.ParsingAdvice) {
 	if f.Cures == nil {
 		f.Cures = map[string]*infer.ParsingAdvice{}
@@ -120,25 +123,26 @@ func (f *Format) adviceFor(column, name string, c *infer.ParsingAdvice) {
 	if f.Cures[column] = c; c.Plain {
 		return
 	}
-	text := fmt.Sprintf("column %q holds %s", column, c.Holds)
+	text := fmt.Sprintf("column %q contains %s", column, c.Holds)
 	if c.Example != "" {
 		text += " such as " + excerpt(c.Example)
 	}
-	if text += ", so it is text"; c.Reads != "" {
-		text += ": " + c.Expression(name) + " reads it"
+	if text += ", so it is read as text"; c.Reads != "" {
+		text += ": " + c.Expression(name) + " converts it"
 	}
 	if c.If != "" {
 		text += " if " + c.If
 	}
 	if c.Null != "" {
-		text += ", and makes NULL of " + excerpt(c.Null)
+		text += ", and returns NULL for " + excerpt(c.Null)
 	}
 	f.Notices = append(f.Notices, text)
 }
 
 func excerpt(value string) string { return column.Excerpt([]byte(value)) }
 
-// guess returns what the first rows tell of some columns, and up to where the file was read for that.
+// guess infers the types of the given columns from the first rows. It also returns the offset up to
+// which it read the file.
 func (f *Format) guess(ctx context.Context, in Input, asked []int, allRows bool) (guesses []infer.ColumnGuess, bytes int64, err error) {
 	probe := *f
 	probe.Probe, probe.Once, probe.How = true, allRows, nil
@@ -151,12 +155,12 @@ func (f *Format) guess(ctx context.Context, in Input, asked []int, allRows bool)
 		columns[i].Index = c
 	}
 	src := NewSource(in, probe)
-	defer src.Close() //nolint:errcheck // the input stays the caller's
+	defer src.Close() //nolint:errcheck // the caller owns the input
 	r, err := src.Sample(ctx, columns)
 	if err != nil {
 		return nil, 0, err
 	}
-	defer r.Close() //nolint:errcheck // a sample is only read
+	defer r.Close() //nolint:errcheck // read-only
 	guesses = make([]infer.ColumnGuess, len(asked))
 	most := infer.SampleRows
 	if allRows {
@@ -171,7 +175,7 @@ func (f *Format) guess(ctx context.Context, in Input, asked []int, allRows bool)
 			return nil, 0, err
 		}
 		n := min(b.Rows, most-rows)
-		if err := f.note(guesses, b, n, allRows); err != nil {
+		if err := f.addSample(guesses, b, n, allRows); err != nil {
 			b.Release()
 			return nil, 0, err
 		}
@@ -181,9 +185,10 @@ func (f *Format) guess(ctx context.Context, in Input, asked []int, allRows bool)
 	return guesses, BytesLoaded(r), nil
 }
 
-// note adds the first n values of a column. One that is empty or means NULL is NULL for every type but STRING, also in quotes, and says nothing of it.
-// With check it returns the first row whose text is not UTF-8; -1: there is none.
-func note(g *infer.ColumnGuess, col *array.BinaryView, n int, null []byte, check bool) int {
+// addColumnSample adds the first n values of a column to g. Empty values and NULL markers, even if
+// quoted, are NULL for every type except STRING and do not affect the type. If check is set, it
+// returns the first row with invalid UTF-8. Otherwise it returns -1.
+func addColumnSample(g *infer.ColumnGuess, col *array.BinaryView, n int, null []byte, check bool) int {
 	for row := range n {
 		if !col.IsValid(row) {
 			continue
@@ -193,7 +198,7 @@ func note(g *infer.ColumnGuess, col *array.BinaryView, n int, null []byte, check
 		case len(v) == 0:
 			g.AddBlank()
 		case null != nil && (bytes.Equal(v, null) || bytes.Equal(trimmed, null)):
-		case len(trimmed) == 0: // whitespace alone is text
+		case len(trimmed) == 0: // a whitespace-only value is text
 			g.Add(v)
 		default:
 			g.Add(trimmed)

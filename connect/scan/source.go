@@ -17,21 +17,21 @@ import (
 	"github.com/rainsql/rainsql/internal/headroom"
 )
 
-// Sizes that the readers of all text formats use.
+// Sizes and limits shared by the readers of all text formats.
 const (
-	ChunkBytes = 512 << 10        // of a split, and of one read
-	MaxRow     = 64 << 20         // the longest row, in bytes
-	MaxColumns = 100_000          // of a file; each takes kilobytes to read, however few bytes declare it
-	BatchRows  = vec.MaxBatchRows // the default size of a batch
+	ChunkBytes = 512 << 10        // default size of a split and of one read
+	MaxRow     = 64 << 20         // maximum row size in bytes
+	MaxColumns = 100_000          // maximum columns per file; each costs kilobytes of memory
+	BatchRows  = vec.MaxBatchRows // default number of rows per batch
 
-	lookahead = 4096 // read past a split at first, to finish its last row
+	lookahead = 4096 // bytes initially read past a split to finish its last row
 )
 
 // TooManyColumns returns the error for a file with more than MaxColumns columns.
 func TooManyColumns() *connect.Error {
 	return &connect.Error{
-		Msg:  fmt.Sprintf("has more than %d columns, which is the limit", MaxColumns),
-		Hint: "store the values in rows, or read its lines with (format = 'text')",
+		Msg:  fmt.Sprintf("exceeds the limit of %d columns", MaxColumns),
+		Hint: "store the values in rows instead, or read the file as lines with (format = 'text')",
 		Err:  errors.ErrUnsupported,
 	}
 }
@@ -39,61 +39,65 @@ func TooManyColumns() *connect.Error {
 // Input is a file to read, or a Slice of one. ReadAt and Size may be called concurrently.
 type Input interface {
 	io.ReaderAt
-	// Size is the length in bytes, from the beginning of the file; -1 where the file can only be read once, from its beginning.
+	// Size returns the length in bytes from the start of the file, or -1 if the file can only be
+	// read once, sequentially.
 	Size() int64
-	// Forget promises that nothing before off is read again.
+	// Forget declares that nothing before off will be read again.
 	Forget(off int64)
 	Close() error
 }
 
-// Format describes a file and its format for a source.
+// A Format describes a file and how to parse it.
 type Format struct {
-	Display   string                              // the file, as the query names it
-	Schema    types.Schema                        // its columns
-	How       []column.ColumnDetails              // of the columns, more than their types; nil: there is nothing to say
-	Unseen    []bool                              // columns of which the sample had no value, so that their type says nothing; nil: there are none
-	Notices   []string                            // notices to the user about the way in which the file is read
-	Cures     map[string]*infer.ParsingAdvice     // by column of text that holds numbers or dates: how to read them
-	Null      []byte                              // text that means NULL for every type but STRING; nil: there is none
-	Written   func() (*connect.TextLayout, error) // how its text is written, or why none can be added to it; nil: the format has one way
-	Style     *connect.CSVStyle                   // nil: not a CSV file, or its layout was not detected
-	DataStart int64                               // where the first row begins, after a header
-	Quote     int                                 // the byte that opens and closes quotes, in which newlines do not end rows; or -1
-	Whole     bool                                // where a row begins follows from all before it, so the file is a single split
-	Values    bool                                // as connect.Reading has it
+	Display   string                              // file name as written in the query
+	Schema    types.Schema                        // the file's columns
+	How       []column.ColumnDetails              // parsing details for each column; may be nil
+	Unseen    []bool                              // whether each column had no values in the sample; may be nil
+	Notices   []string                            // notices about how the file is read
+	Cures     map[string]*infer.ParsingAdvice     // parsing advice for text columns that contain numbers or dates
+	Null      []byte                              // NULL marker for every type except STRING; may be nil
+	Written   func() (*connect.TextLayout, error) // returns the layout for appended data; nil if the format has only one
+	Style     *connect.CSVStyle                   // nil unless the file is CSV with a detected layout
+	DataStart int64                               // offset of the first row, after any header
+	Quote     int                                 // quote byte, or -1; quoted newlines do not end rows
+	Whole     bool                                // row boundaries depend on all earlier data, so the file is one split
+	Values    bool                                // same as connect.Reading.Values
 	Policy    connect.OnError
-	Zone      string // the time zone of TIMESTAMPs that name none; "": UTC
-	// Walker returns a walker that locates these columns of the schema, in ascending order. With all it is a fault if a
-	// row has another column than those of the schema.
+	Zone      string // time zone for TIMESTAMP values without one; "" means UTC
+	// Walker returns a walker that locates the given schema columns, which are in ascending order.
+	// If all is set, a row with a column that is not in the schema is an error.
 	Walker func(cols []int, all bool) Walker
-	// Unescape appends the text that a column.Escaped field stands for.
+	// Unescape appends the decoded text of a column.Escaped field to dst.
 	Unescape func(dst, src []byte) []byte
-	// Nested returns a walker that makes parts of nested columns, too: it has to be a NestedWalker. nil: the format has no such columns, and
-	// Walker is called.
+	// Nested returns a walker that can also extract fields of nested columns. The result must
+	// implement NestedWalker. If Nested is nil, the format has no nested columns and Walker is
+	// used.
 	Nested func(wanted []WantedColumn, all bool) Walker
-	// RawBytes leaves BYTES as they stand; otherwise \xNN in them is a byte.
+	// RawBytes disables the decoding of \xNN escapes in BYTES values.
 	RawBytes bool
-	// CheckedJSON says that the fields of a JSON column are JSON; otherwise they are texts that may be.
+	// CheckedJSON indicates that the fields of a JSON column are already known to be valid JSON.
 	CheckedJSON bool
-	// Sifts has rows passed over whose bytes lack a text that a value of theirs must have: each character of a value is written as it is, but for
-	// quotes, backslashes and controls. What is wrong with such a row is not found out.
+	// Sifts enables skipping rows whose raw bytes lack a substring that the scan requires. The
+	// format must write every character literally, except for quotes, backslashes and control
+	// characters. Errors in skipped rows are not detected.
 	Sifts bool
-	// Common returns the type that holds all values of a column of two files; nil: infer.Common.
+	// Common returns the type that can hold a column's values from two files. If nil,
+	// infer.CommonType is used.
 	Common func(a, b types.Type) types.Type
-	// Probe marks a source that only looks at the head of a file: it shares
-	// nothing with others, keeps a stream's bytes, and does not close the input.
+	// Probe marks a source that only samples the start of a file. It shares no state with other
+	// sources, retains a stream's bytes, and does not close the input.
 	Probe bool
-	// Once marks a probe that reads all of the file, and so uses up a stream.
+	// Once marks a probe that reads the entire file, and therefore consumes a stream.
 	Once bool
-	// HeldBytes is the memory that the input keeps, such as the tables of a workbook. It counts
+	// HeldBytes is the memory retained by the input, such as the tables of a workbook. It counts
 	// against the query's budget while the file is read.
 	HeldBytes int64
 }
 
-// WantedColumn is a column that a scan asks for.
+// A WantedColumn is a column requested by a scan.
 type WantedColumn struct {
 	From  connect.Column
-	Field types.Field // with a name for errors, and the type to make
+	Field types.Field // name for error messages, and the type to produce
 	How   column.ColumnDetails
 }
 
@@ -103,15 +107,15 @@ type Source struct {
 	in     Input
 	start  sourceStart
 	pools  recycle.Pools
-	quotes *Counter // nil where quotes do not matter
+	quotes *Counter // nil if the format has no quoting
 	lines  *Counter
 	ahead  countedChunks
 	ranges splitRanges
 
-	growing GrowingInput // nil: the last row is whole, with or without a line end
+	growing GrowingInput // nil if the last row is complete even without a newline
 }
 
-// NewSource returns a source, which owns the input.
+// NewSource returns a source that takes ownership of in.
 func NewSource(in Input, f Format) *Source {
 	s := &Source{Format: f, in: in}
 	s.setStart()
@@ -122,7 +126,7 @@ func NewSource(in Input, f Format) *Source {
 	return s
 }
 
-// Common returns the type that holds all values of a column that has these types in two files.
+// Common returns the type that can hold a column's values if it has types a and b in two files.
 func (s *Source) Common(a, b types.Type) types.Type {
 	if s.Format.Common != nil {
 		return s.Format.Common(a, b)
@@ -130,7 +134,7 @@ func (s *Source) Common(a, b types.Type) types.Type {
 	return infer.CommonType(a, b)
 }
 
-// UserNotices returns notices to the user about the way in which the file is read.
+// UserNotices returns notices about how the file is read.
 func (s *Source) UserNotices() []string { return s.Notices }
 
 // CSVStyles implements connect.StyledSource.
@@ -141,7 +145,9 @@ func (s *Source) CSVStyles() []connect.CSVStyle {
 	return []connect.CSVStyle{*s.Style}
 }
 
-// ParsingAdvice returns advice on an expression, and its type, that reads the numbers or dates in a column of text, which a query writes as text; "": there is none.
+// ParsingAdvice returns an expression that parses the numbers or dates in a text column, along with
+// its type. It returns "" if no such expression is known. text is the column reference as written
+// in the query.
 func (s *Source) ParsingAdvice(column, text string) (string, types.Type) {
 	if c := s.Cures[column]; c != nil {
 		return c.ExpressionWithNotes(text), c.Type
@@ -149,16 +155,16 @@ func (s *Source) ParsingAdvice(column, text string) (string, types.Type) {
 	return "", types.STRING
 }
 
-// Written tells how the text is written, for code that reads on when more is added; nil: there is no choice. The error tells why
-// it cannot be read on.
+// Written returns the file's text layout, which is needed to read appended data. It returns nil if
+// the format has only one layout, and an error if appended data cannot be read.
 func (s *Source) Written() (*connect.TextLayout, error) {
 	if s.Format.Written == nil {
-		return nil, nil //nolint:nilnil // text that has one way to be written
+		return nil, nil //nolint:nilnil // the format has only one layout
 	}
 	return s.Format.Written()
 }
 
-// CompleteReading completes the findings about the text of files with those from opening this one.
+// CompleteReading adds the read settings detected in this file to r.
 func (s *Source) CompleteReading(r connect.Reading) connect.Reading {
 	r.Values = r.Values || s.Values
 	for i, how := range s.How {
@@ -173,7 +179,7 @@ func (s *Source) CompleteReading(r connect.Reading) connect.Reading {
 	return r
 }
 
-// HasSeen reports whether there was a value in a column when its type was guessed.
+// HasSeen reports whether the column had any values when its type was inferred.
 func (s *Source) HasSeen(column int) bool { return s.Unseen == nil || !s.Unseen[column] }
 
 // Schema returns the columns of the file.
@@ -182,7 +188,7 @@ func (s *Source) Schema() types.Schema { return slices.Clone(s.Format.Schema) }
 // CanReadFields implements connect.NestedSource.
 func (s *Source) CanReadFields() bool { return s.Format.Nested != nil }
 
-// Size returns how many bytes there are to read, or -1.
+// Size returns the number of bytes to read, or -1 if unknown.
 func (s *Source) Size() int64 {
 	if size := s.in.Size(); size >= 0 {
 		return size - s.start.from
@@ -190,8 +196,8 @@ func (s *Source) Size() int64 {
 	return -1
 }
 
-// Splits cuts the file every target bytes (0: every ChunkBytes). A file that
-// can only be read once, or as a whole, is a single split.
+// Splits divides the file into splits of target bytes, or ChunkBytes if target is 0. A file that
+// can be read only once, or only as a whole, is a single split.
 func (s *Source) Splits(target int64) ([]connect.Split, error) {
 	size := s.in.Size()
 	if size < 0 {
@@ -217,13 +223,15 @@ func (s *Source) Splits(target int64) ([]connect.Split, error) {
 	return splits, nil
 }
 
-// SplitRange implements connect.SplitStatistics: text tells only where its rows are.
+// SplitRange implements connect.SplitStatistics. For text files, only the range of the offset
+// pseudo-column is known.
 func (s *Source) SplitRange(split connect.Split, c connect.Column) (least, most float64, ok bool) {
 	_, whole := s.end(split)
 	return float64(split.Offset), float64(split.Offset + split.Length), whole && split.Length >= 0 && c.Pseudo == connect.PseudoOffset
 }
 
-// compressedProgress returns 0 where a file is not compressed or its size is not known.
+// compressedProgress returns the compressed bytes read and the compressed size, or 0 if the file is
+// not compressed or its size is unknown.
 func (s *Source) compressedProgress() (read, size int64) {
 	if in, ok := s.in.(interface{ Packed() (read, size int64) }); ok {
 		return in.Packed()
@@ -231,20 +239,20 @@ func (s *Source) compressedProgress() (read, size int64) {
 	return 0, 0
 }
 
-// Open starts to read a split.
+// Open returns a reader for a split.
 func (s *Source) Open(ctx context.Context, split connect.Split, scan connect.Scan) (connect.Reader, error) {
 	size := s.in.Size()
 	end, ok := s.end(split)
 	if !ok {
-		return nil, &connect.Error{File: s.Display, Msg: "has changed since it was opened", Hint: "run the query again"}
+		return nil, &connect.Error{File: s.Display, Msg: "the file has changed since it was opened", Hint: "run the query again"}
 	}
 	if in, ok := s.in.(interface{ Interrupt() }); ok && size < 0 {
-		context.AfterFunc(ctx, in.Interrupt) // or a silent pipe would outlive the query
+		context.AfterFunc(ctx, in.Interrupt) // otherwise a read from an idle pipe would outlive the query
 	}
 	return newReader(ctx, s, split, end, scan)
 }
 
-// end is where a split ends; ok is false if that is not in the file.
+// end returns the end offset of a split. ok is false if the split is not within the file.
 func (s *Source) end(split connect.Split) (end int64, ok bool) {
 	size := s.in.Size()
 	end = split.Offset + split.Length
@@ -256,7 +264,7 @@ func (s *Source) end(split connect.Split) (end int64, ok bool) {
 	return end, split.Offset >= s.start.from && end >= split.Offset && (size < 0 || end <= size) && (size >= 0 || split.Offset == 0)
 }
 
-// Close closes the file and frees idle buffers. Batches outlive it.
+// Close closes the file and frees idle buffers. Batches remain valid.
 func (s *Source) Close() error {
 	s.ahead.close()
 	s.pools.Close()
@@ -266,8 +274,7 @@ func (s *Source) Close() error {
 	return s.in.Close()
 }
 
-// Line returns the number of the line on which the byte at off lies, from 1;
-// 0 where the file cannot be read again.
+// Line returns the 1-based line number of the byte at off, or 0 if the file cannot be reread.
 func (s *Source) Line(off int64) int64 {
 	n, err := s.linesBefore(context.Background(), off)
 	if err != nil {
@@ -276,8 +283,8 @@ func (s *Source) Line(off int64) int64 {
 	return n + 1
 }
 
-// ClaimMemory asks whether the process can afford an allocation that no query's budget covers, as
-// when a file is sampled during planning.
+// ClaimMemory returns an error if the process cannot afford an allocation that no query's budget
+// covers, such as one for sampling a file during planning.
 func ClaimMemory(purpose string, bytes int64) error {
 	if err := headroom.Claim(purpose, bytes); err != nil {
 		return &connect.Error{Msg: err.Error(), Err: err}
@@ -285,7 +292,8 @@ func ClaimMemory(purpose string, bytes int64) error {
 	return nil
 }
 
-// ClaimColumns is ClaimMemory for sampling and reading a file with so many columns.
+// ClaimColumns calls ClaimMemory for the memory needed to sample and read a file with the given
+// number of columns.
 func ClaimColumns(columns int) error {
 	const bytesPerColumn = 3 << 10
 	return ClaimMemory("list of columns", bytesPerColumn*int64(columns))

@@ -7,27 +7,29 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// splitRanges is what a source knows of its splits from earlier queries.
+// splitRanges holds the value ranges of a source's splits, as learned by earlier queries.
 type splitRanges struct {
-	known *connect.SplitRanges // nil: the file is none of which ranges are remembered
-	file  string               // its id, and how it is read
+	known *connect.SplitRanges // nil if ranges are not cached for this file
+	file  string               // cache key: the file's ID and read options
 
 	mu      sync.Mutex
-	last    int // the last split in which a row begins
+	last    int // last split in which a row starts
 	pending []learnedRange
 }
 
-// learnedRange is the range of a split whose last row may not have been whole: the file may have grown since.
+// A learnedRange is the value range of a split whose last row may be incomplete, because the file
+// may have grown since.
 type learnedRange struct {
 	split       connect.Split
 	key         string
 	least, most int64
 }
 
-// RememberRanges has the source remember the ranges of columns in its splits, if it can: it is read from in with options.
+// RememberRanges enables caching of each split's column value ranges, if possible. in and o are the
+// input and options that the source was opened with.
 func (s *Source) RememberRanges(in Input, o connect.Options) {
 	ranged, ok := in.(connect.RangedInput)
-	if !ok || s.Whole || s.start.from > 0 || s.in.Size() < 0 || s.Policy != connect.Fail { // rows that are left out are counted
+	if !ok || s.Whole || s.start.from > 0 || s.in.Size() < 0 || s.Policy != connect.Fail { // skipped rows must be counted, so splits cannot be pruned
 		return
 	}
 	how, err := json.Marshal(o)
@@ -54,8 +56,9 @@ func (s *Source) KnownRange(split connect.Split, column int) (least, most int64,
 	return s.ranges.known.Find(s.rangeKey(column), split)
 }
 
-// LearnRange implements connect.RangeLearner. The last row of a split may go on to the end of the file, and be longer once that has grown. So a range
-// counts only once a row has begun in a later split.
+// LearnRange implements connect.RangeLearner. A split's last row may extend to the end of the file
+// and get longer as the file grows, so a range is cached only after a row has started in a later
+// split.
 func (s *Source) LearnRange(split connect.Split, column, rows int, least, most int64) {
 	r := &s.ranges
 	if r.known == nil {

@@ -7,7 +7,8 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// The last row of a file may go on once the file has grown. Its split, and those behind it that it fills, are remembered only when a later row has begun.
+// The last row may get longer as the file grows. The splits that it spans are cached only after a
+// later row has started.
 func TestLastRowMayGrow(t *testing.T) {
 	s := &Source{Format: Format{Schema: types.Schema{{Name: "t", Type: types.INT}}}}
 	s.ranges.known = connect.NewSplitRanges()

@@ -6,30 +6,29 @@ import (
 	"sync"
 )
 
-// BufferedStream gives an input that can only be read from its beginning on, such as a pipe,
-// the methods of an Input: the bytes read stay in a window until they are
-// forgotten, and may be read again. Safe for concurrent use.
+// A BufferedStream provides the methods of Input for a sequential reader, such as a pipe. Bytes
+// stay buffered and can be reread until Forget is called. It is safe for concurrent use.
 type BufferedStream struct {
 	mu     sync.Mutex
 	r      io.Reader
 	window []byte
-	off    int64 // of the window's first byte
-	err    error // what ended the stream, io.EOF in the good case
+	off    int64 // stream offset of the first byte in window
+	err    error // error that ended the stream, normally io.EOF
 }
 
-// NewBufferedStream returns a stream over r, which stays the caller's to close.
+// NewBufferedStream returns a stream that reads from r. The caller remains responsible for closing
+// r.
 func NewBufferedStream(r io.Reader) *BufferedStream { return &BufferedStream{r: r} }
 
-// Size is not known.
+// Size returns -1, because a stream's size is unknown.
 func (s *BufferedStream) Size() int64 { return -1 }
 
-// ReadAt fills p from offset off on, or returns how much there was and io.EOF.
-// Only what Forget has left may be asked for.
+// ReadAt implements io.ReaderAt. Data before the offset passed to Forget cannot be read.
 func (s *BufferedStream) ReadAt(p []byte, off int64) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if off < s.off {
-		return 0, fmt.Errorf("cannot be read a second time: it is a stream")
+		return 0, fmt.Errorf("a stream cannot be read twice")
 	}
 	for need := off + int64(len(p)) - s.off; int64(len(s.window)) < need && s.err == nil; {
 		s.fill(int(need))
@@ -45,7 +44,7 @@ func (s *BufferedStream) ReadAt(p []byte, off int64) (int, error) {
 	return n, nil
 }
 
-// fill reads once, towards a window of need bytes.
+// fill performs one read to extend the window toward need bytes.
 func (s *BufferedStream) fill(need int) {
 	n := len(s.window)
 	if cap(s.window) < need {
@@ -62,7 +61,7 @@ func (s *BufferedStream) fill(need int) {
 	s.err = err
 }
 
-// Forget promises that nothing before off is read again.
+// Forget discards the buffered data before off.
 func (s *BufferedStream) Forget(off int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

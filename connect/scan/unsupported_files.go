@@ -7,45 +7,46 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// unsupportedKind is a kind of file that is not read. Its hint has FILE for the name of the one at hand.
+// An unsupportedKind is a kind of file that cannot be read as text. FILE in its hint is replaced
+// with the file's name.
 type unsupportedKind struct {
-	magic string // its first bytes; "": they do not tell
-	ends  string // the ending of its name; "": none is usual
+	magic string // leading bytes; "" if not distinctive
+	ends  string // usual file extension, or ""
 	what  string
 	hint  string
 }
 
-const asCSV = "save it as csv first, in the spreadsheet or by: soffice --convert-to csv FILE"
+const asCSV = "convert it to CSV first, in a spreadsheet application or with: soffice --convert-to csv FILE"
 
 var (
-	workbook = unsupportedKind{what: "is an Excel workbook", hint: "format = 'xlsx' says so"}
-	archive  = unsupportedKind{what: "is a zip archive", hint: "say so: its name ends in .zip, or (format = 'csv.zip')"}
+	workbook = unsupportedKind{what: "is an Excel workbook", hint: "use format = 'xlsx'"}
+	archive  = unsupportedKind{what: "is a zip archive", hint: "add the extension .zip, or use (format = 'csv.zip')"}
 )
 
 var kinds = []unsupportedKind{
-	{"\x1F\x8B", "", "is compressed with gzip", "say so: its name ends in .gz, or (format = 'csv.gz')"},
-	{"\x28\xB5\x2F\xFD", "", "is compressed with zstd", "say so: its name ends in .zst, or (format = 'csv.zst')"},
-	{"PAR1", "", "is a Parquet file", "format = 'parquet' says so"},
-	{"ARROW1", "", "is an Arrow file", "format = 'arrow' says so"},
-	{"BZh", "", "is compressed with bzip2", "say so: its name ends in .bz2, or (format = 'csv.bz2')"},
-	{"\xFD7zXZ\x00", "", "is compressed with xz", "say so: its name ends in .xz, or (format = 'csv.xz')"},
-	{"7z\xBC\xAF\x27\x1C", ".7z", "is a 7z archive", "unpack it first: 7z x FILE"},
-	{"SQLite format 3\x00", ".sqlite", "is an SQLite database", "write a table of it as csv first: sqlite3 -header -csv FILE 'SELECT * FROM name' > name.csv"},
-	{"\xD0\xCF\x11\xE0\xA1\xB1\x1A\xE1", ".xls", "is an Excel workbook of the old kind", asCSV},
-	{"%PDF-", ".pdf", "is a PDF document", "a table in it has to be saved as csv first"},
-	{"Obj\x01", ".avro", "is an Avro file", "write it as Parquet or JSON lines first"},
-	{"ORC", ".orc", "is an ORC file", "write it as Parquet first"},
+	{"\x1F\x8B", "", "is compressed with gzip", "add the extension .gz, or use (format = 'csv.gz')"},
+	{"\x28\xB5\x2F\xFD", "", "is compressed with zstd", "add the extension .zst, or use (format = 'csv.zst')"},
+	{"PAR1", "", "is a Parquet file", "use format = 'parquet'"},
+	{"ARROW1", "", "is an Arrow file", "use format = 'arrow'"},
+	{"BZh", "", "is compressed with bzip2", "add the extension .bz2, or use (format = 'csv.bz2')"},
+	{"\xFD7zXZ\x00", "", "is compressed with xz", "add the extension .xz, or use (format = 'csv.xz')"},
+	{"7z\xBC\xAF\x27\x1C", ".7z", "is a 7z archive", "extract it first: 7z x FILE"},
+	{"SQLite format 3\x00", ".sqlite", "is an SQLite database", "export a table to CSV first: sqlite3 -header -csv FILE 'SELECT * FROM name' > name.csv"},
+	{"\xD0\xCF\x11\xE0\xA1\xB1\x1A\xE1", ".xls", "is a legacy Excel workbook", asCSV},
+	{"%PDF-", ".pdf", "is a PDF document", "extract the table to CSV first"},
+	{"Obj\x01", ".avro", "is an Avro file", "convert it to Parquet or JSON Lines first"},
+	{"ORC", ".orc", "is an ORC file", "convert it to Parquet first"},
 	{"", ".ods", "is an OpenDocument spreadsheet", asCSV},
 	{"", ".html", "is a web page", webHint},
 }
 
-const webHint = "a download may have given a page to log in or about an error: open it in a browser, and fetch the table itself"
+const webHint = "the download may have returned a login or error page; open it in a browser and download the data file itself"
 
 func (k unsupportedKind) fault(display string) error {
 	return &connect.Error{File: display, Msg: k.what, Hint: strings.ReplaceAll(k.hint, "FILE", shellWord(display))}
 }
 
-// shellWord quotes a name that a shell would not leave alone.
+// shellWord quotes name if it contains shell metacharacters.
 func shellWord(name string) string {
 	if strings.ContainsAny(name, " \t\n'\"\\$&|;<>()*?[]#~`{}!") {
 		return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
@@ -53,7 +54,7 @@ func shellWord(name string) string {
 	return name
 }
 
-// CheckName names the kind of a file that is not read by the ending of its name, or returns nil.
+// CheckName returns an error if the extension of path indicates an unsupported file type.
 func CheckName(path, display string) error {
 	lower := strings.ToLower(path)
 	for _, k := range kinds {
@@ -64,10 +65,10 @@ func CheckName(path, display string) error {
 	return nil
 }
 
-// checkForeign names the kind of a file by its first bytes if it is no text, or returns nil.
+// checkForeign returns an error if head matches the signature of a known binary or HTML file type.
 func checkForeign(head []byte, display string) error {
 	for _, k := range kinds {
-		short := len(k.magic) <= 4 && k.magic[:min(1, len(k.magic))] >= "A" && k.magic[:min(1, len(k.magic))] <= "z" // could begin a text
+		short := len(k.magic) <= 4 && k.magic[:min(1, len(k.magic))] >= "A" && k.magic[:min(1, len(k.magic))] <= "z" // the signature could also be the start of a text file
 		if k.magic != "" && bytes.HasPrefix(head, []byte(k.magic)) && (!short || bytes.IndexByte(head, 0) >= 0) {
 			return k.fault(display)
 		}

@@ -8,55 +8,56 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// Chunk is a piece of a file to find rows in.
+// A Chunk is a portion of a file to scan for rows.
 type Chunk struct {
-	Data    []byte // column.Padding more bytes, all zero, follow it in its capacity
-	Mid     bool   // the first byte may lie within a row, whose reader is another
-	InQuote bool   // and within quotes
-	Last    bool   // the file ends with it, so its last row needs no newline
+	Data    []byte // followed by column.Padding zero bytes within its capacity
+	Mid     bool   // the chunk may start in the middle of another reader's row
+	InQuote bool   // the chunk starts inside quotes
+	Last    bool   // the chunk ends the file, so its last row needs no newline
 }
 
-// ChunkSummary is a walker's finding about a chunk as a whole.
+// A ChunkSummary holds the properties of a chunk as a whole.
 type ChunkSummary struct {
-	Start   int  // where the first row begins; -1 if none does
-	High    bool // there are bytes beyond ASCII
+	Start   int  // start of the first row; -1 if no row starts in the chunk
+	High    bool // the chunk contains non-ASCII bytes
 	InQuote bool // the chunk ends inside quotes
 }
 
-// Walker finds rows and their fields in a chunk: a format's half of a reader.
-// It is used by one goroutine at a time.
+// A Walker locates rows and their fields in a chunk. It is the format-specific part of a reader,
+// and is not safe for concurrent use.
 type Walker interface {
-	// Begin starts on a chunk, which stays valid until the next Begin or Close.
+	// Begin starts processing a chunk, which stays valid until the next call to Begin or Close.
 	Begin(c Chunk) ChunkSummary
-	// Rows locates up to max whole rows that begin before limit. more is false
-	// when the chunk has no further one. On a *Fault the rows before it are valid.
+	// Rows locates up to max complete rows that start before limit. more is false when the chunk
+	// has no more rows. If the error is a *Fault, the preceding rows are valid.
 	Rows(out *column.Spans, max, limit int) (more bool, err error)
-	// Count passes over all whole rows that begin before limit. Rows left out
-	// or padded because of their shape are added to out.
+	// Count counts the complete rows that start before limit. Malformed rows that were skipped or
+	// padded are tallied in out.
 	Count(out *column.Spans, limit int) (rows int, err error)
-	// At is where the next row begins: the first that was not given out.
+	// At returns the start of the first row not yet returned.
 	At() int
-	// Close gives scratch memory back. Idempotent.
+	// Close releases scratch memory. It is idempotent.
 	Close()
 }
 
-// NestedWalker is a Walker with columns of LIST and STRUCT.
+// A NestedWalker is a Walker that supports LIST and STRUCT columns.
 type NestedWalker interface {
-	// Column returns what makes the column of that position.
+	// Column returns the converter for the column at the given index.
 	Column(at int, alloc memory.Allocator) column.Converter
 }
 
-// Fault is an error at a place in a chunk; the reader adds file and line.
+// A Fault is an error at an index in a chunk. The reader adds the file and line.
 type Fault struct {
 	At  int
 	Err connect.Error
 }
 
-// Error returns the fault's text without its place.
+// Error returns the message without the location.
 func (f *Fault) Error() string { return f.Err.Error() }
 
-// MeteredWalker is a Walker whose rows can take far more memory than their text.
+// A MeteredWalker is a Walker whose rows can use far more memory than their text.
 type MeteredWalker interface {
-	// SetBudget is called before the first chunk. Requests count until the next chunk is read.
+	// SetBudget is called before the first chunk. Memory requested from mem is charged until the
+	// next chunk is read.
 	SetBudget(mem *vec.MeteredAllocator)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/connect/scan"
 )
 
-// zeros is a file of so many zero bytes, of which those behind a place cannot be read.
+// zeros is a file of zero bytes that is unreadable beyond a given offset.
 type zeros struct{ size, readable int64 }
 
 func (z zeros) ReadAt(p []byte, off int64) (int, error) {
@@ -24,13 +24,14 @@ func (z zeros) Size() int64 { return z.size }
 func (zeros) Forget(int64)  {}
 func (zeros) Close() error  { return nil }
 
-// TestWholeRowsEnd: a large file is looked through piece by piece, from where the last piece was consumed to, and a row that fits none in larger ones.
+// TestWholeRowsEnd checks that a large file is scanned in chunks, each starting at the first
+// unconsumed byte, and that chunks grow to fit a long row.
 func TestWholeRowsEnd(t *testing.T) {
 	const chunk = scan.ChunkBytes
 	gone := errors.New("the caller has gone")
 	for name, tc := range map[string]struct {
 		size, readable, begin, from, maxBytes int64
-		left, open                            int // bytes at the end of each piece that are no whole row, and of these such as are consumed
+		left, open                            int // bytes of an incomplete row at the end of each chunk, and how many of them are consumed
 		want                                  int64
 		pieces                                []int64
 		err                                   string

@@ -6,18 +6,18 @@ import (
 	"strings"
 )
 
-// authenticator adds credentials to the requests for one file. It decides for each request, so a
-// redirect never carries credentials to a host that they are not meant for.
+// An authenticator adds credentials to the requests for one file. It checks each request
+// separately, so a redirect never sends credentials to an unintended host.
 type authenticator struct {
 	client   *client
 	original *url.URL
 }
 
 // RoundTrip implements http.RoundTripper. A password in the URL takes precedence over the headers
-// file, and that over ~/.netrc.
+// file, which takes precedence over ~/.netrc.
 func (a authenticator) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
-	r.Header.Del("Referer") // it could hold the signature of the previous URL
+	r.Header.Del("Referer") // it could contain the previous URL's signature
 	if user := a.original.User; user != nil && r.URL.User == nil && a.isOriginalServer(r.URL) {
 		password, _ := user.Password()
 		r.SetBasicAuth(user.Username(), password)

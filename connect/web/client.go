@@ -1,7 +1,8 @@
-// Package web reads files of web servers, whose addresses begin with https:// or http://.
+// Package web reads files over HTTP and HTTPS.
 //
-// A file is opened by a request for its first bytes: a server's answer tells whether it sends parts of files, the size, and the version. HEAD would say as much, but
-// signed addresses allow one method only, and some servers refuse it.
+// A file is opened by requesting its first bytes. The response provides the file's size and
+// version, and shows whether the server supports range requests. A HEAD request is not used because
+// signed URLs allow only one method and some servers reject HEAD.
 package web
 
 import (
@@ -18,7 +19,7 @@ import (
 	"github.com/rainsql/rainsql/internal/secrets"
 )
 
-// System is the web.
+// System describes HTTP and HTTPS servers.
 var System = external.System{Schemes: []string{"https", "http"}, New: newClient}
 
 // client implements external.Client.
@@ -27,7 +28,7 @@ type client struct {
 	transport http.RoundTripper
 	logins    []netrcLogin
 	headers   []scopedHeader
-	err       error // of reading the headers file
+	err       error // error from reading the headers file
 }
 
 func newClient(access external.Access) external.Client {
@@ -39,7 +40,7 @@ func newClient(access external.Access) external.Client {
 	return c
 }
 
-// maxRedirects is the default of net/http.
+// maxRedirects matches the default in net/http.
 const maxRedirects = 10
 
 func (c *client) checkRedirect(r *http.Request, before []*http.Request) error {
@@ -52,7 +53,7 @@ func (c *client) checkRedirect(r *http.Request, before []*http.Request) error {
 	return c.access.CheckAddress(r.URL.String())
 }
 
-// List implements external.Client: web servers list no files.
+// List implements external.Client. Web servers do not support listing.
 func (*client) List(context.Context, string) ([]external.FileInfo, error) {
 	return nil, errors.ErrUnsupported
 }
@@ -69,7 +70,7 @@ func (c *client) Open(ctx context.Context, address, version string) (*external.F
 	}
 	original, err := url.Parse(address)
 	if err != nil {
-		return nil, &connect.Error{File: secrets.Mask(address), Msg: "is not a valid address", Hint: "write signs such as spaces as in %20"}
+		return nil, &connect.Error{File: secrets.Mask(address), Msg: "is not a valid URL", Hint: "percent-encode special characters, for example a space as %20"}
 	}
 	// Each file has its own cookies, so that the users of a server do not share sessions.
 	jar, err := cookiejar.New(nil)
@@ -82,7 +83,7 @@ func (c *client) Open(ctx context.Context, address, version string) (*external.F
 	return opened, explain(err, address)
 }
 
-// withoutFragment is the address as a request has it.
+// withoutFragment removes the fragment from a URL.
 func withoutFragment(address string) string {
 	address, _, _ = strings.Cut(address, "#")
 	return address

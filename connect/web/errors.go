@@ -13,12 +13,12 @@ import (
 	"github.com/rainsql/rainsql/internal/secrets"
 )
 
-// explain makes an error for users: which host, what it said, and what to do.
+// explain converts err to a user-facing error that includes the host, its response and a hint.
 func explain(err error, address string) error {
 	if err == nil || errors.As(err, new(*connect.Error)) || errors.Is(err, context.Canceled) || errors.Is(err, external.ErrChanged) {
 		return err
 	}
-	host, name := "its server", "HOST"
+	host, name := "the server", "HOST"
 	if u, parsed := url.Parse(address); parsed == nil && u.Host != "" {
 		host, name = u.Host, u.Hostname()
 	}
@@ -29,13 +29,13 @@ func explain(err error, address string) error {
 	e := &connect.Error{File: secrets.Mask(address), Msg: fmt.Sprintf("%s %s", host, refusal), Err: err}
 	switch refusal.code {
 	case http.StatusNotFound, http.StatusGone:
-		e.Hint, e.Err = "check the address", fs.ErrNotExist
+		e.Hint, e.Err = "check the URL", fs.ErrNotExist
 	case http.StatusUnauthorized, http.StatusForbidden:
 		e.Err = fs.ErrPermission
-		e.Hint = "add a line to ~/.netrc (machine " + name + " login NAME password SECRET), put a token into the file that " +
-			headersVariable + " names, or renew a signed URL"
+		e.Hint = "add a line to ~/.netrc (machine " + name + " login NAME password SECRET), add a token to the file named by " +
+			headersVariable + ", or renew the signed URL"
 	case http.StatusMethodNotAllowed:
-		e.Hint = "a signed address may be for another kind of request than to read"
+		e.Hint = "the URL may be signed for a method other than GET"
 	}
 	return e
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// TestExplain: what a user is told of a server's answer, and by which errors the program knows it.
+// TestExplain checks the message and the wrapped error for each kind of response.
 func TestExplain(t *testing.T) {
 	said := &connect.Error{Msg: "said before"}
 	for _, c := range []struct {
@@ -23,7 +23,7 @@ func TestExplain(t *testing.T) {
 		is      error
 	}{
 		{&statusError{code: 404, status: "404 Not Found"}, "https://h/a.csv", "https://h/a.csv: h answered 404 Not Found; check the address", fs.ErrNotExist},
-		{&statusError{code: 410, status: "410 Gone", said: `: "moved"`}, "https://h:81/a", `https://h:81/a: h:81 answered 410 Gone: "moved"; check the address`, fs.ErrNotExist},
+		{&statusError{code: 410, status: "410 Gone", excerpt: `: "moved"`}, "https://h:81/a", `https://h:81/a: h:81 answered 410 Gone: "moved"; check the address`, fs.ErrNotExist},
 		{&statusError{code: 401, status: "401 Unauthorized"}, "https://h/a", "https://h/a: h answered 401 Unauthorized; add a line to ~/.netrc (machine h login NAME password SECRET), put a token into the file that RAINSQL_HTTP_HEADERS names, or renew a signed URL", fs.ErrPermission},
 		{&statusError{code: 403, status: "403 Forbidden"}, "https://h/a", "https://h/a: h answered 403 Forbidden; add a line to ~/.netrc (machine h login NAME password SECRET), put a token into the file that RAINSQL_HTTP_HEADERS names, or renew a signed URL", fs.ErrPermission},
 		{&statusError{code: 405, status: "405 Method Not Allowed"}, "https://h/a", "https://h/a: h answered 405 Method Not Allowed; a signed address may be for another kind of request than to read", nil},
@@ -40,7 +40,7 @@ func TestExplain(t *testing.T) {
 	}
 }
 
-// TestWordsOfRefusal: what a server says is shown if it is short and plain.
+// TestWordsOfRefusal checks that a response body is quoted only if it is short plain text.
 func TestWordsOfRefusal(t *testing.T) {
 	long := strings.Repeat("x", maxExcerpt)
 	for _, c := range []struct{ kind, text, said string }{

@@ -15,13 +15,13 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// file is a file of a web server.
+// A file is a file on a web server.
 type file struct {
 	http     *http.Client
-	original string // as the query names it
+	original string // URL as written in the query
 
 	mu      sync.Mutex
-	address string // where the original has led to
+	address string // URL after redirects
 }
 
 // get implements external.HTTPFile.Get.
@@ -34,29 +34,29 @@ func (f *file) get(ctx context.Context, off, end int64, version string) (*http.R
 		return nil, err
 	}
 	r.Header.Set("User-Agent", "rainsql")
-	r.Header.Set("Accept-Encoding", "identity") // or offsets would be those of packed bytes
+	r.Header.Set("Accept-Encoding", "identity") // otherwise offsets would refer to compressed bytes
 	if end >= 0 {
 		r.Header.Set("Range", fmt.Sprintf("bytes=%d-%d", off, end-1))
 	}
 	if tag, ok := strings.CutPrefix(version, tagPrefix); ok {
 		r.Header.Set("If-Match", tag)
 	}
-	answer, err := f.http.Do(r)
+	response, err := f.http.Do(r)
 	if err != nil {
 		return nil, external.TransportError(ctx, err)
 	}
-	switch answer.StatusCode {
+	switch response.StatusCode {
 	case http.StatusOK, http.StatusPartialContent, http.StatusRequestedRangeNotSatisfiable:
 	default:
-		defer answer.Body.Close() //nolint:errcheck // it is an error already
-		if address != f.original && (answer.StatusCode == http.StatusForbidden || answer.StatusCode == http.StatusUnauthorized || answer.StatusCode == http.StatusGone) {
-			f.setAddress(f.original) // where it has led to was signed for a while
-			return nil, &external.TemporaryError{Err: newStatusError(answer)}
+		defer response.Body.Close() //nolint:errcheck // already returning an error
+		if address != f.original && (response.StatusCode == http.StatusForbidden || response.StatusCode == http.StatusUnauthorized || response.StatusCode == http.StatusGone) {
+			f.setAddress(f.original) // the redirect target's signature may have expired
+			return nil, &external.TemporaryError{Err: newStatusError(response)}
 		}
-		return nil, statusFault(answer)
+		return nil, responseError(response)
 	}
-	f.setAddress(answer.Request.URL.String())
-	return answer, nil
+	f.setAddress(response.Request.URL.String())
+	return response, nil
 }
 
 func (f *file) setAddress(address string) {
@@ -65,10 +65,11 @@ func (f *file) setAddress(address string) {
 	f.address = address
 }
 
-// How a version begins that is a strong ETag. Others are put together of the other headers.
+// tagPrefix marks a version that is a strong ETag. Other versions are derived from other headers.
 const tagPrefix = "tag "
 
-// versionOf returns what tells the content of an answer's file from others; "": nothing does. A weak ETag is one that other bytes may have, too.
+// versionOf returns a string that identifies the file's content, or "" if the headers provide none.
+// Weak ETags are ignored, because different bytes may share one.
 func versionOf(h http.Header) string {
 	if tag := h.Get("ETag"); tag != "" && !strings.HasPrefix(tag, "W/") {
 		return tagPrefix + tag
@@ -87,37 +88,38 @@ func versionOf(h http.Header) string {
 	return fmt.Sprintf("%smodified %s, %d bytes", connect.InexactVersion, modified, size)
 }
 
-// maxExcerpt is how much of the text of a refusal is shown.
+// maxExcerpt is the maximum length of a response body that is quoted in an error.
 const maxExcerpt = 200
 
-// statusError is an answer that refuses.
+// A statusError is an HTTP error response.
 type statusError struct {
-	code   int
-	status string
-	said   string // by its text, if that is short and plain
+	code    int
+	status  string
+	excerpt string // excerpt of the body, if it is short plain text
 }
 
-// Error returns what the server said.
-func (e *statusError) Error() string { return "answered " + e.status + cmp.Or(e.said, "") }
+// Error returns the response's status and excerpt.
+func (e *statusError) Error() string { return "returned " + e.status + cmp.Or(e.excerpt, "") }
 
-func newStatusError(answer *http.Response) error {
-	e := &statusError{code: answer.StatusCode, status: answer.Status}
-	text, _ := io.ReadAll(io.LimitReader(answer.Body, maxExcerpt+1))
+func newStatusError(response *http.Response) error {
+	e := &statusError{code: response.StatusCode, status: response.Status}
+	text, _ := io.ReadAll(io.LimitReader(response.Body, maxExcerpt+1))
 	text = bytes.TrimSpace(text)
-	if len(text) > 0 && len(text) <= maxExcerpt && !bytes.ContainsAny(text, "<\n") && strings.HasPrefix(answer.Header.Get("Content-Type"), "text/plain") {
-		e.said = fmt.Sprintf(": %q", text)
+	if len(text) > 0 && len(text) <= maxExcerpt && !bytes.ContainsAny(text, "<\n") && strings.HasPrefix(response.Header.Get("Content-Type"), "text/plain") {
+		e.excerpt = fmt.Sprintf(": %q", text)
 	}
 	return e
 }
 
-// statusFault is the error of an answer that refuses, which may pass.
-func statusFault(answer *http.Response) error {
-	err := newStatusError(answer)
-	switch code := answer.StatusCode; {
+// responseError returns the error for a failed response, marking it as temporary if it can be
+// retried.
+func responseError(response *http.Response) error {
+	err := newStatusError(response)
+	switch code := response.StatusCode; {
 	case code == http.StatusPreconditionFailed:
 		return external.ErrChanged
 	case external.IsTemporary(code):
-		return &external.TemporaryError{Err: err, After: external.RetryAfter(answer)}
+		return &external.TemporaryError{Err: err, After: external.RetryAfter(response)}
 	}
 	return err
 }

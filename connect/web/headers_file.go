@@ -11,17 +11,18 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// headersVariable names a file of lines `URL-PREFIX Name: value`. Headers are not options of a query,
-// so that tokens stay out of plans, logs and stored jobs.
+// headersVariable is the environment variable that names a file of `URL-PREFIX Name: value` lines.
+// Headers are not query options, so that tokens stay out of plans, logs and stored jobs.
 const headersVariable = "RAINSQL_HTTP_HEADERS"
 
-// scopedHeader is sent with the requests whose URL passes check.
+// A scopedHeader is sent with every request whose URL passes check.
 type scopedHeader struct {
 	check       func(address string) error
 	name, value string
 }
 
-// reservedHeaders determine which bytes a response holds, so only the reader may set them.
+// reservedHeaders lists the headers that users cannot set, because they determine which bytes a
+// response contains.
 var reservedHeaders = []string{"Range", "If-Range", "If-Match", "Accept-Encoding"}
 
 func readHeaders(file string) (list []scopedHeader, err error) {
@@ -40,7 +41,7 @@ func readHeaders(file string) (list []scopedHeader, err error) {
 		check, err := external.AllowList(words[:1])
 		name, value, ok := strings.Cut(strings.TrimPrefix(strings.TrimSpace(line), words[0]), ":")
 		name = textproto.CanonicalMIMEHeaderKey(strings.TrimSpace(name))
-		problem := "" // it omits the line, which may hold a secret
+		problem := "" // never quotes the line, which may contain a secret
 		switch {
 		case err != nil, !ok, name == "", strings.ContainsAny(name, " \t"):
 			problem = "expected a line such as: https://api.example.org/ Authorization: Bearer TOKEN"

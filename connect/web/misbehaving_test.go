@@ -21,7 +21,7 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// content is a file of some pieces of external.NewInput.
+// content is a file that spans several chunks of external.NewInput.
 var content = func() []byte {
 	r := rand.New(rand.NewPCG(1, 2))
 	b := make([]byte, 5<<20+123)
@@ -31,7 +31,8 @@ var content = func() []byte {
 	return b
 }()
 
-// serve starts a server that sends content as http.ServeContent does, unless before answers itself.
+// serve starts a server that serves content with http.ServeContent, unless before handles the
+// request first.
 func serve(t *testing.T, before func(w http.ResponseWriter, r *http.Request, call int) bool) *httptest.Server {
 	t.Helper()
 	var calls atomic.Int64
@@ -51,7 +52,8 @@ func serve(t *testing.T, before func(w http.ResponseWriter, r *http.Request, cal
 
 func noSecrets(string) string { return "" }
 
-// readAll reads a file by parallel reads as a query's tasks do, or from its beginning where it comes in one piece.
+// readAll reads a file in parallel, as a query's tasks do, or sequentially if the server does not
+// support ranges.
 func readAll(t *testing.T, address string) ([]byte, error) {
 	t.Helper()
 	f, err := newClient(external.Access{Getenv: noSecrets}).Open(t.Context(), address, "")
@@ -101,7 +103,7 @@ func TestServers(t *testing.T) {
 	}()
 	for name, tt := range map[string]struct {
 		before func(w http.ResponseWriter, r *http.Request, call int) bool
-		want   string // of the error; "": the content comes whole
+		want   string // expected error; "" if the read should succeed
 	}{
 		"sends ranges": {},
 		"knows no ranges": {before: func(w http.ResponseWriter, r *http.Request, _ int) bool {
@@ -150,7 +152,7 @@ func TestServers(t *testing.T) {
 			}
 			return false
 		}},
-		"does not tell the size": {want: "it sends only a part of the file", before: func(w http.ResponseWriter, _ *http.Request, _ int) bool {
+		"does not tell the size": {want: "the server sent only part of the file", before: func(w http.ResponseWriter, _ *http.Request, _ int) bool {
 			w.Header().Set("Content-Range", "bytes 0-99/*")
 			w.WriteHeader(http.StatusPartialContent)
 			_, _ = w.Write(content[:100])
@@ -233,7 +235,7 @@ func redirectTo(address string) func(http.ResponseWriter, *http.Request, int) bo
 	}
 }
 
-// brokenWriter takes some bytes of a body, and no more.
+// brokenWriter truncates the body after a given number of bytes.
 type brokenWriter struct {
 	http.ResponseWriter
 	left int
@@ -265,7 +267,7 @@ func TestEmptyFile(t *testing.T) {
 	}
 }
 
-// An address that leads to a signed one is asked again when that one's time is over.
+// When a signed redirect target expires, the original URL is requested again.
 func TestExpiredSignature(t *testing.T) {
 	for _, status := range []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusGone} {
 		var signatures atomic.Int64
@@ -307,7 +309,8 @@ func TestPinnedVersion(t *testing.T) {
 	}
 }
 
-// TestRedirects: a file is found behind nine redirects and not behind ten, whether addresses are checked or not. Each of them is, if one may be forbidden.
+// TestRedirects checks that nine redirects are followed but ten are not, and that CheckAddress, if
+// set, is called for every redirect.
 func TestRedirects(t *testing.T) {
 	for _, n := range []int{0, 1, 9, 10} {
 		s := serve(t, func(w http.ResponseWriter, r *http.Request, _ int) bool {

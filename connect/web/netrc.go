@@ -8,16 +8,16 @@ import (
 	"strings"
 )
 
-// netrcLogin is an entry of ~/.netrc.
+// A netrcLogin is an entry in ~/.netrc.
 type netrcLogin struct {
-	machine, login, password string // machine "": the default entry
+	machine, login, password string // machine is "" for the default entry
 }
 
 func (l netrcLogin) matches(u *url.URL) bool {
 	return l.machine == "" || strings.EqualFold(l.machine, u.Hostname()) || strings.EqualFold(l.machine, u.Host)
 }
 
-// readNetrc reads the file that NETRC names, or ~/.netrc. A missing file has no entries.
+// readNetrc reads the file named by NETRC, or ~/.netrc. A missing file is treated as empty.
 func readNetrc(getenv func(string) string) []netrcLogin {
 	name := getenv("NETRC")
 	if home := cmp.Or(getenv("HOME"), getenv("USERPROFILE")); name == "" && home != "" {
@@ -27,7 +27,7 @@ func readNetrc(getenv func(string) string) []netrcLogin {
 	return parseNetrc(string(text))
 }
 
-// parseNetrc returns the entries in the order in which they are tried: the default comes last.
+// parseNetrc returns the entries in the order they should be tried, with the default entry last.
 func parseNetrc(text string) []netrcLogin {
 	var named, fallback []netrcLogin
 	entry := &netrcLogin{} // discards values that precede the first entry
@@ -67,7 +67,8 @@ func (s *netrcScanner) skipPast(end string) {
 	*s = netrcScanner(rest)
 }
 
-// next returns a word, which may be in double quotes with backslash escapes, as curl accepts it.
+// next returns the next token. As in curl, a token may be double-quoted and contain backslash
+// escapes.
 func (s *netrcScanner) next() string {
 	const space = " \t\r\n"
 	text := strings.TrimLeft(string(*s), space)

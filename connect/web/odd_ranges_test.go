@@ -9,9 +9,10 @@ import (
 	"github.com/rainsql/rainsql/connect/external"
 )
 
-// TestAnswersToLaterRequests opens a file, and asks for a part or all of it. An answer that begins elsewhere is an error, never other bytes.
+// TestAnswersToLaterRequests checks that a response that starts at the wrong offset causes an error
+// rather than wrong data.
 func TestAnswersToLaterRequests(t *testing.T) {
-	const other = "it sent another part of the file than was asked for"
+	const other = "the server sent a different byte range than requested"
 	for _, c := range []struct {
 		off, end     int64
 		status       int
@@ -46,7 +47,8 @@ func TestAnswersToLaterRequests(t *testing.T) {
 	}
 }
 
-// TestMissingFileBehindRedirect: the address that a redirect led to is given up only if it refuses a signature.
+// TestMissingFileBehindRedirect checks that a redirect target is abandoned only if it rejects the
+// signature.
 func TestMissingFileBehindRedirect(t *testing.T) {
 	s := serve(t, func(w http.ResponseWriter, r *http.Request, call int) bool {
 		switch call {
@@ -69,7 +71,7 @@ func TestMissingFileBehindRedirect(t *testing.T) {
 
 func TestInvalidAddress(t *testing.T) {
 	s := serve(t, nil)
-	if _, err := readAll(t, s.URL+"/100%"); err == nil || !strings.Contains(err.Error(), "is not a valid address") {
+	if _, err := readAll(t, s.URL+"/100%"); err == nil || !strings.Contains(err.Error(), "is not a valid URL") {
 		t.Error(err)
 	}
 }

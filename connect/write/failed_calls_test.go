@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// oneFails has one of many calls fail: those of a format, and those of the place that is written to.
+// oneFails fails one chosen call to the encoder or the output.
 type oneFails struct {
 	mu        sync.Mutex
 	calls, at int
@@ -65,7 +65,7 @@ func (p *failingPiece) Commit() error {
 	return err
 }
 
-// writeSplits has two tasks write four splits in turn, the last without rows.
+// writeSplits writes four splits, alternating between two tasks. The last split has no rows.
 func writeSplits(all connect.JointTarget, rows arrow.Array) error {
 	var tasks [2]connect.TaskTarget
 	for i := range tasks {
@@ -81,7 +81,7 @@ func writeSplits(all connect.JointTarget, rows arrow.Array) error {
 				return err
 			}
 		}
-		if split != 1 { // that the next one begins, or the task ends, says it too
+		if split != 1 { // starting the next split or ending the task also ends a split
 			if err := task.EndSplit(split); err != nil {
 				return err
 			}
@@ -93,7 +93,8 @@ func writeSplits(all connect.JointTarget, rows arrow.Array) error {
 	return all.Commit()
 }
 
-// TestFailedCalls: whichever call of a format or a disk fails, the error comes back, and the file is not done.
+// TestFailedCalls checks that a failure in any encoder or output call is returned and prevents the
+// commit.
 func TestFailedCalls(t *testing.T) {
 	b := array.NewInt64Builder(memory.DefaultAllocator)
 	for i := range int64(3000) {
@@ -147,7 +148,8 @@ func TestFailedCalls(t *testing.T) {
 	}
 }
 
-// TestLastRowsOfTask has a single task, in a process without the first piece, end without a word about its split. Its rows are written, or the error comes back.
+// TestLastRowsOfTask ends a task without calling EndSplit, in a process that does not own the first
+// piece. Its rows must be written, or an error returned.
 func TestLastRowsOfTask(t *testing.T) {
 	b := array.NewInt64Builder(memory.DefaultAllocator)
 	b.Append(7)

@@ -13,53 +13,53 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// maxWaitingText is how many bytes of text wait, of all tasks here, for what comes
-// before them; of more than that some begin a piece of their own.
+// maxWaitingText is the maximum number of bytes, across all local tasks, that may wait for earlier
+// splits. Beyond that, a waiting split starts a new piece.
 const maxWaitingText = 16 << 20
 
-// orderedPieces puts the text of this process's tasks, split by split, into pieces
-// that are as long as they can be: a piece goes on with the split behind its
-// last one, whichever task has that. A split that another process has ends it.
+// orderedPieces writes the output of this process's tasks in split order, using as few pieces as
+// possible. A piece continues with the next split, whichever task produces it, and ends at a split
+// that belongs to another process.
 //
-// No task waits for another: which one is late only says how many pieces there
-// are. What a piece holds is in order whatever happens.
+// Tasks never wait for each other. A slow task only increases the number of pieces, and the rows in
+// each piece are always in order.
 type orderedPieces struct {
 	*begunPieces
-	most int // maxWaitingText
+	maxHeld int // maxWaitingText, except in tests
 
 	mu      sync.Mutex
 	moved   sync.Cond
-	reached map[int]int        // of each task that goes on: what it has of the splits before is here
-	pending map[int]*splitText // by split
-	loose   splitTexts         // those that no piece goes on with, and some that one has by now
-	growing map[int]*piece     // by the split that it goes on with
-	over    []*piece           // to be ended
-	held    int                // bytes of texts
-	busy    int                // pieces that are being written
-	ending  int                // pieces that are being ended
-	spare   [][]byte           // buffers
-	err     error              // what failed first
+	reached map[int]int        // for each running task, the first split it may still write
+	pending map[int]*splitText // unwritten output by split
+	loose   splitTexts         // splits without a piece; may include stale entries
+	growing map[int]*piece     // open pieces, by the next split they expect
+	toEnd   []*piece           // pieces waiting to be ended
+	held    int                // bytes of pending output
+	busy    int                // number of pieces being written
+	ending  int                // number of pieces being ended
+	spare   [][]byte           // free buffers
+	err     error              // first error
 }
 
-// splitText is the text of a split that was not written yet.
+// A splitText is the output of a split that has not been written yet.
 type splitText struct {
 	split, task int
 	texts       [][]byte
 	ended       bool
 }
 
-// isReady reports that there is something to do about it.
+// isReady reports whether the split has data to write or has ended.
 func (r *splitText) isReady() bool { return len(r.texts) > 0 || r.ended }
 
-// piece is one that grows.
+// A piece is a Piece that is still being extended.
 type piece struct {
-	out  Piece // nil: nothing was written yet
-	from int   // its first split
+	out  Piece // nil until the first write
+	from int   // first split in the piece
 	busy bool
 }
 
 func newOrdered(m *begunPieces, tasks []int) *orderedPieces {
-	o := &orderedPieces{begunPieces: m, most: maxWaitingText, reached: map[int]int{}, pending: map[int]*splitText{}, growing: map[int]*piece{}}
+	o := &orderedPieces{begunPieces: m, maxHeld: maxWaitingText, reached: map[int]int{}, pending: map[int]*splitText{}, growing: map[int]*piece{}}
 	o.moved.L = &o.mu
 	for _, t := range tasks {
 		o.reached[t] = 0
@@ -67,13 +67,14 @@ func newOrdered(m *begunPieces, tasks []int) *orderedPieces {
 	return o
 }
 
-// addText takes text of a split, with its end if that has come. The buffer is not the task's any more.
+// addText queues output for a split and takes ownership of the buffer. splitEnded marks the end of
+// the split.
 func (o *orderedPieces) addText(task, split int, text []byte, splitEnded bool) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	r := o.pending[split]
 	if at, ok := o.reached[task]; o.err == nil && (!ok || split < at || r != nil && r.task != task) {
-		o.err = errkind.Internal.Errorf("internal: task %d writes rows of split %d out of order", task, split)
+		o.err = errkind.Internal.Errorf("internal: task %d wrote rows of split %d out of order", task, split)
 	}
 	if o.err != nil {
 		return o.err
@@ -95,7 +96,7 @@ func (o *orderedPieces) addText(task, split int, text []byte, splitEnded bool) e
 		o.reached[task]++
 	}
 	o.writeNext()
-	for o.err == nil && o.held > o.most && o.busy > 0 { // for a disk
+	for o.err == nil && o.held > o.maxHeld && o.busy > 0 { // backpressure from the disk
 		o.moved.Wait()
 		o.writeNext()
 	}
@@ -103,7 +104,7 @@ func (o *orderedPieces) addText(task, split int, text []byte, splitEnded bool) e
 	return o.err
 }
 
-// endTask notes that a task has no more rows.
+// endTask records that a task has no more rows.
 func (o *orderedPieces) endTask(task int) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -113,7 +114,7 @@ func (o *orderedPieces) endTask(task int) error {
 	return o.err
 }
 
-// buffer gives a task a buffer to fill.
+// buffer returns an empty buffer for a task to fill.
 func (o *orderedPieces) buffer() []byte {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -125,7 +126,8 @@ func (o *orderedPieces) buffer() []byte {
 	return newBuffer()
 }
 
-// writeNext writes the text that is next in order. It is called with the lock, and lets go of it while it writes.
+// writeNext writes all output that is next in order. o.mu must be held, and is released during each
+// write.
 func (o *orderedPieces) writeNext() {
 	for o.err == nil {
 		r, p := o.nextToWrite()
@@ -143,7 +145,7 @@ func (o *orderedPieces) writeNext() {
 		p.busy = false
 		for _, t := range texts {
 			o.held -= cap(t)
-			if cap(t) >= bufferBytes && cap(t) <= 4*bufferBytes && len(o.spare) < len(o.reached) { // not of a row that was long
+			if cap(t) >= bufferBytes && cap(t) <= 4*bufferBytes && len(o.spare) < len(o.reached) { // don't keep a buffer that grew for a long row
 				o.spare = append(o.spare, t)
 			}
 		}
@@ -153,16 +155,16 @@ func (o *orderedPieces) writeNext() {
 			delete(o.growing, r.split)
 			if o.growing[r.split+1] == nil {
 				o.growing[r.split+1] = p
-			} else { // there too much had waited for this one
-				o.over = append(o.over, p)
+			} else { // the next split stopped waiting and started its own piece
+				o.toEnd = append(o.toEnd, p)
 			}
 		}
 		o.moved.Broadcast()
 	}
 }
 
-// nextToWrite finds a text to write, and the piece that goes on with it. A text begins a
-// piece if no piece will come to it, or if too much waits.
+// nextToWrite returns the next output to write and the piece to append it to. A split starts a new
+// piece if no existing piece can reach it, or if too much output is waiting.
 func (o *orderedPieces) nextToWrite() (*splitText, *piece) {
 	for at, p := range o.growing {
 		if r := o.pending[at]; r != nil && r.isReady() && !p.busy {
@@ -176,7 +178,7 @@ func (o *orderedPieces) nextToWrite() (*splitText, *piece) {
 			continue
 		}
 		alone := r.split <= o.lowestOpenSplit() && o.pending[r.split-1] == nil
-		if !r.isReady() || !alone && (o.held <= o.most || o.busy > 0) {
+		if !r.isReady() || !alone && (o.held <= o.maxHeld || o.busy > 0) {
 			return nil, nil
 		}
 		heap.Pop(&o.loose)
@@ -187,7 +189,7 @@ func (o *orderedPieces) nextToWrite() (*splitText, *piece) {
 	return nil, nil
 }
 
-// lowestOpenSplit is a split before which no task has anything more.
+// lowestOpenSplit returns the lowest split for which any task may still produce output.
 func (o *orderedPieces) lowestOpenSplit() int {
 	least := math.MaxInt
 	for _, at := range o.reached {
@@ -196,11 +198,11 @@ func (o *orderedPieces) lowestOpenSplit() int {
 	return least
 }
 
-// write appends texts to a piece, which begins where its first split has any.
+// write appends texts to a piece, creating the piece on its first write.
 func (o *orderedPieces) write(p *piece, texts [][]byte) (err error) {
 	if p.out == nil && len(texts) > 0 {
 		if p.from == 0 && o.First != nil {
-			p.out = o.First // nothing comes between the header and the first split
+			p.out = o.First // the first split directly follows the header
 		} else if p.out, err = o.begin(int64(p.from)); err != nil {
 			return err
 		}
@@ -213,19 +215,18 @@ func (o *orderedPieces) write(p *piece, texts [][]byte) (err error) {
 	return nil
 }
 
-// maxEndingPieces is how many pieces of a process may be on their way to becoming
-// durable, which takes the time of a disk or more, while others are written.
-// More would only share that disk, and each would take longer than its writer
-// may wait for.
+// maxEndingPieces is the number of pieces per process that may be syncing in the background while
+// others are written. More would only compete for the same disk, and each could exceed its writer's
+// timeout.
 const maxEndingPieces = 1
 
-// maxGrowingPieces is how many pieces stay open for rows that a slow task may
-// have for them. Each takes memory, and streams to servers.
+// maxGrowingPieces is the number of pieces kept open for rows that a slow task may still produce.
+// Each uses memory and streams to servers.
 const maxGrowingPieces = 32
 
-// endIdlePieces ends pieces that nothing more comes to, in the background, and the
-// first ones where too many wait for more. After the last task it waits for all
-// ends.
+// endIdlePieces ends, in the background, the pieces that cannot be extended further. If too many
+// pieces are open, it also ends the earliest ones. After the last task has ended, it waits for all
+// pieces to end.
 func (o *orderedPieces) endIdlePieces() {
 	low := o.lowestOpenSplit()
 	for _, at := range slices.Sorted(maps.Keys(o.growing)) {
@@ -234,12 +235,12 @@ func (o *orderedPieces) endIdlePieces() {
 		}
 		if p := o.growing[at]; o.pending[at] == nil && !p.busy {
 			delete(o.growing, at)
-			o.over = append(o.over, p)
+			o.toEnd = append(o.toEnd, p)
 		}
 	}
-	for o.err == nil && len(o.over) > 0 {
-		p := o.over[0]
-		if o.over = o.over[1:]; p.out == nil {
+	for o.err == nil && len(o.toEnd) > 0 {
+		p := o.toEnd[0]
+		if o.toEnd = o.toEnd[1:]; p.out == nil {
 			continue
 		}
 		o.waitForEnds(maxEndingPieces - 1)
@@ -258,7 +259,7 @@ func (o *orderedPieces) endIdlePieces() {
 	}
 }
 
-// waitForEnds waits until no more than so many pieces are ending.
+// waitForEnds waits until at most maxEnding pieces are being ended.
 func (o *orderedPieces) waitForEnds(maxEnding int) {
 	for o.ending > maxEnding {
 		o.moved.Wait()
@@ -295,7 +296,7 @@ func (o *orderedPieces) Commit() error {
 	err := o.err
 	o.mu.Unlock()
 	if err == nil && left > 0 {
-		err = errkind.Internal.Errorf("internal: a file of which %d pieces or tasks are left", left)
+		err = errkind.Internal.Errorf("internal: cannot commit a file with %d unfinished pieces or tasks", left)
 	}
 	if err != nil {
 		return err
@@ -303,12 +304,12 @@ func (o *orderedPieces) Commit() error {
 	return o.commit()
 }
 
-// orderedTask is the share of a task.
+// An orderedTask is one task's writer for an ordered file.
 type orderedTask struct {
 	rowEncoder
 	o     *orderedPieces
 	task  int
-	split int // whose rows were the last; -1: it has ended
+	split int // current split; -1 if it has ended
 }
 
 // Write implements connect.TaskTarget.
@@ -322,7 +323,8 @@ func (t *orderedTask) Write(cols []arrow.Array, n, split int) error {
 	return t.add(cols, n, func() error { return t.passBuffer(false) })
 }
 
-// passBuffer copies a short text, so that waiting text takes no more memory than it needs.
+// passBuffer hands the task's buffer to the file. A short buffer is copied, so that waiting output
+// uses no more memory than necessary.
 func (t *orderedTask) passBuffer(splitEnded bool) error {
 	text := t.buf
 	if len(text) >= bufferBytes/2 {
@@ -358,7 +360,7 @@ func (t *orderedTask) End() error {
 	return t.o.endTask(t.task)
 }
 
-// splitTexts is a heap: the one of the lowest split comes first.
+// splitTexts is a min-heap ordered by split.
 type splitTexts []*splitText
 
 // Len implements heap.Interface.

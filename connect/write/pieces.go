@@ -9,24 +9,25 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// Piece is an Out whose bytes are a part of a file that has more of them.
+// A Piece is an Output that holds one part of a larger file.
 type Piece interface {
 	Output
-	// End notes that the piece is complete: its content can be passed on.
+	// End marks the piece as complete, so that its content can be flushed.
 	End() error
 }
 
-// Pieces is a file of text that several tasks write in pieces, as one process has to do with it.
+// Pieces describes one process's access to a text file that several tasks write in pieces.
 type Pieces struct {
 	Encoder func() (Encoder, error)
-	// First is the beginning of the file, the header if there is to be one; nil: another process has it.
+	// First is the first piece of the file, which holds any header. It is nil if another process
+	// owns that piece.
 	First Piece
-	// Begin begins a piece. It comes behind First and behind those with a lower place, which are from 0 on.
+	// Begin creates a piece. Pieces follow First in ascending order of place, which starts at 0.
 	Begin func(place int64) (Piece, error)
 }
 
-// NewJoint returns the file, to be written by the given tasks of this process, one at least.
-// Commit hands it over piece by piece, in any order.
+// NewJoint returns a target for the given tasks of this process, of which there must be at least
+// one. Its Commit commits the pieces individually, in any order.
 func NewJoint(p Pieces, sharing connect.Sharing, tasks []int) connect.JointTarget {
 	made := &begunPieces{Pieces: p}
 	if sharing == connect.BySplit {
@@ -35,14 +36,13 @@ func NewJoint(p Pieces, sharing connect.Sharing, tasks []int) connect.JointTarge
 	return newUnordered(made, tasks)
 }
 
-// begunPieces are the pieces of a file that were begun.
+// begunPieces tracks the pieces of a file that have been created.
 type begunPieces struct {
 	Pieces
 	mu  sync.Mutex
-	all []Piece // but First
+	all []Piece // all pieces except First
 }
 
-// begin begins a piece.
 func (m *begunPieces) begin(place int64) (Piece, error) {
 	out, err := m.Begin(place)
 	if err != nil {
@@ -54,7 +54,7 @@ func (m *begunPieces) begin(place int64) (Piece, error) {
 	return out, nil
 }
 
-// commit hands all pieces over.
+// commit commits all pieces.
 func (m *begunPieces) commit() error {
 	if m.First != nil {
 		if err := m.First.Commit(); err != nil {
@@ -85,7 +85,7 @@ func (m *begunPieces) Abort() error {
 	return errors.Join(errs...)
 }
 
-// rowEncoder are those of a task on their way into bytes.
+// A rowEncoder encodes one task's rows into a buffer.
 type rowEncoder struct {
 	enc Encoder
 	buf []byte
@@ -96,7 +96,7 @@ func (m *begunPieces) rows() (rowEncoder, error) {
 	return rowEncoder{enc: enc}, err
 }
 
-// add encodes rows; full is called whenever buf is, and takes what is in it.
+// add encodes rows. Whenever buf fills up, it calls full, which must drain buf.
 func (r *rowEncoder) add(cols []arrow.Array, n int, full func() error) error {
 	if r.buf == nil {
 		r.buf = newBuffer()

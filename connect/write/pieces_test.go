@@ -20,7 +20,7 @@ import (
 	"github.com/rainsql/rainsql/internal/race"
 )
 
-// numbers is an encoder of a column of numbers, whose rows are as long as they say.
+// numbers encodes a column of integers. The length of each row depends on its value.
 type numbers struct{}
 
 func (numbers) Header(dst []byte) []byte { return append(dst, "head\n"...) }
@@ -35,12 +35,12 @@ func appendRow(dst []byte, n int64) []byte {
 	return append(append(strconv.AppendInt(dst, n, 10), dots[:n*7%int64(len(dots))]...), '\n')
 }
 
-// disk has the pieces of a file.
+// disk holds the pieces of a file in memory.
 type disk struct {
 	mu     sync.Mutex
 	pieces []*memoryPiece
-	room   int // bytes; a write beyond them fails
-	commit int // this commit fails, from 1 on; 0: none
+	room   int // capacity in bytes; writes beyond it fail
+	commit int // 1-based index of the commit that fails; 0 for none
 }
 
 type memoryPiece struct {
@@ -82,7 +82,7 @@ func (p *memoryPiece) Commit() error {
 }
 func (p *memoryPiece) Abort() error { p.aborted++; return nil }
 
-// text is what the pieces are together.
+// text returns the concatenation of all pieces.
 func (d *disk) text() string {
 	slices.SortStableFunc(d.pieces, func(a, b *memoryPiece) int { return int(a.place - b.place) })
 	var sb strings.Builder
@@ -92,15 +92,15 @@ func (d *disk) text() string {
 	return sb.String()
 }
 
-// process is one with tasks that write a file.
+// process simulates a process whose tasks write a file.
 type process struct {
 	all    connect.JointTarget
 	tasks  []int
 	mu     sync.Mutex
-	splits []int // handed out to it and not taken yet
+	splits []int // splits assigned to the process but not yet started
 }
 
-// source hands out splits, to processes in runs.
+// source assigns runs of consecutive splits to processes.
 type source struct {
 	mu    sync.Mutex
 	next  int
@@ -149,10 +149,10 @@ func (p *process) run(t *testing.T, s *source, task int, r *rand.Rand) error {
 			if err != nil {
 				return err
 			}
-			if r.IntN(20) == 0 { // the others overtake
+			if r.IntN(20) == 0 { // let other tasks overtake this one
 				for range r.IntN(5) {
 					s.mu.Lock()
-					s.mu.Unlock() //nolint:staticcheck // time passes
+					s.mu.Unlock() //nolint:staticcheck // yield to other tasks
 				}
 			}
 		}
@@ -162,7 +162,7 @@ func (p *process) run(t *testing.T, s *source, task int, r *rand.Rand) error {
 	}
 }
 
-// write has processes write a file, and returns what became of their tasks.
+// write writes a file from several processes and returns their tasks' errors.
 func write(t *testing.T, d *disk, sharing connect.Sharing, s *source, processes, tasks, most int, seed uint64) error {
 	t.Helper()
 	var list []*process
@@ -180,7 +180,7 @@ func write(t *testing.T, d *disk, sharing connect.Sharing, s *source, processes,
 		}
 		p.all = NewJoint(cfg, sharing, p.tasks)
 		if o, ok := p.all.(*orderedPieces); ok {
-			o.most = most
+			o.maxHeld = most
 		}
 		list = append(list, p)
 	}
@@ -235,7 +235,8 @@ func sourceOf(r *rand.Rand, splits, most int) (*source, string) {
 	return s, string(want)
 }
 
-// seeds is how many random files are tried: fewer under the race detector, which looks at each byte that is copied.
+// seeds returns the number of random files to try. It is lower under the race detector, which makes
+// copying slow.
 func seeds(n uint64) uint64 {
 	if race.Enabled {
 		return n / 5
@@ -243,7 +244,8 @@ func seeds(n uint64) uint64 {
 	return n
 }
 
-// TestPiecesInOrder: whichever task of whichever process has which splits, and however much waits, the file has its rows in order.
+// TestPiecesInOrder checks that rows stay in order for any assignment of splits to tasks and
+// processes, and any buffer limit.
 func TestPiecesInOrder(t *testing.T) {
 	for seed := range seeds(40) {
 		r := rand.New(rand.NewPCG(seed, 1))
@@ -264,7 +266,7 @@ func TestPiecesInOrder(t *testing.T) {
 	}
 }
 
-// TestOnePiece: one process writes a file as one piece, if no task is far behind.
+// TestOnePiece checks that a single process writes a single piece if no task falls far behind.
 func TestOnePiece(t *testing.T) {
 	s, want := sourceOf(rand.New(rand.NewPCG(1, 1)), 200, 2000)
 	d := &disk{room: 1 << 30}
@@ -276,12 +278,13 @@ func TestOnePiece(t *testing.T) {
 	}
 }
 
-// TestPiecesBehindSlowTask: while a task is slow, others that go on do not leave open all that its split may yet be joined to.
+// TestPiecesBehindSlowTask checks that the number of open pieces stays bounded while one task is
+// stalled.
 func TestPiecesBehindSlowTask(t *testing.T) {
 	d := &disk{room: 1 << 30}
 	all := NewJoint(Pieces{Encoder: func() (Encoder, error) { return numbers{}, nil }, Begin: d.begin}, connect.BySplit, []int{0, 1})
 	o := all.(*orderedPieces)
-	o.most = 1000
+	o.maxHeld = 1000
 	open := func() (n int) {
 		for _, p := range d.pieces {
 			n += 1 - p.whole
@@ -289,7 +292,7 @@ func TestPiecesBehindSlowTask(t *testing.T) {
 		return n
 	}
 	want := ""
-	for i := range 500 { // another process has every other split
+	for i := range 500 { // every other split belongs to another process
 		text := fmt.Sprint(2*i, strings.Repeat("x", 100), "\n")
 		if want += text; i == 0 {
 			continue
@@ -312,7 +315,7 @@ func TestPiecesBehindSlowTask(t *testing.T) {
 	}
 }
 
-// TestLongRowsLetGo: the buffers of long rows are not kept for others.
+// TestLongRowsLetGo checks that oversized buffers are not reused.
 func TestLongRowsLetGo(t *testing.T) {
 	d := &disk{room: 1 << 30}
 	all := NewJoint(Pieces{Encoder: func() (Encoder, error) { return numbers{}, nil }, Begin: d.begin}, connect.BySplit, []int{0})
@@ -325,7 +328,7 @@ func TestLongRowsLetGo(t *testing.T) {
 	}
 }
 
-// TestFewPieces: a process has a piece for each run of splits that it was given, not for each split.
+// TestFewPieces checks that a process writes one piece per run of splits, not one per split.
 func TestFewPieces(t *testing.T) {
 	s, want := sourceOf(rand.New(rand.NewPCG(1, 1)), 480, 2000)
 	s.atOne = 16
@@ -338,7 +341,8 @@ func TestFewPieces(t *testing.T) {
 	}
 }
 
-// TestPiecesWithoutOrder: every row is there once, and no piece is small but one of each process.
+// TestPiecesWithoutOrder checks that every row is written once, with at most one small piece per
+// process.
 func TestPiecesWithoutOrder(t *testing.T) {
 	for seed := range seeds(20) {
 		r := rand.New(rand.NewPCG(seed, 2))
@@ -367,7 +371,7 @@ func sorted(text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// TestPiecesThatFail: a full disk ends all tasks, and all pieces are given up.
+// TestPiecesThatFail checks that a full disk stops all tasks and aborts all pieces.
 func TestPiecesThatFail(t *testing.T) {
 	for _, how := range []connect.Sharing{connect.BySplit, connect.ByTask} {
 		for seed := range seeds(10) {
@@ -385,7 +389,7 @@ func TestPiecesThatFail(t *testing.T) {
 	}
 }
 
-// TestPiecesNotHandedOver: the file is not done if one of its pieces cannot be committed, the first or a later one.
+// TestPiecesNotHandedOver checks that the file's commit fails if any piece fails to commit.
 func TestPiecesNotHandedOver(t *testing.T) {
 	for commit := 1; commit <= 2; commit++ {
 		s, _ := sourceOf(rand.New(rand.NewPCG(1, 3)), 60, 6000)
@@ -395,7 +399,7 @@ func TestPiecesNotHandedOver(t *testing.T) {
 	}
 }
 
-// TestPiecesOutOfOrder: a task whose rows do not come in the order of splits is an error, not a file in another order.
+// TestPiecesOutOfOrder checks that a task that writes splits out of order gets an error.
 func TestPiecesOutOfOrder(t *testing.T) {
 	for _, splits := range [][]int{{-1}, {3, 2}, {3, -1}} {
 		d := &disk{room: 1 << 30}
@@ -415,7 +419,8 @@ func TestPiecesOutOfOrder(t *testing.T) {
 	}
 }
 
-// TestSplitOfTwoTasks: two tasks that write rows of one split are an error, as their order is not known.
+// TestSplitOfTwoTasks checks that it is an error for two tasks to write the same split, since their
+// order would be undefined.
 func TestSplitOfTwoTasks(t *testing.T) {
 	d := &disk{room: 1 << 30}
 	all := NewJoint(Pieces{Encoder: func() (Encoder, error) { return numbers{}, nil }, Begin: d.begin}, connect.BySplit, []int{1, 2, 3})

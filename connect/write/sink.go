@@ -1,5 +1,5 @@
-// Package write makes files of rows: the part that all formats written row by
-// row share. The format is an Encoder, the place an Out.
+// Package write contains the writer logic shared by all row-oriented formats. An [Encoder]
+// implements the format, and an [Output] is the destination.
 package write
 
 import (
@@ -9,29 +9,29 @@ import (
 	"github.com/apache/arrow-go/v18/arrow"
 )
 
-// Encoder puts rows into bytes: a format's half of a sink.
+// An Encoder converts rows to bytes. It is the format-specific part of a sink.
 type Encoder interface {
-	// Header appends what comes before the first row.
+	// Header appends the bytes that precede the first row.
 	Header(dst []byte) []byte
-	// Row returns a function that appends row i of the columns. It is used
-	// before the columns are released.
+	// Row returns a function that appends row i of the columns. The function is not called after
+	// the columns are released.
 	Row(cols []arrow.Array) (func(dst []byte, i int) ([]byte, error), error)
 }
 
-// Footer is an Encoder whose files end with something more.
+// A Footer is an Encoder whose files have a trailer.
 type Footer interface {
-	// Footer appends what comes after the last row.
+	// Footer appends the bytes that follow the last row.
 	Footer(dst []byte) []byte
 }
 
-// Output is where the bytes go: they appear at Commit, or not at all.
+// An Output is a destination whose bytes become visible atomically on Commit.
 type Output interface {
 	io.Writer
 	Commit() error
 	Abort() error
 }
 
-// bufferBytes is how much is gathered before it is written.
+// bufferBytes is the number of bytes buffered before each write.
 const bufferBytes = 256 << 10
 
 // Sink writes rows through an encoder. It implements connect.Sink.
@@ -41,13 +41,13 @@ type Sink struct {
 	buf     []byte
 	flushed int64
 	done    bool
-	err     error // what failed first; the sink is of no use then
+	err     error // first error; once set, the sink is unusable
 }
 
-// New returns a sink. header says whether the encoder's header is written: not
-// when rows go to the end of a file that has one.
+// New returns a sink. header specifies whether to write the encoder's header, and should be false
+// when appending to a file that has one.
 func New(enc Encoder, out Output, header bool) *Sink {
-	s := &Sink{enc: enc, out: out, buf: make([]byte, 0, 4096)} // many have a few rows
+	s := &Sink{enc: enc, out: out, buf: make([]byte, 0, 4096)} // start small, since many sinks get only a few rows
 	if header {
 		s.buf = enc.Header(s.buf)
 	}
@@ -116,7 +116,7 @@ func (s *Sink) Commit() error {
 	return nil
 }
 
-// Abort drops the rows written.
+// Abort discards the written rows.
 func (s *Sink) Abort() error {
 	if s.done {
 		return nil
@@ -125,14 +125,15 @@ func (s *Sink) Abort() error {
 	return s.out.Abort()
 }
 
-// Bytes is how much has been written so far.
+// Bytes returns the number of bytes written so far.
 func (s *Sink) Bytes() int64 { return s.flushed + int64(len(s.buf)) }
 
-// StreamOutput is an Output over a plain writer, such as standard output: text is gone as soon as it is written.
+// A StreamOutput is an Output for a plain writer, such as standard output. Writes take effect
+// immediately.
 type StreamOutput struct{ io.Writer }
 
-// Commit does nothing more.
+// Commit does nothing.
 func (StreamOutput) Commit() error { return nil }
 
-// Abort can take nothing back.
+// Abort does nothing, because writes cannot be undone.
 func (StreamOutput) Abort() error { return nil }

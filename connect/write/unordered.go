@@ -9,22 +9,23 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// unorderedPieces is a file whose rows have no order: each task has a piece of its
-// own. Text that is too short for one goes into a piece of all.
+// unorderedPieces writes a file whose row order does not matter. Each task writes its own piece.
+// Output that is too short for a piece goes to a shared piece.
 type unorderedPieces struct {
 	*begunPieces
-	place int64 // of that piece
+	place int64 // position of the shared piece
 
 	mu   sync.Mutex
-	left int    // tasks that go on
-	rest []byte // of the others
+	left int    // number of running tasks
+	rest []byte // leftover output of the finished tasks
 }
 
 func newUnordered(m *begunPieces, tasks []int) *unorderedPieces {
 	return &unorderedPieces{begunPieces: m, place: int64(slices.Min(tasks)), left: len(tasks)}
 }
 
-// addLastText takes the unwritten text of a task, and writes it with that of the others once they all have ended.
+// addLastText collects a task's leftover output. When the last task ends, it writes all leftovers
+// to the shared piece.
 func (u *unorderedPieces) addLastText(text []byte) (err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -64,12 +65,12 @@ func (u *unorderedPieces) Task(task int) (connect.TaskTarget, error) {
 // Commit implements connect.JointTarget.
 func (u *unorderedPieces) Commit() error { return u.commit() }
 
-// unorderedTask is the share of a task.
+// An unorderedTask is one task's writer for an unordered file.
 type unorderedTask struct {
 	rowEncoder
 	u    *unorderedPieces
 	task int
-	out  Piece // nil: there was too little for one
+	out  Piece // nil until the task has enough output for its own piece
 }
 
 // Write implements connect.TaskTarget.
@@ -92,7 +93,7 @@ func (*unorderedTask) EndSplit(int) error { return nil }
 // End implements connect.TaskTarget.
 func (t *unorderedTask) End() error {
 	rest := t.buf
-	if t.buf = nil; t.out != nil && t.out != t.u.First { // which takes the text that others have left
+	if t.buf = nil; t.out != nil && t.out != t.u.First { // First stays open for the other tasks' leftovers
 		if _, err := t.out.Write(rest); err != nil {
 			return err
 		}
