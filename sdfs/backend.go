@@ -6,69 +6,76 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Backend is the base of a Store: a log that orders the changes of names, and a place for blocks. One disk
-// is a backend (Open); a cluster is another. All methods may be called concurrently.
+// A Backend provides the storage under a Store: a log that orders namespace changes, and storage
+// for blocks. It is implemented by a single disk (see Open) and by a cluster. All methods may be
+// called concurrently.
 type Backend interface {
-	// CheckWritable returns why nothing can be written now, or nil.
+	// CheckWritable returns an error if the store cannot currently accept writes.
 	CheckWritable() error
-	// Stat describes a file as of all that was acknowledged before; the error may be an ErrNotFound.
+	// Stat describes a file, reflecting all previously acknowledged changes. The error matches
+	// ErrNotFound if the file does not exist.
 	Stat(ctx context.Context, name string) (FileInfo, error)
-	// List describes the files whose names begin with prefix, all of one moment, in the order of their names. Those that do not fit the pattern may be left
-	// out; "": none is.
+	// List returns a consistent listing of the files whose names start with prefix, sorted by name.
+	// If pattern is not empty, files that do not match it may be omitted.
 	List(ctx context.Context, prefix, pattern string) ([]FileInfo, error)
-	// Open returns the content of a file, as of all that was acknowledged before. Its blocks can be read until Release.
+	// Open returns the content of a file, reflecting all previously acknowledged changes. Its
+	// blocks remain readable until Release is called.
 	Open(ctx context.Context, name string) (Content, error)
-	// OpenMany is Open for several files. Of those that are not there the File is nil.
+	// OpenMany opens several files. File is nil for each name that does not exist.
 	OpenMany(ctx context.Context, names []string) ([]Content, error)
-	// Snapshot returns all files, of one moment, as of all that was acknowledged before. Their blocks can be read until Release.
+	// Snapshot returns a consistent view of all files, reflecting all previously acknowledged
+	// changes. Their blocks remain readable until Release is called.
 	Snapshot(ctx context.Context) (Snapshot, error)
-	// OpenLastGeneration returns the last content of a file in a generation, even if it was replaced or removed a short while ago; ErrNotFound if it is not known any
-	// more.
+	// OpenLastGeneration returns the final content of a generation of a file, even if the file was
+	// recently replaced or removed. It returns ErrNotFound if that content is no longer available.
 	OpenLastGeneration(ctx context.Context, l LastGeneration) (Content, error)
 
-	// NewBlock begins a large block.
+	// NewBlock starts writing a large block.
 	NewBlock(ctx context.Context) (BlockWriter, error)
-	// PutSmall stores blocks of at most BlockSizes.Small bytes each, together: all are durable then, or, on an error, none is kept. data stays the
-	// caller's.
+	// PutSmall stores several blocks of at most BlockSizes.Small bytes each. On success all of them
+	// are durable, and on error none is kept. It does not retain data.
 	PutSmall(ctx context.Context, data [][]byte) ([]namespace.Block, error)
-	// SyncBlocks makes all large blocks that were finished before durable.
+	// SyncBlocks makes all previously finished large blocks durable.
 	SyncBlocks(ctx context.Context) error
-	// Read fills p with a block's bytes from off on, every one of them checked; where they cannot be had the error is a *CorruptError.
+	// Read fills p with a block's bytes starting at off, verifying their checksums. If the bytes
+	// are missing or damaged, the error is a *CorruptError.
 	Read(ctx context.Context, b namespace.Block, off int64, p []byte, willReread bool) error
-	// Free removes blocks that neither a manifest nor an entry under way names.
+	// Free removes blocks that no manifest or pending entry refers to.
 	Free(ids []namespace.BlockID)
 
-	// Propose makes an entry durable and applies it; later reads see its effect. The blocks that
-	// it names are the entry's from then on: they are given up if it is refused. The backend sets time, lease, client
-	// and sequence. A refusal is a *namespace.Refusal; an error that matches ErrUnknown means that the entry may or may not be applied.
+	// Propose makes an entry durable and applies it, so that later reads see its effect. It takes
+	// ownership of the entry's blocks and frees them if the entry is rejected. The backend sets the
+	// time, lease, client and sequence number. A rejection is a *namespace.Refusal. An error that
+	// matches ErrUnknown means that the entry may or may not have been applied.
 	Propose(ctx context.Context, e namespace.Entry) error
-	// Append adds at most BlockSizes.Small bytes, and at least one, to the end of a file, in one step; see Store.Append.
+	// Append atomically appends between 1 and BlockSizes.Small bytes to a file. See Store.Append.
 	Append(ctx context.Context, name string, data []byte) error
 
-	// ExplainError makes an error of the backend tell what to do.
+	// ExplainError adds advice for the user to an error from the backend.
 	ExplainError(err error) error
-	// Close is called once, when no other call is under way.
+	// Close is called once, when no other call is in progress.
 	Close() error
 }
 
 // Prefetcher is a Backend whose blocks may be on other machines.
 type Prefetcher interface {
-	// Prefetch gets those of some blocks that are small, several with one call, so that a Read that follows finds them. It does nothing if it has the
-	// first now of them, which are read next. It reports no errors: Read does.
+	// Prefetch fetches the small blocks in list, in batches, so that subsequent Reads find them
+	// locally. It does nothing if the first now blocks, which will be read next, are already
+	// available. Errors are left for Read to report.
 	Prefetch(ctx context.Context, list []namespace.Block, now int)
 }
 
-// CachingBackend is a Backend that can open a file without asking whether it has changed.
+// A CachingBackend is a Backend that can open a file without checking whether it has changed.
 type CachingBackend interface {
-	// OpenCached returns the content that the file had a short while ago; false: it is not cached.
+	// OpenCached returns a recent content of the file, and reports whether it was cached.
 	OpenCached(name string) (Content, bool)
 }
 
-// LastGeneration names the last content of a file that was replaced or removed.
+// LastGeneration identifies the final content of a file that was replaced or removed.
 type LastGeneration struct {
-	Name           string // for messages
+	Name           string // used in messages
 	ID, Generation uint64
-	Version        uint64 // that was seen last; 0: another reader has it open
+	Version        uint64 // last version seen; 0 if another reader has the file open
 }
 
 // Content is the content of a file.
@@ -77,31 +84,32 @@ type Content struct {
 	Release func()
 }
 
-// Snapshot has all files of a store, of one moment.
+// A Snapshot is a consistent view of all files in a store.
 type Snapshot struct {
 	Files   *namespace.State
 	Release func()
 }
 
-// BlockWriter writes one large block. It is used by one goroutine at a time.
+// A BlockWriter writes one large block. It is not safe for concurrent use.
 type BlockWriter interface {
-	// Write adds bytes, at most Room of them. After an error only Abort may follow.
+	// Write appends at most Remaining bytes. After an error, only Abort may be called.
 	Write(p []byte) (int, error)
-	// Remaining is how many bytes the block still takes.
+	// Remaining returns the number of bytes that still fit in the block.
 	Remaining() int64
-	// Finish completes the block; it is durable after the next SyncBlocks.
+	// Finish completes the block. It becomes durable at the next SyncBlocks.
 	Finish() (namespace.Block, error)
-	// Abort gives the block up.
+	// Abort discards the block.
 	Abort() error
-	// Release lets go of the block in a store that is closed, where nothing may be changed any more.
+	// Release frees the writer's resources without modifying the store. It is used after the store
+	// has been closed.
 	Release() error
 }
 
-// BlockSizes are how a store cuts files into blocks, in bytes and blocks.
+// BlockSizes specifies how a store divides files into blocks.
 type BlockSizes struct {
-	Block    int64 // the most of a block
-	Small    int   // the most of one that shares a disk file with others
-	MergeRun int   // as many small blocks in a row are worth a merge in the background
+	Block    int64 // maximum block size in bytes
+	Small    int   // maximum size of a block that shares a disk file with others
+	MergeRun int   // number of consecutive small blocks that triggers a merge
 
 	// Deprecated: Use MergeRun. Merge only applies if MergeRun is 0.
 	Merge int

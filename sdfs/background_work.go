@@ -8,7 +8,8 @@ import (
 	"slices"
 )
 
-// runBackground gives back space, merges, compacts and takes snapshots, whenever it is woken.
+// runBackground reclaims space, merges blocks, compacts segments and takes snapshots each time it
+// is woken.
 func (l *diskBackend) runBackground() {
 	for {
 		select {
@@ -26,14 +27,14 @@ func (l *diskBackend) runBackground() {
 		if l.logIsLong() {
 			l.takeSnapshot()
 		}
-		if !l.isReserveSpent() { // else the room that is left is for removing
+		if !l.isReserveSpent() { // otherwise save the remaining space for removals
 			l.mergeInBackground()
-			_ = l.compact(math.MaxInt64) // was reported; the next time it may go better
+			_ = l.compact(math.MaxInt64) // errors are reported as events and retried next time
 		}
 	}
 }
 
-// logIsLong reports that reading the log on opening would take longer than reading a snapshot.
+// logIsLong reports whether replaying the log would take longer than reading a snapshot.
 func (l *diskBackend) logIsLong() bool {
 	return l.log.Bytes() > max(l.cfg.LogBytes, l.log.SnapshotBytes())
 }
@@ -52,7 +53,7 @@ func (l *diskBackend) mergeInBackground() {
 	for _, name := range names {
 		_, err := l.files.MergeSmall(l.ctx, name)
 		if errors.Is(err, ErrConflict) || errors.Is(err, ErrNotFound) || errors.Is(err, ErrClosed) || l.ctx.Err() != nil || errors.Is(err, context.Canceled) {
-			continue // it was changed meanwhile, or the store is closing
+			continue // the file changed concurrently, or the store is closing
 		}
 		l.cfg.OnEvent(Event{What: "merge", Err: err})
 	}

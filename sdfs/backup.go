@@ -19,43 +19,46 @@ import (
 	"github.com/rainsql/rainsql/sdfs/wal"
 )
 
-// A backup is an embedded store with the files of another one as they were at one moment. Blocks keep their ids, so the next backup copies only those
-// that are new. Its folder has the file BACKUP, with which the store takes no other changes.
+// A backup is an embedded store that holds a snapshot of another store's files. Blocks keep their
+// IDs, so the next backup copies only new blocks. Its directory contains a BACKUP file, which makes
+// the store reject all other changes.
 
 const (
 	backupName = "BACKUP"
 	backupText = "rainsql backup, format 1: the file store in this folder is changed by 'rainsql backup' only\n"
 )
 
-// incomingName is a file of the backup that names the blocks copied so far, for else the next opening would remove them after a crash.
+// incomingName is a file in the backup that references the blocks copied so far. Without it, they
+// would be removed as orphans after a crash.
 const incomingName = "system/backup/incoming"
 
-// BackupOptions say how Backup goes about it.
+// BackupOptions configures Backup.
 type BackupOptions struct {
-	Replace  bool                    // the folder may have the backup of another store
-	Check    bool                    // all of the backup is read, and what is damaged is copied again
-	Progress func(done, total int64) // is told the bytes copied and those to be copied; may be nil
+	Replace  bool                    // allow overwriting the backup of a different store
+	Check    bool                    // verify the entire backup and recopy damaged blocks
+	Progress func(done, total int64) // called with the bytes copied and the total to copy; may be nil
 }
 
 // BackupReport is the result of a backup.
 type BackupReport struct {
 	Files   int
-	Bytes   int64           // of all files
-	Copied  int64           // of these, copied and read back
-	Damaged []*CorruptError // one for each file that cannot be read. The backup keeps the version that it had, if it had one
+	Bytes   int64           // total size of all files
+	Copied  int64           // bytes copied and verified by this run
+	Damaged []*CorruptError // one per unreadable file; the backup keeps its previous version, if any
 
 	// Deprecated: Use Copied, which has the same value.
 	New int64
 }
 
-// Backup makes the folder of cfg a backup of a store, or brings it up to date. It reads back what it has copied. Until all is there
-// and durable, the folder has the last backup.
+// Backup creates or updates a backup of a store in the directory given by cfg. It verifies the data
+// that it copies by reading it back. The previous backup remains valid until the new one is
+// complete and durable.
 func Backup(ctx context.Context, from *Store, cfg Config, o BackupOptions) (BackupReport, error) {
 	if err := from.beginCall(); err != nil {
 		return BackupReport{}, err
 	}
 	defer from.endCall()
-	cfg.MergeBlocks, cfg.isBackup = -1, true // a merged block would be copied again
+	cfg.MergeBlocks, cfg.isBackup = -1, true // a merged block would have to be copied again
 	cfg = cfg.withDefaults()
 	lock, err := acquireLock(cfg)
 	if err != nil {
@@ -75,14 +78,15 @@ func runBackup(ctx context.Context, from *Store, cfg Config, o BackupOptions) (B
 	if err := installFiles(ctx, cfg, files); err != nil {
 		return BackupReport{}, fmt.Errorf("completing the backup: %w", err)
 	}
-	l, err := openBackup(ctx, cfg) // this gives up the blocks that are wanted no more
+	l, err := openBackup(ctx, cfg) // opening frees the blocks that are no longer needed
 	if err != nil {
 		return BackupReport{}, err
 	}
 	return report, errors.Join(l.compact(math.MaxInt64), l.Close())
 }
 
-// noLock stands for the lock of a store that is opened several times under one.
+// noLock is a placeholder lock for a store that is opened several times while the caller holds the
+// real lock.
 type noLock struct{}
 
 func (noLock) Close() error { return nil }
@@ -96,8 +100,8 @@ func openBackup(ctx context.Context, cfg Config) (*diskBackend, error) {
 	return l, nil
 }
 
-// copyMissingBlocks copies the blocks that the backup lacks, and reads them back. It returns the files, which have their blocks in the backup then, and reports
-// what was copied, and what cannot be read.
+// copyMissingBlocks copies and verifies the blocks that the backup lacks. It returns the files,
+// whose blocks are then all in the backup, and a report of the copied and unreadable data.
 func copyMissingBlocks(ctx context.Context, from *Store, cfg Config, o BackupOptions) (files *namespace.State, report BackupReport, err error) {
 	to, err := openBackup(ctx, cfg)
 	if err != nil {
@@ -112,7 +116,7 @@ func copyMissingBlocks(ctx context.Context, from *Store, cfg Config, o BackupOpt
 		return nil, report, err
 	}
 	defer whole.Release()
-	had := map[namespace.BlockID]struct{}{} // by the last whole backup
+	had := map[namespace.BlockID]struct{}{} // blocks of the last complete backup
 	for name, f := range to.currentState().Files("") {
 		for _, b := range f.Blocks.All() {
 			if name != incomingName {
@@ -144,7 +148,7 @@ func copyMissingBlocks(ctx context.Context, from *Store, cfg Config, o BackupOpt
 		}
 	}
 	if len(had) > 0 && !known && !o.Replace {
-		return nil, report, fmt.Errorf("%s has the backup of another store, or none of its files is left: -f replaces it", cfg.FS.Path(""))
+		return nil, report, fmt.Errorf("%s contains a backup of a different store, or none of its files still exist; use -f to replace it", cfg.FS.Path(""))
 	}
 	if err := c.copy(ctx, missing); err != nil {
 		return nil, report, err
@@ -160,13 +164,14 @@ func copyMissingBlocks(ctx context.Context, from *Store, cfg Config, o BackupOpt
 	return files, report, c.verifyCopies(ctx, fresh)
 }
 
-// fileBlock is a block of a file.
+// A fileBlock is a block and the name of its file.
 type fileBlock struct {
 	namespace.Block
 	file string
 }
 
-// verifyCopies reads blocks from the disk. What is damaged is removed, for the next try to copy it again.
+// verifyCopies reads blocks back from disk. It removes damaged blocks, so that the next attempt
+// copies them again.
 func (c *copier) verifyCopies(ctx context.Context, list []fileBlock) error {
 	checks, ctx := errgroup.WithContext(ctx)
 	checks.SetLimit(parallelCopies)
@@ -175,7 +180,7 @@ func (c *copier) verifyCopies(ctx context.Context, list []fileBlock) error {
 			err := c.to.blocks.Verify(ctx, b.Block)
 			if err != nil && ctx.Err() == nil {
 				c.to.Free([]namespace.BlockID{b.ID})
-				return fmt.Errorf("the disk of the backup gives back other bytes than were written: %w", err)
+				return fmt.Errorf("data read back from the backup disk differs from what was written: %w", err)
 			}
 			return err
 		})
@@ -183,7 +188,8 @@ func (c *copier) verifyCopies(ctx context.Context, list []fileBlock) error {
 	return checks.Wait()
 }
 
-// markAsBackup makes an empty store a backup. From then on it has the file incoming until it is whole.
+// markAsBackup turns an empty store into a backup. The store contains the file incomingName until
+// the backup is complete.
 func markAsBackup(ctx context.Context, l *diskBackend) error {
 	disk := l.cfg.FS
 	if _, err := disk.Stat(backupName); !errors.Is(err, fs.ErrNotExist) {
@@ -191,7 +197,7 @@ func markAsBackup(ctx context.Context, l *diskBackend) error {
 	}
 	files := l.currentState()
 	if _, begun := files.Get(incomingName); files.Len() > 0 && !(begun && files.Len() == 1) {
-		return fmt.Errorf("%s is a file store with files of its own, and no backup: choose an empty folder", disk.Path(""))
+		return fmt.Errorf("%s is a file store that contains files, not a backup; choose an empty directory", disk.Path(""))
 	}
 	if err := l.Propose(ctx, namespace.Entry{Kind: namespace.Replace, Name: incomingName}); err != nil {
 		return explainFullDisk(err)
@@ -202,10 +208,11 @@ func markAsBackup(ctx context.Context, l *diskBackend) error {
 	return disk.SyncDir("")
 }
 
-// explainFullDisk names the disk where an error is one of a full disk: the advice of a store, to remove files, would be followed in the source.
+// explainFullDisk rewrites a disk-full error to name the backup disk. The store's usual advice, to
+// remove files, would be mistaken as applying to the source.
 func explainFullDisk(err error) error {
 	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, ErrNoSpace) {
-		return errors.New("the disk of the backup is full: make room on it, and run the backup again, which goes on from here")
+		return errors.New("the backup disk is full; free up space and run the backup again to resume it")
 	}
 	return err
 }
@@ -217,20 +224,20 @@ type copier struct {
 	progress func(done, total int64)
 	total    int64
 
-	mu         sync.Mutex               // guards what follows
-	unreadable map[string]*CorruptError // by name: files of which a block is lost or damaged
+	mu         sync.Mutex               // guards the fields below
+	unreadable map[string]*CorruptError // files with a missing or damaged block, by name
 	done       int64
-	copied     []namespace.Block // whole ones that the backup does not name yet
-	bytes      int64             // of these
+	copied     []namespace.Block // complete blocks that the backup does not reference yet
+	bytes      int64             // total size of copied
 }
 
-// Bounds of a copy.
+// Limits for copying blocks.
 const (
-	parallelCopies   = 8       // that run at once: each waits for a disk or a network
-	batchBytes       = 4 << 20 // of a large block, or of small ones, at once
-	batchBlocks      = 1000    // small blocks at once
-	maxUnnamedBytes  = 1 << 30 // bytes that a crash may undo
-	maxUnnamedBlocks = 100_000 // blocks: they are named by one entry
+	parallelCopies   = 8       // concurrent copies; each is I/O-bound
+	batchBytes       = 4 << 20 // bytes per read of a large block or batch of small blocks
+	batchBlocks      = 1000    // small blocks per batch
+	maxUnnamedBytes  = 1 << 30 // maximum bytes of progress lost in a crash
+	maxUnnamedBlocks = 100_000 // maximum blocks referenced by one log entry
 )
 
 func (c *copier) copy(ctx context.Context, missing []fileBlock) error {
@@ -260,10 +267,10 @@ func (c *copier) copy(ctx context.Context, missing []fileBlock) error {
 	err := calls.Wait()
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return errors.Join(err, c.nameCopied(context.WithoutCancel(ctx))) // another try goes on from here
+	return errors.Join(err, c.nameCopied(context.WithoutCancel(ctx))) // let the next attempt resume from here
 }
 
-// copyLarge copies a block that has a disk file of its own.
+// copyLarge copies a block that has its own disk file.
 func (c *copier) copyLarge(ctx context.Context, b fileBlock) error {
 	w, err := c.to.blocks.NewLargeBlockWithID(b.ID)
 	if err != nil {
@@ -273,7 +280,7 @@ func (c *copier) copyLarge(ctx context.Context, b fileBlock) error {
 	for off := int64(0); off < int64(b.Length); off += int64(len(buf)) {
 		buf = buf[:min(int64(len(buf)), int64(b.Length)-off)]
 		if err := c.from.Read(ctx, b.Block, off, buf, false); err != nil {
-			if c.passOver(b, err) {
+			if c.skipUnreadable(b, err) {
 				return w.Abort()
 			}
 			return errors.Join(fmt.Errorf("%q: %w", b.file, err), w.Abort())
@@ -285,7 +292,7 @@ func (c *copier) copyLarge(ctx context.Context, b fileBlock) error {
 	}
 	_, err = w.FinishIf(func(got namespace.Block) error {
 		if got != b.Block {
-			return fmt.Errorf("block %s came with other content", b.ID)
+			return fmt.Errorf("block %s was received with unexpected content", b.ID)
 		}
 		return nil
 	})
@@ -301,7 +308,7 @@ func (c *copier) copySmall(ctx context.Context, list []fileBlock) error {
 	for _, b := range list {
 		data := make([]byte, b.Length)
 		if err := c.from.Read(ctx, b.Block, 0, data, false); err != nil {
-			if c.passOver(b, err) {
+			if c.skipUnreadable(b, err) {
 				continue
 			}
 			return fmt.Errorf("%q: %w", b.file, err)
@@ -315,8 +322,9 @@ func (c *copier) copySmall(ctx context.Context, list []fileBlock) error {
 	return c.recordCopied(ctx, readable...)
 }
 
-// passOver notes the file of a block that is lost or damaged, so that the others are copied. It reports false for other errors, which end the backup.
-func (c *copier) passOver(b fileBlock, err error) bool {
+// skipUnreadable records the file of a missing or damaged block, so that the backup can continue
+// with the other files. It returns false for other errors, which abort the backup.
+func (c *copier) skipUnreadable(b fileBlock, err error) bool {
 	var corrupt *CorruptError
 	if !errors.As(err, &corrupt) {
 		return false
@@ -341,7 +349,7 @@ func (c *copier) addProgress(n int64) {
 	}
 }
 
-// recordCopied counts blocks as copied and whole.
+// recordCopied records blocks as completely copied.
 func (c *copier) recordCopied(ctx context.Context, list ...fileBlock) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -355,7 +363,7 @@ func (c *copier) recordCopied(ctx context.Context, list ...fileBlock) error {
 	return c.nameCopied(ctx)
 }
 
-// nameCopied has the backup name the copied blocks. Called with the lock held.
+// nameCopied appends the copied blocks to the file incomingName. c.mu must be held.
 func (c *copier) nameCopied(ctx context.Context) error {
 	if len(c.copied) == 0 {
 		return nil
@@ -368,7 +376,7 @@ func (c *copier) nameCopied(ctx context.Context) error {
 	return explainFullDisk(c.to.Propose(ctx, namespace.Entry{Kind: namespace.Append, Name: incomingName, Blocks: list}))
 }
 
-// installFiles gives the backup its new files, in one step: by a snapshot of the log.
+// installFiles atomically replaces the backup's files by writing a log snapshot.
 func installFiles(ctx context.Context, cfg Config, files *namespace.State) error {
 	l := &diskBackend{cfg: cfg, state: namespace.New()}
 	log, err := wal.Open(ctx, logOptions(cfg), (*logReplayer)(l))

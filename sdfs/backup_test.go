@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// backedUp returns the content of a backup, from a disk that another process left.
+// backedUp opens the backup on disk and returns its contents.
 func backedUp(t *testing.T, disk *disks.Disk) contents {
 	t.Helper()
 	s, err := Open(t.Context(), tiny(disk))
@@ -34,7 +34,8 @@ func backedUp(t *testing.T, disk *disks.Disk) contents {
 	return c
 }
 
-// versions returns a store, what it holds, and a function that changes it, which returns what it holds then.
+// versions returns a store, its contents, and a function that modifies the store and returns the
+// new contents.
 func versions(t *testing.T) (*EmbeddedStore, contents, func() contents) {
 	t.Helper()
 	s, err := Open(t.Context(), tiny(disks.New()))
@@ -112,7 +113,7 @@ func TestBackup(t *testing.T) {
 	if err := target.Append(ctx, "log", []byte("x")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := target.Restore(ctx, back.Store, RestoreOptions{}); !errors.Is(err, ErrExists) || !strings.HasPrefix(err.Error(), `"log": `) { // and no other
+	if _, err := target.Restore(ctx, back.Store, RestoreOptions{}); !errors.Is(err, ErrExists) || !strings.HasPrefix(err.Error(), `"log": `) { // only this file differs
 		t.Error(err)
 	}
 	if again, err := target.Restore(ctx, back.Store, RestoreOptions{Pattern: "l*", Replace: true}); err != nil || again.Files != 1 {
@@ -120,7 +121,7 @@ func TestBackup(t *testing.T) {
 	}
 }
 
-// A store with files of its own must not become a backup of another.
+// A store that contains its own files must not be turned into a backup.
 func TestBackupIntoStore(t *testing.T) {
 	s, first, _ := versions(t)
 	disk := disks.New()
@@ -145,7 +146,7 @@ func TestBackupIntoStore(t *testing.T) {
 	}
 }
 
-// Files that are damaged in the backup are named, and the others restored.
+// Files that are damaged in the backup are reported, and the others are restored.
 func TestRestoreDamaged(t *testing.T) {
 	ctx := t.Context()
 	s, first, _ := versions(t)
@@ -186,8 +187,8 @@ func TestRestoreDamaged(t *testing.T) {
 	}
 }
 
-// TestBackupCrash stops a second backup at any operation of its disk: the folder has the files of the first or those of the second, and the next
-// try completes it.
+// TestBackupCrash crashes a second backup at various disk operations. The directory must hold
+// either the first or the second backup, and a retry must complete the second.
 func TestBackupCrash(t *testing.T) {
 	s, first, change := versions(t)
 	begun := disks.New()
@@ -207,7 +208,7 @@ func TestBackupCrash(t *testing.T) {
 		disk.SetHook(at(n, faultKinds[kinds[n%len(kinds)]]))
 		_, err := Backup(context.Background(), s.Store, tiny(disk), BackupOptions{})
 		if err == nil {
-			break // it took fewer operations than n
+			break // the backup needed fewer than n operations
 		}
 		disk.Stop()
 		left := disk.Restart(n%2 == 0, uint64(n))
@@ -223,7 +224,7 @@ func TestBackupCrash(t *testing.T) {
 	}
 }
 
-// smallStore returns a store with a file in a large block, which has a disk file, and one in a small block.
+// smallStore returns a store with one file in a large block and one in a small block.
 func smallStore(t *testing.T, disk *disks.Disk) (*EmbeddedStore, contents) {
 	t.Helper()
 	s, err := Open(t.Context(), tiny(disk))
@@ -240,12 +241,12 @@ func smallStore(t *testing.T, disk *disks.Disk) (*EmbeddedStore, contents) {
 	return s, c
 }
 
-// failEach runs something with a hook that fails the first operation of its disks, then the next, and so on until there are no more. Each error must
-// name the cause.
+// failEach calls run repeatedly with a hook that fails the first disk operation, then the second,
+// and so on. Each error must include its cause.
 func failEach(t *testing.T, run func(hook func(disks.Op) disks.Fault) error) {
 	t.Helper()
 	for n := 1; !t.Failed(); n++ {
-		var mu sync.Mutex // each disk calls the hook under a lock of its own
+		var mu sync.Mutex // each disk calls the hook under its own lock
 		count := 0
 		var struck disks.Op
 		err := run(func(op disks.Op) disks.Fault {
@@ -267,7 +268,8 @@ func failEach(t *testing.T, run func(hook func(disks.Op) disks.Fault) error) {
 	}
 }
 
-// TestBackupIOErrors fails each operation of both disks in turn: Backup returns an error, or has saved all. The next try completes it.
+// TestBackupIOErrors fails each operation on both disks in turn. Backup must either return an error
+// or save everything, and a retry must succeed.
 func TestBackupIOErrors(t *testing.T) {
 	from := disks.New()
 	s, want := smallStore(t, from)
@@ -295,7 +297,8 @@ func TestBackupIOErrors(t *testing.T) {
 	})
 }
 
-// TestRestoreIOErrors fails each operation of both disks in turn: Restore returns an error, reports a damaged file, or has restored all.
+// TestRestoreIOErrors fails each operation on both disks in turn. Restore must return an error,
+// report a damaged file, or restore everything.
 func TestRestoreIOErrors(t *testing.T) {
 	s, want := smallStore(t, disks.New())
 	defer s.Close()
@@ -327,7 +330,8 @@ func TestRestoreIOErrors(t *testing.T) {
 	})
 }
 
-// TestRestoreOptions: Restore copies the files that match and are not skipped, tells how far it is, and takes content for the same only if its bytes are.
+// TestRestoreOptions checks that Restore honors Pattern and Skip, reports progress, and skips only
+// files with identical bytes.
 func TestRestoreOptions(t *testing.T) {
 	ctx := t.Context()
 	saved, _ := smallStore(t, disks.New())
@@ -369,7 +373,8 @@ func TestRestoreOptions(t *testing.T) {
 	}
 }
 
-// TestBackupAgain: Backup replaces the backup of another store only if it is told to, and copies damaged and lost blocks again.
+// TestBackupAgain checks that Backup overwrites another store's backup only with Replace, and that
+// it recopies damaged and missing blocks.
 func TestBackupAgain(t *testing.T) {
 	ctx := t.Context()
 	s, first, _ := versions(t)
@@ -414,7 +419,7 @@ func TestBackupAgain(t *testing.T) {
 	}
 }
 
-// A file of which the store has lost a block is restored, though its checksum is known.
+// A file with a missing block is restored even though its checksum matches.
 func TestRestoreLost(t *testing.T) {
 	ctx := t.Context()
 	s, first, _ := versions(t)
@@ -448,7 +453,7 @@ func TestRestoreLost(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer own.Close()
-	if report, err := own.Restore(ctx, back.Store, RestoreOptions{}); err != nil || report.Files != 2 || report.Unchanged == 0 { // of two, big enough to have disk files
+	if report, err := own.Restore(ctx, back.Store, RestoreOptions{}); err != nil || report.Files != 2 || report.Unchanged == 0 { // two files are large enough to have their own disk files
 		t.Error(report, err)
 	}
 	if got, err := readAllFiles(own); err != nil || !maps.Equal(got, first) {
@@ -456,7 +461,8 @@ func TestRestoreLost(t *testing.T) {
 	}
 }
 
-// TestBackupPassesOverLostFile: one file whose blocks are gone does not keep the others from being saved, and the backup keeps the version of it that it has.
+// TestBackupPassesOverLostFile checks that a file with missing blocks does not prevent backing up
+// the others, and that the backup keeps its previous version of that file.
 func TestBackupPassesOverLostFile(t *testing.T) {
 	ctx := t.Context()
 	disk, target := disks.New(), disks.New()
@@ -504,7 +510,8 @@ func TestBackupPassesOverLostFile(t *testing.T) {
 	}
 }
 
-// TestIncompleteBackup: a folder with nothing but the blocks of an incomplete backup is completed, and not restored. With other files it is a store.
+// TestIncompleteBackup checks that a directory holding only an incomplete backup can be completed
+// but not restored. With any other files, it counts as a regular store.
 func TestIncompleteBackup(t *testing.T) {
 	for _, names := range [][]string{{incomingName}, {incomingName, "own"}} {
 		disk, incomplete := disks.New(), len(names) == 1
@@ -531,14 +538,14 @@ func TestIncompleteBackup(t *testing.T) {
 	}
 }
 
-// TestDamagedFilesInOrder: a backup lists the files that it cannot read by their names.
+// TestDamagedFilesInOrder checks that unreadable files are reported in name order.
 func TestDamagedFilesInOrder(t *testing.T) {
 	disk, names := disks.New(), []string{"a", "b", "c"}
 	s, err := Open(t.Context(), tiny(disk))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer s.Close() //nolint:errcheck // its blocks are gone
+	defer s.Close() //nolint:errcheck // the blocks were removed
 	for _, name := range names {
 		if err := putStep(name, text(name, 9000), Replace).do(t.Context(), s); err != nil {
 			t.Fatal(err)
@@ -557,7 +564,8 @@ func TestDamagedFilesInOrder(t *testing.T) {
 	}
 }
 
-// TestBlocksOfIncompleteBackup: blocks that an interrupted backup has left are verified before the next one counts on them, and copied again if damaged.
+// TestBlocksOfIncompleteBackup checks that blocks left by an interrupted backup are verified before
+// reuse, and recopied if damaged.
 func TestBlocksOfIncompleteBackup(t *testing.T) {
 	s, disk := openTiny(t), disks.New()
 	want := contents{"a": strings.Repeat("x", 70_000)}

@@ -26,8 +26,8 @@ func openBench(b *testing.B) *EmbeddedStore {
 	return s
 }
 
-// BenchmarkAppend is small appends by several writers at once. Beside it BenchmarkRawSync shows what
-// the disk gives: an append by one writer takes two fsyncs.
+// BenchmarkAppend measures small appends by concurrent writers. Compare it with BenchmarkRawSync,
+// keeping in mind that a single writer's append takes two fsyncs.
 func BenchmarkAppend(b *testing.B) {
 	for _, writers := range []int{1, 16, 256} {
 		b.Run(fmt.Sprint(writers, "writers"), func(b *testing.B) {

@@ -17,18 +17,19 @@ import (
 
 // Report is the result of a check.
 type Report struct {
-	Files  int     // that the namespace names
-	Blocks int64   // of these
-	Bytes  int64   // read
-	Faults []Fault // what is wrong; none: all is well
-	// Orphans are disk files that nothing names. They are no fault: a crash leaves some, which
-	// the next opening removes.
+	Files  int     // number of files in the namespace
+	Blocks int64   // number of blocks in those files
+	Bytes  int64   // number of bytes read
+	Faults []Fault // problems found; empty if the store is healthy
+	// Orphans lists unreferenced disk files. They are not faults, since a crash can leave them
+	// behind and the next Open removes them.
 	Orphans []string
 }
 
-// Check reads everything that the store has on disk, past all caches, and reports all faults;
-// those that opening found, too. The store may be in use meanwhile. progress, if not nil, is told the bytes
-// read and about how many there are. The error is only for a cause that stopped the check.
+// Check reads all of the store's data from disk, bypassing caches, and reports all faults,
+// including those found when the store was opened. The store may be used concurrently. If progress
+// is not nil, it is called with the bytes read and an estimated total. Check returns an error only
+// if it could not finish.
 func (e *EmbeddedStore) Check(ctx context.Context, progress func(done, total int64)) (Report, error) {
 	if err := e.beginCall(); err != nil {
 		return Report{}, err
@@ -58,7 +59,7 @@ func (e *EmbeddedStore) Check(ctx context.Context, progress func(done, total int
 	for name := range state.Files("") {
 		f, err := l.Open(ctx, name)
 		if errors.Is(err, ErrNotFound) {
-			continue // removed since the check began
+			continue // removed since the check started
 		}
 		if err != nil {
 			return c.report, err
@@ -73,17 +74,18 @@ func (e *EmbeddedStore) Check(ctx context.Context, progress func(done, total int
 	return c.report, err
 }
 
-// CheckDir checks a store that is not open and may be too damaged to be opened. It changes nothing.
+// CheckDir checks a store that is not open and may be too damaged to open. It does not modify the
+// store.
 func CheckDir(ctx context.Context, cfg Config) (Report, error) {
 	cfg = cfg.withDefaults()
 	if _, err := cfg.FS.Stat(logDir); err != nil {
-		return Report{}, fmt.Errorf("%s is no file store: %w", cfg.FS.Path(""), err)
+		return Report{}, fmt.Errorf("%s is not a file store: %w", cfg.FS.Path(""), err)
 	}
 	lock, err := acquireLock(cfg)
 	if err != nil {
 		return Report{}, err
 	}
-	defer func() { _ = lock.Close() }() // only held
+	defer func() { _ = lock.Close() }() // nothing was written
 	l := &diskBackend{cfg: cfg, state: namespace.New()}
 	c := checker{disk: cfg.FS}
 	c.checkFormat()
@@ -100,7 +102,7 @@ func CheckDir(ctx context.Context, cfg Config) (Report, error) {
 	if l.blocks, err = block.Open(ctx, l.blockOptions(found.Clean)); err != nil {
 		return c.report, err
 	}
-	defer func() { _ = l.blocks.Close() }() // only read
+	defer func() { _ = l.blocks.Close() }() // nothing was written
 	c.blocks = l.blocks
 	l.claimBlocks()
 	l.blocks.FindDamagedSegments()
@@ -116,7 +118,7 @@ func CheckDir(ctx context.Context, cfg Config) (Report, error) {
 	return c.report, err
 }
 
-// checker gathers the faults.
+// A checker collects the faults found by a check.
 type checker struct {
 	disk     vfs.FS
 	blocks   *block.Store
@@ -125,10 +127,11 @@ type checker struct {
 	report   Report
 }
 
-// addFault notes a fault, unless it is known: what opening found is found again by reading.
+// addFault records a fault unless it is a duplicate. Faults found during Open are found again by
+// reading.
 func (c *checker) addFault(f Fault) {
 	if f.Block != "" && f.File == "" && slices.ContainsFunc(c.report.Faults, func(k Fault) bool { return k.Block == f.Block }) {
-		return // known with the file it belongs to
+		return // already reported along with its file
 	}
 	same := func(k Fault) bool { return k.Path == f.Path && k.Offset == f.Offset && k.Block == f.Block }
 	if !slices.ContainsFunc(c.report.Faults, same) {
@@ -149,12 +152,13 @@ func (c *checker) checkFormat() {
 	case err != nil:
 		c.addFault(Fault{Path: c.disk.Path(formatName), Reason: err.Error()})
 	case !isFormat(data):
-		c.addFault(Fault{Path: c.disk.Path(formatName), Reason: "it is not what a store of this format holds"})
+		c.addFault(Fault{Path: c.disk.Path(formatName), Reason: "unexpected content for this store format"})
 	}
 	c.addBytesRead(int64(len(data)))
 }
 
-// checkReserve checks the reserve, which may be missing: then the disk was full.
+// checkReserve checks the reserve file. A missing file is not a fault, because it is removed when
+// the disk is full.
 func (c *checker) checkReserve(size int64) {
 	f, err := c.disk.Open(reserveName)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -167,7 +171,7 @@ func (c *checker) checkReserve(size int64) {
 		if rerr != nil && !errors.Is(rerr, io.EOF) {
 			err = rerr
 		} else if want := reserveContent(int64(n)); !bytes.Equal(data[:n], want) {
-			reason = "it is not what a reserve holds (remove the file, and it is made anew)"
+			reason = "unexpected content in the reserve file (remove it and it will be recreated)"
 		}
 		c.addBytesRead(int64(n))
 		err = errors.Join(err, f.Close())
@@ -195,7 +199,7 @@ func (c *checker) checkFile(ctx context.Context, name string, f *namespace.File)
 			c.addFault(newBlockFault(corrupt))
 		case err != nil && ctx.Err() != nil:
 			return err
-		case err != nil: // the disk does not give it
+		case err != nil: // I/O error
 			c.addFault(Fault{File: name, Block: b.ID.String(), Reason: err.Error()})
 		}
 		if b.Length > block.MaxSmall {
@@ -205,7 +209,8 @@ func (c *checker) checkFile(ctx context.Context, name string, f *namespace.File)
 	return nil
 }
 
-// checkRest checks the rest: segments with the blocks that are not wanted any more and, if all names are known, files that nothing names.
+// checkRest checks the segments, including their unreferenced blocks. If the namespace is complete,
+// it also lists orphaned files.
 func (c *checker) checkRest(ctx context.Context, allNamesKnown bool) error {
 	err := c.blocks.CheckSegments(ctx, func(e *CorruptError) { c.addFault(newBlockFault(e)) }, c.addBytesRead)
 	if err != nil || !allNamesKnown {

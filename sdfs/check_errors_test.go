@@ -12,8 +12,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// TestCheckOnFailingDisk fails each call of the disk in turn while a store is checked, open or not: that is an error or a fault in the report, and the store
-// stays as it is.
+// TestCheckOnFailingDisk fails each disk call in turn while checking an open or a closed store. The
+// check must return an error or report a fault, and must not change the store.
 func TestCheckOnFailingDisk(t *testing.T) {
 	closed, want := closedStore(t)
 	for name, check := range map[string]func(disk *disks.Disk, hook func(disks.Op) disks.Fault) (Report, error){
@@ -22,7 +22,7 @@ func TestCheckOnFailingDisk(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer s.Close() //nolint:errcheck // only read
+			defer s.Close() //nolint:errcheck // read-only
 			disk.SetHook(hook)
 			defer disk.SetHook(nil)
 			return s.Check(context.Background(), nil)
@@ -38,9 +38,9 @@ func TestCheckOnFailingDisk(t *testing.T) {
 				disk, failed := closed.Restart(true, 0), disks.Op{}
 				report, err := check(disk, func(op disks.Op) disks.Fault {
 					switch {
-					case op.Mutates(), op.Path == "trash": // by the work in the background
+					case op.Mutates(), op.Path == "trash": // background work
 						return disks.Fault{}
-					case failed.N > 0 && op.Kind == failed.Kind && op.Path == failed.Path: // it stays so
+					case failed.N > 0 && op.Kind == failed.Kind && op.Path == failed.Path: // the failure is persistent
 						return disks.Fault{Err: syscall.EIO}
 					}
 					fault := hook(op)
@@ -65,14 +65,15 @@ func TestCheckOnFailingDisk(t *testing.T) {
 	}
 }
 
-// TestCheckIsStopped cancels a check at files that it reads. Files are read beside each other, so that one of the last would come too late.
+// TestCheckIsStopped cancels a check at various files. It avoids the last few, because files are
+// read concurrently and the cancellation would come too late.
 func TestCheckIsStopped(t *testing.T) {
 	disk, _ := closedStore(t)
 	s, err := Open(t.Context(), tiny(disk))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer s.Close() //nolint:errcheck // only read
+	defer s.Close() //nolint:errcheck // read-only
 	var steps []int64
 	if _, err := s.Check(t.Context(), func(done, _ int64) { steps = append(steps, done) }); err != nil || len(steps) < 5 || !slices.IsSorted(steps) {
 		t.Fatalf("the check reads %d: %v", steps, err)
@@ -90,7 +91,7 @@ func TestCheckIsStopped(t *testing.T) {
 	}
 }
 
-// TestFaultText: a fault says all that is known of its place.
+// TestFaultText checks that a fault's message includes all known location details.
 func TestFaultText(t *testing.T) {
 	for want, f := range map[string]Fault{
 		"torn":                           {Reason: "torn"},
@@ -105,7 +106,7 @@ func TestFaultText(t *testing.T) {
 	}
 }
 
-// TestFaultsOnce: opening a store and reading its files find the same faults, and each is reported once.
+// TestFaultsOnce checks that a fault found both by Open and by reading is reported once.
 func TestFaultsOnce(t *testing.T) {
 	all := []Fault{
 		{Path: "a", Block: "1", File: "x"}, {Path: "a", Block: "2", File: "x"}, {Path: "a", Offset: 7, Block: "2", File: "x"}, {Path: "b", Block: "2", File: "y"}, {Path: "c", Offset: 1}, {Path: "c", Offset: 2},
@@ -116,7 +117,7 @@ func TestFaultsOnce(t *testing.T) {
 			c.addFault(f)
 		}
 	}
-	c.addFault(Fault{Path: "elsewhere", Block: "1"}) // known with its file
+	c.addFault(Fault{Path: "elsewhere", Block: "1"}) // already reported along with its file
 	c.addFault(Fault{Path: "elsewhere", Block: "3"})
 	if want := append(all, Fault{Path: "elsewhere", Block: "3"}); !slices.Equal(c.report.Faults, want) {
 		t.Errorf("%v\nwant\n%v", c.report.Faults, want)

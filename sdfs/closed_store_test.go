@@ -13,7 +13,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// TestClosedStore: every method of a closed store, of its files and of its writers, that can return an error returns ErrClosed. A copy under way is cancelled.
+// TestClosedStore checks that every method of a closed store, and of its files and writers, returns
+// ErrClosed. A copy in progress is canceled instead.
 func TestClosedStore(t *testing.T) {
 	s, _ := smallStore(t, disks.New())
 	f, err := s.OpenFile(t.Context(), "small")
@@ -36,7 +37,7 @@ func TestClosedStore(t *testing.T) {
 	}
 }
 
-// argumentsOf returns arguments by their type, for methods of a store.
+// argumentsOf returns an argument for each parameter type of the store's methods.
 func argumentsOf(ctx context.Context, s *EmbeddedStore, w *Writer, name string) map[reflect.Type]any {
 	copyOne := func(_ context.Context, to io.Writer) error {
 		_, err := to.Write([]byte("x"))
@@ -75,16 +76,17 @@ func callAll(of any, given map[reflect.Type]any, check func(name string, err err
 	}
 }
 
-// TestBadNames: every method of a store that takes the name of a file refuses one that no file can have, and changes nothing.
+// TestBadNames checks that every method that takes a file name rejects invalid names without
+// changing anything.
 func TestBadNames(t *testing.T) {
 	s, want := smallStore(t, disks.New())
-	defer s.Close() //nolint:errcheck // only read
+	defer s.Close() //nolint:errcheck // read-only
 	for _, bad := range []string{"", "/small", "a//b", "small/", "a\nb"} {
 		callAll(s.Store, argumentsOf(t.Context(), s, nil, bad), func(name string, err error) {
 			if !errors.Is(err, ErrName) {
 				t.Errorf("%s(%q): %v", name, bad, err)
 			}
-		}, "Close", "List", "OpenFiles", "OpenLastGeneration", "Commit", "CombineOutputs", "CreateInFolder", "FinishWriters", "Restore", // they find none, or take other things
+		}, "Close", "List", "OpenFiles", "OpenLastGeneration", "Commit", "CombineOutputs", "CreateInFolder", "FinishWriters", "Restore", // these return no match, or take no file name
 			"OpenLeft", "Together", "CreatePart", "Detach") // deprecated names of the same methods
 		if got, err := readAllFiles(s); err != nil || !maps.Equal(got, want) {
 			t.Fatalf("%q: the store holds %s: %v", bad, sizes(got), err)
@@ -92,23 +94,23 @@ func TestBadNames(t *testing.T) {
 	}
 }
 
-// TestCancelledCalls: no method of a store changes anything after its context was cancelled.
+// TestCancelledCalls checks that no method changes the store after its context is canceled.
 func TestCancelledCalls(t *testing.T) {
 	s, want := smallStore(t, disks.New())
-	defer s.Close() //nolint:errcheck // only read
+	defer s.Close() //nolint:errcheck // read-only
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	callAll(s.Store, argumentsOf(ctx, s, nil, "new"), func(name string, err error) {
-		if !errors.Is(err, context.Canceled) && !errors.Is(err, ErrNotFound) { // which may be known before
+		if !errors.Is(err, context.Canceled) && !errors.Is(err, ErrNotFound) { // may be detected before the context is checked
 			t.Errorf("%s: %v", name, err)
 		}
-	}, "Close", "List", "OpenFiles", "Commit", "CombineOutputs", "Together") // they have it in memory, or nothing to do
+	}, "Close", "List", "OpenFiles", "Commit", "CombineOutputs", "Together") // these read only memory or have nothing to do
 	if got, err := readAllFiles(s); err != nil || !maps.Equal(got, want) {
 		t.Errorf("the store holds %s: %v", sizes(got), err)
 	}
 }
 
-// closedBackend is a backend with a cache that may not be asked any more.
+// closedBackend is a caching backend that must not be called.
 type closedBackend struct {
 	Backend
 	t *testing.T
@@ -125,7 +127,8 @@ func (b closedBackend) Prefetch(context.Context, []namespace.Block, int) {
 	b.t.Error("blocks are fetched")
 }
 
-// TestClosedStoreHasNothing: the methods without an error give nothing once the store is closed, and leave its backend alone.
+// TestClosedStoreHasNothing checks that methods without an error result return nothing after Close
+// and do not call the backend.
 func TestClosedStoreHasNothing(t *testing.T) {
 	s, _ := smallStore(t, disks.New())
 	f, err := s.OpenFile(t.Context(), "small")

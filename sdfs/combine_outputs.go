@@ -11,22 +11,25 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// WriterOutput is the output of a Writer, as data: a file, a piece of one, or a file of a folder.
+// A WriterOutput is the serializable result of a Writer: a file, a piece of a file, or one file in
+// a directory.
 type WriterOutput struct {
-	Entry       namespace.Entry // by which it would appear by itself
-	Position    int64           // of several for one file, one with a lower place comes first
-	Folder      Folder          // the file is number Position of it; the zero Folder: it is by itself
-	Placeholder bool            // it is only wanted if its folder has no other file
+	Entry       namespace.Entry // the entry that would commit this output alone
+	Position    int64           // sort key among the pieces of one file
+	Folder      Folder          // directory in which this is file number Position; zero if standalone
+	Placeholder bool            // keep the file only if its directory gets no other files
 }
 
-// Folder is names that begin with its own, which ends with a slash, as a commit writes them.
+// A Folder is a directory that a commit writes as a unit. It consists of all files whose names
+// start with Name, which ends with a slash.
 type Folder struct {
 	Name string
-	Mode Mode // Replace: all other files go; Append: the new ones get numbers that are free; MustNotExist: there must be no file
+	Mode Mode // Replace removes other files, Append picks unused numbers, MustNotExist requires an empty directory
 }
 
-// CreatePiece begins a piece of a file that several Writers write, all committed at once: the first is made by Create, and has place 0. The
-// others come behind it in the order of their places. ctx is as for Create.
+// CreatePiece starts one piece of a file that several Writers write and commit together. The first
+// piece is created by Create and has place 0. The others follow it in order of place. ctx is used
+// as in Create.
 func (s *Store) CreatePiece(ctx context.Context, name string, place int64) (*Writer, error) {
 	if err := s.beginCall(); err != nil {
 		return nil, err
@@ -40,8 +43,9 @@ func (s *Store) CreatePiece(ctx context.Context, name string, place int64) (*Wri
 	return w, nil
 }
 
-// CreateInFolder begins a file of a folder, from number 0 on; its name ends with ending. One to be in a folder without files
-// is refused here already, if it is number 0. ctx is as for Create.
+// CreateInFolder starts the file with the given number, counting from 0, in a directory. Its name
+// ends with ending. In MustNotExist mode, creating file 0 fails immediately if the directory is not
+// empty. ctx is used as in Create.
 func (s *Store) CreateInFolder(ctx context.Context, f Folder, number int, ending string) (*Writer, error) {
 	if err := s.beginCall(); err != nil {
 		return nil, err
@@ -64,14 +68,14 @@ func (s *Store) CreateInFolder(ctx context.Context, f Folder, number int, ending
 	return w, nil
 }
 
-// folderPrefix begins the names of the files of a folder.
-const folderPrefix = "part-"
+// partPrefix is the name prefix of the files in a Folder.
+const partPrefix = "part-"
 
-func partName(number int64) string { return fmt.Sprintf(folderPrefix+"%05d", number) }
+func partName(number int64) string { return fmt.Sprintf(partPrefix+"%05d", number) }
 
-// partNumber reads it; -1: it is no such name.
+// partNumber returns the number in a name produced by partName, or -1 for any other name.
 func partNumber(name string) int64 {
-	digits, ok := strings.CutPrefix(name, folderPrefix)
+	digits, ok := strings.CutPrefix(name, partPrefix)
 	if !ok {
 		return -1
 	}
@@ -85,7 +89,8 @@ func partNumber(name string) int64 {
 	return n
 }
 
-// CombineOutputs returns the one entry by which all of it appears. The caller that proposes it needs to have the blocks.
+// CombineOutputs returns a single entry that commits all of the outputs. The caller that proposes
+// the entry must own the blocks.
 func (s *Store) CombineOutputs(ctx context.Context, list []WriterOutput) (namespace.Entry, error) {
 	if err := s.beginCall(); err != nil {
 		return namespace.Entry{}, err
@@ -122,10 +127,10 @@ func (s *Store) combineOutputs(ctx context.Context, list []WriterOutput) (namesp
 	return namespace.Entry{Kind: namespace.Commit, List: entries}, nil
 }
 
-// Spare marks the file as wanted only if its folder gets no other one.
+// Spare marks the file as a placeholder, to be kept only if its directory gets no other files.
 func (w *Writer) Spare() { w.placeholder = true }
 
-// splitPlaceholders separates wanted files from spare ones.
+// splitPlaceholders separates the outputs to keep from the unneeded placeholders.
 func splitPlaceholders(list []WriterOutput) (wanted, spare []WriterOutput) {
 	full := map[string]bool{}
 	for _, w := range list {
@@ -141,7 +146,7 @@ func splitPlaceholders(list []WriterOutput) (wanted, spare []WriterOutput) {
 	return wanted, spare
 }
 
-// joinPieces returns the entries of the writers, one for each file. Pieces are joined in their order.
+// joinPieces returns one entry per file, with the pieces of each file concatenated in order.
 func joinPieces(list []WriterOutput) []namespace.Entry {
 	first := map[string]int{}
 	for i, w := range list {
@@ -160,7 +165,7 @@ func joinPieces(list []WriterOutput) []namespace.Entry {
 			entries[last].Blocks = append(entries[last].Blocks, e.Blocks...)
 			continue
 		}
-		w.Entry.Blocks = slices.Clone(w.Entry.Blocks) // it may grow
+		w.Entry.Blocks = slices.Clone(w.Entry.Blocks) // later pieces may be appended
 		entries = append(entries, w.Entry)
 	}
 	return entries
@@ -176,7 +181,8 @@ func foldersOf(list []WriterOutput) []Folder {
 	return all
 }
 
-// listFolder returns the existing files of a folder. If there must be none, any is an error.
+// listFolder returns the existing files in a directory. In MustNotExist mode, it returns an error
+// if there are any.
 func (s *Store) listFolder(ctx context.Context, f Folder) ([]FileInfo, error) {
 	have, err := s.backend.List(ctx, f.Name, "")
 	if err == nil && len(have) > 0 && f.Mode == MustNotExist {
@@ -185,8 +191,10 @@ func (s *Store) listFolder(ctx context.Context, f Folder) ([]FileInfo, error) {
 	return have, err
 }
 
-// replaceFolder has the written files take the place of the existing ones. That is refused as a conflict if any of these has changed by then, or if one
-// has the name of a written file: if two queries replace a folder at once, the later would leave files of the other among its own.
+// replaceFolder returns entries that replace the existing files with the written ones. The commit
+// fails with a conflict if an existing file has changed by then, or if a written name has since
+// been taken. Otherwise, two queries replacing the same directory concurrently could leave a mix of
+// their files.
 func replaceFolder(entries []namespace.Entry, existing []FileInfo, written map[string]bool) []namespace.Entry {
 	versions := map[string]uint64{}
 	for _, info := range existing {
@@ -207,7 +215,7 @@ func replaceFolder(entries []namespace.Entry, existing []FileInfo, written map[s
 	return entries
 }
 
-// renumber gives the files of a folder numbers above the existing ones.
+// renumber renames the written files so that their numbers follow the existing ones.
 func renumber(entries []namespace.Entry, f Folder, existing []FileInfo, written map[string]bool) {
 	next := int64(0)
 	for _, info := range existing {

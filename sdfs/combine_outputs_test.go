@@ -14,14 +14,14 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// wanted are the bytes on disk that are not given up.
+// wanted returns the number of live bytes on disk.
 func wanted(s *EmbeddedStore) int64 {
 	s.local.freeUnusedBlocks()
 	u := s.Usage()
 	return u.DiskBytes - u.DeadBytes
 }
 
-// fill writes to a Writer that was begun without an error.
+// fill checks err and writes content to w.
 func fill(t *testing.T, w *Writer, err error, content string) *Writer {
 	t.Helper()
 	if err == nil {
@@ -47,7 +47,8 @@ func openTiny(t *testing.T) *EmbeddedStore {
 	return s
 }
 
-// TestSharedSync: small files that are committed together wait for the disk twice, however many there are: for their blocks, and for the log.
+// TestSharedSync checks that committing any number of small files takes two syncs, one for the
+// blocks and one for the log.
 func TestSharedSync(t *testing.T) {
 	disk := disks.New()
 	s, err := Open(t.Context(), Config{FS: disk})
@@ -55,7 +56,7 @@ func TestSharedSync(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	for round, want := range []int{-1, 2} { // the first makes a segment
+	for round, want := range []int{-1, 2} { // the first round also creates a segment
 		var list []*Writer
 		for i := range 9 {
 			w, err := s.Create(t.Context(), fmt.Sprintf("f%d", i), Replace)
@@ -82,7 +83,8 @@ func TestSharedSync(t *testing.T) {
 	}
 }
 
-// Pieces make one file, in the order of their places, whoever committed first; some are whole before.
+// Pieces are joined in order of place, regardless of commit order or whether they were ended
+// earlier.
 func TestPieces(t *testing.T) {
 	ctx := t.Context()
 	s := openTiny(t)
@@ -123,7 +125,8 @@ func TestPieces(t *testing.T) {
 	}
 }
 
-// A file that was replaced while pieces of it were written is not half of both; the blocks are given up.
+// If a file is replaced while pieces of it are being written, the commit fails and the blocks are
+// freed.
 func TestPiecesRefused(t *testing.T) {
 	ctx := t.Context()
 	s := openTiny(t)
@@ -160,7 +163,7 @@ func TestPiecesRefused(t *testing.T) {
 	mustHave(t, s, before)
 }
 
-// mustHave checks that nothing is left of what was given up.
+// mustHave checks that the store is healthy and holds exactly the given number of live bytes.
 func mustHave(t *testing.T, s *EmbeddedStore, bytes int64) {
 	t.Helper()
 	report, err := s.Check(t.Context(), nil)
@@ -172,7 +175,7 @@ func mustHave(t *testing.T, s *EmbeddedStore, bytes int64) {
 	}
 }
 
-// inFolder writes files into a folder; of "" the first is a spare one.
+// inFolder writes files to a directory, marking empty ones as placeholders.
 func inFolder(ctx context.Context, t *testing.T, s *EmbeddedStore, f Folder, parts ...string) error {
 	t.Helper()
 	var list []*Writer
@@ -227,13 +230,14 @@ func TestFolders(t *testing.T) {
 		}
 	}
 	step(Append, map[string]string{"d/part-00042.csv": "e"}, "e")
-	step(Append, map[string]string{"d/part-00044.csv": "f"}, "", "f") // the first had nothing
+	step(Append, map[string]string{"d/part-00044.csv": "f"}, "", "f") // the first file was empty
 	step(Replace, map[string]string{"d/part-00001.csv": "b2"}, "", "b2")
 	step(Replace, map[string]string{"d/part-00000.csv": ""}, "")
 	step(Replace, map[string]string{"d/part-00000.csv": text("a", 9000)}, text("a", 9000), "")
 }
 
-// What is added to a folder while it is filled is not lost, nor does it make half of the files appear.
+// If a file is added to a directory during a write, that file is kept and none of the written files
+// appear.
 func TestFolderRefused(t *testing.T) {
 	ctx := t.Context()
 	s := openTiny(t)
@@ -258,7 +262,7 @@ func TestFolderRefused(t *testing.T) {
 	}
 }
 
-// What others wrote is put together as here.
+// Outputs from FinishWriters are combined in the same way as by Commit.
 func TestTogether(t *testing.T) {
 	ctx := t.Context()
 	s := openTiny(t)
@@ -280,7 +284,8 @@ func TestTogether(t *testing.T) {
 	mustHold(t, s, contents{"f": "head\ntail\n"})
 }
 
-// TestUnchanged: who appends by what there is, or that there is nothing, is refused if another was sooner, and only then.
+// TestUnchanged checks that a commit with RequireUnchanged fails if and only if another writer
+// committed first.
 func TestUnchanged(t *testing.T) {
 	s := openTiny(t)
 	ctx := t.Context()
@@ -311,7 +316,8 @@ func TestUnchanged(t *testing.T) {
 	mustHold(t, s, contents{"none": "xx", "empty": "xx", "some": "0xx"})
 }
 
-// TestFolderReplacedChanged: whoever replaces a folder takes away the files that were listed, and not what was appended to them since.
+// TestFolderReplacedChanged checks that replacing a directory fails if one of its files was
+// appended to after being listed.
 func TestFolderReplacedChanged(t *testing.T) {
 	ctx := t.Context()
 	s := openTiny(t)
@@ -337,7 +343,8 @@ func TestFolderReplacedChanged(t *testing.T) {
 	mustHold(t, s, contents{"d/part-00000.csv": "old", "d/part-00001.csv": "old+"})
 }
 
-// TestFoldersTogether: of two who replace a folder at once one is refused, whichever has more files.
+// TestFoldersTogether checks that one of two concurrent replacements of a directory fails,
+// whichever has more files.
 func TestFoldersTogether(t *testing.T) {
 	ctx := t.Context()
 	s := openTiny(t)
@@ -381,7 +388,8 @@ func TestFoldersTogether(t *testing.T) {
 	}
 }
 
-// TestConditionsOfPieces: only a plain append joins the entry before it. Another would lose its kind or its condition.
+// TestConditionsOfPieces checks that only an unconditional append is merged into the previous
+// entry. Any other entry would lose its kind or condition.
 func TestConditionsOfPieces(t *testing.T) {
 	first := WriterOutput{Entry: namespace.Entry{Kind: namespace.Append, Name: "a"}}
 	for name, tc := range map[string]struct {
@@ -401,7 +409,7 @@ func TestConditionsOfPieces(t *testing.T) {
 	}
 }
 
-// TestWriterEndsOnce: a second End is refused, and the file can still be committed.
+// TestWriterEndsOnce checks that a second End fails and that the file can still be committed.
 func TestWriterEndsOnce(t *testing.T) {
 	s := openTiny(t)
 	w, err := s.Create(t.Context(), "a", Replace)
@@ -417,7 +425,8 @@ func TestWriterEndsOnce(t *testing.T) {
 	}
 }
 
-// TestFolderThatExists: the first writer of a folder that must not exist is refused at once, before it has written anything.
+// TestFolderThatExists checks that in MustNotExist mode, creating the first file of an existing
+// directory fails immediately.
 func TestFolderThatExists(t *testing.T) {
 	s := openTiny(t)
 	if err := s.Append(t.Context(), "out/old", []byte("x")); err != nil {

@@ -12,12 +12,12 @@ import (
 	"github.com/rainsql/rainsql/sdfs/wal"
 )
 
-// proposal is an entry on its way through the log.
+// A proposal is an entry waiting to be committed.
 type proposal struct {
 	entry      namespace.Entry
-	staged     []namespace.BlockID // given up if the entry is refused
-	freesSpace bool                // it makes room on a full disk
-	done       chan proposalResult // has room for the answer
+	staged     []namespace.BlockID // freed if the entry is rejected
+	freesSpace bool                // the entry frees space, so it is allowed on a full disk
+	done       chan proposalResult // buffered, so sending never blocks
 }
 
 type proposalResult struct {
@@ -25,7 +25,7 @@ type proposalResult struct {
 	err error
 }
 
-// Propose implements Backend. If ctx ends first, the entry may or may not be applied.
+// Propose implements Backend. If ctx is done first, the entry may or may not be applied.
 func (l *diskBackend) Propose(ctx context.Context, e namespace.Entry) error {
 	if l.backup {
 		return ErrBackup
@@ -33,7 +33,7 @@ func (l *diskBackend) Propose(ctx context.Context, e namespace.Entry) error {
 	if l.failure() != nil {
 		return l.ExplainError(l.failure())
 	}
-	if e.Kind == namespace.Remove || e.Kind == namespace.Rename { // what can be seen now to be refused needs no entry
+	if e.Kind == namespace.Remove || e.Kind == namespace.Rename { // fail early without writing a log entry
 		if _, ok := l.currentState().Get(e.Name); !ok {
 			return notFound(e.Name)
 		}
@@ -46,7 +46,7 @@ func (l *diskBackend) Propose(ctx context.Context, e namespace.Entry) error {
 	}
 	if p.sizeInLog() > wal.MaxPayload || len(e.List) > namespace.MaxList {
 		l.Free(p.staged)
-		return fmt.Errorf("a change of %d files with %d blocks at once is too large (at most %d files)",
+		return fmt.Errorf("a single change of %d files with %d blocks is too large (the limit is %d files)",
 			max(1, len(e.List)), len(p.staged), namespace.MaxList)
 	}
 	if !l.queue.Put(p) {
@@ -60,7 +60,7 @@ func (l *diskBackend) Propose(ctx context.Context, e namespace.Entry) error {
 	}
 }
 
-// onlyRemoves reports whether an entry only removes.
+// onlyRemoves reports whether an entry does nothing but remove files.
 func onlyRemoves(e namespace.Entry) bool {
 	if e.Kind != namespace.Commit {
 		return e.Kind == namespace.Remove
@@ -73,10 +73,10 @@ func onlyRemoves(e namespace.Entry) bool {
 	return true
 }
 
-// maxGroupBytes bounds the bytes of entries that one fsync covers.
+// maxGroupBytes limits the total size of the entries covered by one fsync.
 const maxGroupBytes = 8 << 20
 
-// sizeInLog is at least the bytes that the entry takes in the log.
+// sizeInLog returns an upper bound on the entry's encoded size.
 func (p *proposal) sizeInLog() int {
 	sum := 100 + len(p.entry.Name) + len(p.entry.To) + 24*len(p.staged)
 	for _, part := range p.entry.List {
@@ -85,7 +85,8 @@ func (p *proposal) sizeInLog() int {
 	return sum
 }
 
-// runCommitter makes proposals durable, group by group. It alone changes the state.
+// runCommitter makes proposals durable using group commit. It is the only goroutine that modifies
+// the state.
 func (l *diskBackend) runCommitter() {
 	for {
 		batch := l.queue.Take(maxGroupBytes, (*proposal).sizeInLog)
@@ -110,7 +111,7 @@ func (l *diskBackend) commitGroup(batch []*proposal) {
 	}
 	if l.isOutOfSpace(err) {
 		batch = l.refuseGrowing(batch, l.ExplainError(err))
-		if err = nil; len(batch) > 0 { // they make room
+		if err = nil; len(batch) > 0 { // the remaining entries free space
 			err = l.withoutReserve(func() error { return l.tryCommit(batch) })
 		}
 	}
@@ -119,18 +120,19 @@ func (l *diskBackend) commitGroup(batch []*proposal) {
 			l.cfg.OnEvent(Event{What: "read-only", Err: failed})
 		}
 		for _, p := range batch {
-			p.done <- proposalResult{err: l.ExplainError(err)} // its blocks stay: the entry may be found on reopening
+			p.done <- proposalResult{err: l.ExplainError(err)} // keep the blocks, since the entry may turn up on reopening
 		}
 	}
 }
 
-// isOutOfSpace reports that nothing was committed for want of space. An fsync that fails for it is another matter: then
-// the group may be found on reopening, and must not be refused.
+// isOutOfSpace reports whether nothing was committed because the disk is full. It returns false if
+// an fsync failed, because the group may then turn up on reopening and must not be reported as
+// rejected.
 func (l *diskBackend) isOutOfSpace(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) && l.log.Err() == nil
 }
 
-// refuseGrowing answers the proposals that need room, and returns the others.
+// refuseGrowing rejects the proposals that need space and returns the others.
 func (l *diskBackend) refuseGrowing(batch []*proposal, err error) []*proposal {
 	var rest []*proposal
 	for _, p := range batch {
@@ -144,13 +146,14 @@ func (l *diskBackend) refuseGrowing(batch []*proposal, err error) []*proposal {
 	return rest
 }
 
-// tryCommit makes a group durable, applies it and answers, unless it fails.
+// tryCommit makes a group durable, applies it, and sends the results. On error, it sends no
+// results.
 func (l *diskBackend) tryCommit(batch []*proposal) error {
 	if len(batch) == 0 {
 		return nil
 	}
 	l.mu.Lock()
-	now := max(l.now(), l.state.Time()) // log time stands still while the clock is behind it
+	now := max(l.now(), l.state.Time()) // log time never goes backward
 	l.mu.Unlock()
 	entries := l.lease.neededEntries(batch, now)
 	own := len(entries)
@@ -205,8 +208,8 @@ func (l *diskBackend) tryCommit(batch []*proposal) error {
 	return nil
 }
 
-// recordMergeable records the files to which an entry has added another MergeBlocks blocks, or which it has made of as many pieces: they may have a
-// run that is worth a merge. Called with the lock held.
+// recordMergeable marks a file as a merge candidate whenever an entry takes its block count past a
+// multiple of MergeBlocks. l.mu must be held.
 func (l *diskBackend) recordMergeable(state *namespace.State, e namespace.Entry) {
 	n := l.cfg.MergeBlocks
 	parts := e.List
@@ -224,17 +227,18 @@ func (l *diskBackend) recordMergeable(state *namespace.State, e namespace.Entry)
 	}
 }
 
-// lease is the session's right to commit blocks. Only the committer uses it.
+// A lease is the session's right to commit blocks. Only the committer goroutine uses it.
 type lease struct {
 	id       uint64
-	end      int64    // log time, µs; 0: not open
-	previous []uint64 // of earlier processes, to be closed
+	end      int64    // expiry in log time, in µs; 0 if not open
+	previous []uint64 // leases of earlier processes, which must be closed
 }
 
-// leaseDuration is for how long, in µs, a lease is opened or renewed; it is renewed at half of it.
+// leaseDuration is the length of a lease in µs. A lease is renewed halfway through.
 const leaseDuration = 30 * 60 * 1e6
 
-// neededEntries returns the entries that must precede a group so that its blocks have a lease.
+// neededEntries returns the lease entries that must precede a group for its blocks to be covered by
+// a lease.
 func (l *lease) neededEntries(batch []*proposal, now int64) []namespace.Entry {
 	needed := false
 	for _, p := range batch {
@@ -249,7 +253,7 @@ func (l *lease) neededEntries(batch []*proposal, now int64) []namespace.Entry {
 	}
 	kind := namespace.LeaseRenew
 	if now >= l.end {
-		l.id = rand.Uint64() | 1 // not 0
+		l.id = rand.Uint64() | 1 // never 0
 		kind = namespace.LeaseOpen
 	}
 	return append(list, namespace.Entry{Kind: kind, Lease: l.id, Until: now + leaseDuration})
@@ -262,7 +266,7 @@ func (l *lease) recordApplied(entries []namespace.Entry) {
 	}
 }
 
-// closeLease closes the session's lease, if it has one that can still be closed.
+// closeLease closes any open leases, unless the store has failed.
 func (l *diskBackend) closeLease() {
 	l.mu.Lock()
 	leases := l.state.Leases()
@@ -272,6 +276,6 @@ func (l *diskBackend) closeLease() {
 	}
 	for _, id := range leases {
 		p := &proposal{entry: namespace.Entry{Kind: namespace.LeaseClose, Lease: id}, done: make(chan proposalResult, 1)}
-		_ = l.queue.Put(p) // if it fails, the next opening closes the lease
+		_ = l.queue.Put(p) // on failure, the next Open closes the lease
 	}
 }

@@ -8,44 +8,47 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Config has the place and the limits of a store. Dir or FS is needed; of everything
-// else the zero value means the default.
+// Config specifies the location and limits of a store. Either Dir or FS is required. For all other
+// fields, the zero value selects the default.
 type Config struct {
-	// Dir is the folder of the store; it is made if need be. FS stands in for it in tests.
+	// Dir is the store's directory, which is created if necessary. Tests set FS instead.
 	Dir string
 	FS  vfs.FS
 
-	// CacheBytes bounds the memory for data that is read from disk in small pieces. Default 64 MB.
+	// CacheBytes limits the cache for small reads from disk. The default is 64 MB.
 	CacheBytes int64
-	// MemoryBytes bounds the memory for small blocks written lately, which are read from there. Default 64 MB.
+	// MemoryBytes limits the cache of recently written small blocks. The default is 64 MB.
 	MemoryBytes int64
-	// BlockBytes is the most bytes of a block. Default and maximum 64 MB; rounded up to 64 KB.
+	// BlockBytes is the maximum block size, rounded up to a multiple of 64 KB. The default and
+	// maximum is 64 MB.
 	BlockBytes int64
-	// SmallBytes is the most bytes of a block that shares a disk file with others. Default and maximum 256 KB.
+	// SmallBytes is the maximum size of a block that shares a segment file with others. The default
+	// and maximum is 256 KB.
 	SmallBytes int
-	// SegmentBytes is the size at which such a disk file is full. Default 64 MB.
+	// SegmentBytes is the size at which a segment file is full. The default is 64 MB.
 	SegmentBytes int64
-	// LogBytes is how long the log may get before a snapshot replaces it. Default 16 MB.
+	// LogBytes is the log size that triggers a snapshot. The default is 16 MB.
 	LogBytes int64
-	// ReserveBytes is the disk space kept back so that files can be removed on a full disk. Default 4 MB.
+	// ReserveBytes is the disk space reserved so that files can be removed on a full disk. The
+	// default is 4 MB.
 	ReserveBytes int64
-	// MergeBlocks is the number of small blocks in a row that are merged in the background. Default
-	// 256; negative: never.
+	// MergeBlocks is the number of consecutive small blocks that triggers a background merge. The
+	// default is 256. A negative value disables merging.
 	MergeBlocks int
 
-	// Now is the clock. Default time.Now.
+	// Now returns the current time. The default is time.Now.
 	Now func() time.Time
-	// OnEvent is called for events in the background, from several goroutines. It must not wait,
-	// and must not use the store. Default: events are dropped.
+	// OnEvent is called for background events, from multiple goroutines. It must not block or use
+	// the store. If it is nil, events are discarded.
 	OnEvent func(Event)
 
-	isBackup bool // the store is a backup, and is opened to change it
+	isBackup bool // the store is a backup that Backup is updating
 }
 
-// Event is something that happens in the background, where no caller sees it.
+// An Event reports background activity that no caller would otherwise see.
 type Event struct {
 	What string // such as "merge", "snapshot", "read-only", "damage"
-	Err  error  // what went wrong, or nil
+	Err  error  // nil on success
 }
 
 func (c Config) withDefaults() Config {

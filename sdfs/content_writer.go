@@ -7,16 +7,16 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// contentWriter turns a stream of bytes into blocks that no manifest names yet. It holds at most one
-// small block and one write buffer, and completes a large block in the background while the next is
-// being written.
+// A contentWriter turns a stream of bytes into uncommitted blocks. It buffers at most one small
+// block and one write buffer, and finishes each large block in the background while the next is
+// written.
 type contentWriter struct {
 	store       *Store
 	blocks      []namespace.Block
 	small       []byte             // bytes that may become a small block
 	file        BlockWriter        // the large block being written
-	finishing   chan finishedBlock // the one before it
-	hasNewFiles bool               // there are new names in the folder of blocks
+	finishing   chan finishedBlock // the previous large block, while it is being finished
+	hasNewFiles bool               // the block directory has new entries that need a sync
 }
 
 type finishedBlock struct {
@@ -24,7 +24,7 @@ type finishedBlock struct {
 	err error
 }
 
-// write adds bytes. After an error only abort may follow.
+// write appends bytes. After an error, only abort may be called.
 func (st *contentWriter) write(ctx context.Context, p []byte) error {
 	for len(p) > 0 {
 		if st.file == nil {
@@ -56,7 +56,7 @@ func (st *contentWriter) write(ctx context.Context, p []byte) error {
 	return nil
 }
 
-// finish completes the large block in the background, once the one before it is complete.
+// finish waits for the previous large block and then finishes the current one in the background.
 func (st *contentWriter) finish() error {
 	if err := st.waitForBlock(); err != nil {
 		return err
@@ -83,11 +83,12 @@ func (st *contentWriter) waitForBlock() error {
 	return f.err
 }
 
-// maxBatchBytes bounds the bytes of small blocks that a backend gets in one call, and copies.
+// maxBatchBytes limits the total size of the small blocks in one PutSmall call, since the backend
+// copies them.
 const maxBatchBytes = 4 << 20
 
-// completeContents makes the content of all stages durable. Their small blocks are stored together: each call of the backend waits for the disk, and in a
-// cluster for other servers.
+// completeContents makes the data of all the writers durable. It batches their small blocks,
+// because each backend call waits for the disk and, in a cluster, for other servers.
 func (s *Store) completeContents(ctx context.Context, stages ...*contentWriter) error {
 	for _, st := range stages {
 		if err := st.completeLarge(ctx); err != nil {
@@ -138,9 +139,9 @@ func (st *contentWriter) completeLarge(ctx context.Context) error {
 
 // abort removes the blocks that were written.
 func (st *contentWriter) abort() {
-	_ = st.waitForBlock() // it is given up in any case
+	_ = st.waitForBlock() // the block is being discarded anyway
 	if st.file != nil {
-		_ = st.file.Abort() // what is left goes at the next opening
+		_ = st.file.Abort() // the next Open removes any leftovers
 		st.file = nil
 	}
 	ids := make([]namespace.BlockID, len(st.blocks))
@@ -151,11 +152,11 @@ func (st *contentWriter) abort() {
 	st.blocks, st.small = nil, nil
 }
 
-// release closes the disk file that is being written, in a store that is closed: another process may have
-// opened it, so nothing else may be touched.
+// release closes the disk file being written after the store has been closed. It must touch nothing
+// else, because another process may have opened the store.
 func (st *contentWriter) release() {
 	if st.file != nil {
-		_ = st.file.Release() // given up
+		_ = st.file.Release() // the block is being abandoned
 		st.file = nil
 	}
 }

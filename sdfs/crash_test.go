@@ -16,11 +16,12 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// long asks for every operation with every variant and many seeds, which takes minutes.
+// long enables exhaustive testing of every operation, fault variant and many seeds, which takes
+// minutes.
 var long = os.Getenv("SDFS_LONG") != ""
 
-// tiny makes everything happen that needs size otherwise: several blocks, full segments, log files,
-// snapshots, merges and compaction.
+// tiny returns a config with limits small enough that little data triggers multiple blocks, full
+// segments, log rotation, snapshots, merges and compaction.
 func tiny(disk *disks.Disk) Config {
 	return Config{
 		FS: disk, BlockBytes: 128 << 10, SmallBytes: 4 << 10, SegmentBytes: 12 << 10, LogBytes: 3 << 10, ReserveBytes: 8 << 10,
@@ -28,10 +29,10 @@ func tiny(disk *disks.Disk) Config {
 	}
 }
 
-// contents is a model of a store: what is in each file.
+// contents models a store as a map from file name to content.
 type contents map[string]string
 
-// text is n bytes that differ from name to name.
+// text returns n pseudorandom bytes seeded by name.
 func text(name string, n int) string {
 	var seed [32]byte
 	copy(seed[:], name)
@@ -40,7 +41,7 @@ func text(name string, n int) string {
 	return string(b)
 }
 
-// step is one change, with what it makes of the model.
+// A step is one change to the store and its effect on the model.
 type step struct {
 	name string
 	do   func(ctx context.Context, s *EmbeddedStore) error
@@ -80,7 +81,7 @@ func appendStep(name, content string) step {
 	}, func(c contents) { c[name] += content }}
 }
 
-// workload is the steps of the crash tests.
+// workload returns the steps for the crash tests.
 func workload() []step {
 	steps := []step{
 		putStep("big", text("big", 300<<10), MustNotExist),
@@ -180,14 +181,14 @@ const (
 	parAppends = 4
 )
 
-// played is what is known of a store after a run that was stopped.
+// played holds the expected state of a store after an interrupted run.
 type played struct {
 	acked contents
-	maybe contents // if not nil, this may be what is there instead
+	maybe contents // if not nil, the state if the unacknowledged step took effect
 	lines [parWriters]int
 }
 
-// play runs the workload until something fails.
+// play runs the workload until a step fails.
 func play(s *EmbeddedStore) (played, error) {
 	ctx := context.Background()
 	p := played{acked: contents{}}
@@ -216,7 +217,7 @@ func play(s *EmbeddedStore) (played, error) {
 	return p, errors.Join(errs[:]...)
 }
 
-// readAllFiles gives what is in a store, read in pieces of two sizes.
+// readAllFiles returns the contents of a store, reading each file with two different read sizes.
 func readAllFiles(s *EmbeddedStore) (contents, error) {
 	list, err := s.List(context.Background(), "")
 	if err != nil {
@@ -252,7 +253,7 @@ func readAllFiles(s *EmbeddedStore) (contents, error) {
 
 var errLine = errors.New("a line is out of order or torn")
 
-// verify compares a reopened store with what is known of it.
+// verify compares a reopened store with its expected state.
 func (p played) verify(s *EmbeddedStore) error {
 	got, err := readAllFiles(s)
 	if err != nil {
@@ -297,8 +298,8 @@ func sizes(c contents) string {
 	return b.String()
 }
 
-// reopen opens the disk, compares, and tries that it takes more; then the same after a loss of
-// power, for what was seen once must stay.
+// reopen opens the store, verifies it, and checks that it accepts writes. It then repeats this
+// after a power loss, since data that was visible once must remain.
 func (p played) reopen(disk *disks.Disk) error {
 	ctx := context.Background()
 	for round := range 2 {
@@ -312,7 +313,7 @@ func (p played) reopen(disk *disks.Disk) error {
 		if err := p.verify(s); err != nil {
 			return errors.Join(fmt.Errorf("round %d: %w", round, err), s.Close())
 		}
-		if p.maybe != nil { // it stays as it was found
+		if p.maybe != nil { // the state found now must persist
 			if p.acked, err = readAllFiles(s); err != nil {
 				return errors.Join(err, s.Close())
 			}
@@ -332,16 +333,16 @@ func (p played) reopen(disk *disks.Disk) error {
 	return nil
 }
 
-// faultKinds are the ways to die at an operation.
+// faultKinds lists the ways to crash at an operation.
 var faultKinds = map[string]disks.Fault{
 	"before": {Stop: true},
 	"after":  {Stop: true, Done: true},
 	"torn":   {Stop: true, Tear: 13},
 	"torn4k": {Stop: true, Tear: 4096},
-	"end":    {Stop: true, Tear: -1}, // all but the last byte
+	"end":    {Stop: true, Tear: -1}, // write all but the last byte
 }
 
-// at makes a hook that strikes at the n-th operation that changes something.
+// at returns a hook that injects f at the nth mutating operation.
 func at(n int, f disks.Fault) func(disks.Op) disks.Fault {
 	count := 0
 	return func(op disks.Op) disks.Fault {
@@ -358,7 +359,7 @@ func at(n int, f disks.Fault) func(disks.Op) disks.Fault {
 	}
 }
 
-// mutations counts the operations of a whole run that change something.
+// mutations counts the mutating operations in a complete run.
 func mutations(t *testing.T) int {
 	t.Helper()
 	count := 0
@@ -379,7 +380,7 @@ func mutations(t *testing.T) int {
 	return count
 }
 
-// runOn plays the workload on a disk whose hook may stop it.
+// runOn runs the workload on a disk whose hook may stop it.
 func runOn(t *testing.T, disk *disks.Disk) played {
 	t.Helper()
 	p := played{acked: contents{}}
@@ -394,7 +395,7 @@ func runOn(t *testing.T, disk *disks.Disk) played {
 	if err != nil && !errors.Is(err, disks.ErrStopped) {
 		t.Error(err)
 	}
-	_ = s.Close() // fails where the process was stopped
+	_ = s.Close() // fails if the disk was stopped
 	return p
 }
 
@@ -436,7 +437,7 @@ func TestCrashAnywhere(t *testing.T) {
 	}
 }
 
-// TestCrashInRecovery stops the process again while it opens what a first crash left.
+// TestCrashInRecovery crashes a second time while recovering from the first crash.
 func TestCrashInRecovery(t *testing.T) {
 	total := mutations(t)
 	stride, inner := max(1, total/12), 3
@@ -455,7 +456,7 @@ func TestCrashInRecovery(t *testing.T) {
 				err = s.Close()
 			}
 			if err == nil {
-				break // it took fewer operations than m
+				break // recovery needed fewer than m operations
 			}
 			if err := p.reopen(second.Restart(m%4 < 2, uint64(m))); err != nil {
 				t.Fatalf("stopped at %d and at %d of the recovery: %v", n, m, err)
@@ -464,9 +465,9 @@ func TestCrashInRecovery(t *testing.T) {
 	}
 }
 
-// TestIOErrors fails each operation in turn, be it for want of space, which some systems notice
-// at an fsync only. What was acknowledged must be there, in the same
-// process and after reopening; a failed fsync ends all writing, with the reason.
+// TestIOErrors fails each operation in turn with EIO or ENOSPC, which some systems report only on
+// fsync. Acknowledged data must survive, both in the same process and after reopening. After a
+// failed fsync, all writes must fail with that cause.
 func TestIOErrors(t *testing.T) {
 	for _, errno := range []syscall.Errno{syscall.EIO, syscall.ENOSPC} {
 		t.Run(errno.Error(), func(t *testing.T) { testIOErrors(t, errno) })
@@ -480,7 +481,7 @@ func testIOErrors(t *testing.T, errno syscall.Errno) {
 		runOn(t, disk)
 		all = disk.Ops()
 	}
-	stride := 7 // shifts with every change of the workload: SDFS_LONG=1 tries all
+	stride := 7 // a sample that shifts with the workload; SDFS_LONG=1 tries all
 	switch {
 	case long:
 		stride = 1
@@ -489,7 +490,7 @@ func testIOErrors(t *testing.T, errno syscall.Errno) {
 	}
 	for n := 1; n <= all; n += stride {
 		disk := disks.New()
-		var injected atomic.Pointer[disks.Op] // the operation may be one of the background's
+		var injected atomic.Pointer[disks.Op] // may be set by a background goroutine
 		disk.SetHook(func(op disks.Op) disks.Fault {
 			if op.N != n {
 				return disks.Fault{}
@@ -512,12 +513,12 @@ func testIOErrors(t *testing.T, errno syscall.Errno) {
 			disk.SetHook(nil)
 			got, rerr := readAllFiles(s)
 			delete(got, "par")
-			_ = s.Close() // may fail with what was injected; ends the background, which may have met it
+			_ = s.Close() // may return the injected error; also stops background work
 			failed := value(&injected)
 			if rerr != nil || !maps.Equal(got, p.acked) && !maps.Equal(got, p.maybe) {
 				t.Errorf("operation %d (%+v): the store holds %s, acknowledged was %s: %v", n, failed, sizes(got), sizes(p.acked), rerr)
 			}
-			// Without space for a new log file the old one is gone on with.
+			// If there is no space for a new log file, the store keeps using the old one.
 			temporary := errno == syscall.ENOSPC && strings.HasSuffix(failed.Path, ".wal.tmp")
 			if strings.HasSuffix(failed.Kind, "sync") && !temporary && (strings.HasPrefix(failed.Path, "log/") || strings.HasPrefix(failed.Path, "segments/")) && s.local.failure() == nil {
 				t.Errorf("operation %d: %+v failed, yet writing goes on", n, failed)
@@ -537,7 +538,7 @@ func testIOErrors(t *testing.T, errno syscall.Errno) {
 	}
 }
 
-// value is what p points to, or nothing where the operation was never reached.
+// value returns the value that p points to, or the zero value if p is unset.
 func value[T any](p *atomic.Pointer[T]) (v T) {
 	if at := p.Load(); at != nil {
 		v = *at

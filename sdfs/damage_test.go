@@ -15,8 +15,9 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// closedStore is a disk with a store that was closed in order, and what is in it: large blocks,
-// full and open segments, dead blocks in both, a snapshot and records behind it.
+// closedStore returns a disk with a cleanly closed store, and the store's contents. The store has
+// large blocks, sealed and open segments that both contain dead blocks, and a snapshot followed by
+// log records.
 func closedStore(t *testing.T) (*disks.Disk, contents) {
 	t.Helper()
 	ctx := t.Context()
@@ -39,7 +40,7 @@ func closedStore(t *testing.T) (*disks.Disk, contents) {
 			t.Fatal(err)
 		}
 	}
-	if err := <-snapshots; err != nil { // the background takes one when it comes to it
+	if err := <-snapshots; err != nil { // wait for the background snapshot
 		t.Fatal(err)
 	}
 	if err := s.Remove(ctx, "z"); err != nil { // the last record of the open segment is dead
@@ -55,7 +56,8 @@ func closedStore(t *testing.T) (*disks.Disk, contents) {
 	return disk, want
 }
 
-// readsTrue reads all it can of an open store. Errors are well, wrong bytes are not.
+// readsTrue reads everything it can from an open store. Errors are acceptable, but wrong bytes are
+// not.
 func readsTrue(t *testing.T, s *EmbeddedStore, want contents, what string) {
 	t.Helper()
 	for name, content := range want {
@@ -73,7 +75,7 @@ func readsTrue(t *testing.T, s *EmbeddedStore, want contents, what string) {
 				}
 				if err != nil {
 					var corrupt *CorruptError
-					if off+n < len(content) && (!errors.As(err, &corrupt) || corrupt.File != name || corrupt.Path == "" && corrupt.Reason != "the block is in no disk file") {
+					if off+n < len(content) && (!errors.As(err, &corrupt) || corrupt.File != name || corrupt.Path == "" && corrupt.Reason != "the block is not in any disk file") {
 						t.Errorf("%s: reading %s: %v", what, name, err)
 					}
 					break
@@ -98,7 +100,7 @@ func TestFlippedBits(t *testing.T) {
 		size, _ := f.Size()
 		f.Close()
 		kinds[path.Ext(name)] = true
-		// Small parts of a file are tried at every byte, long ones at some.
+		// Flip every byte near the start and end of the file, and a sample of the rest.
 		step := max(1, size/50)
 		switch {
 		case long:
@@ -107,7 +109,7 @@ func TestFlippedBits(t *testing.T) {
 			step = max(1, size/20)
 		}
 		if path.Ext(name) == ".open" {
-			step = min(step, 30) // less than a record's head
+			step = min(step, 30) // smaller than a record header
 		}
 		for at := int64(0); at < size; at++ {
 			if at%step != 0 && at > 24 && at < size-24 {
@@ -126,8 +128,8 @@ func TestFlippedBits(t *testing.T) {
 	}
 }
 
-// checkFlip flips one bit of a closed store: CheckDir names the file, opening does not give wrong
-// bytes, and if the store opens, it knows of the damage too.
+// checkFlip flips one bit in a closed store. CheckDir must report the file, reads must not return
+// wrong bytes, and if the store opens, it must detect the damage too.
 func checkFlip(t *testing.T, disk *disks.Disk, want contents, name string, bit int64) {
 	t.Helper()
 	ctx := context.Background()
@@ -167,7 +169,7 @@ func checkFlip(t *testing.T, disk *disks.Disk, want contents, name string, bit i
 	if slices.ContainsFunc(report.Faults, blamed) {
 		return
 	}
-	// Opening may have cut off what nothing names, and other blocks may stand there by now; or all of the file went.
+	// Open may have truncated unreferenced data and reused the space, or removed the entire file.
 	if report, err := CheckDir(ctx, tiny(damaged)); err != nil || slices.ContainsFunc(report.Faults, blamed) {
 		t.Errorf("%s bit %d: the open store found nothing, and closed there is %v, %v", name, bit, report.Faults, err)
 	}
@@ -176,7 +178,7 @@ func checkFlip(t *testing.T, disk *disks.Disk, want contents, name string, bit i
 func TestMissingFiles(t *testing.T) {
 	disk, want := closedStore(t)
 	for _, name := range disk.Files() {
-		if name == reserveName { // it is made anew
+		if name == reserveName { // Open recreates the reserve
 			continue
 		}
 		damaged := disk.Restart(true, 0)
@@ -187,7 +189,7 @@ func TestMissingFiles(t *testing.T) {
 		if err != nil {
 			t.Errorf("without %s: %v", name, err)
 		}
-		harmless := len(report.Faults) == 0 // a segment of which nothing is wanted
+		harmless := len(report.Faults) == 0 // the file was a segment with no live blocks
 		s, err := Open(t.Context(), tiny(damaged))
 		if err != nil {
 			if harmless {
@@ -229,7 +231,8 @@ func TestForeignFolder(t *testing.T) {
 	}
 }
 
-// TestMissingFormat: Open refuses a folder that has files of a store and no FORMAT. It takes one in which a killed process had only begun a store.
+// TestMissingFormat checks that Open rejects a directory with store data but no FORMAT file, and
+// accepts one left by a process killed while creating a store.
 func TestMissingFormat(t *testing.T) {
 	for file, isNew := range map[string]bool{
 		"log/0000000000000001.snap": false, "log/0000000000000001.wal": false, "log/empty.wal": true, "log/running": true, "segments/0000000000000001.seg": false, "blocks/x": false,
@@ -300,7 +303,7 @@ func TestFullDisk(t *testing.T) {
 		if !errors.Is(err, ErrNoSpace) {
 			t.Fatalf("large %t: the disk is full: %v", large, err)
 		}
-		for s.Append(ctx, "keep2", []byte(text("x", 100))) == nil { // to the last byte
+		for s.Append(ctx, "keep2", []byte(text("x", 100))) == nil { // fill the disk to the last byte
 		}
 		got := make([]byte, len(content))
 		f, err := s.OpenFile(ctx, "keep")
@@ -340,7 +343,7 @@ func TestFullDisk(t *testing.T) {
 func TestPinnedReaders(t *testing.T) {
 	ctx := t.Context()
 	cfg := tiny(disks.New())
-	cfg.MergeBlocks = -1 // none but the one below
+	cfg.MergeBlocks = -1 // only the explicit merge below
 	s, err := Open(ctx, cfg)
 	if err != nil {
 		t.Fatal(err)

@@ -88,7 +88,7 @@ type Written struct {
 	Spare  bool // WriterOutput.Placeholder
 }
 
-// Detach is FinishWriters with results of type Written.
+// Detach is like FinishWriters, but returns values of type Written.
 //
 // Deprecated: Use FinishWriters.
 func (s *Store) Detach(ctx context.Context, writers ...*Writer) ([]Written, error) {
@@ -100,7 +100,7 @@ func (s *Store) Detach(ctx context.Context, writers ...*Writer) ([]Written, erro
 	return list, err
 }
 
-// Together is CombineOutputs for arguments of type Written.
+// Together is like CombineOutputs, but takes values of type Written.
 //
 // Deprecated: Use CombineOutputs.
 func (s *Store) Together(ctx context.Context, list []Written) (namespace.Entry, error) {

@@ -18,47 +18,48 @@ import (
 	"github.com/rainsql/rainsql/sdfs/wal"
 )
 
-// EmbeddedStore is a store on one disk, held by one process.
+// An EmbeddedStore is a store on a single disk, owned by one process.
 type EmbeddedStore struct {
 	*Store
 	local *diskBackend
 }
 
-// diskBackend is the backend on one disk.
+// diskBackend implements Backend on a single disk.
 type diskBackend struct {
 	cfg        Config
 	lock       io.Closer
 	log        *wal.Log
 	blocks     *block.Store
-	openFaults []Fault // what opening found wrong, for Check
-	backup     bool    // only Backup changes the store
+	openFaults []Fault // faults found during Open, reported by Check
+	backup     bool    // the store is a backup, so only Backup may change it
 
 	queue *batchqueue.Queue[*proposal]
-	lease lease // the committer's
+	lease lease // owned by the committer goroutine
 
-	ctx            context.Context // ends as Close begins
+	ctx            context.Context // canceled when Close starts
 	cancel         context.CancelFunc
 	workers        sync.WaitGroup
-	backgroundWork chan struct{} // tells the background of work
-	files          *Store        // over this backend
+	backgroundWork chan struct{} // wakes the background goroutine
+	files          *Store        // the Store that uses this backend
 
-	mu           sync.Mutex // guards what follows
+	mu           sync.Mutex // guards the fields below
 	state        *namespace.State
-	pins         map[uint64]map[*pin]struct{} // by file id
+	pins         map[uint64]map[*pin]struct{} // by file ID
 	unusedBlocks []freedBlocks
 	mergeable    map[string]struct{}
 
 	reserve diskReserve
 }
 
-// freedBlocks are blocks that no manifest has named since the entry of an index.
+// freedBlocks holds the blocks that became unreferenced at a log index.
 type freedBlocks struct {
 	index uint64
 	namespace.Freed
 }
 
-// Open opens the store of a folder, or makes one there. If another process has it open, the
-// error is a *vfs.LockedError that says which; if the log is damaged, it is a *DamageError.
+// Open opens the store in a directory, creating it if necessary. If another process has the store
+// open, the error is a *vfs.LockedError that identifies that process. If the log is damaged, the
+// error is a *DamageError.
 func Open(ctx context.Context, cfg Config) (*EmbeddedStore, error) {
 	cfg = cfg.withDefaults()
 	lock, err := acquireLock(cfg)
@@ -90,7 +91,7 @@ func acquireLock(cfg Config) (io.Closer, error) {
 }
 
 func openBackend(ctx context.Context, cfg Config) (*diskBackend, error) {
-	if err := prepareFolder(cfg); err != nil {
+	if err := prepareDir(cfg); err != nil {
 		return nil, err
 	}
 	l := &diskBackend{
@@ -148,8 +149,8 @@ func (l *diskBackend) blockOptions(clean bool) block.Options {
 	}
 }
 
-// claimBlocks claims all blocks of the namespace in the block store, and returns the number of blocks that
-// are missing. Reading them, or Check, finds which.
+// claimBlocks claims every block of the namespace in the block store and returns the number of
+// missing blocks. They are identified later, by a read or by Check.
 func (l *diskBackend) claimBlocks() int {
 	missing := 0
 	for _, f := range l.state.Files("") {
@@ -162,7 +163,7 @@ func (l *diskBackend) claimBlocks() int {
 	return missing
 }
 
-// logReplayer reads the log into a store that is being opened.
+// A logReplayer replays the log into a store that is being opened.
 type logReplayer diskBackend
 
 func (r *logReplayer) Restore(in io.Reader) error {
@@ -178,11 +179,11 @@ func (r *logReplayer) Apply(index uint64, payload []byte) error {
 	if err != nil {
 		return err
 	}
-	r.state, _ = namespace.Apply(r.state, index, e) // a refusal was told when it happened
+	r.state, _ = namespace.Apply(r.state, index, e) // any rejection was already reported to the proposer
 	return nil
 }
 
-// now is the clock in µs.
+// now returns the current time in µs.
 func (l *diskBackend) now() int64 { return l.cfg.Now().UnixMicro() }
 
 func (l *diskBackend) wakeBackground() {
@@ -192,7 +193,7 @@ func (l *diskBackend) wakeBackground() {
 	}
 }
 
-// Close ends the lease and the background's work, and lets another process open the store.
+// Close closes the lease, stops background work, and releases the store's lock.
 func (l *diskBackend) Close() error {
 	l.cancel()
 	l.closeLease()
@@ -209,7 +210,7 @@ const (
 	logDir     = "log"
 )
 
-// formatText is the content of the file FORMAT.
+// formatText is the content of the FORMAT file.
 const formatText = "rainsql file store, format 1\n"
 
 func isFormat(data []byte) bool { return bytes.Equal(data, []byte(formatText)) }

@@ -12,7 +12,7 @@ func (l *diskBackend) currentState() *namespace.State {
 	return l.state
 }
 
-// CheckWritable implements Backend. It tries to make room.
+// CheckWritable implements Backend. If the disk is full, it tries to reclaim space.
 func (l *diskBackend) CheckWritable() error {
 	if l.backup {
 		return ErrBackup
@@ -44,7 +44,7 @@ func (l *diskBackend) List(_ context.Context, prefix, _ string) ([]FileInfo, err
 	return list, nil
 }
 
-// pin is a reader, which sees a file as it was at some entry.
+// A pin represents a reader that sees a file as of a log index.
 type pin struct{ at uint64 }
 
 // Open implements Backend.
@@ -65,10 +65,11 @@ func (l *diskBackend) Snapshot(context.Context) (Snapshot, error) {
 	return Snapshot{Files: l.state, Release: l.pinFile(allFiles)}, nil
 }
 
-// allFiles stands for the id of a file where all are pinned.
+// allFiles is the pseudo file ID that pins every file.
 const allFiles = 0
 
-// pinFile keeps the blocks of a file as it is, until release. Called with the lock held.
+// pinFile keeps the current blocks of a file from being freed until release is called. l.mu must be
+// held.
 func (l *diskBackend) pinFile(file uint64) (release func()) {
 	p := &pin{at: l.state.Index()}
 	if l.pins[file] == nil {
@@ -82,12 +83,13 @@ func (l *diskBackend) pinFile(file uint64) (release func()) {
 func (l *diskBackend) OpenMany(ctx context.Context, names []string) ([]Content, error) {
 	list := make([]Content, len(names))
 	for i, name := range names {
-		list[i], _ = l.Open(ctx, name) // it fails only if there is no such file
+		list[i], _ = l.Open(ctx, name) // fails only if the file does not exist
 	}
 	return list, nil
 }
 
-// OpenLastGeneration implements Backend. A content that is given up here is gone at once, unless it is open.
+// OpenLastGeneration implements Backend. It always fails, because an embedded store discards
+// replaced content as soon as no reader has it open.
 func (l *diskBackend) OpenLastGeneration(_ context.Context, left LastGeneration) (Content, error) {
 	return Content{}, notFound(left.Name)
 }

@@ -14,14 +14,14 @@ import (
 
 const reserveName = "reserve"
 
-// diskReserve is the disk space kept back for removing files on a full disk.
+// diskReserve manages the disk space reserved for removing files on a full disk.
 type diskReserve struct {
 	mu    sync.Mutex
-	spent bool // the reserve was given up: nothing but removing is allowed
+	spent bool // the reserve has been released, so only removals are allowed
 
-	freeing    sync.Mutex // held while blocks are freed
-	compacting sync.Mutex // held while segments are compacted
-	squeezing  sync.Mutex // held while that is done with the help of the reserve
+	freeing               sync.Mutex // held while blocks are freed
+	compacting            sync.Mutex // held while segments are compacted
+	compactingWithReserve sync.Mutex // held while compacting with the reserve's space
 }
 
 func (l *diskBackend) isReserveSpent() bool {
@@ -30,7 +30,8 @@ func (l *diskBackend) isReserveSpent() bool {
 	return l.reserve.spent
 }
 
-// ensureReserve makes the reserve unless it is there, and reports whether it is.
+// ensureReserve creates the reserve file if it is missing. It returns false if the disk is too full
+// for that.
 func (l *diskBackend) ensureReserve() bool {
 	l.reserve.mu.Lock()
 	defer l.reserve.mu.Unlock()
@@ -46,7 +47,7 @@ func (l *diskBackend) ensureReserve() bool {
 		l.reserve.spent = true
 		return false
 	}
-	if err != nil { // the store works without, as long as there is room
+	if err != nil { // the store works without a reserve while the disk has space
 		l.cfg.OnEvent(Event{What: "reserve", Err: err})
 	}
 	if l.reserve.spent {
@@ -56,7 +57,8 @@ func (l *diskBackend) ensureReserve() bool {
 	return true
 }
 
-// withoutReserve removes the reserve for work that removes or compacts. It is not made anew until that is done.
+// withoutReserve deletes the reserve file and calls do, which should remove files or compact
+// segments. The reserve is not recreated until do returns.
 func (l *diskBackend) withoutReserve(do func() error) error {
 	l.reserve.mu.Lock()
 	defer l.reserve.mu.Unlock()
@@ -70,14 +72,15 @@ func (l *diskBackend) withoutReserve(do func() error) error {
 	return do()
 }
 
-// regainReserve tries to have the reserve back after it was given up: from removed files, then by compaction.
+// regainReserve tries to recreate the reserve, first by freeing the blocks of removed files and
+// then by compacting.
 func (l *diskBackend) regainReserve() bool {
 	l.freeUnusedBlocks()
 	return l.ensureReserve() || l.compactWithReserve()
 }
 
-// compactOnFullDisk is called when a write found the disk full. It compacts with the help of the reserve, if that gives
-// back space, and reports whether another try may help.
+// compactOnFullDisk is called after a write fails with a full disk. It compacts using the reserve
+// if that would free space, and reports whether the write is worth retrying.
 func (l *diskBackend) compactOnFullDisk() bool {
 	if l.failure() != nil {
 		return false
@@ -86,20 +89,20 @@ func (l *diskBackend) compactOnFullDisk() bool {
 	return l.compactWithReserve()
 }
 
-// compactWithReserve compacts segments for which the reserve is room enough, while nothing else may
-// take that room, and reports whether the reserve is there.
+// compactWithReserve compacts the segments whose live blocks fit in the reserve's space, while
+// keeping other writers from using that space. It reports whether the reserve exists afterward.
 func (l *diskBackend) compactWithReserve() bool {
-	l.reserve.squeezing.Lock()
-	defer l.reserve.squeezing.Unlock()
+	l.reserve.compactingWithReserve.Lock()
+	defer l.reserve.compactingWithReserve.Unlock()
 	most := l.cfg.ReserveBytes / 2
 	if !l.blocks.PrepareCompaction(most) {
-		return !l.isReserveSpent() // another goroutine may have done it
+		return !l.isReserveSpent() // another goroutine may have restored the reserve
 	}
-	_ = l.withoutReserve(func() error { return l.compact(most) }) // the space that it gave back shows now
+	_ = l.withoutReserve(func() error { return l.compact(most) }) // ensureReserve shows whether enough space was freed
 	return l.ensureReserve()
 }
 
-// compact copies the wanted blocks of segments with at most maxWanted bytes of them.
+// compact compacts the segments that have at most maxWanted bytes of live blocks.
 func (l *diskBackend) compact(maxWanted int64) error {
 	l.reserve.compacting.Lock()
 	defer l.reserve.compacting.Unlock()
@@ -116,15 +119,15 @@ func (l *diskBackend) compact(maxWanted int64) error {
 	return l.ctx.Err()
 }
 
-// reserveContent is the content of the reserve: numbers that no disk compresses away, the same in every
-// store, so that Check can tell damage.
+// reserveContent returns the content of the reserve file. It is pseudorandom so that the disk
+// cannot compress it, and identical in every store so that Check can detect damage.
 func reserveContent(size int64) []byte {
 	text := make([]byte, size)
 	_, _ = rand.NewChaCha8([32]byte([]byte("rainsql file store: disk reserve"))).Read(text) // never fails
 	return text
 }
 
-// freeUnusedBlocks removes the blocks that no manifest and no open file names any more.
+// freeUnusedBlocks removes the blocks that no manifest or open file refers to.
 func (l *diskBackend) freeUnusedBlocks() {
 	l.reserve.freeing.Lock()
 	defer l.reserve.freeing.Unlock()
@@ -145,7 +148,7 @@ func (l *diskBackend) freeUnusedBlocks() {
 	}
 }
 
-// takeUnpinned returns the blocks that were freed and are not pinned.
+// takeUnpinned removes and returns the unused blocks that are not pinned.
 func (l *diskBackend) takeUnpinned() []freedBlocks {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// fillSmall appends to one file after the other until the disk is full, and gives their number.
+// fillSmall creates small files until the disk is full, and returns their number.
 func fillSmall(t *testing.T, s *EmbeddedStore, size int) int {
 	t.Helper()
 	for n := 0; ; n++ {
@@ -23,8 +23,8 @@ func fillSmall(t *testing.T, s *EmbeddedStore, size int) int {
 	}
 }
 
-// On a disk no larger than one segment, what removing frees comes back in the same process and in
-// the next one, even where some blocks of the segment are still wanted.
+// On a disk no larger than one segment, the space of removed files is reclaimed, both in the same
+// process and after reopening, even if the segment still has live blocks.
 func TestSpaceOfOpenSegmentComesBack(t *testing.T) {
 	for _, kept := range []string{"none", "first", "last", "some"} {
 		for _, reopen := range []bool{false, true} {
@@ -42,7 +42,7 @@ func TestSpaceOfOpenSegmentComesBack(t *testing.T) {
 				n := fillSmall(t, s, 2000)
 				if reopen {
 					disk.Stop()
-					_ = s.Close() // the process was killed
+					_ = s.Close() // simulate a killed process
 					disk = disk.Restart(true, 0)
 					disk.SetCapacity(capacity)
 					cfg.FS = disk
@@ -85,8 +85,7 @@ func TestSpaceOfOpenSegmentComesBack(t *testing.T) {
 	}
 }
 
-// A segment that is full but could not be given its index, for want of space, keeps no store from being
-// opened.
+// A store can be opened even if a full segment has no index because the disk was full.
 func TestOpenOnFullDisk(t *testing.T) {
 	ctx := t.Context()
 	for room := range int64(40) {
@@ -109,7 +108,7 @@ func TestOpenOnFullDisk(t *testing.T) {
 			}
 		}
 		disk.Stop()
-		_ = s.Close() // the process was killed
+		_ = s.Close() // simulate a killed process
 		disk = disk.Restart(true, 0)
 		disk.SetCapacity(disk.Used() + room)
 		cfg.FS = disk
@@ -132,7 +131,7 @@ func TestOpenOnFullDisk(t *testing.T) {
 	}
 }
 
-// mustHold fails unless the store holds these files and nothing else, and is sound.
+// mustHold checks that the store holds exactly the given files and has no faults.
 func mustHold(t *testing.T, s *EmbeddedStore, want contents) {
 	t.Helper()
 	got, err := readAllFiles(s)

@@ -1,63 +1,81 @@
-// Package sdfs is rainsql's own file store. A file is a name and an ordered list of
-// immutable blocks; every change of names is one entry of a log, atomic and durable
-// before it is answered. This is the embedded half: one process, one disk. The
-// protocol, with what is durable when, is in docs/STORE.md.
+// Package sdfs implements rainsql's file store. A file is a name and an ordered list of immutable
+// blocks. Every namespace change is a single log entry, which is atomic and is durable before it is
+// acknowledged. This package contains the embedded store, which uses one process and one disk. See
+// docs/STORE.md for the protocol and its durability guarantees.
 //
 // # Small appends
 //
-// A small append is one block in the segment and one entry: two fsyncs, each shared by a group. Recent small blocks stay in
-// memory and serve reads. After every 256 blocks appended to a file, merge copies a run of them into one block in the
-// background and swaps it in by one entry; bytes and offsets stay.
+// A small append writes one block to the open segment and one log entry. That takes two fsyncs,
+// both of which are shared with concurrent appends. Recent small blocks are read from memory. After
+// every 256 blocks appended to a file, a background merge copies a run of them into one block and
+// swaps it in with a single entry. The file's bytes and offsets do not change.
 //
-// # A full disk
+// # Full disks
 //
-// Writes are refused with what to do; reads go on, and rm works. If its entry finds no space, the reserve is given up; until
-// it is back, only removing and compaction are allowed.
+// On a full disk, writes fail with an error that explains what to do, but reads and removals still
+// work. If there is no space for a removal's log entry, the reserve file is deleted. Until it is
+// recreated, only removals and compaction are allowed.
 //
-// A write that finds the disk full first has dead blocks compacted away, with the reserve as room to copy into, and is tried
-// again. That helps where at most half a reserve (2 MB) of a segment is still wanted; elsewhere space comes back as more is
-// removed.
+// Before a write fails, the store compacts away dead blocks, using the reserve as scratch space,
+// and retries. This helps for segments whose live blocks total at most half the reserve (2 MB).
+// Other segments are reclaimed as more files are removed.
 //
 // # Writing a file
 //
-//  1. Blocks are written. A large one gets a file of its own (temporary name, footer with a CRC32C for each 64 KB, fsync,
-//     rename), and all share one fsync of the folder. Small ones go into the open segment, one fsync a group.
-//  2. One entry names them. Several writers of one file each have a place in it, and their blocks are put together in that
-//     order. Files of a folder bring the removes of those that they replace, or get free numbers; a replace names the
-//     versions that were listed, else two at once would leave files of both (sdfs/combine_outputs.go).
-//  3. The writer is told.
+//  1. The blocks are written. A large block gets its own disk file, which is written under a
+//     temporary name, given a footer with a CRC32C for each 64 KB, synced, and renamed. All large
+//     blocks share one fsync of the directory. Small blocks go into the open segment, with one
+//     fsync per group.
+//  2. A single log entry references the blocks. If a file has several writers, their blocks are
+//     concatenated in order of place. When writing a directory, the entry either removes the files
+//     being replaced or assigns unused numbers to the new ones. A replacement is conditional on the
+//     versions that were listed, so that two concurrent replacements cannot leave a mix of files
+//     (see combine_outputs.go).
+//  3. The write is acknowledged.
 //
-// The process holds one lease, opened with the first entry that needs it and closed on closing; the next process closes what
-// is left.
+// The process holds one lease, which is opened with the first entry that needs it and closed by
+// Close. After a crash, the next process closes any remaining leases.
 //
-// What a crash leaves, and what reopening makes of it:
+// # Crash recovery
 //
-//   - before 1 ends: temporary files, a torn segment; temporary files go; the segment is cut behind its last named block
-//   - between 1 and 2: whole blocks that nothing names; they go to the trash
-//   - within the fsync of 2: a torn or whole entry; torn: as above. Whole: the file exists, though no client was told
-//   - while a segment is sealed: a missing name or index; it is scanned and sealed again, or left without an index if there
-//     is no room
-//   - while a segment is compacted: two copies of a block; the older counts: the newer may be torn
-//   - while a snapshot is written: a temporary file, or too many log files; they are removed
-//   - while a store is made: folders without FORMAT; it is made anew
+// Reopening a store handles a crash at each point as follows:
 //
-// If a named block is missing on opening, nothing is cut or thrown away: the store opens, reading that block is an error,
-// and check names it. A segment with something that is neither a record nor a torn end is left as it is.
+//   - During step 1, temporary files and a torn segment may remain. The temporary files are
+//     removed, and the segment is truncated after its last referenced block.
+//   - Between steps 1 and 2, complete but unreferenced blocks remain. They are moved to the trash.
+//   - During the fsync of step 2, the entry may be torn or complete. A torn entry is handled like
+//     the previous case. If the entry is complete, the file exists even though the write was never
+//     acknowledged.
+//   - While a segment is being sealed, its final name or its index may be missing. The segment is
+//     scanned and sealed again, or left without an index if the disk is full.
+//   - While a segment is being compacted, a block may have two copies. The older copy is used,
+//     because the newer one may be torn.
+//   - While a snapshot is being written, a temporary file or obsolete log files may remain. They
+//     are removed.
+//   - While a store is being created, directories may exist without a FORMAT file. The store is
+//     created again.
+//
+// If a referenced block is missing, nothing is truncated or discarded. The store still opens,
+// reading that block fails, and Check reports it. A segment that contains anything other than
+// valid records and a torn tail is left untouched.
 //
 // # Backups
 //
-// backup copies all files, as they are at one moment, and reads the copy back. The next backup to the same folder copies
-// only new blocks. The folder has one version: the last that was completed, even if a later backup is killed. For several
-// versions use several folders, or copies with hard links (cp -al). --check reads all of the backup and copies damaged
-// blocks again. If the folder has the backup of another store, backup refuses without -f.
+// The backup command copies a snapshot of all files and verifies the copy by reading it back. Later
+// backups to the same directory copy only new blocks. The directory holds one version, the last
+// completed backup, even if a later backup is killed. To keep several versions, use several
+// directories or hard-linked copies (cp -al). With --check, the command reads the entire backup and
+// recopies damaged blocks. It requires -f to overwrite the backup of a different store.
 //
-// The folder is a file store that can only be read: rainsql --data /mnt/saved queries it, and rainsql fs check --data
-// /mnt/saved reads all of it. So a server need not run for it.
+// The backup directory is a read-only file store, so it can be used without a server. For example,
+// rainsql --data /mnt/saved queries it, and rainsql fs check --data /mnt/saved verifies it.
 //
-// restore copies the files back, also to another cluster, or without --connect to the embedded store. It leaves files with
-// the same content as they are, so it can be repeated after an error. -f replaces files with other content, and those of
-// which the store has lost blocks. Files that are damaged in the backup are named, and the others restored.
+// The restore command copies the files to any cluster or, without --connect, to the embedded store.
+// It skips files that already have the same content, so it can be repeated after an error. It
+// always replaces files with lost blocks, and with -f also files that differ or are damaged. It
+// reports the files that are damaged in the backup and restores the others.
 //
-// Settings, tokens and continuous jobs are in a file of their own beside the store (cmd/rainsql/backup_cluster.go). The progress of a
-// job names files of the store by their ids, which are others after a restore: engine.MoveJobProgress changes them.
+// Settings, tokens and continuous jobs are saved in a separate file next to the store (see
+// cmd/rainsql/backup_cluster.go). A job's progress refers to files by ID, and a restore assigns new
+// IDs, so engine.MoveJobProgress rewrites them.
 package sdfs

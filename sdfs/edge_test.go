@@ -14,8 +14,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// What is refused for want of space stays refused: a loss of power must not bring back what part of it
-// had been written, now that its blocks are given up.
+// A write rejected for lack of space must stay rejected. A power loss must not resurrect its
+// partially written entry, because its blocks have been freed.
 func TestRefusedForSpaceStaysRefused(t *testing.T) {
 	ctx := t.Context()
 	for seed := range uint64(400) {
@@ -29,7 +29,7 @@ func TestRefusedForSpaceStaysRefused(t *testing.T) {
 		}
 		disk.SetHook(func(op disks.Op) disks.Fault {
 			if op.Kind == "write" && strings.HasPrefix(op.Path, "log/") && op.Len > 0 && op.Len < 4096 && !strings.HasSuffix(op.Path, "committed") {
-				return disks.Fault{Err: syscall.ENOSPC, Tear: op.Len - 1 + int(seed%2)} // to the last byte, or with it
+				return disks.Fault{Err: syscall.ENOSPC, Tear: op.Len - 1 + int(seed%2)} // write all bytes, or all but the last
 			}
 			return disks.Fault{}
 		})
@@ -48,8 +48,8 @@ func TestRefusedForSpaceStaysRefused(t *testing.T) {
 	}
 }
 
-// Some systems find out at an fsync only that the disk is full. What the fsync covered may be found on reopening,
-// then with its blocks.
+// Some systems report a full disk only on fsync. The entry may then turn up on reopening, in which
+// case its blocks must exist too.
 func TestFsyncFindsDiskFull(t *testing.T) {
 	ctx := t.Context()
 	for file, size := range map[string]int{"log/": 20 << 10, "segments/": 20} {
@@ -89,8 +89,7 @@ func TestFsyncFindsDiskFull(t *testing.T) {
 	}
 }
 
-// The torn tail of a segment, cut off on opening, must not come back as damage in a store that was then
-// closed in order.
+// A torn segment tail that Open truncated must not reappear as damage after a clean close.
 func TestCutTailStaysCut(t *testing.T) {
 	ctx := t.Context()
 	for seed := range uint64(40) {
@@ -111,7 +110,7 @@ func TestCutTailStaysCut(t *testing.T) {
 		_ = s.Close()
 		disk = disk.Restart(false, 1)
 		disk = disk.Restart(true, 0)
-		for range 2 { // the first cuts, and is closed in order; the second finds what is left of that
+		for range 2 { // the first round truncates and closes; the second checks the result
 			if s, err = Open(ctx, tiny(disk)); err != nil {
 				t.Fatal(err)
 			}
@@ -124,8 +123,8 @@ func TestCutTailStaysCut(t *testing.T) {
 	}
 }
 
-// A block that is wanted and looks like a torn write keeps the tail of its segment from being cut: repaired, it
-// is there.
+// If a referenced block looks like a torn write, the segment is not truncated, so the block is
+// readable again once repaired.
 func TestDamagedTailIsKept(t *testing.T) {
 	ctx := t.Context()
 	disk := disks.New()
@@ -142,7 +141,7 @@ func TestDamagedTailIsKept(t *testing.T) {
 	disk.Stop()
 	_ = s.Close()
 	disk = disk.Restart(true, 0)
-	const segment, bit = "segments/0000000000000001.open", 8 * (20 + 36 + 700 + 5) // in the head of b
+	const segment, bit = "segments/0000000000000001.open", 8 * (20 + 36 + 700 + 5) // in the record header of b
 	for repaired := range 2 {
 		if err := disk.FlipBit(segment, bit); err != nil {
 			t.Fatal(err)
@@ -166,7 +165,8 @@ func TestDamagedTailIsKept(t *testing.T) {
 	}
 }
 
-// In a store that was closed in order the last record of the log cannot be torn, after a loss of power neither.
+// After a clean close, a damaged last log record is not treated as a torn write, even after a power
+// loss.
 func TestLastRecordAfterClose(t *testing.T) {
 	ctx := t.Context()
 	closed := 0
@@ -184,7 +184,7 @@ func TestLastRecordAfterClose(t *testing.T) {
 		}
 		disk = disk.Restart(false, seed)
 		if _, err := disk.Stat("log/closed"); err != nil {
-			continue // the loss of power has undone that
+			continue // the power loss undid the clean close
 		}
 		closed++
 		const log = "log/0000000000000001.wal"
@@ -208,7 +208,8 @@ func TestLastRecordAfterClose(t *testing.T) {
 	}
 }
 
-// A commit of more files than an entry may hold is refused before it is in the log, where it could not be read.
+// A commit with more files than an entry can hold is rejected before it reaches the log, where it
+// would be unreadable.
 func TestCommitOfManyFiles(t *testing.T) {
 	ctx := t.Context()
 	disk := disks.New()

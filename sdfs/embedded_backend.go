@@ -1,4 +1,5 @@
 package sdfs
 
-// Backend returns the base of the store, for a second Store over it that changes some of the calls, as tests do. It lives as long as this store.
+// Backend returns the store's backend, so that a second Store can wrap it, as tests do. The backend
+// is valid until this store is closed.
 func (e *EmbeddedStore) Backend() Backend { return e.local }

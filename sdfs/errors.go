@@ -11,31 +11,31 @@ import (
 	"github.com/rainsql/rainsql/sdfs/wal"
 )
 
-// Errors that errors.Is finds in those of a store.
+// Errors returned by a store. Test for them with errors.Is.
 var (
-	ErrNotFound = namespace.ErrNotFound // there is no such file
-	ErrExists   = namespace.ErrExists   // there is one already
-	ErrConflict = namespace.ErrConflict // the file was removed or replaced meanwhile
-	ErrName     = namespace.ErrName     // not a name for a file
+	ErrNotFound = namespace.ErrNotFound // the file does not exist
+	ErrExists   = namespace.ErrExists   // the file already exists
+	ErrConflict = namespace.ErrConflict // the file was concurrently removed or replaced
+	ErrName     = namespace.ErrName     // the file name is invalid
 
 	// ErrNoSpace means that the disk is full. Reads and Remove still work.
-	ErrNoSpace = errkind.DiskFull.New("the disk of the file store is full: remove files (rainsql fs rm NAME) or make room on it, then try again")
+	ErrNoSpace = errkind.DiskFull.New("the file store's disk is full; remove files (rainsql fs rm NAME) or free up disk space, then try again")
 	// ErrBackup means that the store is a backup.
-	ErrBackup = errkind.Denied.New("the folder is a backup, which only 'rainsql backup' changes; 'rainsql restore' copies its files into another store")
-	// ErrReadOnly means that writing to the disk failed in a way that leaves its content unknown.
-	// Reads go on; reopening the store finds out.
-	ErrReadOnly = errkind.Storage.New("the file store takes no more changes after a disk error; reopen it (restart the process)")
-	// ErrUnknown means that the caller stopped waiting: the change may or may not take effect.
+	ErrBackup = errkind.Denied.New("the directory is a backup, which only 'rainsql backup' can modify; use 'rainsql restore' to copy its files to another store")
+	// ErrReadOnly means that a write failed and left the disk in an unknown state. Reads still
+	// work, and reopening the store recovers the state.
+	ErrReadOnly = errkind.Storage.New("the file store is read-only after a disk error; restart the process to reopen it")
+	// ErrUnknown means that the caller stopped waiting, so the change may or may not take effect.
 	ErrUnknown = errkind.OutcomeUnknown.New("the change may still take effect")
 	// ErrClosed means that the store, the file or the writer is closed.
 	ErrClosed = errkind.Unavailable.New("closed")
 )
 
-// CorruptError means that stored bytes are not those that were written; it names file, block,
-// chunk, disk file and offset.
+// A CorruptError reports that stored bytes differ from those written. It identifies the file,
+// block, chunk, disk file and offset.
 type CorruptError = block.CorruptError
 
-// DamageError means that the log, without which no file can be found, is damaged.
+// A DamageError reports damage to the log, which is needed to locate any file.
 type DamageError = wal.DamageError
 
 // ExplainError implements Backend.
@@ -51,7 +51,7 @@ func (l *diskBackend) ExplainError(err error) error {
 	return err
 }
 
-// failure returns why nothing can be written any more, or nil.
+// failure returns the error that made the store read-only, or nil.
 func (l *diskBackend) failure() error {
 	if err := l.log.Err(); err != nil {
 		return err

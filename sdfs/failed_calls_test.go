@@ -14,12 +14,12 @@ import (
 
 var errCall = errors.New("this call fails")
 
-// failingBackend has one call fail.
+// failingBackend fails one chosen call.
 type failingBackend struct {
 	Backend
 	mu     sync.Mutex
 	calls  int
-	at     int // the call that fails; 0: none
+	at     int // index of the call that fails; 0 for none
 	failed string
 }
 
@@ -128,7 +128,8 @@ func (w failingBlock) Finish() (namespace.Block, error) {
 	return w.BlockWriter.Finish()
 }
 
-// TestFailedCalls has each call of the backend fail in turn, for each thing that a store does. All of these errors are returned.
+// TestFailedCalls fails each backend call in turn, for every store operation, and checks that the
+// error is returned.
 func TestFailedCalls(t *testing.T) {
 	put := func(size int, mode Mode) func(context.Context, *Store, string) error {
 		return func(ctx context.Context, s *Store, name string) error {
@@ -151,7 +152,7 @@ func TestFailedCalls(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = other.Close() }() // is only read
+	defer func() { _ = other.Close() }() // only read from
 	for name, size := range map[string]int{"new": 100, "large": 5000, "a": 3000} {
 		if err := other.Append(t.Context(), name, []byte(text(name, size))); err != nil {
 			t.Fatal(err)
@@ -176,7 +177,7 @@ func TestFailedCalls(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			defer func() { _ = f.Close() }() // is only read
+			defer func() { _ = f.Close() }() // only read from
 			return f.CopyTo(ctx, func([]byte) error { return nil })
 		},
 		"restoring": func(ctx context.Context, s *Store, _ string) error {

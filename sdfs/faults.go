@@ -6,16 +6,16 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// Fault is something wrong with a store.
+// A Fault is a problem found in a store.
 type Fault struct {
-	File   string // in the store; empty where it concerns none, or which is not known
-	Block  string // id; empty where it concerns none
-	Path   string // on disk; empty where something is missing altogether
-	Offset int64  // in the disk file, in bytes
+	File   string // name in the store; empty if unknown or not applicable
+	Block  string // block ID; empty if not applicable
+	Path   string // path on disk; empty if the data is missing entirely
+	Offset int64  // byte offset in the disk file
 	Reason string
 }
 
-// Error makes a fault fit for where errors are reported.
+// Error implements the error interface.
 func (f Fault) Error() string {
 	text := f.Reason
 	if f.Block != "" {

@@ -15,16 +15,16 @@ import (
 // FileInfo describes a file.
 type FileInfo struct {
 	Name       string
-	ID         uint64 // of the file; a rename or a replacement keeps it, and it is never used again
-	Generation uint64 // counts replacements from 1; within one, bytes are only added at the end
-	Version    uint64 // changes with name and content, not when blocks are merged
-	Size       int64  // bytes
+	ID         uint64 // kept across renames and replacements, and never reused
+	Generation uint64 // starts at 1 and counts replacements; each generation is append-only
+	Version    uint64 // changes with the name or content, but not on a merge
+	Size       int64  // size in bytes
 	Blocks     int
 	Created    time.Time
-	Modified   time.Time // when the content changed last
+	Modified   time.Time // time of the last content change
 }
 
-// NewFileInfo describes a file of a namespace.
+// NewFileInfo returns the FileInfo for a file in a namespace.
 func NewFileInfo(name string, f *namespace.File) FileInfo {
 	return FileInfo{
 		Name: name, ID: f.ID, Generation: f.Generation, Version: f.Version, Size: f.Blocks.Size(), Blocks: f.Blocks.Len(),
@@ -32,19 +32,19 @@ func NewFileInfo(name string, f *namespace.File) FileInfo {
 	}
 }
 
-// File is the content of a file as it was at OpenFile: later appends, replacements, merges and
-// removals do not touch it. All methods may be called concurrently.
+// A File is a snapshot of a file's content at the time of OpenFile. It is unaffected by later
+// appends, replacements, merges and removals. All methods may be called concurrently.
 type File struct {
 	store   *Store
 	name    string
 	file    *namespace.File
-	ctx     context.Context // of the reads of ReadAt
+	ctx     context.Context // context for ReadAt
 	cancel  context.CancelFunc
 	release func()
 	closed  atomic.Bool
 }
 
-// OpenFile opens a file to read. Its space on disk cannot be given back before Close.
+// OpenFile opens a file for reading. Its disk space is not reclaimed until Close.
 func (s *Store) OpenFile(ctx context.Context, name string) (*File, error) {
 	if err := s.beginCall(); err != nil {
 		return nil, err
@@ -67,8 +67,9 @@ func (s *Store) openFile(ctx context.Context, name string) (*File, error) {
 	return s.newFile(name, c), nil
 }
 
-// OpenCached opens a file as it was a short while ago, without asking whether it has changed: the caller has that validated before it relies on anything that it
-// has read. It returns nil if the content is not cached. Blocks may have been removed meanwhile.
+// OpenCached opens a recently cached version of a file, or returns nil if the file is not cached.
+// It does not check whether the file has changed, so the caller must validate it before relying on
+// any data read. Its blocks may have been removed in the meantime.
 func (s *Store) OpenCached(name string) *File {
 	b, ok := s.backend.(CachingBackend)
 	if !ok || s.beginCall() != nil {
@@ -82,7 +83,8 @@ func (s *Store) OpenCached(name string) *File {
 	return s.newFile(name, c)
 }
 
-// OpenFiles opens several files at once, which takes one call if they are on other machines. For a file that does not exist it returns nil.
+// OpenFiles opens several files, using a single request if they are on other machines. An element
+// of the result is nil if that file does not exist.
 func (s *Store) OpenFiles(ctx context.Context, names []string) ([]*File, error) {
 	if err := s.beginCall(); err != nil {
 		return nil, err
@@ -107,8 +109,9 @@ func (s *Store) newFile(name string, c Content) *File {
 	return f
 }
 
-// OpenLastGeneration opens the last content of a file in a generation, even if it was replaced or removed a short while ago. It returns ErrNotFound if that is not
-// known any more: only clusters remember it.
+// OpenLastGeneration opens the final content of a generation of a file, even if the file was
+// recently replaced or removed. It returns ErrNotFound if that content is no longer available. Only
+// clusters retain it.
 func (s *Store) OpenLastGeneration(ctx context.Context, l LastGeneration) (*File, error) {
 	if err := s.beginCall(); err != nil {
 		return nil, err
@@ -121,21 +124,20 @@ func (s *Store) OpenLastGeneration(ctx context.Context, l LastGeneration) (*File
 	return s.newFile(l.Name, c), nil
 }
 
-// Info describes the file as it was opened.
+// Info describes the file as of when it was opened.
 func (f *File) Info() FileInfo { return NewFileInfo(f.name, f.file) }
 
-// Size is the number of bytes.
+// Size returns the size in bytes.
 func (f *File) Size() int64 { return f.file.Blocks.Size() }
 
-// Blocks yields the blocks that the content is made of, each with the offset it starts at.
+// Blocks yields each block of the file with its starting offset.
 func (f *File) Blocks() iter.Seq2[int64, namespace.Block] { return f.file.Blocks.All() }
 
-// cacheBypassBytes is from how many bytes on a read goes past the cache.
+// cacheBypassBytes is the minimum size of a read that bypasses the cache.
 const cacheBypassBytes = 256 << 10
 
-// ReadAt reads len(p) bytes from off on, or up to the end with io.EOF, as io.ReaderAt has it. Bytes
-// that are not those that were written are never given out: the error is a *CorruptError, and n
-// counts the bytes before the damaged chunk at most.
+// ReadAt implements io.ReaderAt. It never returns corrupt data. If a chunk is damaged, the error is
+// a *CorruptError and the byte count excludes that chunk and everything after it.
 func (f *File) ReadAt(p []byte, off int64) (int, error) {
 	if err := f.store.beginCall(); err != nil {
 		return 0, err
@@ -144,13 +146,13 @@ func (f *File) ReadAt(p []byte, off int64) (int, error) {
 	return f.readAt(f.ctx, p, off, len(p) < cacheBypassBytes)
 }
 
-// readAt is ReadAt within a call.
+// readAt implements ReadAt. The caller must have called beginCall.
 func (f *File) readAt(ctx context.Context, p []byte, off int64, willReread bool) (int, error) {
 	if f.closed.Load() {
 		return 0, fmt.Errorf("%q is %w", f.name, ErrClosed)
 	}
 	if off < 0 {
-		return 0, fmt.Errorf("%q: reading at the negative offset %d", f.name, off)
+		return 0, fmt.Errorf("%q: cannot read at negative offset %d", f.name, off)
 	}
 	f.prefetch(ctx, off, len(p))
 	n := 0
@@ -175,13 +177,14 @@ func (f *File) readAt(ctx context.Context, p []byte, off int64, willReread bool)
 	return n, nil
 }
 
-// Bounds of the blocks that are asked for together: a reader of small pieces goes on behind them.
+// Limits on one prefetch, which extends past a small read to serve the reads that follow.
 const (
 	prefetchBytes  = 256 << 10
 	prefetchBlocks = 512
 )
 
-// prefetch gets the small blocks of a read, and some behind it, if the read begins with two or more.
+// prefetch fetches the small blocks covered by a read, plus some that follow, if the read starts
+// with at least two of them.
 func (f *File) prefetch(ctx context.Context, off int64, size int) {
 	p, ok := f.store.backend.(Prefetcher)
 	if !ok || f.file.Blocks.Len() < 2 {
@@ -203,8 +206,8 @@ func (f *File) prefetch(ctx context.Context, off int64, size int) {
 	}
 }
 
-// PrefetchEnds gets the first and last blocks of files, if they are small and on other machines, with one call. These have what tells the
-// columns of a table.
+// PrefetchEnds fetches the first and last block of each file in a single request, if they are small
+// and on other machines. These blocks hold the data that determines a table's columns.
 func (s *Store) PrefetchEnds(ctx context.Context, files []*File) {
 	p, ok := s.backend.(Prefetcher)
 	if !ok || s.beginCall() != nil {
@@ -227,7 +230,8 @@ func (s *Store) PrefetchEnds(ctx context.Context, files []*File) {
 	}
 }
 
-// Interrupt ends the waits of ReadAt, now and from then on. Data that is at hand may still be returned.
+// Interrupt cancels current and future blocking calls to ReadAt. Data that is available locally may
+// still be returned.
 func (f *File) Interrupt() { f.cancel() }
 
 // Close releases the content.

@@ -12,21 +12,21 @@ import (
 	"github.com/rainsql/rainsql/sdfs/wal"
 )
 
-// prepareFolder checks that the folder holds a store, or makes one in an empty folder. The file
-// FORMAT comes last: without it nothing was ever stored.
-func prepareFolder(cfg Config) error {
+// prepareDir checks that the directory holds a store, or creates a store if the directory is empty.
+// The FORMAT file is written last, so its absence means that nothing was ever stored.
+func prepareDir(cfg Config) error {
 	disk := cfg.FS
 	data, err := vfs.ReadFile(disk, formatName, 4096)
 	if err == nil {
 		if !isFormat(data) {
 			return formatError(disk, data)
 		}
-		return disk.SyncDir("") // the process that made the store may have died before this
+		return disk.SyncDir("") // the process that created the store may have crashed before syncing
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err := refuseForeignFolder(disk); err != nil {
+	if err := rejectForeignDir(disk); err != nil {
 		return err
 	}
 	for _, dir := range append(block.Dirs(), logDir) {
@@ -58,16 +58,16 @@ func prepareFolder(cfg Config) error {
 func formatError(disk vfs.FS, data []byte) error {
 	return &DamageError{
 		Path:   disk.Path(formatName),
-		Reason: fmt.Sprintf("it says %.60q, this program reads %q: a newer version may have written it", data, formatText),
+		Reason: fmt.Sprintf("found %.60q, expected %q; the store may have been written by a newer version", data, formatText),
 	}
 }
 
-// nodeFileName is a file that each server of a cluster has in its folder.
+// nodeFileName is a file that exists in the data directory of every cluster server.
 const nodeFileName = "node.json"
 
-// refuseForeignFolder refuses a folder without FORMAT that holds anything but what an unfinished
-// prepare leaves.
-func refuseForeignFolder(disk vfs.FS) error {
+// rejectForeignDir returns an error if a directory without FORMAT contains anything other than the
+// leftovers of an interrupted prepareDir.
+func rejectForeignDir(disk vfs.FS) error {
 	list, err := disk.List("")
 	if err != nil {
 		return err
@@ -75,12 +75,12 @@ func refuseForeignFolder(disk vfs.FS) error {
 	ours := append(block.Dirs(), logDir, lockName, formatName+vfs.TmpSuffix, reserveName, reserveName+vfs.TmpSuffix)
 	for _, e := range list {
 		if e.Name == nodeFileName {
-			return fmt.Errorf("%s is the folder of a server: start it with 'rainsql server', and reach its files with --connect", disk.Path(""))
+			return fmt.Errorf("%s is the data directory of a server; start it with 'rainsql server' and access its files with --connect", disk.Path(""))
 		}
 	}
 	for _, e := range list {
 		if !slices.Contains(ours, e.Name) {
-			return fmt.Errorf("%s holds %q and is no file store; choose an empty folder", disk.Path(""), e.Name)
+			return fmt.Errorf("%s contains %q and is not a file store; choose an empty directory", disk.Path(""), e.Name)
 		}
 	}
 	for _, dir := range append(block.Dirs(), logDir) {
@@ -92,9 +92,9 @@ func refuseForeignFolder(disk vfs.FS) error {
 			return err
 		}
 		for _, e := range inside {
-			const empty = 20 // bytes of a log file without records
+			const empty = 20 // size of a log file with no records
 			if dir != logDir || path.Ext(e.Name) == ".snap" || path.Ext(e.Name) == ".wal" && e.Size > empty {
-				return &DamageError{Path: disk.Path(formatName), Reason: fmt.Sprintf("the file is missing, yet there is %s; put it back with the text %q", disk.Path(path.Join(dir, e.Name)), formatText)}
+				return &DamageError{Path: disk.Path(formatName), Reason: fmt.Sprintf("the file is missing, but %s exists; recreate it with the content %q", disk.Path(path.Join(dir, e.Name)), formatText)}
 			}
 		}
 	}

@@ -8,16 +8,23 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// MaxName is the most bytes of a file's name.
+// MaxName is the maximum length of a file name in bytes.
 const MaxName = namespace.MaxName
 
-// CheckName returns the fault of a file's name, as an ErrName, or nil.
+// CheckName returns an error that matches ErrName if name is not a valid file name.
 func CheckName(name string) error { return namespace.CheckName(name) }
 
-// Match tells whether a name fits a pattern: '*' stands for any run of characters but '/', '?' for
-// one character but '/', [a-z] and [^a-z] for one of (or not of) a set but '/', '**' for any run of
-// characters; "**/" for nothing too. '\' takes the meaning from the character behind it. The whole name must
-// fit. A pattern that makes no sense is an error, whatever the name.
+// Match reports whether the entire name matches a glob. The syntax is:
+//
+//	'*'       any sequence of characters except '/'
+//	'?'       any single character except '/'
+//	'[a-z]'   any single character in the set, except '/'
+//	'[^a-z]'  any single character not in the set, except '/'
+//	'**'      any sequence of characters
+//	'**/'     zero or more directories
+//	'\c'      the literal character c
+//
+// A malformed glob is an error regardless of name.
 func Match(pattern, name string) (bool, error) {
 	m, err := NewMatcher(pattern)
 	if err != nil {
@@ -26,32 +33,32 @@ func Match(pattern, name string) (bool, error) {
 	return m.Match(name), nil
 }
 
-// Matcher is a pattern for many names.
+// A Matcher is a compiled glob.
 type Matcher struct{ glob glob }
 
-// NewMatcher reads a pattern, as Match has it.
+// NewMatcher compiles a glob. See [Match] for the syntax.
 func NewMatcher(pattern string) (*Matcher, error) {
 	g, err := parseGlob(pattern)
 	return &Matcher{g}, err
 }
 
-// Match tells whether a name fits.
+// Match reports whether name matches the glob.
 func (m *Matcher) Match(name string) bool { return m.glob.match(name) }
 
-// glob is a pattern in parts, each of which takes up some of the name.
+// A glob is a sequence of parts, each of which matches a portion of a name.
 type glob []globPart
 
 type globPart struct {
-	kind    byte // 'c' a character, '?', '*', 'd' for "**", 'D' for "**/", '[' a set
+	kind    byte // 'c' for a literal, '?', '*', 'd' for "**", 'D' for "**/", '[' for a set
 	char    rune
 	negated bool
-	pairs   []rune // from, to, from, to…
+	pairs   []rune // inclusive ranges, as consecutive (from, to) pairs
 }
 
 func parseGlob(pattern string) (glob, error) {
-	bad := func(why string) error { return fmt.Errorf("pattern %q: %s", pattern, why) }
+	bad := func(why string) error { return fmt.Errorf("invalid glob %q: %s", pattern, why) }
 	if !utf8.ValidString(pattern) {
-		return nil, bad("it is not UTF-8")
+		return nil, bad("not valid UTF-8")
 	}
 	var g glob
 	for rest := pattern; rest != ""; {
@@ -71,7 +78,7 @@ func parseGlob(pattern string) (glob, error) {
 			}
 			g, rest = append(g, set), left
 		case r == '\\' && len(rest) == 1:
-			return nil, bad(`it ends with '\', which takes the meaning from the next character`)
+			return nil, bad(`trailing '\' with no character to escape`)
 		default:
 			if r == '\\' {
 				rest = rest[1:]
@@ -83,7 +90,8 @@ func parseGlob(pattern string) (glob, error) {
 	return g, nil
 }
 
-// parseSet reads a set whose '[' was read, and returns the rest and the fault.
+// parseSet parses a character set after its opening '['. It returns the remaining input, or a
+// description of the error.
 func parseSet(rest string) (set globPart, left, why string) {
 	set.kind = '['
 	if rest != "" && (rest[0] == '^' || rest[0] == '!') {
@@ -98,17 +106,17 @@ func parseSet(rest string) (set globPart, left, why string) {
 	for first := true; first || !strings.HasPrefix(rest, "]"); first = false {
 		from, ok := next()
 		if !ok {
-			return set, "", "a '[' without its ']'"
+			return set, "", "'[' without a closing ']'"
 		}
 		to := from
 		if len(rest) > 1 && rest[0] == '-' && rest[1] != ']' {
 			rest = rest[1:]
 			if to, ok = next(); !ok {
-				return set, "", "a '[' without its ']'"
+				return set, "", "'[' without a closing ']'"
 			}
 		}
 		if to < from {
-			return set, "", fmt.Sprintf("the range %c-%c is empty; swap its ends", from, to)
+			return set, "", fmt.Sprintf("the range %c-%c is empty; swap its bounds", from, to)
 		}
 		set.pairs = append(set.pairs, from, to)
 	}
@@ -138,11 +146,11 @@ func (p globPart) matchesRune(r rune) bool {
 	return p.negated
 }
 
-// match follows all ways through the pattern at once, so that it takes time in proportion to pattern
-// times name, whatever they are.
+// match simulates the glob as an NFA, so it always runs in time proportional to the glob's length
+// times the name's length.
 func (g glob) match(name string) bool {
-	at := make([]bool, len(g)+1)  // the parts that may come next
-	was := make([]bool, len(g)+1) // the same before this character
+	at := make([]bool, len(g)+1)  // active states: the parts that may match next
+	was := make([]bool, len(g)+1) // active states before the current character
 	at[0] = true
 	g.addOptional(at, true)
 	for _, r := range name {
@@ -163,8 +171,8 @@ func (g glob) match(name string) bool {
 	return at[len(g)]
 }
 
-// addOptional adds the parts that may come next because a part may stand for nothing (more). A "**/" ends at a
-// part's start only.
+// addOptional activates the parts that are reachable because a wildcard can match the empty string.
+// A "**/" can end only at the start of a path element.
 func (g glob) addOptional(at []bool, partStart bool) {
 	for i := range g {
 		k := g[i].kind
@@ -174,7 +182,7 @@ func (g glob) addOptional(at []bool, partStart bool) {
 	}
 }
 
-// prefix returns the beginning of every name that fits.
+// prefix returns the literal prefix shared by all matching names.
 func (g glob) prefix() string {
 	var b strings.Builder
 	for _, p := range g {

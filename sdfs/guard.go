@@ -7,10 +7,11 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// CreateGuard makes commits exclude each other that have no file in common. It creates an empty
-// file of the name unless there is one, and returns writers that remove that file again. Commit them
-// with the other writers: the commit is refused with ErrConflict if another commit with a guard of
-// this name has succeeded since the call. A caller that does not commit should remove the file.
+// CreateGuard provides mutual exclusion between commits that have no file in common. It creates an
+// empty file with the given name if it does not exist, and returns writers that remove that file.
+// Commit them together with the other writers. The commit fails with ErrConflict if another commit
+// with a guard of the same name has succeeded since this call. A caller that does not commit should
+// remove the file.
 func (s *Store) CreateGuard(ctx context.Context, name string) ([]*Writer, error) {
 	for {
 		check, err := s.Create(ctx, name, Replace)
@@ -24,7 +25,7 @@ func (s *Store) CreateGuard(ctx context.Context, name string) ([]*Writer, error)
 			}
 			continue
 		}
-		// A removal alone would be refused with ErrNotFound, which callers do not retry.
+		// A removal alone would fail with ErrNotFound, which callers do not retry.
 		removal := &Writer{
 			store: s, ctx: ctx, entry: namespace.Entry{Name: name, Kind: namespace.Remove}, content: contentWriter{store: s},
 		}

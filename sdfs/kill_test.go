@@ -13,13 +13,14 @@ import (
 	"time"
 )
 
-// childEnv makes this test's binary a process that writes to the store of that folder until it is killed. On
-// standard output it says what it is about to do and what is acknowledged.
+// childEnv is the environment variable that makes the test binary write to the store in the given
+// directory until it is killed. The child prints each attempted and acknowledged operation to
+// standard output.
 const childEnv = "SDFS_TEST_CHILD"
 
 const childWriters = 4
 
-// child runs as a process of its own.
+// child is the main function of the child process.
 func child(dir string) {
 	s, err := Open(context.Background(), Config{Dir: dir, SegmentBytes: 64 << 10, LogBytes: 16 << 10, MergeBlocks: 16, ReserveBytes: 64 << 10})
 	if err != nil {
@@ -41,8 +42,8 @@ func child(dir string) {
 	wg.Wait()
 }
 
-// childStep appends a numbered line to a file that all share and to one of this writer's own, which it now and
-// then replaces or merges. The lines' numbers go on from what the files hold.
+// childStep appends a numbered line to a shared file and to this writer's own file. Occasionally it
+// also replaces or merges a file. Line numbers continue from the existing content.
 func childStep(s *EmbeddedStore, w int) error {
 	ctx := context.Background()
 	own := fmt.Sprint("own", w)
@@ -75,8 +76,8 @@ func childStep(s *EmbeddedStore, w int) error {
 	return nil
 }
 
-// TestKilledProcess kills a process that writes to a real disk, again and again, and compares the store with
-// what the process had said.
+// TestKilledProcess repeatedly kills a process that is writing to a real disk, and compares the
+// store with the process's output.
 func TestKilledProcess(t *testing.T) {
 	if dir := os.Getenv(childEnv); dir != "" {
 		child(dir)
@@ -99,7 +100,7 @@ func TestKilledProcess(t *testing.T) {
 		if err := cmd.Start(); err != nil {
 			t.Fatal(err)
 		}
-		// What it does while it opens is as good to be killed in as anything.
+		// The kill may also happen while the child is opening the store.
 		time.AfterFunc(time.Duration(rand.IntN(250))*time.Millisecond, func() { _ = cmd.Process.Kill() })
 		var maybeLine, maybeOwn [childWriters]string
 		lines := bufio.NewReader(out)
@@ -132,7 +133,7 @@ func TestKilledProcess(t *testing.T) {
 				}
 			}
 		}
-		_ = cmd.Wait() // it was killed
+		_ = cmd.Wait() // the process was killed
 		s, err := Open(t.Context(), Config{Dir: dir, ReserveBytes: 64 << 10})
 		if err != nil {
 			t.Fatalf("round %d: %v", round, err)
@@ -165,7 +166,7 @@ func TestKilledProcess(t *testing.T) {
 		if report, err := s.Check(t.Context(), nil); err != nil || len(report.Faults)+len(report.Orphans) > 0 {
 			t.Fatalf("round %d: %+v, %v", round, report, err)
 		}
-		if round%3 == 2 { // else what the next process finds was closed in order
+		if round%3 == 2 { // occasionally start over with an empty shared file
 			for w := range childWriters {
 				shared[w] = nil
 			}

@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// openLarge opens a store whose blocks have the usual sizes.
+// openLarge opens a store with the default block sizes.
 func openLarge(t *testing.T, disk *disks.Disk) *EmbeddedStore {
 	t.Helper()
 	s, err := Open(t.Context(), Config{FS: disk, ReserveBytes: 8 << 10})
@@ -24,7 +24,7 @@ func openLarge(t *testing.T, disk *disks.Disk) *EmbeddedStore {
 	return s
 }
 
-// TestBackupOfLargeBlock: a block that is copied in several parts arrives whole.
+// TestBackupOfLargeBlock checks the backup of a block that takes several reads to copy.
 func TestBackupOfLargeBlock(t *testing.T) {
 	s, target, want := openLarge(t, disks.New()), disks.New(), contents{"a": text("a", 2*batchBytes+100)}
 	if err := putStep("a", want["a"], Replace).do(t.Context(), s); err != nil {
@@ -38,7 +38,7 @@ func TestBackupOfLargeBlock(t *testing.T) {
 	}
 }
 
-// TestMergeOfLongRun: a run that is merged in several parts keeps its bytes.
+// TestMergeOfLongRun checks the merge of a run that takes several reads to copy.
 func TestMergeOfLongRun(t *testing.T) {
 	s, want := openLarge(t, disks.New()), contents{"a": text("a", 10*cacheBypassBytes)}
 	for part := range slices.Chunk([]byte(want["a"]), cacheBypassBytes/2) {
@@ -54,7 +54,8 @@ func TestMergeOfLongRun(t *testing.T) {
 	}
 }
 
-// TestFailedWriteIsNotCommitted: a file is refused after a write has failed, even if the disk works again.
+// TestFailedWriteIsNotCommitted checks that Commit fails after a failed Write, even if the disk has
+// recovered.
 func TestFailedWriteIsNotCommitted(t *testing.T) {
 	disk := disks.New()
 	s := openLarge(t, disk)

@@ -6,15 +6,15 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// blockRun is a run of blocks that are to become one.
+// A blockRun is a run of consecutive blocks to be merged into one.
 type blockRun struct {
-	off         int64 // in the file
+	off         int64 // offset in the file
 	size        int64
 	count       int
 	first, last namespace.BlockID
 }
 
-// findRuns cuts a file's blocks into runs of small blocks that fit into one block.
+// findRuns returns the runs of consecutive small blocks that each fit into one block.
 func findRuns(blocks namespace.Blocks, smallerThan, maxBytes int64, minBlocks int) []blockRun {
 	var found []blockRun
 	var r blockRun
@@ -54,15 +54,16 @@ func (s *Store) mergeableRuns(blocks namespace.Blocks) []blockRun {
 	return findRuns(blocks, max(2, s.sizes.Block/4), s.sizes.Block, 2)
 }
 
-// Merge puts the small blocks of a file together, so that it is read faster and takes less space. Its
-// content and its Version stay the same, and readers are not disturbed. If there is nothing to
-// merge it does nothing.
+// Merge combines the small blocks of a file, so that it is faster to read and uses less space. The
+// file's content and Version do not change, and readers are unaffected. If there is nothing to
+// merge, Merge does nothing.
 func (s *Store) Merge(ctx context.Context, name string) error {
 	_, err := s.mergeWith(ctx, name, s.mergeableRuns)
 	return err
 }
 
-// MergeSmall is Merge for the background: it leaves runs that are not worth a merge yet. It returns the number of runs that it merged.
+// MergeSmall is like Merge, but is meant for background use and skips runs that are too short to be
+// worth merging. It returns the number of runs merged.
 func (s *Store) MergeSmall(ctx context.Context, name string) (int, error) {
 	return s.mergeWith(ctx, name, s.runsWorthMerging)
 }
@@ -85,7 +86,7 @@ func (s *Store) mergeWith(ctx context.Context, name string, find func(namespace.
 	return n, s.backend.ExplainError(err)
 }
 
-// merge merges the stretches that find finds, and gives their number.
+// merge merges the runs returned by find and returns how many it merged.
 func (s *Store) merge(ctx context.Context, name string, find func(namespace.Blocks) []blockRun) (int, error) {
 	select {
 	case s.mergeLock <- struct{}{}:
@@ -97,7 +98,7 @@ func (s *Store) merge(ctx context.Context, name string, find func(namespace.Bloc
 	if err != nil {
 		return 0, err
 	}
-	defer func() { _ = f.Close() }() // nothing else closes it
+	defer func() { _ = f.Close() }() // cannot fail, since nothing else closes f
 	list := find(f.file.Blocks)
 	for i, r := range list {
 		if err := s.mergeRun(ctx, f, r); err != nil {

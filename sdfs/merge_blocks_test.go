@@ -9,7 +9,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// TestSmallBlocksMerged: a file to which many small blocks are added has few in the end, whichever call adds them.
+// TestSmallBlocksMerged checks that small blocks are eventually merged, whichever call added them.
 func TestSmallBlocksMerged(t *testing.T) {
 	const added = 24
 	for name, add := range map[string]func(s *EmbeddedStore, part string) error{
@@ -73,7 +73,7 @@ func TestSmallBlocksMerged(t *testing.T) {
 	}
 }
 
-// TestWriteOnFullDisk: the call that finds no room fails, and so do all that follow.
+// TestWriteOnFullDisk checks that once a Write runs out of space, it and all later calls fail.
 func TestWriteOnFullDisk(t *testing.T) {
 	disk := disks.New()
 	s, err := Open(t.Context(), tiny(disk))
@@ -102,7 +102,7 @@ func TestWriteOnFullDisk(t *testing.T) {
 	}
 }
 
-// TestFilesToMerge: a file is looked at for a merge after any entry that writes many blocks to it.
+// TestFilesToMerge checks that any entry that writes many blocks makes the file a merge candidate.
 func TestFilesToMerge(t *testing.T) {
 	s := openTiny(t)
 	for range 2 {

@@ -11,8 +11,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// TestModel does random things to a store and to a map, with reopenings after kills and orderly
-// ends, and compares.
+// TestModel applies random operations to a store and to a map and compares them, reopening the
+// store after crashes and clean closes.
 func TestModel(t *testing.T) {
 	seeds, steps := 3, 250
 	if long {
@@ -130,7 +130,7 @@ func randomStep(s *EmbeddedStore, rnd *rand.Rand, want contents, readers map[*Fi
 			return "merge", expect(s.Merge(ctx, name), ErrNotFound)
 		}
 		return "merge", s.Merge(ctx, name)
-	case n < 17: // an append to what is replaced meanwhile
+	case n < 17: // append to a file that is replaced concurrently
 		w, err := write(ctx, s, name, "lost", Append)
 		if err != nil {
 			return "conflict", err
@@ -139,7 +139,7 @@ func randomStep(s *EmbeddedStore, rnd *rand.Rand, want contents, readers map[*Fi
 			return "conflict", err
 		}
 		want[name] = content
-		if !exists { // there was nothing to be replaced
+		if !exists { // the file did not exist, so there is no conflict
 			want[name] += "lost"
 			return "no conflict", w.Commit(ctx)
 		}

@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// oddDisk is a disk whose files end their last read with io.EOF, as io.ReaderAt allows. Their calls of Size and Close may fail.
+// oddDisk is a disk whose files return io.EOF along with their last bytes, as io.ReaderAt allows.
+// Their Size and Close methods can be made to fail.
 type oddDisk struct {
 	vfs.FS
 	fail func(call, name string) error
@@ -52,7 +53,8 @@ func (f oddFile) Size() (int64, error) {
 
 func (f oddFile) Close() error { return errors.Join(f.File.Close(), f.disk.fail("close", f.name)) }
 
-// TestOddFiles: a store is read from files that tell their end early. A size that is not told is an error of the disk, and no damage.
+// TestOddFiles checks that a store tolerates an early io.EOF, and that a failure of Size is
+// reported as a disk error rather than as damage.
 func TestOddFiles(t *testing.T) {
 	disk := disks.New()
 	s, want := smallStore(t, disk)
@@ -80,7 +82,8 @@ func TestOddFiles(t *testing.T) {
 	}
 }
 
-// TestBlockCannotBeClosed: some disks tell of a lost write only when its file is closed. The block is not committed then.
+// TestBlockCannotBeClosed checks that a block is not committed if closing its file fails. Some
+// disks report a lost write only then.
 func TestBlockCannotBeClosed(t *testing.T) {
 	cfg := tiny(disks.New())
 	cfg.FS = &oddDisk{cfg.FS, func(call, name string) error {

@@ -10,8 +10,9 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// TestOpenOnFailingDisk fails each call of the disk in turn while a store with files of all kinds is opened and read, after it was closed, and after its
-// process was killed. Opening gives the error, or all files are there, at the latest in the next process.
+// TestOpenOnFailingDisk fails each disk call in turn while opening and reading a store, after both
+// a clean close and a crash. Either Open returns the error or all files are intact, and the next
+// Open must find all files.
 func TestOpenOnFailingDisk(t *testing.T) {
 	closed, want := closedStore(t)
 	killed := closed.Restart(true, 0)
@@ -25,7 +26,7 @@ func TestOpenOnFailingDisk(t *testing.T) {
 	more := maps.Clone(want)
 	more["p"] += "more"
 	killed.Stop()
-	_ = s.Close() // of a process that is gone
+	_ = s.Close() // simulate a killed process
 	for name, tt := range map[string]struct {
 		disk *disks.Disk
 		want contents
@@ -67,9 +68,10 @@ func TestOpenOnFailingDisk(t *testing.T) {
 				}
 				return err
 			})
-			// Blocks that cannot be read are away until they can. The other calls tell how much room something takes, and are made again later.
+			// Unreadable blocks are unavailable until the disk recovers. The other ignored calls
+			// only measure space usage and are repeated later.
 			want := map[string]int{"list log": 1, "stat log": 1, "stat reserve": 1}
-			delete(ignored, "read segments") // of which there may be more or fewer
+			delete(ignored, "read segments") // the number of these reads varies
 			if !maps.Equal(ignored, want) {
 				t.Errorf("opening goes on after these errors: %v, not %v", ignored, want)
 			}
@@ -77,7 +79,7 @@ func TestOpenOnFailingDisk(t *testing.T) {
 	}
 }
 
-// TestUnknownEntry: a store whose log has an entry that cannot be decoded is not opened without it.
+// TestUnknownEntry checks that Open fails rather than skipping a log entry that it cannot decode.
 func TestUnknownEntry(t *testing.T) {
 	disk := disks.New()
 	s, _ := smallStore(t, disk)

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// remote is a backend whose blocks count as those of other machines. It notes what is asked of it.
+// remote is a backend that treats its blocks as remote and records the requests it receives.
 type remote struct {
 	Backend
 	asked []string
@@ -41,7 +41,8 @@ func (r *remote) OpenCached(name string) (Content, bool) {
 	return c, err == nil
 }
 
-// TestPrefetch: small blocks of a read are asked for together, with those behind them that a reader of small pieces comes to next.
+// TestPrefetch checks that the small blocks of a read are requested in one batch, along with the
+// blocks that follow.
 func TestPrefetch(t *testing.T) {
 	cfg := tiny(disks.New())
 	cfg.MergeBlocks = -1

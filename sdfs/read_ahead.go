@@ -6,15 +6,15 @@ import (
 	"sync"
 )
 
-// Bounds of CopyTo's reading ahead: 8 MB.
+// Readahead limits for CopyTo, 8 MB in total.
 const (
-	pieceBytes  = 1 << 20 // the most of a piece
-	pieceBlocks = 16      // the most blocks of it: each may be on another machine, and is asked for by itself
-	aheadPieces = 8       // that are being read, or have been and wait for those before them
+	pieceBytes  = 1 << 20 // maximum size of a piece
+	pieceBlocks = 16      // maximum blocks per piece; each may need its own remote request
+	aheadPieces = 8       // maximum pieces being read or waiting for earlier ones
 )
 
-// CopyTo passes all bytes of the file to sink, in order, and reads ahead meanwhile, so that it waits for a disk or a network once and
-// not for each piece. sink may use a piece only during the call. The copy ends with ctx, whose cause it then returns.
+// CopyTo passes the file's bytes to sink in order. It reads ahead to hide disk and network latency.
+// sink must not retain p. If ctx is done, CopyTo stops and returns its cause.
 func (f *File) CopyTo(ctx context.Context, sink func(p []byte) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	var work sync.WaitGroup
@@ -56,7 +56,7 @@ func (f *File) CopyTo(ctx context.Context, sink func(p []byte) error) error {
 	return context.Cause(ctx)
 }
 
-// readPiece is a part of a file that was read.
+// A readPiece is the result of reading one piece of a file.
 type readPiece struct {
 	buf *[pieceBytes]byte
 	n   int
@@ -72,7 +72,7 @@ func (f *File) readPiece(ctx context.Context, p []byte, off int64) error {
 	return err
 }
 
-// pieces cuts the file where its blocks begin, and large blocks further.
+// pieces divides the file at block boundaries, and subdivides large blocks.
 func (f *File) pieces() iter.Seq2[int64, int] {
 	return func(yield func(int64, int) bool) {
 		start, size, count := int64(0), 0, 0

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// mixed is a store with a file of small and large blocks, in any order, and what it holds.
+// mixed returns a store with a file of interleaved small and large blocks, and the file's content.
 func mixed(t *testing.T) (*EmbeddedStore, []byte) {
 	t.Helper()
 	s, err := Open(t.Context(), Config{FS: disks.New(), BlockBytes: 3<<20 + 100})
@@ -32,7 +32,7 @@ func mixed(t *testing.T) (*EmbeddedStore, []byte) {
 	return s, all
 }
 
-// TestCopyTo: what is read ahead comes in order, whole, in pieces that are not too large.
+// TestCopyTo checks that all data arrives in order, in pieces of bounded size.
 func TestCopyTo(t *testing.T) {
 	s, want := mixed(t)
 	f, err := s.OpenFile(t.Context(), "f")
@@ -65,7 +65,8 @@ func TestCopyTo(t *testing.T) {
 	}
 }
 
-// TestCopyToEnds: the copy ends with its context, whose cause it gives, with an error of sink, and with the store.
+// TestCopyToEnds checks that a copy stops when its context is canceled, when sink fails, and when
+// the store is closed.
 func TestCopyToEnds(t *testing.T) {
 	s, _ := mixed(t)
 	f, err := s.OpenFile(t.Context(), "f")

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestRenameAll: all files get their names, one after the other, or none.
+// TestRenameAll checks that renames are applied in order and atomically.
 func TestRenameAll(t *testing.T) {
 	s := openTiny(t)
 	for _, name := range []string{"a", "b", "c"} {

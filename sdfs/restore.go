@@ -13,12 +13,12 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// RestoreOptions say what Restore does with which files.
+// RestoreOptions configures Restore.
 type RestoreOptions struct {
-	Pattern  string                  // "": all files
-	Skip     func(name string) bool  // files that are passed over; nil: none
-	Replace  bool                    // files that are there with other content, or are damaged. Those with lost blocks are always replaced
-	Progress func(done, total int64) // is told the bytes copied and those to be copied; may be nil
+	Pattern  string                  // glob that selects the files; "" for all
+	Skip     func(name string) bool  // reports whether to skip a file; may be nil
+	Replace  bool                    // replace files that differ or are damaged; files with lost blocks are always replaced
+	Progress func(done, total int64) // called with the bytes copied and the total to copy; may be nil
 
 	// Deprecated: Use Skip. Leave is only called if Skip is nil.
 	Leave func(name string) bool
@@ -26,16 +26,17 @@ type RestoreOptions struct {
 
 // RestoreReport is the result of Restore.
 type RestoreReport struct {
-	Files     int             // copied
-	Unchanged int             // that were there with the same content
-	Damaged   []*CorruptError // one for each file that cannot be read
+	Files     int             // number of files copied
+	Unchanged int             // number of files that already had the same content
+	Damaged   []*CorruptError // one for each unreadable file
 
 	// Deprecated: Use Unchanged, which has the same value.
 	Same int
 }
 
-// Restore copies the files of another store, of one moment, into this one. Files that are here with the same content are left as they are, so it can be
-// repeated after an error. If others are here with different content, and are not to be replaced, it copies none.
+// Restore copies a snapshot of another store's files into this store. Files that already have the
+// same content are skipped, so Restore can be repeated after an error. If any file exists with
+// different content and o.Replace is false, nothing is copied.
 func (s *Store) Restore(ctx context.Context, from *Store, o RestoreOptions) (RestoreReport, error) {
 	if o.Skip == nil {
 		o.Skip = o.Leave
@@ -46,7 +47,7 @@ func (s *Store) Restore(ctx context.Context, from *Store, o RestoreOptions) (Res
 	}
 	defer whole.Release()
 	if _, begun := whole.Files.Get(incomingName); begun && whole.Files.Len() == 1 {
-		return RestoreReport{}, errors.New("the first backup to this folder was never completed: 'rainsql backup' goes on with it")
+		return RestoreReport{}, errors.New("the first backup to this directory was never completed; run 'rainsql backup' to resume it")
 	}
 	list, same, err := s.filesToRestore(ctx, from, whole.Files, o)
 	if err != nil {
@@ -77,7 +78,8 @@ func (s *Store) openSnapshot(ctx context.Context) (Snapshot, error) {
 	return s.backend.Snapshot(ctx)
 }
 
-// filesToRestore returns the files to be copied, and how many are here with the same content.
+// filesToRestore returns the files to copy, and the number of files that already have the same
+// content.
 func (s *Store) filesToRestore(ctx context.Context, from *Store, files *namespace.State, o RestoreOptions) (list []InputFile, same int, err error) {
 	pattern := o.Pattern
 	if pattern == "" {
@@ -113,20 +115,21 @@ func (s *Store) filesToRestore(ctx context.Context, from *Store, files *namespac
 		if n := len(other) - 1; n > 0 {
 			more = fmt.Sprintf(" and %d more", n)
 		}
-		return nil, 0, fmt.Errorf("%q%s: %w with other content than in the backup; nothing was copied, -f replaces them", other[0], more, ErrExists)
+		return nil, 0, fmt.Errorf("%q%s: %w with content that differs from the backup; nothing was copied (use -f to overwrite)", other[0], more, ErrExists)
 	}
 	broken, err := s.findUnreadable(ctx, alike, o.Replace)
 	return append(list, broken...), len(alike) - len(broken), err
 }
 
-// existingFile is a file that is here by its length and checksum.
+// An existingFile is a file that is already present, judging by its length and checksum.
 type existingFile struct {
 	name string
 	here *namespace.File
 	InputFile
 }
 
-// findUnreadable returns the files of which a block is lost or, if all of them is read, damaged.
+// findUnreadable returns the files that have a missing block. If readAll is set, it also finds
+// damaged blocks.
 func (s *Store) findUnreadable(ctx context.Context, list []existingFile, readAll bool) (broken []InputFile, err error) {
 	var mu sync.Mutex // guards broken
 	reads, ctx := errgroup.WithContext(ctx)
@@ -149,11 +152,11 @@ func (s *Store) findUnreadable(ctx context.Context, list []existingFile, readAll
 			return nil
 		})
 	}
-	err = reads.Wait() // before broken is read
+	err = reads.Wait() // wait before reading broken
 	return broken, err
 }
 
-// readFirstBytes reads one byte of each block of a file, which fails if the block is lost.
+// readFirstBytes reads one byte from each block of a file to detect missing blocks.
 func (s *Store) readFirstBytes(ctx context.Context, f *namespace.File) error {
 	for _, b := range f.Blocks.All() {
 		if err := s.backend.Read(ctx, b, 0, make([]byte, 1), false); err != nil {
@@ -181,10 +184,10 @@ func contentCRC(f *namespace.File) (crc uint32) {
 	return crc
 }
 
-// copyFile writes the content of a pinned file.
+// copyFile writes the content of a pinned file to to.
 func (s *Store) copyFile(ctx context.Context, name string, f *namespace.File, to io.Writer) error {
 	in := s.newFile(name, Content{File: f, Release: func() {}})
-	defer in.Close() //nolint:errcheck // only read
+	defer in.Close() //nolint:errcheck // read-only
 	if in.Size() > cacheBypassBytes {
 		return in.CopyTo(ctx, func(p []byte) error {
 			_, err := to.Write(p)

@@ -16,12 +16,14 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write down what the scripts of testdata give now")
 
-// TestScripts runs the scripts of testdata. The ids of blocks are random, and all stand as # in them.
+// TestScripts runs the scripts in testdata. Block IDs are random, so they appear as # in the
+// scripts.
 func TestScripts(t *testing.T) {
 	scripts.Test(t, *rewrite, func(w *scripts.World) scripts.Player { return newPlayer(w) })
 }
 
-// player runs the commands to a store. Those behind "source" are for another one, on a disk of its own, of which the first may be a backup.
+// player runs script commands against a store. Commands prefixed with "source" apply to a second
+// store on a separate disk, which the first store may be a backup of.
 type player struct {
 	*scripts.World
 	store  *EmbeddedStore
@@ -39,7 +41,7 @@ var randomID = regexp.MustCompile(`\b[0-9a-f]{32}\b`)
 func (p *player) Short(text string) string { return randomID.ReplaceAllString(text, "#") }
 
 func (p *player) File(short string) string {
-	if dir, ok := strings.CutSuffix(short, "/#"); ok { // the only one
+	if dir, ok := strings.CutSuffix(short, "/#"); ok { // the only block file in the directory
 		for _, name := range p.Disk.Files() {
 			if strings.HasPrefix(name, dir+"/") {
 				return name
@@ -51,7 +53,7 @@ func (p *player) File(short string) string {
 
 func (p *player) End() {
 	for _, f := range p.open {
-		_ = f.Close() // may be closed
+		_ = f.Close() // may already be closed
 	}
 	if p.store != nil {
 		_ = p.store.Close() // the disk may have failed
@@ -109,7 +111,7 @@ func (p *player) Run(verb string, args []string, say scripts.Say) error {
 		left := p.Disk.Restart(verb == "kill", 0)
 		p.End()
 		p.store, p.Disk = nil, left
-	case "put", "put-new", "extend": // a writer for each file: its length, and their names
+	case "put", "put-new", "extend": // arguments: a length and file names; one writer per file
 		var writers []*Writer
 		mode := map[string]Mode{"put": Replace, "put-new": MustNotExist, "extend": Append}[verb]
 		for _, name := range args[1:] {
@@ -143,13 +145,13 @@ func (p *player) Run(verb string, args []string, say scripts.Say) error {
 		p.want[args[1]] = p.want[args[0]]
 	case "merge":
 		return s.Merge(ctx, args[0])
-	case "put-late": // as a new file, of which there is another by then
+	case "put-late": // create a file whose name is taken before the commit
 		w, err := write(ctx, s, args[1], text(args[1], scripts.Number(args[0])), MustNotExist)
 		if err != nil {
 			return err
 		}
 		return errors.Join(s.Append(ctx, args[1], nil), w.Commit(ctx))
-	case "hold": // a file, by a name of the reader
+	case "hold": // arguments: a file name and a name for the reader
 		f, err := s.OpenFile(ctx, args[0])
 		if err != nil {
 			return err
@@ -184,12 +186,12 @@ func (p *player) Run(verb string, args []string, say scripts.Say) error {
 		}
 		say("%d files with %d blocks, %d bytes are checked, orphans: %v", r.Files, r.Blocks, r.Bytes, r.Orphans)
 		return err
-	case "backup": // of the source; with words for its options
+	case "backup": // back up the source; the arguments are options
 		r, err := Backup(ctx, p.source.store.Store, p.config(), BackupOptions{Replace: slices.Contains(args, "replace"), Check: slices.Contains(args, "check")})
 		p.want = maps.Clone(p.source.want)
 		say("%d files, %d bytes, %d copied, damaged: %v", r.Files, r.Bytes, r.Copied, r.Damaged)
 		return err
-	case "restore": // to the source
+	case "restore": // restore into the source
 		r, err := p.source.store.Restore(ctx, s.Store, RestoreOptions{Pattern: strings.Join(args, " ")})
 		if err == nil {
 			maps.Copy(p.source.want, p.want)

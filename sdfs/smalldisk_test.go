@@ -10,12 +10,13 @@ import (
 	"testing"
 )
 
-// TestSmallDisk fills a real disk: SDFS_SMALL_DISK names a folder on one of 20 to 60 MB, such as
+// TestSmallDisk fills a real disk. Set SDFS_SMALL_DISK to a directory on a disk of 20 to 60 MB, for
+// example after running
 //
 //	mount -t tmpfs -o size=20m none /mnt/small
 //
-// Several writers append, put and merge until it is full. Nothing acknowledged may be lost, removing must work, and
-// the space must come back.
+// Several writers append, put and merge until the disk is full. No acknowledged data may be lost,
+// removals must work, and the space must be reclaimed.
 func TestSmallDisk(t *testing.T) {
 	dir := os.Getenv("SDFS_SMALL_DISK")
 	if dir == "" {
@@ -34,7 +35,7 @@ func TestSmallDisk(t *testing.T) {
 		}
 		fillDisk(t, s, round, want)
 		mustHold(t, s, want)
-		if round%2 == 1 { // the next process finds a full disk
+		if round%2 == 1 { // reopen while the disk is full
 			if err := s.Close(); err != nil {
 				t.Errorf("closing on a full disk: %v", err)
 			}
@@ -46,7 +47,7 @@ func TestSmallDisk(t *testing.T) {
 		i := 0
 		for name := range want {
 			if i++; i%50 == 0 {
-				continue // a few stay
+				continue // keep a few files
 			}
 			if err := s.Remove(t.Context(), name); err != nil {
 				t.Fatalf("round %d: removing on a full disk: %v", round, err)
@@ -74,7 +75,7 @@ func TestSmallDisk(t *testing.T) {
 	}
 }
 
-// fillDisk adds what is acknowledged to want.
+// fillDisk writes until the disk is full, and records the acknowledged writes in want.
 func fillDisk(t *testing.T, s *EmbeddedStore, round int, want contents) {
 	t.Helper()
 	var mu sync.Mutex

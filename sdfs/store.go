@@ -9,21 +9,21 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Store is an open file store: files over any Backend. All methods may be called concurrently. After
-// Close they give ErrClosed.
+// A Store is an open file store on top of any Backend. All methods may be called concurrently.
+// After Close, they return ErrClosed.
 type Store struct {
 	backend Backend
 	sizes   BlockSizes
 
-	closeLock sync.RWMutex // held for reading by every call, for writing by Close
+	closeLock sync.RWMutex // read-locked by every call, write-locked by Close
 	closed    bool
-	ctx       context.Context // ends as Close begins
+	ctx       context.Context // canceled when Close starts
 	cancel    context.CancelFunc
-	workers   sync.WaitGroup // blocks that are being finished
-	mergeLock chan struct{}  // has room for one: a merge
+	workers   sync.WaitGroup // goroutines that are finishing blocks
+	mergeLock chan struct{}  // semaphore that allows one merge at a time
 }
 
-// NewStore returns a store over a backend, which it owns from now on.
+// NewStore returns a store that uses b and takes ownership of it.
 func NewStore(b Backend, sizes BlockSizes) *Store {
 	if sizes.MergeRun == 0 {
 		sizes.MergeRun = sizes.Merge
@@ -33,7 +33,7 @@ func NewStore(b Backend, sizes BlockSizes) *Store {
 	return s
 }
 
-// beginCall starts a call; end must follow if it gives nil.
+// beginCall starts a call. If it returns nil, the caller must call endCall.
 func (s *Store) beginCall() error {
 	s.closeLock.RLock()
 	if s.closed {
@@ -45,13 +45,14 @@ func (s *Store) beginCall() error {
 
 func (s *Store) endCall() { s.closeLock.RUnlock() }
 
-// Close waits for calls under way and closes the backend. Files and Writers that are still open are of no use afterwards.
+// Close waits for calls in progress and closes the backend. Files and Writers that are still open
+// become unusable.
 func (s *Store) Close() error {
 	s.cancel()
 	s.closeLock.Lock()
 	was := s.closed
 	s.closed = true
-	s.closeLock.Unlock() // the backend's background may be about to begin a call
+	s.closeLock.Unlock() // unlock now, since the backend's background work may call the store
 	if was {
 		return fmt.Errorf("the file store is %w", ErrClosed)
 	}
@@ -73,8 +74,8 @@ func (s *Store) Stat(ctx context.Context, name string) (FileInfo, error) {
 	return s.backend.Stat(ctx, name)
 }
 
-// List describes the files whose names fit a pattern (see Match), all of one moment, in the order
-// of their names. "" stands for all files. It is no error if none fits.
+// List returns a consistent listing of the files that match a glob (see Match), sorted by name. An
+// empty glob matches all files. It is not an error if no file matches.
 func (s *Store) List(ctx context.Context, pattern string) ([]FileInfo, error) {
 	if pattern == "" {
 		pattern = "**"
@@ -100,7 +101,7 @@ func (s *Store) List(ctx context.Context, pattern string) ([]FileInfo, error) {
 	return list, nil
 }
 
-// Rename gives a file another name. It is refused with ErrExists if there is a file of that name.
+// Rename renames a file. It fails with ErrExists if the new name is taken.
 func (s *Store) Rename(ctx context.Context, from, to string) error {
 	if err := CheckName(to); err != nil {
 		return err
@@ -108,14 +109,14 @@ func (s *Store) Rename(ctx context.Context, from, to string) error {
 	return s.proposeChange(ctx, namespace.Entry{Kind: namespace.Rename, Name: from, To: to})
 }
 
-// Renaming is a file's name and the one that it gets.
+// A Renaming holds the old and new names of a file.
 type Renaming struct{ From, To string }
 
-// MaxRename is how many files one step can rename.
+// MaxRename is the maximum number of files in one RenameAll call.
 const MaxRename = MaxRemove / 2
 
-// RenameAll gives files other names, one after the other, all in one step. If a file is not there, or there is one of the new name, the error is an
-// ErrNotFound or ErrExists, and none is renamed.
+// RenameAll atomically applies the renames in order. If a file does not exist or a new name is
+// taken, it renames nothing and the error matches ErrNotFound or ErrExists.
 func (s *Store) RenameAll(ctx context.Context, list []Renaming) error {
 	if len(list) == 0 {
 		return nil
@@ -132,8 +133,9 @@ func (s *Store) RenameAll(ctx context.Context, list []Renaming) error {
 	return s.proposeChange(ctx, e)
 }
 
-// Remove removes files, all in one step. Readers that have them open can read on; their space is free after that. If one is not there the error is an
-// ErrNotFound, and none is removed.
+// Remove removes files atomically. Readers that have a file open can continue, and its space is
+// freed when they finish. If any file does not exist, nothing is removed and the error matches
+// ErrNotFound.
 func (s *Store) Remove(ctx context.Context, names ...string) error {
 	if len(names) == 1 {
 		return s.proposeChange(ctx, namespace.Entry{Kind: namespace.Remove, Name: names[0]})
@@ -151,7 +153,7 @@ func (s *Store) Remove(ctx context.Context, names ...string) error {
 	return s.proposeChange(ctx, e)
 }
 
-// MaxRemove is how many files one step can remove.
+// MaxRemove is the maximum number of files in one Remove call.
 const MaxRemove = 4096
 
 // proposeChange proposes an entry without blocks.

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 )
 
-// Exists reports whether a folder holds a store. It opens nothing and makes nothing.
+// Exists reports whether a directory holds a store, without opening or creating it.
 func Exists(dir string) bool {
 	_, err := os.Stat(filepath.Join(dir, formatName))
 	return err == nil

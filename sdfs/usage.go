@@ -1,19 +1,19 @@
 package sdfs
 
-// Usage is the size of a store, and the space that it takes.
+// Usage describes the size of a store and the resources it uses.
 type Usage struct {
 	Files        int
-	LogicalBytes int64 // in all files
-	Blocks       int64 // in all files
-	DiskBytes    int64 // in the disk files of blocks
-	DeadBytes    int64 // of these, wanted no more but not given back yet
-	LogBytes     int64 // of the log since its last snapshot
-	TrashBytes   int64 // about to be removed
-	MemoryBytes  int64 // small blocks kept in memory
-	CacheBytes   int64 // chunks kept in memory
+	LogicalBytes int64 // total across all files
+	Blocks       int64 // total across all files
+	DiskBytes    int64 // total size of the disk files that hold blocks
+	DeadBytes    int64 // portion of DiskBytes that is unused but not yet reclaimed
+	LogBytes     int64 // size of the log since the last snapshot
+	TrashBytes   int64 // size of the files awaiting removal
+	MemoryBytes  int64 // size of the small blocks cached in memory
+	CacheBytes   int64 // size of the chunks cached in memory
 }
 
-// Usage returns the size of the store and the space that it takes now. A closed store takes none.
+// Usage returns the store's current usage, or the zero Usage if the store is closed.
 func (e *EmbeddedStore) Usage() Usage {
 	if e.beginCall() != nil {
 		return Usage{}

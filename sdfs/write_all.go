@@ -11,32 +11,33 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// InputFile is a file for WriteAll.
+// An InputFile is a file for WriteAll to write.
 type InputFile struct {
 	Name    string
 	Size    int64
-	Replace bool // a file of the name; else there must be none
+	Replace bool // replace an existing file; otherwise the file must not exist
 	Copy    func(ctx context.Context, to io.Writer) error
 }
 
-// WriteOptions say how WriteAll goes about it.
+// WriteOptions configures WriteAll.
 type WriteOptions struct {
-	Progress   func(done, total int64)               // is told the bytes written, and those of all files; may be nil
-	SkipFailed func(in InputFile, failed error) bool // reports whether to go on without a file whose Copy failed; nil: no
+	Progress   func(done, total int64)               // called with the bytes written and the total size; may be nil
+	SkipFailed func(in InputFile, failed error) bool // reports whether to skip a file whose Copy failed; nil means never
 
 	// Deprecated: Use SkipFailed. Pass is only called if SkipFailed is nil.
 	Pass func(in InputFile, failed error) bool
 }
 
-// Bounds of WriteAll.
+// Limits for WriteAll.
 const (
 	parallelGroups = 4
-	groupFiles     = 500      // that are committed together
-	groupBytes     = 16 << 20 // from which on a group takes no more files
+	groupFiles     = 500      // maximum files per commit
+	groupBytes     = 16 << 20 // size at which a group is full
 )
 
-// WriteAll writes many files, in groups, of which each appears in one step: small files share the waits for disks and servers. After an error some
-// groups may have been written. It returns how many files were.
+// WriteAll writes many files and returns the number written. It commits them in atomic groups, so
+// that small files share disk syncs and network round trips. After an error, some groups may have
+// been written.
 func (s *Store) WriteAll(ctx context.Context, list []InputFile, o WriteOptions) (int, error) {
 	if o.SkipFailed == nil {
 		o.SkipFailed = o.Pass
@@ -69,17 +70,17 @@ type batchWriter struct {
 	o     WriteOptions
 	total int64
 
-	mu    sync.Mutex // guards what follows
+	mu    sync.Mutex // guards the fields below
 	done  int64
 	files int
 }
 
-// write writes a group.
+// write writes and commits one group of files.
 func (a *batchWriter) write(ctx context.Context, group []InputFile) error {
 	var writers []*Writer
 	defer func() {
 		for _, w := range writers {
-			_ = w.Abort() // after the commit it does nothing
+			_ = w.Abort() // no-op after a commit
 		}
 	}()
 	for _, in := range group {
@@ -108,7 +109,7 @@ func (a *batchWriter) write(ctx context.Context, group []InputFile) error {
 	return nil
 }
 
-// progressWriter tells of the bytes written.
+// A progressWriter reports the number of bytes written.
 type progressWriter struct {
 	io.Writer
 	batch *batchWriter

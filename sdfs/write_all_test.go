@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// inputOf is a file with a text, which comes in two parts.
+// inputOf returns an InputFile that writes text in two parts.
 func inputOf(name, text string) InputFile {
 	return InputFile{Name: name, Size: int64(len(text)), Copy: func(_ context.Context, to io.Writer) error {
 		_, err := io.WriteString(to, text[:len(text)/2])
@@ -18,7 +18,7 @@ func inputOf(name, text string) InputFile {
 	}}
 }
 
-// TestWriteAll writes more files than one group takes, and tells of all their bytes.
+// TestWriteAll writes more files than fit in one group and checks the reported progress.
 func TestWriteAll(t *testing.T) {
 	s := openTiny(t)
 	var list []InputFile
@@ -42,7 +42,8 @@ func TestWriteAll(t *testing.T) {
 	}
 }
 
-// TestWriteAllGoesOn: a file that cannot be read is left out if the caller wants that, and one that is there is replaced only if it says so.
+// TestWriteAllGoesOn checks that SkipFailed skips unreadable files, and that an existing file is
+// replaced only if Replace is set.
 func TestWriteAllGoesOn(t *testing.T) {
 	s := openTiny(t)
 	broken := errors.New("broken")

@@ -9,35 +9,36 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Mode is the effect of a Writer on a file of its name.
+// Mode specifies what a Writer does if its file already exists.
 type Mode int
 
-// The modes.
+// Write modes.
 const (
-	Replace      Mode = iota // its content becomes the new one
-	Append                   // the new content goes to its end; if it was replaced or removed since Create, ErrConflict
-	MustNotExist             // Create or Commit is refused with ErrExists
+	Replace      Mode = iota // replace the file's content
+	Append                   // append; ErrConflict if the file was replaced or removed since Create
+	MustNotExist             // fail Create or Commit with ErrExists
 )
 
-// Writer writes a file of any size, which others see once it is committed: whole or not at
-// all. It takes less than 1 MB of memory. It is used by one goroutine at a time, and ends with
-// Commit, Store.Commit or Abort; further calls give ErrClosed, but Abort then does nothing.
+// A Writer writes a file of any size, which becomes visible atomically when committed. It uses less
+// than 1 MB of memory and is not safe for concurrent use. It is finished by Commit, Store.Commit or
+// Abort. After that, Abort does nothing and other calls return ErrClosed.
 type Writer struct {
 	store       *Store
-	ctx         context.Context // of Create: Write is an io.Writer's
-	entry       namespace.Entry // without its blocks
-	position    int64           // as WriterOutput has it
-	folder      Folder          // likewise
-	existing    FileInfo        // by Create; the zero FileInfo: nothing
-	placeholder bool            // likewise
+	ctx         context.Context // context from Create, since Write does not take one
+	entry       namespace.Entry // the entry to commit, without its blocks
+	position    int64           // see WriterOutput.Position
+	folder      Folder          // see WriterOutput
+	existing    FileInfo        // the file at the time of Create; zero if it did not exist
+	placeholder bool            // see WriterOutput
 	content     contentWriter
-	err         error // of a Write
+	err         error // first error from Write or End
 	ended       bool  // End was called
 	done        bool
-	mu          sync.Mutex // guards done: a commit claims several writers
+	mu          sync.Mutex // guards done, since a commit claims several writers
 }
 
-// Create begins to write a file; ctx must last as long as its writing. A name that exists with MustNotExist is refused here already.
+// Create starts writing a file. ctx must remain valid until the write is finished. In MustNotExist
+// mode, Create fails immediately if the file exists.
 func (s *Store) Create(ctx context.Context, name string, mode Mode) (*Writer, error) {
 	if err := s.beginCall(); err != nil {
 		return nil, err
@@ -46,7 +47,7 @@ func (s *Store) Create(ctx context.Context, name string, mode Mode) (*Writer, er
 	return s.create(ctx, name, mode)
 }
 
-// newWriter begins to write under a name. It does not look whether there is a file of it.
+// newWriter returns a writer for name without checking whether the file exists.
 func (s *Store) newWriter(ctx context.Context, name string, kind namespace.Kind) (*Writer, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -89,7 +90,7 @@ func (s *Store) create(ctx context.Context, name string, mode Mode) (*Writer, er
 	return w, nil
 }
 
-// statIfExists describes a file, if there is one.
+// statIfExists describes a file and reports whether it exists.
 func (s *Store) statIfExists(ctx context.Context, name string) (FileInfo, bool, error) {
 	f, err := s.backend.Stat(ctx, name)
 	if errors.Is(err, ErrNotFound) {
@@ -98,11 +99,13 @@ func (s *Store) statIfExists(ctx context.Context, name string) (FileInfo, bool, 
 	return f, err == nil, err
 }
 
-// RequireUnchanged has the commit refused with ErrConflict if the file has changed since Create, even by an append, or was made since: for a writer
-// that appends by what the file holds.
+// RequireUnchanged makes the commit fail with ErrConflict if the file has been created or changed
+// since Create, even by an append. It is for writers whose output depends on the file's current
+// content.
 func (w *Writer) RequireUnchanged() { w.RequireVersion(w.existing.Version) }
 
-// RequireVersion has the commit refused with ErrConflict unless the file has a version; 0: unless there still is none.
+// RequireVersion makes the commit fail with ErrConflict unless the file has the given version.
+// Version 0 means that the file must not exist.
 func (w *Writer) RequireVersion(version uint64) {
 	if version != 0 {
 		w.entry.Version = version
@@ -111,14 +114,15 @@ func (w *Writer) RequireVersion(version uint64) {
 	w.entry.Kind, w.entry.Generation = namespace.Create, 1
 }
 
-// ExistingFile describes the file that had the name at Create; the zero FileInfo: there was none.
+// ExistingFile describes the file that had this name at the time of Create. It returns the zero
+// FileInfo if no such file existed.
 func (w *Writer) ExistingFile() FileInfo { return w.existing }
 
-// Name is the name the file will have.
+// Name returns the name of the file being written.
 func (w *Writer) Name() string { return w.entry.Name }
 
-// Write adds bytes to the file. It keeps no reference to p. After an error the file cannot be
-// committed any more.
+// Write appends bytes to the file. It does not retain p. After an error, the file can no longer be
+// committed.
 func (w *Writer) Write(p []byte) (int, error) {
 	if err := w.store.beginCall(); err != nil {
 		return 0, err
@@ -136,8 +140,8 @@ func (w *Writer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// End makes the content durable, and frees the writer's resources: nothing more can be written. Commit then makes it visible
-// in a moment, and Abort still gives it up.
+// End makes the content durable and releases the writer's resources. No more data can be written. A
+// subsequent Commit is fast, and Abort can still discard the file.
 func (w *Writer) End() error {
 	if err := w.store.beginCall(); err != nil {
 		return err
@@ -155,7 +159,7 @@ func (w *Writer) End() error {
 
 func (w *Writer) closed() error { return fmt.Errorf("the writer of %q is %w", w.entry.Name, ErrClosed) }
 
-// markDone ends the writer, and reports whether it was open until now.
+// markDone marks the writer as finished and reports whether it was still open.
 func (w *Writer) markDone() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -164,12 +168,12 @@ func (w *Writer) markDone() bool {
 	return !was
 }
 
-// Commit makes the file durable and visible, in one step. On an error, other than one that matches
-// ErrUnknown or ErrReadOnly, nothing of it is ever seen.
+// Commit atomically makes the file durable and visible. If it fails with an error other than
+// ErrUnknown or ErrReadOnly, no part of the file ever becomes visible.
 func (w *Writer) Commit(ctx context.Context) error { return w.store.Commit(ctx, w) }
 
-// Abort gives the file up. After Commit it does nothing, so that it may be deferred. After the store's Close it
-// lets go of the disk file, which the next opening removes.
+// Abort discards the file. It does nothing after Commit, so it can be deferred. If the store is
+// closed, Abort only closes the disk file, which the next Open removes.
 func (w *Writer) Abort() error {
 	if err := w.store.beginCall(); err != nil {
 		if w.markDone() {
@@ -184,8 +188,9 @@ func (w *Writer) Abort() error {
 	return nil
 }
 
-// Commit commits several writers of this store in one step: all files are durable and visible after it,
-// or, on an error, none. Several for one name take effect in the order of their places, and in their own.
+// Commit atomically commits several writers of this store. On success all files are durable and
+// visible, and on error none is. Writers for the same name are applied in order of their places,
+// and then in argument order.
 func (s *Store) Commit(ctx context.Context, writers ...*Writer) error {
 	if err := s.beginCall(); err != nil {
 		return err
@@ -223,7 +228,7 @@ func (s *Store) freeBlocks(list []WriterOutput) {
 	}
 }
 
-// completeWriters ends writers and returns their output. On an error all are aborted.
+// completeWriters finishes the writers and returns their output. On error, it aborts all of them.
 func (s *Store) completeWriters(ctx context.Context, writers []*Writer) ([]WriterOutput, error) {
 	var open []*Writer
 	abort := func(err error) ([]WriterOutput, error) {
@@ -234,7 +239,7 @@ func (s *Store) completeWriters(ctx context.Context, writers []*Writer) ([]Write
 	}
 	for _, w := range writers {
 		if w.store != s {
-			return abort(errors.New("a writer of another file store"))
+			return abort(errors.New("the writer belongs to a different file store"))
 		}
 		if !w.markDone() {
 			return abort(w.closed())
@@ -263,8 +268,9 @@ func (s *Store) completeWriters(ctx context.Context, writers []*Writer) ([]Write
 	return list, nil
 }
 
-// FinishWriters ends writers as Commit does, but names nothing: it returns the output of each, from which another store may make it visible, see
-// CombineOutputs. The blocks are durable, and the backend's until it is told to Free them.
+// FinishWriters finishes writers as Commit does, but does not make their files visible. It returns
+// their outputs, which another store can commit (see CombineOutputs). The blocks are durable, and
+// the backend keeps them until Free is called.
 func (s *Store) FinishWriters(ctx context.Context, writers ...*Writer) ([]WriterOutput, error) {
 	if err := s.beginCall(); err != nil {
 		return nil, err
@@ -274,9 +280,9 @@ func (s *Store) FinishWriters(ctx context.Context, writers ...*Writer) ([]Writer
 	return list, s.backend.ExplainError(err)
 }
 
-// Append adds data to the end of a file, in one step, durable when it returns; the file is made if
-// there is none. Many may append at once: their fsyncs are shared, each caller's own order is
-// kept. It keeps no reference to data. If ctx ends first, the error may match ErrUnknown.
+// Append atomically and durably appends data to a file, creating the file if necessary. Concurrent
+// appends share fsyncs, and each caller's appends stay in order. Append does not retain data. If
+// ctx is done first, the error may match ErrUnknown.
 func (s *Store) Append(ctx context.Context, name string, data []byte) error {
 	if err := s.beginCall(); err != nil {
 		return err

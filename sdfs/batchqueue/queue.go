@@ -1,10 +1,10 @@
-// Package batchqueue is the queue behind a group commit: requests that arrive while one group is being
-// made durable form the next.
+// Package batchqueue implements the queue for group commit. Requests that arrive while one group is
+// being made durable form the next group.
 package batchqueue
 
 import "sync"
 
-// Queue hands items from many goroutines to one, or to some, several at a time and in order.
+// A Queue passes items from many producers to one or more consumers, in order and in batches.
 type Queue[T any] struct {
 	mu     sync.Mutex
 	filled sync.Cond
@@ -12,14 +12,14 @@ type Queue[T any] struct {
 	closed bool
 }
 
-// NewQueue is an empty queue.
+// NewQueue returns an empty queue.
 func NewQueue[T any]() *Queue[T] {
 	q := &Queue[T]{}
 	q.filled.L = &q.mu
 	return q
 }
 
-// Put adds items, next to each other; it never waits. It gives false once the queue is closed.
+// Put adds items contiguously, without blocking. It returns false if the queue is closed.
 func (q *Queue[T]) Put(items ...T) bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -31,8 +31,8 @@ func (q *Queue[T]) Put(items ...T) bool {
 	return true
 }
 
-// Take waits for items and gives the oldest, as many as weigh no more than most together but at
-// least one. After Close it gives the remaining items, then nil.
+// Take waits for items and returns the oldest ones, up to a total weight of limit but always at
+// least one. After Close, it returns the remaining items and then nil.
 func (q *Queue[T]) Take(limit int, weight func(T) int) []T {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -53,14 +53,14 @@ func (q *Queue[T]) Take(limit int, weight func(T) int) []T {
 	taken := q.items[:n:n]
 	q.items = q.items[n:]
 	if len(q.items) == 0 {
-		q.items = nil // the array is the taker's now
+		q.items = nil // the caller now owns the backing array
 	} else {
-		q.filled.Signal() // there may be another taker
+		q.filled.Signal() // wake the next consumer, if any
 	}
 	return taken
 }
 
-// Close ends the queue: no more is taken in.
+// Close stops the queue from accepting items.
 func (q *Queue[T]) Close() {
 	q.mu.Lock()
 	defer q.mu.Unlock()

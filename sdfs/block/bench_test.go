@@ -19,7 +19,7 @@ func openBench(b *testing.B) *Store {
 	return s
 }
 
-// BenchmarkPutAll puts groups of blocks of 1 KB, one group after the other.
+// BenchmarkPutAll stores groups of 1 KB blocks sequentially.
 func BenchmarkPutAll(b *testing.B) {
 	for _, size := range []int{1, 100} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {
@@ -40,7 +40,7 @@ func BenchmarkPutAll(b *testing.B) {
 	}
 }
 
-// BenchmarkIDs looks at parts of the ring, of different widths, in a store of a million blocks.
+// BenchmarkIDs scans ring intervals of various widths in a store with a million blocks.
 func BenchmarkIDs(b *testing.B) {
 	s := &Store{}
 	for range 1_000_000 {

@@ -7,9 +7,10 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Free gives up blocks that are not wanted or read any more. Their space is free after EmptyTrash,
-// that of small ones once their whole segment is given up. An error concerns the space only. A store opened with
-// OpenWithAll may find small ones again when it is opened next.
+// Free releases blocks that are no longer referenced or being read. Their space is reclaimed by
+// EmptyTrash, and for small blocks only after their entire segment is dropped. An error means only
+// that space was not reclaimed. A store opened with OpenWithAll may rediscover freed small blocks
+// the next time it is opened.
 func (s *Store) Free(ids ...namespace.BlockID) error {
 	var errs []error
 	for _, id := range ids {
@@ -34,8 +35,8 @@ func (s *Store) free(id namespace.BlockID) error {
 	return s.dropIfUnused(s.segments[p.segment])
 }
 
-// removeFromIndex takes a copy of a block out of use. Its file, or its segment if that was the last in it, is the
-// caller's to give up. Called with the lock held.
+// removeFromIndex removes a copy of a block from the index. The caller must drop the block's file,
+// or its segment if that is now unused. s.mu must be held.
 func (s *Store) removeFromIndex(id namespace.BlockID, p location) {
 	s.index.remove(id)
 	s.memory.Remove(id)
@@ -47,9 +48,9 @@ func (s *Store) removeFromIndex(id namespace.BlockID, p location) {
 	s.segments[p.segment].usedBytes -= recordSize(p.length)
 }
 
-// dropIfUnused gives up a segment that is filled no more if nothing in it is wanted. One that is damaged may
-// hold a block that is missed, unless it is missed on other servers, too; one with holes is left to compaction, which sets it
-// aside. Called with the lock held.
+// dropIfUnused drops a segment that is no longer being filled and has no live blocks. A damaged
+// segment is kept because it may hold a missing block, unless such blocks can be recovered from
+// other servers. A segment with holes is left for compaction to quarantine. s.mu must be held.
 func (s *Store) dropIfUnused(seg *segment) error {
 	if seg.usedBytes == 0 && (seg.sealed || seg.retired) && (!seg.damaged || s.claimsAll) && len(seg.holes) == 0 {
 		return s.dropSegment(seg)
@@ -57,17 +58,22 @@ func (s *Store) dropIfUnused(seg *segment) error {
 	return nil
 }
 
-// dropSegment gives up a segment of which nothing is wanted. Called with the lock held, or while opening.
+// dropSegment moves a segment with no live blocks to the trash. s.mu must be held, except during
+// Open.
 func (s *Store) dropSegment(seg *segment) error {
 	s.handles.forget(seg.name())
 	delete(s.segments, seg.number)
 	return s.moveToTrash(seg.name())
 }
 
-// Compact copies the wanted blocks of a full segment that has few, so that it can be given up. It does one segment, with at most maxWanted such bytes,
-// and reports whether there was one. A segment in which a block is damaged stays. In a store opened with OpenWithAll, where other servers have the
-// block, it is forgotten instead and OnDamaged told, and a damaged segment is copied however much of it is wanted; one that the disk cannot read whole
-// then goes to DamagedDir. One at a time.
+// Compact copies the live blocks out of a mostly dead segment, so that the segment can be dropped.
+// It processes one segment with at most maxWanted live bytes, and reports whether it found one. It
+// must not be called concurrently.
+//
+// A segment that contains a damaged block is normally kept. In a store opened with OpenWithAll,
+// other servers have replicas, so the block is dropped instead and OnDamaged is called. Such a
+// store also compacts a damaged segment regardless of its live bytes, and moves it to DamagedDir if
+// it is partly unreadable.
 func (s *Store) Compact(ctx context.Context, maxWanted int64) (bool, error) {
 	seg, blocks := s.segmentToCompact(maxWanted)
 	if seg == nil {
@@ -81,7 +87,7 @@ func (s *Store) Compact(ctx context.Context, maxWanted int64) (bool, error) {
 	if err != nil {
 		if isDiskError(err) || isNotFound(err) {
 			s.mu.Lock()
-			seg.unopenable = true // the next call goes on with others
+			seg.unopenable = true // let the next call try other segments
 			s.mu.Unlock()
 		}
 		return false, err
@@ -141,7 +147,7 @@ func (s *Store) Compact(ctx context.Context, maxWanted int64) (bool, error) {
 	return true, s.dropIfEmptied(seg)
 }
 
-// dropIfEmptied gives up a segment of which nothing should be wanted any more.
+// dropIfEmptied drops a segment after compaction, provided that it has no live blocks left.
 func (s *Store) dropIfEmptied(seg *segment) error {
 	s.mu.Lock()
 	if len(seg.holes) > 0 {
@@ -155,7 +161,7 @@ func (s *Store) dropIfEmptied(seg *segment) error {
 	return s.dropSegment(seg)
 }
 
-// isGone reports that a segment has been given up.
+// isGone reports whether a segment has been dropped.
 func (s *Store) isGone(seg *segment) bool {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -168,7 +174,7 @@ type blockCopy struct {
 	at location
 }
 
-// segmentToCompact finds the segment to compact, and its blocks that are wanted.
+// segmentToCompact returns the next segment to compact and its live blocks.
 func (s *Store) segmentToCompact(maxWanted int64) (*segment, []blockCopy) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

@@ -13,17 +13,17 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// long asks for all seeds, which takes a minute.
+// long enables all seeds, which takes about a minute.
 var long = os.Getenv("SDFS_LONG") != ""
 
-// played is what a run put and what of it was acknowledged.
+// played records the blocks that a run stored and which of them were acknowledged.
 type played struct {
-	data  map[namespace.BlockID][]byte // all that was begun
-	acked map[namespace.BlockID]bool   // must be there
+	data  map[namespace.BlockID][]byte // every block that the run tried to store
+	acked map[namespace.BlockID]bool   // blocks that must exist
 }
 
-// play puts groups of small blocks and large ones, gives some up, takes one out of use and puts it again, and compacts, until
-// something fails.
+// play stores small and large blocks, frees some, quarantines and re-stores others, and compacts.
+// It stops at the first error.
 func play(s *Store) (played, error) {
 	ctx := context.Background()
 	p := played{data: map[namespace.BlockID][]byte{}, acked: map[namespace.BlockID]bool{}}
@@ -58,7 +58,7 @@ func play(s *Store) (played, error) {
 		}
 		p.acked[idOf(n)] = true
 	}
-	if _, err := s.PutAll(ctx, first); err != nil { // again
+	if _, err := s.PutAll(ctx, first); err != nil { // store the same blocks again
 		return p, err
 	}
 	large := idOf(n)
@@ -68,7 +68,7 @@ func play(s *Store) (played, error) {
 			return p, err
 		}
 	}
-	for _, id := range []namespace.BlockID{first[3].ID, idOf(n - 1)} { // a small and a large one
+	for _, id := range []namespace.BlockID{first[3].ID, idOf(n - 1)} { // one small block and one large block
 		p.acked[id] = false
 		if err := outOfUse(s, namespace.Block{ID: id}); err != nil {
 			return p, err
@@ -94,7 +94,7 @@ func play(s *Store) (played, error) {
 	return p, err
 }
 
-// verify checks a store that was opened after a run: all that was acknowledged is there, and nothing that is there is torn.
+// verify checks that a reopened store has every acknowledged block and no torn blocks.
 func (p played) verify(s *Store) error {
 	for id, acked := range p.acked {
 		if err := holds(s, id, p.data[id]); err != nil && acked {
@@ -112,7 +112,8 @@ func (p played) verify(s *Store) error {
 	return nil
 }
 
-// again puts all once more, as those do who do not know what came of it, and marks it acknowledged.
+// again stores all blocks again, as a client does when the outcome is unknown, and marks them
+// acknowledged.
 func (p played) again(s *Store) error {
 	for id, data := range p.data {
 		var err error
@@ -129,7 +130,8 @@ func (p played) again(s *Store) error {
 	return nil
 }
 
-// survives opens what a run left, and what that left when its power is lost too. disk has been stopped.
+// survives verifies the store left by a run, both as is and after a further power loss. disk must
+// be stopped.
 func (p played) survives(t *testing.T, disk *disks.Disk, what string) {
 	t.Helper()
 	open := func(d *disks.Disk, step string, check func(*Store) error) {
@@ -151,7 +153,7 @@ func (p played) survives(t *testing.T, disk *disks.Disk, what string) {
 		}
 		return p.verify(s)
 	})
-	// Who has been told that a block is there may rely on it, whatever becomes of the process.
+	// Once a block has been reported as present, it must survive any crash.
 	open(first.Restart(false, 0), "opened, power lost", there.verify)
 	p.acked = maps.Clone(p.acked)
 	second := disk.Restart(true, 0)
@@ -168,8 +170,8 @@ func run(disk *disks.Disk) (played, error) {
 	return play(s)
 }
 
-// TestCrash stops a store at each operation that changes the disk, before, after and within it, and once more while it
-// is opened again.
+// TestCrash crashes a store before, during and after each mutating disk operation, and again during
+// recovery.
 func TestCrash(t *testing.T) {
 	disk := newDisk(t)
 	p, err := run(disk)
@@ -196,7 +198,7 @@ func TestCrash(t *testing.T) {
 				what := fmt.Sprintf("power lost %s operation %d (seed %d)", kind, n, seed)
 				left := disk.Restart(false, seed)
 				p.survives(t, left, what)
-				// Opening dies as well.
+				// Crash again during recovery.
 				again, hit := disk.Restart(false, seed), false
 				again.SetHook(at(4+n%17, fault, &hit))
 				if s, err := tryOpenAll(tiny(again)); err == nil {
@@ -208,7 +210,7 @@ func TestCrash(t *testing.T) {
 	}
 }
 
-// at has a fault at the n-th operation if that changes the disk.
+// at returns a hook that injects a fault at the nth operation if that operation modifies the disk.
 func at(n int, fault disks.Fault, hit *bool) func(disks.Op) disks.Fault {
 	return func(op disks.Op) disks.Fault {
 		if op.N != n || !op.Mutates() || fault.Tear > 0 && op.Kind != "write" {
@@ -219,7 +221,8 @@ func at(n int, fault disks.Fault, hit *bool) func(disks.Op) disks.Fault {
 	}
 }
 
-// TestFailedOperation has each operation fail once. What failed may be tried again, in this process or the next one.
+// TestFailedOperation fails each operation once, and checks that it can be retried in the same
+// process or the next.
 func TestFailedOperation(t *testing.T) {
 	disk := newDisk(t)
 	before := disk.Ops()
@@ -239,7 +242,7 @@ func TestFailedOperation(t *testing.T) {
 				continue
 			}
 			p, err := play(s)
-			disk.SetHook(nil) // a run may have taken fewer operations than the first: it is not what looks at it that is to fail
+			disk.SetHook(nil) // this run may have been shorter, and verification must not hit the fault
 			if verr := p.verify(s); verr != nil {
 				t.Fatalf("operation %d failed: %v", n, verr)
 			}
@@ -255,7 +258,8 @@ func TestFailedOperation(t *testing.T) {
 	}
 }
 
-// TestNewSegmentStays: a process is killed before the name of a new segment is durable; the next one fills it.
+// TestNewSegmentStays kills a process before a new segment's name is durable, and checks that
+// blocks the next process adds to the segment survive.
 func TestNewSegmentStays(t *testing.T) {
 	disk := newDisk(t)
 	settle := func(claim ...namespace.Block) *Store {

@@ -7,23 +7,24 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// A CRC is the rest of a polynomial over GF(2), divided by that of CRC32C. To put bytes behind others is to
-// multiply by x^8 for each: so the checksum of a whole follows from those of its parts, as in zlib's
-// crc32_combine (Mark Adler). In a number the bit of x^0 is the highest, as in the table of hash/crc32.
+// A CRC is the remainder of a polynomial over GF(2) divided by the CRC32C polynomial. Appending a
+// byte multiplies the preceding data by x^8, so the checksum of a concatenation can be computed
+// from the checksums of its parts, as in zlib's crc32_combine (Mark Adler). The coefficient of x^0
+// is the most significant bit, as in hash/crc32.
 
-// multiplyCRC multiplies two polynomials modulo that of CRC32C.
+// multiplyCRC multiplies two polynomials modulo the CRC32C polynomial.
 func multiplyCRC(a, b uint32) uint32 {
 	p := uint32(0)
 	for ; a != 0; a <<= 1 {
 		if a>>31 != 0 {
 			p ^= b
 		}
-		b = b>>1 ^ crc32.Castagnoli&-(b&1) // times x
+		b = b>>1 ^ crc32.Castagnoli&-(b&1) // multiply by x
 	}
 	return p
 }
 
-// zerosCRC is x^(8n), by squaring.
+// zerosCRC returns x^(8n), computed by repeated squaring.
 func zerosCRC(n uint64) uint32 {
 	power, square := uint32(1)<<31, uint32(1)<<23 // x^0, x^8
 	for ; n != 0; n >>= 1 {
@@ -35,14 +36,14 @@ func zerosCRC(n uint64) uint32 {
 	return power
 }
 
-// CombineCRC gives the CRC32C of bytes followed by others, from the checksum of each and the number
-// of the others.
+// CombineCRC returns the CRC32C of the concatenation of two byte sequences, given their checksums
+// and the length of the second.
 func CombineCRC(first, second uint32, secondLen uint64) uint32 {
 	return multiplyCRC(first, zerosCRC(secondLen)) ^ second
 }
 
-// chunkShift multiplies by x^(8*Chunk): for each byte of a checksum, what it contributes. It is
-// made when it is first used.
+// chunkShift returns a lookup table for multiplying a checksum by x^(8*Chunk), one byte at a time.
+// The table is built on first use.
 var chunkShift = sync.OnceValue(func() *[4][256]uint32 {
 	t := new([4][256]uint32)
 	power := zerosCRC(Chunk)
@@ -54,8 +55,8 @@ var chunkShift = sync.OnceValue(func() *[4][256]uint32 {
 	return t
 })
 
-// MatchesChecksums reports whether the CRC32Cs of a block's chunks, all there are and in order, make up that of the block. If so, a chunk that
-// matches its own is, as far as CRC32C can tell, what stands there in the block.
+// MatchesChecksums reports whether the CRC32Cs of all of a block's chunks, in order, combine to the
+// block's checksum. If so, each chunk can be verified against its own checksum alone.
 func MatchesChecksums(b namespace.Block, sums []uint32) bool {
 	if b.Length == 0 || len(sums) != chunkCount(b.Length) {
 		return false

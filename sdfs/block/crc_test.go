@@ -20,7 +20,7 @@ func TestCombineCRC(t *testing.T) {
 			}
 		}
 	}
-	// More zeros than can be made: 2^40 of them are 2^20 times 2^20.
+	// Test a length too large to allocate, 2^40 zeros, by repeated doubling.
 	zeros := crc32.Checksum(make([]byte, 1<<20), table)
 	crc := zeros
 	for n := uint64(1 << 20); n < 1<<40; n *= 2 {

@@ -8,24 +8,24 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// CorruptError means that stored bytes are not those that were written, or that the disk cannot read them. No byte of the
-// chunk is given out.
+// A CorruptError reports that stored bytes are unreadable or differ from those written. No data
+// from the affected chunk is returned.
 type CorruptError struct {
-	File   string // in the store; empty where it is not known
+	File   string // name in the store; empty if unknown
 	Block  namespace.BlockID
-	Chunk  int    // of the block, from 0; -1: not in one chunk
-	Path   string // on disk; empty where the block is nowhere
-	Offset int64  // in the disk file, in bytes
+	Chunk  int    // 0-based chunk index; -1 if not specific to a chunk
+	Path   string // path on disk; empty if the block has no disk file
+	Offset int64  // byte offset in the disk file
 	Reason string
-	Err    error // the disk's error if it could not read them; nil if it gave other bytes
+	Err    error // the I/O error, or nil if the disk returned wrong data
 }
 
-// Unwrap returns the disk's error.
+// Unwrap returns the underlying I/O error, if any.
 func (e *CorruptError) Unwrap() error { return e.Err }
 
-// Reasons of a CorruptError that several places give.
+// Common values of CorruptError.Reason.
 const (
-	notHere     = "the block is in no disk file"
+	notHere     = "the block is not in any disk file"
 	fileMissing = "its disk file is missing"
 )
 

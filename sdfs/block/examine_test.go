@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestExamine: a copy is told whole or not by its id alone, and one that is not is used no more.
+// TestExamine checks that a copy can be verified by its ID alone, and that a damaged copy is
+// quarantined.
 func TestExamine(t *testing.T) {
 	disk := newDisk(t)
 	s := openAll(t, tiny(disk))

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// leftByKill is the disk of a store that was killed as it wrote, with a file beside its blocks that cannot be one.
+// leftByKill returns the disk of a store that was killed while writing, with an invalid file added
+// to the block directory.
 func leftByKill(t *testing.T, at int) (*disks.Disk, played) {
 	t.Helper()
 	disk := newDisk(t)
@@ -24,8 +25,8 @@ func leftByKill(t *testing.T, at int) (*disks.Disk, played) {
 	return left, p
 }
 
-// TestFailedOpening has each operation fail as a store is opened that was killed. Opening returns the error, or the store has all that was acknowledged. The next
-// opening has it in any case.
+// TestFailedOpening fails each operation while recovering a killed store. Either opening returns
+// the error or all acknowledged blocks exist, and the next open must find them in any case.
 func TestFailedOpening(t *testing.T) {
 	for _, killed := range []int{12, 25, 43, 60, 78, 95, 110} {
 		disk, _ := leftByKill(t, killed)
@@ -56,7 +57,7 @@ func TestFailedOpening(t *testing.T) {
 				if err != nil {
 					refused++
 				} else {
-					if err := p.verify(s); err != nil && write { // what cannot be read is away until it can
+					if err := p.verify(s); err != nil && write { // unreadable blocks are unavailable until the disk recovers
 						t.Errorf("killed at %d, operation %d fails: %v", killed, n, err)
 					}
 					_ = s.Close()
@@ -77,7 +78,7 @@ func TestFailedOpening(t *testing.T) {
 	}
 }
 
-// TestOpeningIsStopped: reading through segments ends with its context.
+// TestOpeningIsStopped checks that canceling the context stops the segment scan.
 func TestOpeningIsStopped(t *testing.T) {
 	disk, _ := leftByKill(t, 60)
 	s, err := Open(t.Context(), tiny(disk))

@@ -11,15 +11,15 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// maxOpenFiles bounds the disk files kept open for reading.
+// maxOpenFiles is the maximum number of disk files kept open for reading.
 const maxOpenFiles = 128
 
-// cachedFile is a disk file open for reading, and for a large block its footer.
+// A cachedFile is a disk file open for reading. For a large block, it includes the footer.
 type cachedFile struct {
 	f      vfs.File
 	footer footer
 	refs   int
-	closed bool // no longer among the open ones; the last user closes f
+	closed bool // evicted from the cache, so the last user closes f
 }
 
 // fileCache keeps disk files open between reads.
@@ -27,21 +27,22 @@ type fileCache struct {
 	disk  vfs.FS
 	mu    sync.Mutex
 	lru   *simplelru.LRU[string, *cachedFile]
-	drops int // so far
+	drops int // number of calls to forget
 }
 
 func newFileCache(disk vfs.FS) *fileCache {
 	h := &fileCache{disk: disk}
-	h.lru, _ = simplelru.NewLRU(maxOpenFiles, func(_ string, old *cachedFile) { // fails for sizes below 1 only
+	h.lru, _ = simplelru.NewLRU(maxOpenFiles, func(_ string, old *cachedFile) { // fails only if the size is less than 1
 		old.closed = true
 		if old.refs == 0 {
-			_ = old.f.Close() // was only read
+			_ = old.f.Close() // read-only, so the error does not matter
 		}
 	})
 	return h
 }
 
-// acquire opens a file, or finds it open; largeBlock is nil for a segment. The caller hands it to release.
+// acquire returns an open file, from the cache if possible. largeBlock is nil for a segment. The
+// caller must call release.
 func (h *fileCache) acquire(name string, largeBlock *namespace.Block) (*cachedFile, error) {
 	h.mu.Lock()
 	if found, ok := h.lru.Get(name); ok {
@@ -63,12 +64,12 @@ func (h *fileCache) acquire(name string, largeBlock *namespace.Block) (*cachedFi
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if found, ok := h.lru.Get(name); ok { // another goroutine was faster
+	if found, ok := h.lru.Get(name); ok { // another goroutine opened the file first
 		_ = f.Close()
 		found.refs++
 		return found, nil
 	}
-	if h.drops != drops { // the opened file may have been removed since, and its name given to another
+	if h.drops != drops { // don't cache a file that may have been removed and its name reused
 		opened.closed = true
 		return opened, nil
 	}
@@ -81,11 +82,11 @@ func (h *fileCache) release(u *cachedFile) {
 	defer h.mu.Unlock()
 	u.refs--
 	if u.refs == 0 && u.closed {
-		_ = u.f.Close() // was only read
+		_ = u.f.Close() // read-only, so the error does not matter
 	}
 }
 
-// forget lets go of a file that is about to be removed.
+// forget evicts a file that is about to be removed.
 func (h *fileCache) forget(name string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -112,10 +113,10 @@ func readFooter(f vfs.File, path string, want namespace.Block) (footer, error) {
 }
 
 func wrongBlockError(want namespace.Block, path string) error {
-	return &CorruptError{Block: want.ID, Chunk: -1, Path: path, Offset: int64(want.Length), Reason: "it holds another block"}
+	return &CorruptError{Block: want.ID, Chunk: -1, Path: path, Offset: int64(want.Length), Reason: "the disk file contains a different block"}
 }
 
-// loadFooter reads and checks the footer of a large block of which id and length are known.
+// loadFooter reads and validates the footer of a large block with the given ID and length.
 func loadFooter(f vfs.File, path string, id namespace.BlockID, length uint32) (footer, error) {
 	bad := func(off int64, reason string) (footer, error) {
 		return footer{}, &CorruptError{Block: id, Chunk: -1, Path: path, Offset: off, Reason: reason}
@@ -125,7 +126,7 @@ func loadFooter(f vfs.File, path string, id namespace.BlockID, length uint32) (f
 		return footer{}, err
 	}
 	if expect := int64(length) + footerSize(length); size != expect {
-		return bad(min(size, expect), fmt.Sprintf("it has %d bytes instead of %d", size, expect))
+		return bad(min(size, expect), fmt.Sprintf("the disk file has %d bytes, expected %d", size, expect))
 	}
 	buf := make([]byte, footerSize(length))
 	if err := readFull(f, buf, int64(length)); err != nil {
@@ -133,7 +134,7 @@ func loadFooter(f vfs.File, path string, id namespace.BlockID, length uint32) (f
 	}
 	foot, ok := parseFooter(buf, length)
 	if !ok {
-		return bad(int64(length), "the checksum behind the block is wrong")
+		return bad(int64(length), "checksum mismatch in the block's footer")
 	}
 	if foot.blk.ID != id {
 		return footer{}, wrongBlockError(namespace.Block{ID: id, Length: length}, path)

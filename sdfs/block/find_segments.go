@@ -22,7 +22,8 @@ func parseBlockName(name string) (namespace.BlockID, bool) {
 	return namespace.BlockID(b), true
 }
 
-// findSegments reads the index of each segment, or the records where there is none.
+// findSegments reads the index of each segment, or scans the records of a segment that has no
+// index.
 func (s *Store) findSegments(ctx context.Context) error {
 	list, err := s.disk.List(segmentDir)
 	if err != nil {
@@ -53,7 +54,7 @@ func (s *Store) findRecords(seg *segment) error {
 	if err != nil {
 		return err
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // read-only
 	records, ok, err := readIndex(f, seg.size)
 	var unread *readError
 	if err != nil && !errors.As(err, &unread) {
@@ -69,7 +70,7 @@ func (s *Store) findRecords(seg *segment) error {
 		seg.gaps = layout.gaps
 		if seg.sealed {
 			seg.damaged = true
-			s.addFault(seg, layout.firstGap(seg.size), "its index is wrong; its blocks were found without it")
+			s.addFault(seg, layout.firstGap(seg.size), "the segment index is invalid; its blocks were recovered by scanning")
 		}
 	}
 	if !seg.sealed || seg.damaged {
@@ -83,7 +84,8 @@ func (s *Store) findRecords(seg *segment) error {
 func (s *Store) addRecords(seg *segment, records []segmentRecord) {
 	for _, r := range records {
 		at := location{segment: seg.number, off: r.off, length: r.blk.Length}
-		// Compaction may have been cut short: the copy, in a later segment, may not be whole.
+		// An interrupted compaction can leave a duplicate in a later segment, which may be
+		// incomplete.
 		if _, ok := s.index.get(r.blk.ID); ok {
 			s.duplicates = append(s.duplicates, blockCopy{r.blk.ID, at})
 			continue
@@ -92,14 +94,15 @@ func (s *Store) addRecords(seg *segment, records []segmentRecord) {
 	}
 }
 
-// FindDamagedSegments finds, once all is claimed, the segments whose bytes are not those of a torn write: where
-// something other than records stands before a block that is wanted, or anywhere if the store was closed in order.
+// FindDamagedSegments marks the segments whose invalid bytes cannot be explained by a torn write.
+// That is the case if the bytes precede a live block, or if the store was closed cleanly. It must
+// be called after all blocks have been claimed.
 func (s *Store) FindDamagedSegments() {
 	for _, seg := range s.sortedSegments() {
 		if seg.sealed || seg.damaged || len(seg.gaps) == 0 {
 			continue
 		}
-		end := int64(1) // a damaged header always counts: it was durable before the file had its name
+		end := int64(1) // the header was synced before the rename, so it cannot be torn
 		for _, r := range seg.records {
 			if p, _ := s.index.get(r.blk.ID); p.claimed && p.segment == seg.number {
 				end = r.off
@@ -107,7 +110,7 @@ func (s *Store) FindDamagedSegments() {
 		}
 		if s.opts.ClosedCleanly || seg.gaps[0].start < end {
 			seg.damaged = true
-			s.addFault(seg, seg.gaps[0].start, "what stands there is no record of a block")
+			s.addFault(seg, seg.gaps[0].start, "invalid block record")
 		}
 	}
 }
@@ -116,7 +119,8 @@ func (s *Store) addFault(seg *segment, off int64, reason string) {
 	s.faults = append(s.faults, &CorruptError{Chunk: -1, Path: s.disk.Path(seg.name()), Offset: off, Reason: reason})
 }
 
-// readIndex reads the index of a full segment; false where there is no whole one.
+// readIndex reads the index of a sealed segment. It returns false if the segment has no valid
+// index.
 func readIndex(f vfs.File, size int64) ([]segmentRecord, bool, error) {
 	if size < segHeader+segEnd {
 		return nil, false, nil
@@ -137,10 +141,10 @@ func readIndex(f vfs.File, size int64) ([]segmentRecord, bool, error) {
 	return records, ok, nil
 }
 
-// segmentLayout is the parts of a segment.
+// A segmentLayout describes the contents of a segment.
 type segmentLayout struct {
 	records []segmentRecord
-	gaps    []segmentRange // what is neither header, record nor index
+	gaps    []segmentRange // ranges that are not a valid header, record or index
 }
 
 type segmentRange struct{ start, end int64 }
@@ -152,8 +156,8 @@ func (l segmentLayout) firstGap(size int64) int64 {
 	return size
 }
 
-// parseSegment finds the records of a segment without its index, those behind damage too. It
-// looks at their heads, not at the blocks.
+// parseSegment finds the records in a segment without using its index, resynchronizing after
+// damaged ranges. It validates only the record headers, not the block data.
 func parseSegment(data []byte, number uint64) segmentLayout {
 	var l segmentLayout
 	size := int64(len(data))
@@ -187,7 +191,7 @@ func parseSegment(data []byte, number uint64) segmentLayout {
 	return l
 }
 
-// resumeSegments cuts torn tails off and goes on with the newest segment that is not full.
+// resumeSegments truncates torn tails and reopens the newest unsealed segment for writing.
 func (s *Store) resumeSegments(missing bool) error {
 	list := s.sortedSegments()
 	for i, seg := range list {
@@ -219,7 +223,7 @@ func (s *Store) resumeSegments(missing bool) error {
 	return nil
 }
 
-// truncateSegment opens a segment that was being filled and cuts it behind its last block that is wanted.
+// truncateSegment opens an unsealed segment and truncates it after its last live block.
 func (s *Store) truncateSegment(seg *segment) error {
 	keep := slices.DeleteFunc(slices.Clone(seg.records), func(r segmentRecord) bool {
 		p, _ := s.index.get(r.blk.ID)
@@ -234,9 +238,10 @@ func (s *Store) truncateSegment(seg *segment) error {
 	if err != nil {
 		return err
 	}
-	seg.f = f // Close closes it
+	seg.f = f // closed by Store.Close
 	if end < seg.size {
-		// If the store is closed in order before anything else is written, what was cut off must not come back.
+		// Sync now, so that the truncated tail cannot reappear if the store is closed cleanly
+		// before the next write.
 		if err = f.Truncate(end); err == nil {
 			err = f.Sync()
 		}

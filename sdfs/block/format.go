@@ -7,13 +7,13 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Chunk is the stretch of a block that one checksum covers, in bytes.
+// Chunk is the number of bytes of a block that one checksum covers.
 const Chunk = 64 << 10
 
-// MaxSmall is the most bytes of a block that may go into a segment.
+// MaxSmall is the maximum size of a block stored in a segment.
 const MaxSmall = 4 * Chunk
 
-// All numbers on disk are little-endian, all checksums CRC32C.
+// On disk, all numbers are little-endian and all checksums are CRC32C.
 //
 // A segment holds small blocks:
 //
@@ -23,10 +23,10 @@ const MaxSmall = 4 * Chunk
 //	index:  for each record: id (16) | offset (8) | length (4)
 //	end:    offset of the index (8) | checksum of index and offset (4) | magic (8)
 //
-// Index and end are written when the segment is full. A large block has a file of its own:
+// The index and end are written when the segment is full. A large block has its own file:
 //
 //	the block | checksum of each chunk (4 each) | id (16) | length (8) | checksum of the block (4)
-//	| checksum of all after the block (4) | magic (8)
+//	| checksum of the preceding footer fields (4) | magic (8)
 const (
 	segMagic      = "RSQSEG\x00\x01"
 	segEndMagic   = "RSQSEGE\x01"
@@ -45,7 +45,7 @@ var le = binary.LittleEndian
 
 func chunkCount(length uint32) int { return (int(length) + Chunk - 1) / Chunk }
 
-// recordSize is the bytes that a small block takes in a segment.
+// recordSize returns the number of bytes that a small block occupies in a segment.
 func recordSize(length uint32) int64 {
 	return recHeader + 4*int64(chunkCount(length)) + int64(length)
 }
@@ -59,7 +59,7 @@ func validSegHeader(b []byte, number uint64) bool {
 	return len(b) >= segHeader && string(b[:segHeader]) == string(encodeSegHeader(number))
 }
 
-// encodeRecord gives the record of a small block.
+// encodeRecord returns the segment record for a small block.
 func encodeRecord(id namespace.BlockID, data []byte) ([]byte, namespace.Block) {
 	blk := namespace.Block{ID: id, Length: uint32(len(data)), CRC: crc32.Checksum(data, castagnoli)}
 	b := make([]byte, 0, recordSize(blk.Length))
@@ -79,7 +79,8 @@ func headCRC(head []byte) uint32 {
 	return crc32.Update(crc32.Checksum(head[:28], castagnoli), castagnoli, head[recHeader:])
 }
 
-// parseRecord reads a record's head, without looking at the block; false if data does not begin with one.
+// parseRecord parses a record header without checking the block data. It returns false if data does
+// not start with a valid header.
 func parseRecord(data []byte) (namespace.Block, bool) {
 	if len(data) < recHeader || string(data[:4]) != recMagic {
 		return namespace.Block{}, false
@@ -95,8 +96,8 @@ func parseRecord(data []byte) (namespace.Block, bool) {
 	return blk, true
 }
 
-// firstBadChunk checks a record whose head parseRecord accepts. It gives the first chunk whose
-// checksum is wrong, or -1.
+// firstBadChunk returns the index of the first chunk with a wrong checksum, or -1. The record's
+// header must have been accepted by parseRecord.
 func firstBadChunk(rec []byte, blk namespace.Block) int {
 	sums := rec[recHeader:]
 	data := rec[recHeader+4*chunkCount(blk.Length):]
@@ -109,9 +110,9 @@ func firstBadChunk(rec []byte, blk namespace.Block) int {
 	return -1
 }
 
-// segmentRecord is a block and where its record begins in a segment.
+// A segmentRecord is a block and the offset of its record in a segment.
 type segmentRecord struct {
-	blk namespace.Block // without CRC, where it comes from an index
+	blk namespace.Block // CRC is unset if the record came from an index
 	off int64
 }
 
@@ -127,7 +128,7 @@ func encodeSegEnd(records []segmentRecord, off int64) []byte {
 	return append(b, segEndMagic...)
 }
 
-// parseSegEnd gives where the index of a full segment begins; size is that of the file.
+// parseSegEnd returns the offset of a sealed segment's index. size is the size of the file.
 func parseSegEnd(end []byte, size int64) (int64, bool) {
 	if len(end) != segEnd || string(end[12:]) != segEndMagic {
 		return 0, false
@@ -137,7 +138,7 @@ func parseSegEnd(end []byte, size int64) (int64, bool) {
 	return off, ok
 }
 
-// parseIndex reads the index with the end behind it, which together begin at off.
+// parseIndex parses the index and the end marker that follows it. data starts at file offset off.
 func parseIndex(data []byte, off int64) ([]segmentRecord, bool) {
 	if len(data) < segEnd {
 		return nil, false
@@ -158,10 +159,10 @@ func parseIndex(data []byte, off int64) ([]segmentRecord, bool) {
 	return records, true
 }
 
-// footer is the part after a large block in its file.
+// A footer is the trailer that follows a large block in its file.
 type footer struct {
 	blk  namespace.Block
-	sums []byte // 4 a chunk
+	sums []byte // 4 bytes per chunk
 }
 
 func (f footer) sum(chunk int) uint32 { return le.Uint32(f.sums[4*chunk:]) }
@@ -175,10 +176,10 @@ func encodeFooter(blk namespace.Block, sums []byte) []byte {
 	return append(b, largeMagic...)
 }
 
-// footerSize is the bytes after a large block of the given length.
+// footerSize returns the size of the footer for a large block of the given length.
 func footerSize(length uint32) int64 { return 4*int64(chunkCount(length)) + largeEnd }
 
-// parseFooter reads what follows a block of the given length.
+// parseFooter parses the footer of a block of the given length.
 func parseFooter(b []byte, length uint32) (footer, bool) {
 	n := 4 * chunkCount(length)
 	if int64(len(b)) != footerSize(length) || string(b[len(b)-8:]) != largeMagic ||
@@ -191,7 +192,8 @@ func parseFooter(b []byte, length uint32) (footer, bool) {
 	}, true
 }
 
-// blockLength gives the length of the block in a file of the given size, which its footer must confirm.
+// blockLength returns the length of the block in a file of the given size. The caller must confirm
+// it against the footer.
 func blockLength(size int64) (uint32, bool) {
 	rest := size - largeEnd
 	if rest < 1+4 || rest > namespace.MaxBlock+4*namespace.MaxBlock/Chunk {

@@ -23,9 +23,10 @@ func TestLengthOf(t *testing.T) {
 	}
 }
 
-// TestForgedFigures: a checksum that is right does not make up for figures that cannot be.
+// TestForgedFigures checks that impossible offsets and lengths are rejected even if their checksum
+// is valid.
 func TestForgedFigures(t *testing.T) {
-	const indexAt = segHeader + recHeader + 4*4 + MaxSmall // behind the largest record
+	const indexAt = segHeader + recHeader + 4*4 + MaxSmall // just after the largest possible record
 	for _, tt := range []struct {
 		off    int64
 		length uint32
@@ -81,7 +82,8 @@ func TestForgedFigures(t *testing.T) {
 	}
 }
 
-// TestRecordSizes: a small block is one record, which has a checksum for each chunk and no more.
+// TestRecordSizes checks that a small block is encoded as one record with exactly one checksum per
+// chunk.
 func TestRecordSizes(t *testing.T) {
 	for _, length := range []int{1, Chunk - 1, Chunk, Chunk + 1, 2 * Chunk, MaxSmall - 1, MaxSmall} {
 		rec, blk := encodeRecord(namespace.BlockID{7}, bytes.Repeat([]byte{5}, length))
@@ -98,7 +100,7 @@ func TestRecordSizes(t *testing.T) {
 	}
 }
 
-// segmentOf is the bytes of a full segment with blocks of these sizes.
+// segmentOf returns the bytes of a sealed segment with blocks of the given sizes.
 func segmentOf(sizes ...int) ([]byte, []segmentRecord) {
 	data := encodeSegHeader(1)
 	var records []segmentRecord
@@ -117,7 +119,7 @@ func TestParseSegment(t *testing.T) {
 	if !slices.Equal(l.records, records) || len(l.gaps) > 0 {
 		t.Errorf("found %v, gaps %v", l.records, l.gaps)
 	}
-	// A damaged head hides its own record only.
+	// A damaged header hides only its own record.
 	bad := slices.Clone(data[:body])
 	bad[records[1].off+9] ^= 1
 	l = parseSegment(bad, 1)

@@ -21,7 +21,7 @@ func must(t testing.TB, errs ...error) {
 	}
 }
 
-// newDisk is a disk with the folders of a block store.
+// newDisk returns a disk with the directories of a block store.
 func newDisk(t testing.TB) *disks.Disk {
 	t.Helper()
 	disk := disks.New()
@@ -32,12 +32,12 @@ func newDisk(t testing.TB) *disks.Disk {
 	return disk
 }
 
-// tiny is options with which segments are soon full.
+// tiny returns options under which segments fill quickly.
 func tiny(disk *disks.Disk) Options {
 	return Options{FS: disk, SegmentBytes: 12 << 10, BlockBytes: 1 << 20, CacheBytes: 1 << 20, MemoryBytes: 16 << 10}
 }
 
-// openAll opens a store as a server of a cluster does.
+// openAll opens a store as a cluster server does.
 func openAll(t testing.TB, opts Options) *Store {
 	t.Helper()
 	s, err := tryOpenAll(opts)
@@ -57,7 +57,7 @@ func tryOpenAll(opts Options) (*Store, error) {
 	return s, nil
 }
 
-// idOf is the id of the n-th block of a test, at a place of the ring that looks random.
+// idOf returns the ID of the nth test block, at a pseudorandom position on the ring.
 func idOf(n int) namespace.BlockID {
 	var id namespace.BlockID
 	binary.BigEndian.PutUint64(id[:], uint64(n+1)*0x9e3779b97f4a7c15)
@@ -65,19 +65,19 @@ func idOf(n int) namespace.BlockID {
 	return id
 }
 
-// dataOf is what is in it: as many bytes, which differ from block to block.
+// dataOf returns length pseudorandom bytes for the nth test block.
 func dataOf(n, length int) []byte {
 	data := make([]byte, length)
 	_, _ = rand.NewChaCha8([32]byte{byte(n), byte(n >> 8), 1}).Read(data)
 	return data
 }
 
-// blockOf is what the namespace says of a block.
+// blockOf returns the namespace's description of a block.
 func blockOf(id namespace.BlockID, data []byte) namespace.Block {
 	return namespace.Block{ID: id, Length: uint32(len(data)), CRC: crc32.Checksum(data, crc32.MakeTable(crc32.Castagnoli))}
 }
 
-// putOne stores one block, which gets an id of its own.
+// putOne stores one block under a new ID.
 func putOne(t testing.TB, s *Store, data []byte) namespace.Block {
 	t.Helper()
 	list, err := s.Put(t.Context(), data)
@@ -101,8 +101,8 @@ func writeFile(s *Store, id namespace.BlockID, data []byte) (namespace.Block, er
 	return b, err
 }
 
-// holds checks that a store has a block, by reading it in two ways. One that takes no more writes cannot
-// vouch for what it has, but reads it.
+// holds checks that a store has a block by both verifying and reading it. A store that has become
+// read-only cannot confirm durability, but must still read the block.
 func holds(s *Store, id namespace.BlockID, data []byte) error {
 	b := blockOf(id, data)
 	if err := s.Verify(context.Background(), b); err != nil && s.Err() == nil {

@@ -6,20 +6,22 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// index has the place of each block. It is kept in parts by the first byte of the id, so that a range of the
-// ring is found by looking at its parts only, each for a short time. The zero value is empty.
+// An index maps each block to its location. It is sharded by the first byte of the ID, so that a
+// range of the ring can be scanned one shard at a time without holding the lock for long. The zero
+// value is an empty index.
 type index struct {
 	parts [256]map[namespace.BlockID]location
 	count int
 }
 
-// location is where a block is. Two are equal only if they are the same copy on disk.
+// A location identifies a copy of a block on disk. Two locations are equal only if they refer to
+// the same copy.
 type location struct {
-	segment uint64 // 0: a file of its own
+	segment uint64 // 0 for a large block with its own file
 	off     int64
 	length  uint32
-	serial  uint16 // of a file of its own: tells it from the one that had the same name before
-	claimed bool   // the block is wanted
+	serial  uint16 // distinguishes a large block's file from earlier ones with the same name
+	claimed bool   // the block is live
 }
 
 func (x *index) get(id namespace.BlockID) (location, bool) {
@@ -45,7 +47,7 @@ func (x *index) remove(id namespace.BlockID) {
 	x.count += len(part)
 }
 
-// all gives every block, in no order. The loop may set and remove the block it is given.
+// all yields every block in unspecified order. The loop body may set or remove the current block.
 func (x *index) all() iter.Seq2[namespace.BlockID, location] {
 	return func(yield func(namespace.BlockID, location) bool) {
 		for _, part := range x.parts {

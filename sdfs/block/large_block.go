@@ -10,10 +10,11 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// writeBufferBytes is how much a LargeBlockWriter gathers before it writes; a whole number of chunks.
+// writeBufferBytes is the buffer size of a LargeBlockWriter. It must be a multiple of Chunk.
 const writeBufferBytes = 4 * Chunk
 
-// LargeBlockWriter writes one large block to a disk file of its own. It is used by one goroutine.
+// A LargeBlockWriter writes one large block to its own disk file. It is not safe for concurrent
+// use.
 type LargeBlockWriter struct {
 	store *Store
 	f     vfs.File
@@ -24,15 +25,15 @@ type LargeBlockWriter struct {
 	off   int64
 }
 
-// NewLargeBlock begins a large block.
+// NewLargeBlock starts writing a large block.
 func (s *Store) NewLargeBlock() (*LargeBlockWriter, error) {
 	id := NewID()
 	return s.newLargeBlock(id, blockName(id)+tmpSuffix)
 }
 
-// NewLargeBlockWithID begins a block of a given id, which may turn out to be there already, or to be written by another at the same
-// time: neither disturbs the other. What is written stays in a file of its own, however short it is; PutAll is for
-// blocks that are known to be small.
+// NewLargeBlockWithID starts writing a block with the given ID. It is safe if the block already
+// exists or is being written concurrently. The block gets its own file however small it is, so use
+// PutAll for blocks that are known to be small.
 func (s *Store) NewLargeBlockWithID(id namespace.BlockID) (*LargeBlockWriter, error) {
 	return s.newLargeBlock(id, fmt.Sprintf("%s.%d%s", blockName(id), s.temps.Add(1), tmpSuffix))
 }
@@ -48,15 +49,15 @@ func (s *Store) newLargeBlock(id namespace.BlockID, tmp string) (*LargeBlockWrit
 	return &LargeBlockWriter{store: s, f: f, tmp: tmp, blk: namespace.Block{ID: id}, buf: make([]byte, 0, writeBufferBytes)}, nil
 }
 
-// Remaining is how many bytes the block still takes.
+// Remaining returns the number of bytes that still fit in the block.
 func (w *LargeBlockWriter) Remaining() int64 {
 	return w.store.opts.BlockBytes - w.off - int64(len(w.buf))
 }
 
-// Write adds bytes, at most Room of them. After an error only Abort may follow.
+// Write appends at most Remaining bytes. After an error, only Abort may be called.
 func (w *LargeBlockWriter) Write(p []byte) (int, error) {
 	if int64(len(p)) > w.Remaining() {
-		return 0, fmt.Errorf("%d bytes more than the block takes", int64(len(p))-w.Remaining())
+		return 0, fmt.Errorf("write exceeds the block size by %d bytes", int64(len(p))-w.Remaining())
 	}
 	done := len(p)
 	for len(p) > 0 {
@@ -83,7 +84,8 @@ func (w *LargeBlockWriter) flush() error {
 	return err
 }
 
-// writeAt writes to the block's file, unless the disk's last room is kept for compaction.
+// writeAt writes to the block's file. It fails with ENOSPC while the remaining space is reserved
+// for compaction.
 func (w *LargeBlockWriter) writeAt(p []byte, off int64) error {
 	try := func() error {
 		if w.store.spaceKept.Load() {
@@ -98,21 +100,21 @@ func (w *LargeBlockWriter) writeAt(p []byte, off int64) error {
 	return err
 }
 
-// Finish completes the block, which is not empty, and makes its content durable; its name is
-// only after SyncFolder. The block is claimed. If a block of a given id is there already, with the same length and
-// checksum, the file is given up and that one is what Finish gives; with others the error matches ErrOtherContent.
-// After an error the file is gone.
+// Finish completes and claims the block, which must not be empty. Its content is durable on return,
+// but its name is durable only after SyncFolder. If a block with the same ID, length and checksum
+// already exists, Finish discards the new file and returns that block. If the existing block
+// differs, the error matches ErrOtherContent. After an error, the file has been removed.
 func (w *LargeBlockWriter) Finish() (namespace.Block, error) { return w.FinishIf(nil) }
 
-// FinishIf is Finish, unless want returns an error, which it then returns: want gets the block before that
-// has its name and is durable. A nil want accepts all.
+// FinishIf is like Finish, but first calls want with the block, before it is synced and renamed. If
+// want returns an error, FinishIf discards the block and returns that error. want may be nil.
 func (w *LargeBlockWriter) FinishIf(want func(namespace.Block) error) (namespace.Block, error) {
 	done, err := w.complete(want)
 	if done || err != nil {
 		if aerr := w.Abort(); err != nil {
 			return namespace.Block{}, errors.Join(err, aerr)
 		}
-		return w.blk, nil // a file that stays behind goes at the next opening
+		return w.blk, nil // the next Open removes any leftover file
 	}
 	if err := w.f.Close(); err != nil {
 		return namespace.Block{}, errors.Join(w.store.setFailed("closing a block", err), w.store.disk.Remove(w.tmp))
@@ -122,12 +124,13 @@ func (w *LargeBlockWriter) FinishIf(want func(namespace.Block) error) (namespace
 		return namespace.Block{}, errors.Join(err, w.store.disk.Remove(w.tmp))
 	}
 	if done {
-		_ = w.store.disk.Remove(w.tmp) // else the next opening does it
+		_ = w.store.disk.Remove(w.tmp) // on failure, the next Open removes it
 	}
 	return w.blk, nil
 }
 
-// complete makes the content durable. done tells that it need not be: the block is there.
+// complete makes the content durable. done reports that this was unnecessary because the block
+// already exists.
 func (w *LargeBlockWriter) complete(want func(namespace.Block) error) (done bool, err error) {
 	if err := w.flush(); err != nil {
 		return false, err
@@ -135,7 +138,7 @@ func (w *LargeBlockWriter) complete(want func(namespace.Block) error) (done bool
 	w.buf = nil
 	w.blk.Length = uint32(w.off)
 	if w.off == 0 {
-		return false, errors.New("a block of no bytes")
+		return false, errors.New("cannot store an empty block")
 	}
 	if want != nil {
 		if err := want(w.blk); err != nil {
@@ -149,12 +152,12 @@ func (w *LargeBlockWriter) complete(want func(namespace.Block) error) (done bool
 		return false, err
 	}
 	if err := w.f.Sync(); err != nil {
-		return false, w.store.setFailed("making a block durable", err)
+		return false, w.store.setFailed("syncing a block", err)
 	}
 	return false, nil
 }
 
-// publish gives the block its name. done reports that another writer was faster: the block is there.
+// publish renames the block into place. done reports that another writer stored the block first.
 func (w *LargeBlockWriter) publish() (done bool, err error) {
 	for {
 		if free, err := w.renameIfFree(); free {
@@ -166,10 +169,10 @@ func (w *LargeBlockWriter) publish() (done bool, err error) {
 	}
 }
 
-// renameIfFree gives the file its name if that is free.
+// renameIfFree renames the file into place unless the block already exists.
 func (w *LargeBlockWriter) renameIfFree() (free bool, err error) {
 	s := w.store
-	s.mu.Lock() // so that the file and its place in the index appear together
+	s.mu.Lock() // rename the file and update the index atomically
 	defer s.mu.Unlock()
 	if _, taken := s.index.get(w.blk.ID); taken {
 		return false, nil
@@ -184,12 +187,12 @@ func (w *LargeBlockWriter) renameIfFree() (free bool, err error) {
 	return true, nil
 }
 
-// Abort gives the block up and removes its file.
+// Abort discards the block and removes its file.
 func (w *LargeBlockWriter) Abort() error {
 	return errors.Join(w.f.Close(), w.store.disk.Remove(w.tmp))
 }
 
-// Release closes the block's file and leaves it to the next opening, which removes it.
+// Release closes the block's file without removing it. The next Open removes it.
 func (w *LargeBlockWriter) Release() error { return w.f.Close() }
 
 // SyncFolder makes the names of all blocks finished so far durable.
@@ -199,7 +202,7 @@ func (s *Store) SyncFolder() error {
 	}
 	named := s.named.Load()
 	if err := s.disk.SyncDir(blockDir); err != nil {
-		return s.setFailed("making a block durable", err)
+		return s.setFailed("syncing a block", err)
 	}
 	for {
 		before := s.synced.Load()
@@ -209,7 +212,7 @@ func (s *Store) SyncFolder() error {
 	}
 }
 
-// syncNames makes sure that the name of a copy is durable.
+// syncNames ensures that the directory entry for a block's file is durable.
 func (s *Store) syncNames(at location) error {
 	if at.segment != 0 || s.synced.Load() == s.named.Load() {
 		return nil

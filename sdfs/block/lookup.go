@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Has reports whether a block is there, and how long it is. It does not look at the disk. Blocks that FileWriters
-// have finished count, though their names may not be durable yet.
+// Has returns a block's length and reports whether the block exists, without accessing the disk. It
+// includes finished large blocks whose names are not yet durable.
 func (s *Store) Has(id namespace.BlockID) (length uint32, ok bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -19,34 +19,36 @@ func (s *Store) Has(id namespace.BlockID) (length uint32, ok bool) {
 	return p.length, ok
 }
 
-// Len is the number of blocks.
+// Len returns the number of blocks.
 func (s *Store) Len() int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.index.count
 }
 
-// Position is where a block belongs on the ring: the first 8 bytes of its id, big-endian.
+// Position returns a block's position on the ring, which is the first 8 bytes of its ID in
+// big-endian order.
 func Position(id namespace.BlockID) uint64 { return binary.BigEndian.Uint64(id[:]) }
 
-// isBetween tells whether a position lies in the interval (from, to] of the ring.
+// isBetween reports whether a position is in the ring interval (from, to].
 func isBetween(at, from, to uint64) bool {
-	return at-from-1 <= to-from-1 // modulo 2^64, as the ring is
+	return at-from-1 <= to-from-1 // modulo 2^64, like the ring
 }
 
-// IDs gives the blocks whose positions lie in the interval (from, to] of the ring, in ascending order of
-// their ids. The interval wraps around where to is below from; where they are equal it is the whole ring. It is
-// not the picture of one moment: a block that comes or goes during the loop may be among them or not, all others are
-// as they should be. Everything else may run meanwhile, in the loop's body too.
+// IDs yields, in ascending order, the IDs of the blocks whose positions are in the ring interval
+// (from, to]. The interval wraps around if to is less than from, and covers the entire ring if they
+// are equal. The result is not a snapshot, so a block that is added or removed during the iteration
+// may or may not be included. Any other method may be called concurrently, including from the loop
+// body.
 //
-// It costs a look at every block of the 1/256ths of the ring that the interval touches, and sorting what
-// lies in it; no more than one 256th is held in memory or keeps writers waiting.
+// IDs scans every index shard that the interval touches, each of which covers 1/256 of the ring,
+// and sorts the matches. Only one shard at a time is buffered or blocks writers.
 func (s *Store) IDs(from, to uint64) iter.Seq[namespace.BlockID] {
 	return func(yield func(namespace.BlockID) bool) {
 		var ids []namespace.BlockID
 		for part := range uint64(256) {
 			if !isBetween(part<<56, from, to) && from>>56 != part {
-				continue // an interval that reaches into a part has its first place, or begins in it
+				continue // an overlapping interval contains the shard's start or starts inside it
 			}
 			ids = s.appendIDs(ids[:0], byte(part), from, to)
 			for _, id := range ids {
@@ -58,7 +60,7 @@ func (s *Store) IDs(from, to uint64) iter.Seq[namespace.BlockID] {
 	}
 }
 
-// appendIDs adds to ids those of one part of the index that lie in the interval, sorted.
+// appendIDs appends the IDs from one index shard that are in the interval, and sorts the result.
 func (s *Store) appendIDs(ids []namespace.BlockID, part byte, from, to uint64) []namespace.BlockID {
 	s.mu.RLock()
 	for id := range s.index.parts[part] {
@@ -71,7 +73,7 @@ func (s *Store) appendIDs(ids []namespace.BlockID, part byte, from, to uint64) [
 	return ids
 }
 
-// locate gives where a block is and its disk file.
+// locate returns a block's location and the name of its disk file.
 func (s *Store) locate(id namespace.BlockID) (at location, name string, ok bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -83,18 +85,20 @@ func (s *Store) locate(id namespace.BlockID) (at location, name string, ok bool)
 	return at, name, ok
 }
 
-// lookupTries is how often a look at the disk is repeated, where compaction may have moved a block, or sealing renamed
-// its segment, between the look at its place and the opening of the file.
+// lookupTries is the number of attempts to open a block's file. Between the index lookup and the
+// open, compaction may move the block or sealing may rename its segment.
 const lookupTries = 3
 
-// Describe reads a block's length and checksum from disk, past all caches: a small block whole, of a large
-// one the footer. A *CorruptError means that it is not there, or is damaged.
+// Describe reads a block's length and checksum from disk, bypassing all caches. It reads a small
+// block in full, but only the footer of a large block. It returns a *CorruptError if the block is
+// missing or damaged.
 func (s *Store) Describe(id namespace.BlockID) (namespace.Block, error) {
 	b, _, err := s.describe(id)
 	return b, err
 }
 
-// describe is Describe, and returns the copy that it read, too; the zero value if there is none.
+// describe is like Describe, but also returns the location that it read, or the zero location if
+// the block is unknown.
 func (s *Store) describe(id namespace.BlockID) (namespace.Block, location, error) {
 	var last location
 	for range lookupTries {
@@ -116,7 +120,7 @@ func (s *Store) describeAt(id namespace.BlockID, at location, name string) (name
 	if err != nil {
 		return namespace.Block{}, err
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // read-only
 	if at.segment == 0 {
 		foot, err := loadFooter(f, s.disk.Path(name), id, at.length)
 		return foot.blk, err
@@ -125,9 +129,9 @@ func (s *Store) describeAt(id namespace.BlockID, at location, name string) (name
 	return b, err
 }
 
-// ChunkChecksums returns the CRC32C of each chunk of a block, in order; they were checked: MatchesChecksums(b, sums) holds. A
-// *CorruptError means that this copy is not the block or not whole. With them a reader on another machine
-// can check each chunk by itself against the checksum that the namespace states.
+// ChunkChecksums returns the CRC32C of each chunk of a block, in order. The result always satisfies
+// MatchesChecksums(b, sums), so a remote reader can verify each chunk against the checksum in the
+// namespace. It returns a *CorruptError if the local copy is damaged or is a different block.
 func (s *Store) ChunkChecksums(b namespace.Block) ([]uint32, error) {
 	for range lookupTries - 1 {
 		if sums, err := s.readChecksums(b); !isNotFound(err) {
@@ -169,7 +173,7 @@ func (s *Store) readChecksums(b namespace.Block) ([]uint32, error) {
 		sums[i] = h.footer.sum(i)
 	}
 	if !MatchesChecksums(b, sums) {
-		return nil, &CorruptError{Block: b.ID, Chunk: -1, Path: where, Offset: int64(b.Length), Reason: "the checksums of its chunks do not make up its own"}
+		return nil, &CorruptError{Block: b.ID, Chunk: -1, Path: where, Offset: int64(b.Length), Reason: "the chunk checksums do not match the block checksum"}
 	}
 	return sums, nil
 }

@@ -47,7 +47,7 @@ func TestIDs(t *testing.T) {
 		for _, id := range all {
 			p := binary.BigEndian.Uint64(id[:8])
 			in := from < p && p <= to
-			if from >= to { // around the end, or all of the ring
+			if from >= to { // the interval wraps around or covers the entire ring
 				in = p > from || p <= to
 			}
 			if in {
@@ -68,7 +68,7 @@ func TestIDs(t *testing.T) {
 		check(rnd.Uint64(), rnd.Uint64())
 	}
 	n := 0
-	for id := range s.IDs(0, 0) { // the store can be used meanwhile
+	for id := range s.IDs(0, 0) { // the store can be modified during the iteration
 		must(t, s.Free(id))
 		if n++; n == 5 {
 			break
@@ -124,7 +124,8 @@ func TestDescribeAndSums(t *testing.T) {
 	}
 }
 
-// TestForgedFooter: checksums that are whole in themselves but not those of the block are not given out.
+// TestForgedFooter checks that chunk checksums are rejected if the footer is self-consistent but
+// does not match the block.
 func TestForgedFooter(t *testing.T) {
 	disk := newDisk(t)
 	data := dataOf(1, 3*Chunk)

@@ -8,27 +8,27 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// ErrOtherContent means that a whole block has the id already, and other content than the one that was to be stored under it.
-var ErrOtherContent = errors.New("the block is there with other content")
+// ErrOtherContent means that an intact block with the same ID but different content already exists.
+var ErrOtherContent = errors.New("the block already exists with different content")
 
-// SmallBlock is a small block whose id the caller has chosen.
+// A SmallBlock is a small block with a caller-chosen ID.
 type SmallBlock struct {
 	ID   namespace.BlockID
 	Data []byte // 1 to MaxSmall bytes
 }
 
-// PutAll stores small blocks of given ids; all are durable, and in the memory tier, when it returns, and it gives
-// them in the order of small. They take one write and fsync, which they share with what else is under way, or
-// some more where they are many megabytes. A block that is there with the same length and checksum is not written
-// again, so that trying again does no harm; one with other content is an error that matches ErrOtherContent. The
-// data is copied.
+// PutAll stores small blocks under the given IDs and returns them in the same order. On return, all
+// of them are durable and in the memory tier. They share one write and fsync with other pending
+// puts, or a few if they total many megabytes. A block that already exists with the same length and
+// checksum is not rewritten, so retries are safe. If an existing block differs, the error matches
+// ErrOtherContent. PutAll copies the data.
 //
-// On an error, or if ctx ends first, any of them may be there, or come to be there yet. Any number of calls may run
-// concurrently, for the same ids, too.
+// After an error, or if ctx is done first, any of the blocks may have been stored or may still be
+// stored later. Calls may run concurrently, even for the same IDs.
 func (s *Store) PutAll(ctx context.Context, small []SmallBlock) ([]namespace.Block, error) {
 	for _, b := range small {
 		if len(b.Data) == 0 || len(b.Data) > MaxSmall {
-			return nil, fmt.Errorf("a small block of %d bytes: 1 to %d are allowed", len(b.Data), MaxSmall)
+			return nil, fmt.Errorf("invalid small block size %d: must be between 1 and %d bytes", len(b.Data), MaxSmall)
 		}
 	}
 	blocks, err := s.putAll(ctx, small)
@@ -44,7 +44,8 @@ func (s *Store) putAll(ctx context.Context, small []SmallBlock) ([]namespace.Blo
 	for i, b := range small {
 		rec, blk := encodeRecord(b.ID, b.Data)
 		blocks[i] = blk
-		// The writer looks again, but should not be kept waiting by what can be seen here.
+		// The writer goroutine repeats this check, but doing it here first avoids delaying the
+		// writer.
 		there, err := s.checkExisting(blk)
 		if err != nil {
 			return nil, err
@@ -59,7 +60,7 @@ func (s *Store) putAll(ctx context.Context, small []SmallBlock) ([]namespace.Blo
 	return blocks, nil
 }
 
-// submitAndWaitAll queues puts and waits for all of them. It gives the first error there is.
+// submitAndWaitAll queues puts, waits for all of them, and returns the first error.
 func (s *Store) submitAndWaitAll(ctx context.Context, puts []*pendingPut) error {
 	if err := s.Err(); err != nil {
 		return err
@@ -78,22 +79,24 @@ func (s *Store) submitAndWaitAll(ctx context.Context, puts []*pendingPut) error 
 				first = err
 			}
 		case <-ctx.Done():
-			// Unlike that of Put the blocks must stay: another server may have been told meanwhile that they are there.
+			// Unlike in Put, the blocks must be kept, because their existence may already have been
+			// reported to another server.
 			return ctx.Err()
 		}
 	}
 	return first
 }
 
-// checkExisting reports whether a block is there, durable and with the stated content: all of it is read. A damaged copy
-// is taken out of use: the block that is about to be stored is better.
+// checkExisting reports whether a block exists, is durable, and has the expected content. It reads
+// the entire block. A damaged copy is quarantined so that the block about to be stored can replace
+// it.
 func (s *Store) checkExisting(b namespace.Block) (bool, error) {
 	for {
 		if _, ok := s.Has(b.ID); !ok {
 			return false, nil
 		}
 		found, at, err := s.describe(b.ID)
-		if err == nil && found == b && at.segment == 0 { // only what stands behind it was read
+		if err == nil && found == b && at.segment == 0 { // describe read only the footer
 			err = s.Verify(context.Background(), b)
 		}
 		var corrupt *CorruptError
@@ -109,7 +112,7 @@ func (s *Store) checkExisting(b namespace.Block) (bool, error) {
 		case err != nil:
 			return false, err
 		case found != b:
-			return false, fmt.Errorf("%w: block %s has %d bytes with checksum %08x, not %d with %08x",
+			return false, fmt.Errorf("%w: block %s has %d bytes with checksum %08x, expected %d bytes with checksum %08x",
 				ErrOtherContent, b.ID, found.Length, found.CRC, b.Length, b.CRC)
 		default:
 			return true, s.syncNames(at)
@@ -117,8 +120,9 @@ func (s *Store) checkExisting(b namespace.Block) (bool, error) {
 	}
 }
 
-// answerExisting answers the puts of blocks that are there and gives those to be written. Called with writing held.
-func (s *Store) answerExisting(batch []*pendingPut) []*pendingPut {
+// completeExisting completes the puts of blocks that already exist, and returns the puts that must
+// be written. s.writeLock must be held.
+func (s *Store) completeExisting(batch []*pendingPut) []*pendingPut {
 	write := batch[:0:0]
 	for _, p := range batch {
 		if p.hasGivenID {

@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// counting counts the operations of a kind.
+// counting counts the disk operations of the given kind.
 func counting(disk *disks.Disk, kind string) *atomic.Int64 {
 	n := new(atomic.Int64)
 	disk.SetHook(func(op disks.Op) disks.Fault {
@@ -39,7 +39,7 @@ func TestPutAll(t *testing.T) {
 		small = append(small, SmallBlock{idOf(n), dataOf(n, length)})
 		want = append(want, blockOf(idOf(n), dataOf(n, length)))
 	}
-	putSmall(t, s, 5, 100) // makes the segment
+	putSmall(t, s, 5, 100) // create the segment
 	syncs := counting(disk, "sync")
 	got, err := s.PutAll(t.Context(), small)
 	must(t, err)
@@ -62,7 +62,7 @@ func TestPutAll(t *testing.T) {
 		t.Errorf("nothing: %v, %v", got, err)
 	}
 
-	// The same id twice in a group: once is enough, but it must be the same.
+	// A duplicate ID within a group is stored once, and the contents must match.
 	twice := SmallBlock{idOf(50), dataOf(50, 99)}
 	if _, err := s.PutAll(t.Context(), []SmallBlock{twice, {idOf(51), []byte("x")}, twice}); err != nil {
 		t.Error(err)
@@ -89,7 +89,7 @@ func TestPutAll(t *testing.T) {
 	}
 }
 
-// TestPutAllHeals: a copy that has gone bad does not count as there.
+// TestPutAllHeals checks that PutAll replaces a damaged copy instead of treating it as present.
 func TestPutAllHeals(t *testing.T) {
 	disk := newDisk(t)
 	opts := tiny(disk)
@@ -120,7 +120,7 @@ func TestMemoryTier(t *testing.T) {
 	if reads.Load() > 0 || !bytes.Equal(got, dataOf(0, 1000)) {
 		t.Errorf("%d reads", reads.Load())
 	}
-	must(t, disk.FlipBit(openFile, (20+500)*8)) // which only the disk shows
+	must(t, disk.FlipBit(openFile, (20+500)*8)) // the copy in memory is still intact
 	var corrupt *CorruptError
 	if err := s.Verify(t.Context(), b); !errors.As(err, &corrupt) || corrupt.Chunk != 0 {
 		t.Errorf("Verify looks at memory: %v", err)
@@ -130,7 +130,7 @@ func TestMemoryTier(t *testing.T) {
 func TestFileWriter(t *testing.T) {
 	disk := newDisk(t)
 	s := openAll(t, tiny(disk))
-	for n, length := range []int{1, 100, MaxSmall, MaxSmall + 1, 5*Chunk + 3, 1 << 20} { // small ones, too
+	for n, length := range []int{1, 100, MaxSmall, MaxSmall + 1, 5*Chunk + 3, 1 << 20} { // includes small blocks
 		data := dataOf(n, length)
 		b, err := writeFile(s, idOf(n), data)
 		must(t, err)
@@ -147,7 +147,7 @@ func TestFileWriter(t *testing.T) {
 	if _, err := w.Finish(); err == nil {
 		t.Error("a block of no bytes is taken")
 	}
-	// What is not what the sender says gets no name.
+	// A block that the callback rejects is not stored.
 	for range 2 {
 		w, err = s.NewLargeBlockWithID(idOf(101))
 		must(t, err)
@@ -190,7 +190,7 @@ func TestFileWriter(t *testing.T) {
 	must(t, s.Close())
 }
 
-// TestTwoWriters: several write the same block at the same time, all but one for nothing.
+// TestTwoWriters checks that concurrent writers of the same block store it only once.
 func TestTwoWriters(t *testing.T) {
 	disk := newDisk(t)
 	s := openAll(t, tiny(disk))
@@ -202,7 +202,7 @@ func TestTwoWriters(t *testing.T) {
 		must(t, err)
 		writers = append(writers, w)
 	}
-	for i := range data { // byte by byte in turn, the last one only half
+	for i := range data { // interleave the writers; the last writes only half
 		for k, w := range writers {
 			if k < 2 || i < len(data)/2 {
 				_, err := w.Write(data[i : i+1])
@@ -228,7 +228,7 @@ func TestTwoWriters(t *testing.T) {
 		t.Errorf("usage %+v", u)
 	}
 
-	// At once, small ones against large ones.
+	// Race small-block puts against large-block writers.
 	for n := 10; n < 30; n++ {
 		data := dataOf(n, 2000)
 		var wg sync.WaitGroup
@@ -253,8 +253,8 @@ func TestTwoWriters(t *testing.T) {
 	}
 }
 
-// TestThereIsDurable: who is told that a block is there already may rely on it, though the one who wrote it has not
-// made its name durable.
+// TestThereIsDurable checks that a block reported as already present is durable, even if its writer
+// has not synced the directory.
 func TestThereIsDurable(t *testing.T) {
 	for what, ask := range map[string]func(*Store) error{
 		"PutAll": func(s *Store) error {
@@ -287,7 +287,8 @@ func TestThereIsDurable(t *testing.T) {
 	}
 }
 
-// TestFullDisk: a group that finds no room is refused as a whole or in part, and goes in when there is.
+// TestFullDisk checks that a group fails, at least in part, on a full disk, and succeeds once there
+// is space.
 func TestFullDisk(t *testing.T) {
 	disk := newDisk(t)
 	s := openAll(t, tiny(disk))

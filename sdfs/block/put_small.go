@@ -11,30 +11,30 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// maxGroupBytes bounds the bytes that one write and fsync of a segment take.
+// maxGroupBytes limits the size of one segment write and fsync.
 const maxGroupBytes = 8 << 20
 
-// pendingPut is a small block on its way into a segment.
+// A pendingPut is a small block waiting to be written to a segment.
 type pendingPut struct {
 	blk        namespace.Block
 	record     []byte
-	isMove     bool       // by compaction: of no use if the block is no longer at from
-	from       location   // of a move
-	hasGivenID bool       // the id was given, so that the block may be there already
-	done       chan error // has room for the answer
+	isMove     bool       // a compaction move, valid only while the block is still at from
+	from       location   // source location of a move
+	hasGivenID bool       // the caller chose the ID, so the block may already exist
+	done       chan error // buffered, so sending never blocks
 
-	err      error // the answer, as Put and its helpers have it
-	answered bool
+	err       error // the result received from done, for Put and its helpers
+	completed bool
 }
 
-// Put stores small blocks, 1 to MaxSmall bytes each; they are durable, claimed, and in the memory
-// tier when Put returns. Those that fit into a group share its fsync. data is copied. On an error none is kept; if ctx ends
-// first, they are freed once written.
+// Put stores small blocks of 1 to MaxSmall bytes each. On return, they are durable, claimed, and in
+// the memory tier. Blocks that fit in one group share an fsync. Put copies data. On error, no block
+// is kept. If ctx is done first, the blocks are freed once they have been written.
 func (s *Store) Put(ctx context.Context, data ...[]byte) ([]namespace.Block, error) {
 	blocks, puts := make([]namespace.Block, len(data)), make([]*pendingPut, len(data))
 	for i, d := range data {
 		if len(d) == 0 || len(d) > MaxSmall {
-			return nil, fmt.Errorf("a small block of %d bytes: 1 to %d are allowed", len(d), MaxSmall)
+			return nil, fmt.Errorf("invalid small block size %d: must be between 1 and %d bytes", len(d), MaxSmall)
 		}
 		p := &pendingPut{}
 		p.record, p.blk = encodeRecord(NewID(), d)
@@ -53,10 +53,10 @@ func (s *Store) Put(ctx context.Context, data ...[]byte) ([]namespace.Block, err
 
 var errClosed = errors.New("the store is closed")
 
-// submit has blocks written and waits for it, as long as ctx lasts. The error is the first of theirs.
+// submit queues puts and waits until they finish or ctx is done. It returns the first error.
 func (s *Store) submit(ctx context.Context, puts []*pendingPut) error {
 	for _, p := range puts {
-		p.done, p.answered = make(chan error, 1), false
+		p.done, p.completed = make(chan error, 1), false
 	}
 	err := s.Err()
 	if err == nil && !s.queue.Put(puts...) {
@@ -64,14 +64,14 @@ func (s *Store) submit(ctx context.Context, puts []*pendingPut) error {
 	}
 	if err != nil {
 		for _, p := range puts {
-			p.err, p.answered = err, true
+			p.err, p.completed = err, true
 		}
 		return err
 	}
 	for _, p := range puts {
 		select {
 		case p.err = <-p.done:
-			p.answered = true
+			p.completed = true
 			if err == nil {
 				err = p.err
 			}
@@ -82,19 +82,19 @@ func (s *Store) submit(ctx context.Context, puts []*pendingPut) error {
 	return err
 }
 
-// freeWhenWritten frees the blocks that were written, once the result of each is known.
+// freeWhenWritten waits for the result of each put and frees the blocks that were written.
 func (s *Store) freeWhenWritten(puts []*pendingPut) {
 	for _, p := range puts {
-		if !p.answered {
+		if !p.completed {
 			p.err = <-p.done
 		}
 		if p.err == nil {
-			_ = s.Free(p.blk.ID) // concerns the space only
+			_ = s.Free(p.blk.ID) // a failure only wastes space
 		}
 	}
 }
 
-// writeGroups writes what is queued, group by group, until the queue is closed.
+// writeGroups writes queued blocks in groups until the queue is closed.
 func (s *Store) writeGroups() {
 	for {
 		batch := s.queue.Take(maxGroupBytes, func(p *pendingPut) int { return len(p.record) })
@@ -111,15 +111,16 @@ func (s *Store) writeGroups() {
 	}
 }
 
-// writeGroup writes a group and answers the puts that need no write. The others are to be answered with the error, or retried: a block of the same id
-// was faster.
+// writeGroup writes a group and completes the puts that need no write. The caller must send err to
+// the puts in written. It must resubmit the puts in retry, which lost a race with another block of
+// the same ID.
 func (s *Store) writeGroup(batch []*pendingPut) (written, retry []*pendingPut, err error) {
 	if err := s.Err(); err != nil {
 		return batch, nil, err
 	}
 	s.writeLock.Lock()
 	defer s.writeLock.Unlock()
-	if batch = s.answerExisting(s.refuseNew(batch)); len(batch) == 0 {
+	if batch = s.completeExisting(s.rejectNew(batch)); len(batch) == 0 {
 		return nil, nil, nil
 	}
 	retry, err = s.write(batch)
@@ -129,8 +130,9 @@ func (s *Store) writeGroup(batch []*pendingPut) (written, retry []*pendingPut, e
 	return batch, retry, err
 }
 
-// write makes a group durable. It gives those whose id another took since they were screened, or before them in the
-// group: what was written of them is dead. Called with writing held.
+// write makes a group durable. It returns the puts whose ID was taken after they were checked, or
+// by an earlier put in the group. The records written for those puts are dead. s.writeLock must be
+// held.
 func (s *Store) write(batch []*pendingPut) (taken []*pendingPut, err error) {
 	if err := s.finishOpenSegment(); err != nil {
 		return nil, err
@@ -158,7 +160,7 @@ func (s *Store) write(batch []*pendingPut) (taken []*pendingPut, err error) {
 		return nil, errors.Join(err, s.truncateFailedWrite(seg))
 	}
 	if err := seg.f.Sync(); err != nil {
-		return nil, s.setFailed("making a segment durable", err)
+		return nil, s.setFailed("syncing a segment", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -169,7 +171,7 @@ func (s *Store) write(batch []*pendingPut) (taken []*pendingPut, err error) {
 		seg.size += size
 		old, there := s.index.get(p.blk.ID)
 		switch {
-		case p.isMove && (!there || old != p.from): // given up since, and perhaps put again
+		case p.isMove && (!there || old != p.from): // the block has since been freed, and possibly stored again
 			continue
 		case p.isMove:
 			s.segments[old.segment].usedBytes -= size
@@ -195,18 +197,18 @@ func (s *Store) newSegment() (*segment, error) {
 	tmp := seg.name() + tmpSuffix
 	err := s.writeFile(tmp, encodeSegHeader(seg.number))
 	if err == nil {
-		s.mu.Lock() // so that the file and its blocks in the index appear together
+		s.mu.Lock() // rename the file and register the segment atomically
 		if err = s.disk.Rename(tmp, seg.name()); err == nil {
 			s.segments[seg.number] = seg
 		}
 		s.mu.Unlock()
 	}
 	if err != nil {
-		_ = s.disk.Remove(tmp) // else the next opening does it
+		_ = s.disk.Remove(tmp) // on failure, the next Open removes it
 		return nil, err
 	}
 	if err := s.disk.SyncDir(segmentDir); err != nil {
-		return nil, s.setFailed("making a segment durable", err)
+		return nil, s.setFailed("syncing a segment", err)
 	}
 	f, err := s.disk.OpenWrite(seg.name())
 	if err != nil {
@@ -227,14 +229,15 @@ func (s *Store) writeFile(name string, data []byte) error {
 	}
 	if err = s.writeAt(f, data, 0); err == nil {
 		if err = f.Sync(); err != nil {
-			err = s.setFailed("making a segment durable", err)
+			err = s.setFailed("syncing a segment", err)
 		}
 	}
 	return errors.Join(err, f.Close())
 }
 
-// truncateFailedWrite removes the part of a group that was written before the disk was full. It must not come back with a loss of
-// power: in a store that was closed in order it would be damage.
+// truncateFailedWrite removes the part of a group that was written before the disk filled up. The
+// truncation is synced, because if the data reappeared after a clean close and a power loss, it
+// would count as damage.
 func (s *Store) truncateFailedWrite(seg *segment) error {
 	err := seg.f.Truncate(seg.size)
 	if err == nil {
@@ -246,8 +249,9 @@ func (s *Store) truncateFailedWrite(seg *segment) error {
 	return nil
 }
 
-// indexEntries returns the entries of the index of a full segment. In a store that claims all blocks of an index, it leaves out
-// those that are not wanted: a copy that was found damaged, above all.
+// indexEntries returns the index entries for a segment that is being sealed. A store opened with
+// OpenWithAll claims every indexed block, so in that case dead records, and especially damaged
+// copies, are omitted.
 func (s *Store) indexEntries(seg *segment) []segmentRecord {
 	if !s.claimsAll {
 		return seg.records
@@ -260,7 +264,7 @@ func (s *Store) indexEntries(seg *segment) []segmentRecord {
 	})
 }
 
-// sealSegment writes the index of a segment, which is then full.
+// sealSegment writes a segment's index and marks the segment as sealed.
 func (s *Store) sealSegment(seg *segment) error {
 	end := encodeSegEnd(s.indexEntries(seg), seg.size)
 	if err := s.writeAt(seg.f, end, seg.size); err != nil {
@@ -270,9 +274,10 @@ func (s *Store) sealSegment(seg *segment) error {
 		return errors.Join(err, s.truncateFailedWrite(seg))
 	}
 	if err := seg.f.Sync(); err != nil {
-		return s.setFailed("making a segment durable", err)
+		return s.setFailed("syncing a segment", err)
 	}
-	// Readers find the file by its name under the lock; those that have it open keep it.
+	// Readers look up the file name under the lock. Readers that already have the file open are
+	// unaffected.
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	open := seg.name()
@@ -282,11 +287,11 @@ func (s *Store) sealSegment(seg *segment) error {
 		if errors.Is(err, syscall.ENOSPC) && seg.f.Truncate(seg.size) == nil && seg.f.Sync() == nil {
 			return err
 		}
-		s.failed = fmt.Errorf("naming a segment: %w", err)
+		s.failed = fmt.Errorf("renaming a segment: %w", err)
 		return s.failed
 	}
 	s.handles.forget(open)
-	_ = seg.f.Close() // all of it is synced
+	_ = seg.f.Close() // already synced
 	seg.sealed, seg.records, seg.f = true, nil, nil
 	seg.size += int64(len(end))
 	if s.open == seg {

@@ -11,18 +11,23 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// DamagedDir is the folder that keeps damaged large blocks for inspection, and segments that the disk cannot read
-// whole. It is made when it is first needed, and is not among Dirs.
+// DamagedDir is the directory where damaged large blocks and partly unreadable segments are kept
+// for inspection. It is created on demand and is not included in Dirs.
 const DamagedDir = "bad"
 
-// maxDamagedFiles bounds the files there; Options.MaxDamagedBytes bounds their bytes.
+// maxDamagedFiles limits the number of files in DamagedDir. Options.MaxDamagedBytes limits their
+// total size.
 const maxDamagedFiles = 64
 
-// QuarantineIfDifferent reads all of a block from disk, as Verify does. If the copy does not match b, it is taken out of use at once:
-// that very copy, not one that was put in its place meanwhile. It is not read any more, and the block can be put
-// again. The file of a large one goes to the folder DamagedDir, where the newest ones are kept; a small one is forgotten,
-// and its bytes go with its segment, to that folder if it is the disk that cannot read them. nil means that the copy is
-// good; a *CorruptError that it was not, or is not there.
+// QuarantineIfDifferent verifies a block as Verify does, and immediately quarantines the copy if it
+// does not match b. Only the copy that was read is affected, never a concurrent replacement. A
+// quarantined copy is no longer read, and the block can be stored again.
+//
+// A large block's file is moved to DamagedDir, which keeps the most recent files. A small block is
+// removed from the index, and its bytes stay with its segment. If the disk cannot read them, the
+// segment eventually moves to DamagedDir as well.
+//
+// The result is nil if the copy is intact, and a *CorruptError if it was damaged or is missing.
 func (s *Store) QuarantineIfDifferent(ctx context.Context, b namespace.Block) error {
 	var err error
 	for range lookupTries {
@@ -40,7 +45,8 @@ func (s *Store) QuarantineIfDifferent(ctx context.Context, b namespace.Block) er
 	return err
 }
 
-// QuarantineIfDamaged is QuarantineIfDifferent by the id of a block alone: the copy must match the checksums in its own disk file.
+// QuarantineIfDamaged is like QuarantineIfDifferent, but takes only a block ID and verifies the
+// copy against the checksums in its own disk file.
 func (s *Store) QuarantineIfDamaged(ctx context.Context, id namespace.BlockID) (b namespace.Block, found bool, err error) {
 	for range lookupTries {
 		var at location
@@ -49,7 +55,7 @@ func (s *Store) QuarantineIfDamaged(ctx context.Context, id namespace.BlockID) (
 		switch {
 		case at == location{}:
 			return b, false, nil
-		case err == nil && at.segment != 0: // all of it was read
+		case err == nil && at.segment != 0: // describe already verified the entire block
 			return b, true, nil
 		case err == nil:
 			return b, true, s.QuarantineIfDifferent(ctx, b)
@@ -64,14 +70,15 @@ func (s *Store) QuarantineIfDamaged(ctx context.Context, id namespace.BlockID) (
 	return b, true, err
 }
 
-// reportDamage reports a copy to OnDamaged that was taken out of use.
+// reportDamage calls OnDamaged for a quarantined copy.
 func (s *Store) reportDamage(damage *CorruptError) {
 	if s.opts.OnDamaged != nil {
 		s.opts.OnDamaged(damage)
 	}
 }
 
-// quarantine takes a copy out of use, and reports whether it still was in use; else there is no error.
+// quarantine takes a copy out of use and reports whether it was still in use. If it was not, the
+// error is nil.
 func (s *Store) quarantine(id namespace.BlockID, at location, damage *CorruptError) (bool, error) {
 	s.damagedLock.Lock()
 	defer s.damagedLock.Unlock()
@@ -92,7 +99,8 @@ func (s *Store) quarantine(id namespace.BlockID, at location, damage *CorruptErr
 	return true, err
 }
 
-// removeCopy forgets a copy and moves its file; to is empty if that has no place to go.
+// removeCopy removes a copy from the index. A large block's file is renamed to to, or moved to the
+// trash if to is empty.
 func (s *Store) removeCopy(id namespace.BlockID, at location, to string, damage *CorruptError) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -116,8 +124,8 @@ func (s *Store) removeCopy(id namespace.BlockID, at location, to string, damage 
 	return true, nil
 }
 
-// newDamagedName is a free name for a file in the folder of bad ones, which is made if need be. The names count, so
-// that their order is that of age. Called with bad held.
+// newDamagedName returns an unused name in DamagedDir, creating the directory if necessary. Names
+// start with a sequence number, so they sort by age. s.damagedLock must be held.
 func (s *Store) newDamagedName(base string) (string, error) {
 	if err := s.disk.Mkdir(DamagedDir); err != nil {
 		return "", err
@@ -136,8 +144,8 @@ func (s *Store) newDamagedName(base string) (string, error) {
 	return path.Join(DamagedDir, fmt.Sprintf("%016x-%s", last+1, base)), nil
 }
 
-// quarantineSegment moves a segment without wanted blocks, which the disk cannot read whole, to the folder of bad ones:
-// a block in it that no other server has may yet be recovered.
+// quarantineSegment moves a partly unreadable segment with no live blocks to DamagedDir, so that a
+// block with no other replica might still be recovered.
 func (s *Store) quarantineSegment(seg *segment) error {
 	s.damagedLock.Lock()
 	defer s.damagedLock.Unlock()
@@ -161,8 +169,8 @@ func (s *Store) quarantineSegment(seg *segment) error {
 	return s.syncDamagedDir(segmentDir)
 }
 
-// syncDamagedDir makes durable that a file is in the folder of bad ones and not in the one it was in, and removes the
-// oldest there beyond the bounds. Called with bad held.
+// syncDamagedDir makes the move of a file into DamagedDir durable, and removes the oldest files
+// there if the limits are exceeded. s.damagedLock must be held.
 func (s *Store) syncDamagedDir(from string) error {
 	err := errors.Join(s.disk.SyncDir(""), s.disk.SyncDir(DamagedDir), s.disk.SyncDir(from))
 	list, lerr := s.disk.List(DamagedDir)
@@ -181,7 +189,7 @@ func (s *Store) syncDamagedDir(from string) error {
 	return err
 }
 
-// RemoveDamaged removes the damaged blocks that were kept. It may run concurrently with everything.
+// RemoveDamaged removes the files in DamagedDir. It may run concurrently with any other method.
 func (s *Store) RemoveDamaged() error {
 	s.damagedLock.Lock()
 	defer s.damagedLock.Unlock()

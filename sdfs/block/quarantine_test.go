@@ -22,7 +22,7 @@ func TestQuarantineLarge(t *testing.T) {
 	data := dataOf(1, 3*Chunk)
 	b, err := writeFile(s, idOf(1), data)
 	must(t, err)
-	must(t, s.Read(b, 0, make([]byte, 10), true)) // a chunk is in the cache and the file open
+	must(t, s.Read(b, 0, make([]byte, 10), true)) // cache a chunk and keep the file open
 	must(t, disk.FlipBit(blockName(b.ID), (Chunk+5)*8))
 	var corrupt *CorruptError
 	if err := s.Verify(t.Context(), b); !errors.As(err, &corrupt) || corrupt.Chunk != 1 {
@@ -43,7 +43,7 @@ func TestQuarantineLarge(t *testing.T) {
 	if u := s.Usage(); u.DiskBytes != 0 {
 		t.Errorf("usage %+v", u)
 	}
-	// Not even a loss of power brings it back.
+	// The block must not reappear after a power loss.
 	lost := openAll(t, tiny(disk.Restart(true, 0).Restart(false, 0)))
 	if lost.Len() != 0 {
 		t.Error("it is back")
@@ -57,7 +57,8 @@ func TestQuarantineLarge(t *testing.T) {
 	must(t, err, holds(s, b.ID, data), s.Close())
 }
 
-// TestQuarantineForgets: nothing of the copy is left in memory, were even other content put in its place.
+// TestQuarantineForgets checks that quarantining evicts the copy from all caches, by storing
+// different content under the same ID.
 func TestQuarantineForgets(t *testing.T) {
 	disk := newDisk(t)
 	s := openAll(t, tiny(disk))
@@ -69,7 +70,7 @@ func TestQuarantineForgets(t *testing.T) {
 	must(t, err, holds(s, b.ID, dataOf(2, 3*Chunk)))
 }
 
-// meddling is a disk on which something happens just after a file was opened.
+// meddling is a disk that calls a hook right after each Open.
 type meddling struct {
 	vfs.FS
 	opened func(name string)
@@ -81,8 +82,8 @@ func (d meddling) Open(name string) (vfs.File, error) {
 	return f, err
 }
 
-// TestQuarantineWhileRead: who opened the file just before it was taken out of use leaves nothing behind that
-// later readers find in its place.
+// TestQuarantineWhileRead checks that a file opened just before it was quarantined is not cached
+// for later readers.
 func TestQuarantineWhileRead(t *testing.T) {
 	disk := newDisk(t)
 	opts, done := tiny(disk), true
@@ -115,7 +116,7 @@ func TestQuarantineSmall(t *testing.T) {
 	s := openAll(t, tiny(disk))
 	putSmall(t, s, length, 0, 1, 2)
 	b := blockOf(idOf(1), dataOf(1, length))
-	must(t, outOfUse(s, b)) // it is in the memory tier
+	must(t, outOfUse(s, b)) // the block is in the memory tier
 	var corrupt *CorruptError
 	if err := s.Read(b, 0, make([]byte, 1), true); !errors.As(err, &corrupt) {
 		t.Errorf("read: %v", err)
@@ -126,7 +127,7 @@ func TestQuarantineSmall(t *testing.T) {
 	if u := s.Usage(); u.DeadBytes != 1036 || u.DiskBytes != 20+4*1036 {
 		t.Errorf("usage %+v", u)
 	}
-	// The segment is filled, and all in it taken out of use: it goes.
+	// A full segment is dropped once all of its blocks are quarantined.
 	putSmall(t, s, length, 3, 4, 5, 6, 7, 8, 9, 10, 11)
 	putSmall(t, s, length, 12)
 	for n := range 12 {
@@ -139,7 +140,8 @@ func TestQuarantineSmall(t *testing.T) {
 	must(t, s.Close())
 }
 
-// TestQuarantinedIsNotListed: what was taken out of use while its segment was being filled is not in the index of that.
+// TestQuarantinedIsNotListed checks that a block quarantined in the open segment is omitted from
+// that segment's index.
 func TestQuarantinedIsNotListed(t *testing.T) {
 	const length = 1000
 	disk := newDisk(t)
@@ -154,7 +156,8 @@ func TestQuarantinedIsNotListed(t *testing.T) {
 	must(t, s.Close())
 }
 
-// TestCompactionMeetsDamage: of a segment in which a block is damaged the others are copied, and it goes.
+// TestCompactionMeetsDamage checks that compaction copies the intact blocks out of a segment with a
+// damaged block, and then drops the segment.
 func TestCompactionMeetsDamage(t *testing.T) {
 	const length = 1000
 	disk := newDisk(t)
@@ -179,7 +182,8 @@ func TestCompactionMeetsDamage(t *testing.T) {
 	must(t, s.Close())
 }
 
-// TestDamagedIndex: the blocks of a full segment without an index are found, and compaction gets rid of it.
+// TestDamagedIndex checks that the blocks of a sealed segment with a damaged index are found, and
+// that compaction removes the segment.
 func TestDamagedIndex(t *testing.T) {
 	const length = 1000
 	disk := newDisk(t)
@@ -227,10 +231,11 @@ func TestCondemn(t *testing.T) {
 	data := dataOf(1, 2*Chunk)
 	b, err := writeFile(s, idOf(1), data)
 	must(t, err)
-	must(t, s.QuarantineIfDifferent(t.Context(), b)) // good
+	must(t, s.QuarantineIfDifferent(t.Context(), b)) // the copy is intact
 	must(t, holds(s, b.ID, data))
 	must(t, disk.FlipBit(blockName(b.ID), 70000*8))
-	// Another notices first, and the block is put again before this one acts on what it read.
+	// Another goroutine detects the damage first and the block is stored again, before this one
+	// acts on its stale location.
 	at, _, _ := s.locate(b.ID)
 	var corrupt *CorruptError
 	if err := s.QuarantineIfDifferent(t.Context(), b); !errors.As(err, &corrupt) {
@@ -294,7 +299,7 @@ func TestBadIsBounded(t *testing.T) {
 	must(t, s.Close())
 }
 
-// outOfUse takes a copy out of use as if it had been found damaged.
+// outOfUse quarantines a copy as if it had been found damaged.
 func outOfUse(s *Store, b namespace.Block) error {
 	at, _, ok := s.locate(b.ID)
 	if !ok {

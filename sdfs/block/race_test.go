@@ -12,13 +12,13 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// TestEverythingAtOnce has all calls run at the same time over the same few blocks. None gives wrong bytes or an error
-// of another kind, and afterwards the books are right.
+// TestEverythingAtOnce runs all methods concurrently on the same few blocks. No call may return
+// wrong bytes or an unexpected error, and the accounting must be correct afterward.
 func TestEverythingAtOnce(t *testing.T) {
 	const blocks = 60
 	disk := newDisk(t)
 	opts := tiny(disk)
-	opts.MemoryBytes, opts.CacheBytes = 8<<10, 32<<10 // little, so that much is read from disk
+	opts.MemoryBytes, opts.CacheBytes = 8<<10, 32<<10 // small caches force reads from disk
 	s := openAll(t, opts)
 	content := func(n int) []byte { return dataOf(n, 1+n*n*3) } // up to 10 KB
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
@@ -94,7 +94,7 @@ func TestEverythingAtOnce(t *testing.T) {
 		fine(s.EmptyTrashBefore(time.Now().Add(-10 * time.Millisecond)))
 	})
 	wg.Wait()
-	// Calls whose context ended have left some in the queue; behind this it is empty.
+	// Canceled calls may have left puts in the queue. This put drains it.
 	_, err := s.PutAll(t.Context(), []SmallBlock{{NewID(), []byte("last")}})
 	must(t, err)
 

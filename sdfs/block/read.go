@@ -10,17 +10,18 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// chunkKey is a chunk in the cache; a small block is one entry, under chunk 0.
+// A chunkKey identifies a chunk in the cache. A small block is cached whole, as chunk 0.
 type chunkKey struct {
 	id    namespace.BlockID
 	chunk int
 }
 
-// Read fills p with the block's bytes from off on; the range lies within the block. Every chunk is checked before any of its bytes is given out; one
-// that fails is a *CorruptError. What is read from disk stays in the cache if willReread is set.
+// Read fills p with the block's bytes starting at off. The range must be within the block. Each
+// chunk is verified before any of its bytes are returned, and a failure is reported as a
+// *CorruptError. If willReread is set, data read from disk is cached.
 func (s *Store) Read(b namespace.Block, off int64, p []byte, willReread bool) error {
 	if off < 0 || off+int64(len(p)) > int64(b.Length) {
-		return fmt.Errorf("bytes %d to %d of a block of %d", off, off+int64(len(p)), b.Length)
+		return fmt.Errorf("cannot read bytes %d to %d of a %d-byte block", off, off+int64(len(p)), b.Length)
 	}
 	if data, ok := s.memory.Get(b.ID); ok && len(data) == int(b.Length) {
 		copy(p, data[off:])
@@ -59,7 +60,8 @@ func (s *Store) readAt(b namespace.Block, off int64, p []byte, willReread bool) 
 	return s.readLarge(b, name, off, p, willReread)
 }
 
-// checkLocation returns the fault of a copy, as far as find's result shows one.
+// checkLocation returns an error if the result of locate shows that the block is missing or has the
+// wrong length.
 func (s *Store) checkLocation(b namespace.Block, at location, name string, ok bool) error {
 	switch {
 	case !ok:
@@ -70,7 +72,7 @@ func (s *Store) checkLocation(b namespace.Block, at location, name string, ok bo
 		return &CorruptError{Block: b.ID, Chunk: -1, Path: path, Reason: notHere}
 	case at.length != b.Length:
 		return &CorruptError{Block: b.ID, Chunk: -1, Path: s.disk.Path(name), Offset: at.off,
-			Reason: fmt.Sprintf("it has %d bytes instead of %d", at.length, b.Length)}
+			Reason: fmt.Sprintf("the block has %d bytes, expected %d", at.length, b.Length)}
 	}
 	return nil
 }
@@ -97,20 +99,20 @@ func (s *Store) readSmall(b namespace.Block, at location, name string, off int64
 	return nil
 }
 
-// readRecord reads and checks the record of a small block, and gives the block.
+// readRecord reads and verifies the record of a small block, and returns the block's data.
 func readRecord(h *cachedFile, want namespace.Block, off int64, path string) ([]byte, error) {
 	found, rec, err := loadRecord(h.f, path, want.ID, want.Length, off)
 	if err != nil {
 		return nil, err
 	}
 	if found.CRC != want.CRC {
-		return nil, &CorruptError{Block: want.ID, Chunk: -1, Path: path, Offset: off, Reason: "it is not the block that the namespace names"}
+		return nil, &CorruptError{Block: want.ID, Chunk: -1, Path: path, Offset: off, Reason: "the block does not match the checksum in the namespace"}
 	}
 	return rec[len(rec)-int(want.Length):], nil
 }
 
-// loadRecord reads and checks the record of a small block of which id and length are known, and gives what the block is, and
-// the record.
+// loadRecord reads and verifies the record of a small block with the given ID and length. It
+// returns the block's description and the raw record.
 func loadRecord(f vfs.File, path string, id namespace.BlockID, length uint32, off int64) (namespace.Block, []byte, error) {
 	bad := func(chunk int, at int64, reason string) (namespace.Block, []byte, error) {
 		return namespace.Block{}, nil, &CorruptError{Block: id, Chunk: chunk, Path: path, Offset: at, Reason: reason}
@@ -121,13 +123,13 @@ func loadRecord(f vfs.File, path string, id namespace.BlockID, length uint32, of
 	}
 	found, ok := parseRecord(rec)
 	if !ok {
-		return bad(-1, off, "the head of its record is wrong")
+		return bad(-1, off, "invalid record header")
 	}
 	if found.ID != id || found.Length != length {
-		return bad(-1, off, "another block stands in its place")
+		return bad(-1, off, "a different block is stored at this location")
 	}
 	if chunk := firstBadChunk(rec, found); chunk >= 0 {
-		return bad(chunk, off+int64(len(rec)-int(length)+chunk*Chunk), "its checksum is wrong")
+		return bad(chunk, off+int64(len(rec)-int(length)+chunk*Chunk), "checksum mismatch")
 	}
 	return found, rec, nil
 }
@@ -149,7 +151,7 @@ func (s *Store) readLarge(b namespace.Block, name string, off int64, p []byte, w
 			return err
 		}
 		if !willReread && n == int(end-start) {
-			// A run of whole chunks goes straight to the caller.
+			// Read whole chunks directly into the caller's buffer.
 			n = len(p) / Chunk * Chunk
 			if off+int64(len(p)) == int64(b.Length) {
 				n = len(p)
@@ -169,10 +171,11 @@ func (s *Store) readLarge(b namespace.Block, name string, off int64, p []byte, w
 	return nil
 }
 
-// chunkBuffers holds chunks of which a large read takes a part: a scan, which reads everything once, would fill the cache with them.
+// chunkBuffers pools the buffers for chunks that a large read needs only part of. These chunks are
+// not cached, because a scan reads everything once and would flood the cache.
 var chunkBuffers = sync.Pool{New: func() any { return new([Chunk]byte) }}
 
-// readPart fills p from off on with bytes of one chunk.
+// readPart fills p with bytes from a single chunk, starting at off.
 func (s *Store) readPart(h *cachedFile, b namespace.Block, name string, off int64, p []byte, willReread bool) error {
 	start := off / Chunk * Chunk
 	size := min(Chunk, int64(b.Length)-start)
@@ -194,21 +197,22 @@ func (s *Store) readPart(h *cachedFile, b namespace.Block, name string, off int6
 	return nil
 }
 
-// openLargeBlock opens the file of a large block, or finds it open. The caller hands it to fileCache.release.
+// openLargeBlock returns the open file of a large block. The caller must pass it to
+// fileCache.release.
 func (s *Store) openLargeBlock(name string, b namespace.Block) (*cachedFile, error) {
 	h, err := s.handles.acquire(name, &b)
-	if err == nil && h.footer.blk != b { // opened by a caller that expected another block
+	if err == nil && h.footer.blk != b { // cached by a caller that expected a different block
 		s.handles.release(h)
 		return nil, wrongBlockError(b, s.disk.Path(name))
 	}
 	return h, err
 }
 
-// maxReadBytes is the bytes that one system call reads; they are still in the processor's cache when
-// they are checked.
+// maxReadBytes is the maximum size of one read, chosen so that the data is still in the CPU cache
+// when it is verified.
 const maxReadBytes = 8 * Chunk
 
-// readChunks reads whole chunks of a large block and checks them; on an error p holds zeros.
+// readChunks reads and verifies whole chunks of a large block. On error, it zeroes p.
 func readChunks(h *cachedFile, b namespace.Block, off int64, p []byte, path string) error {
 	if err := readFull(h.f, p, off); err != nil {
 		clear(p)
@@ -224,7 +228,7 @@ func readChunks(h *cachedFile, b namespace.Block, off int64, p []byte, path stri
 		chunk := int(at / Chunk)
 		if crc32.Checksum(p[start:min(start+Chunk, len(p))], castagnoli) != h.footer.sum(chunk) {
 			clear(p)
-			return &CorruptError{Block: b.ID, Chunk: chunk, Path: path, Offset: at, Reason: "its checksum is wrong"}
+			return &CorruptError{Block: b.ID, Chunk: chunk, Path: path, Offset: at, Reason: "checksum mismatch"}
 		}
 	}
 	return nil

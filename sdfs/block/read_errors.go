@@ -14,30 +14,32 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// A sector that the disk cannot read any more is damage, as a wrong checksum is: its bytes have to come from
-// another copy, and this one must not count as one.
+// An unreadable sector counts as damage, just like a checksum mismatch. Its bytes must come from
+// another replica, and the local copy must not be counted as a replica.
 
-// readError has the byte of a file from which on the disk could not read, and the disk's error.
+// A readError records the offset at which a disk read failed, and the I/O error.
 type readError struct {
 	off int64
 	err error
 }
 
-func (e *readError) Error() string { return fmt.Sprintf("%s from byte %d on", e.reason(), e.off) }
+func (e *readError) Error() string { return fmt.Sprintf("%s at byte %d", e.reason(), e.off) }
 
 func (e *readError) Unwrap() error { return e.err }
 
-// reason is without the path, which some disks put into their errors and others do not.
+// reason returns the message without the path, which only some file systems include in their
+// errors.
 func (e *readError) reason() string {
 	var errno syscall.Errno
 	if errors.As(e.err, &errno) {
-		return "the disk cannot read it: " + errno.Error()
+		return "disk read error: " + errno.Error()
 	}
-	return "the disk cannot read it: " + e.err.Error()
+	return "disk read error: " + e.err.Error()
 }
 
-// isDiskError reports whether an error of reading an open file comes from the disk: EIO, and other errors that systems have for a bad sector. A lack
-// of resources or permissions in the process is no sign of damage.
+// isDiskError reports whether an error from reading an open file indicates a disk problem, such as
+// EIO or another bad-sector error. Resource exhaustion and permission errors do not indicate
+// damage.
 func isDiskError(err error) bool {
 	var errno syscall.Errno
 	if !errors.As(err, &errno) || isNotFound(err) || errors.Is(err, fs.ErrPermission) {
@@ -50,8 +52,8 @@ func isDiskError(err error) bool {
 	return true
 }
 
-// readFull fills p. Where the file ends before the error is io.ErrUnexpectedEOF, and where the disk cannot read, the second time
-// neither, a *readError.
+// readFull fills p. It returns io.ErrUnexpectedEOF if the file is too short, and a *readError if
+// the read fails twice with a disk error.
 func readFull(f vfs.File, p []byte, off int64) error {
 	n, err := f.ReadAt(p, off)
 	if n < len(p) && isDiskError(err) {
@@ -68,7 +70,8 @@ func readFull(f vfs.File, p []byte, off int64) error {
 	return err
 }
 
-// toCorruptError makes a *CorruptError of an error of readFull if that means that the bytes from off on are lost; others stay as they are.
+// toCorruptError converts an error from readFull to a *CorruptError if it means that the data at
+// off is lost. It returns other errors unchanged.
 func toCorruptError(err error, id namespace.BlockID, path string, off int64) error {
 	e := &CorruptError{Block: id, Chunk: -1, Path: path, Offset: off}
 	var unread *readError
@@ -76,20 +79,20 @@ func toCorruptError(err error, id namespace.BlockID, path string, off int64) err
 	case errors.As(err, &unread):
 		e.Offset, e.Reason, e.Err = unread.off, unread.reason(), unread.err
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		e.Reason = "the disk file is cut short"
+		e.Reason = "the disk file is truncated"
 	default:
 		return err
 	}
 	return e
 }
 
-// unreadableRange is a part of a segment that the disk cannot read.
+// An unreadableRange, or hole, is a part of a segment that the disk cannot read.
 type unreadableRange struct {
 	segmentRange
 	err *readError
 }
 
-// addHole adds a hole that was found later. Called with the lock held.
+// addHole records a hole that was found after Open. The store's mu must be held.
 func (s *segment) addHole(h unreadableRange) {
 	if firstHole(s.holes, h.start, h.end) == nil {
 		at, _ := slices.BinarySearchFunc(s.holes, h.start, func(have unreadableRange, start int64) int { return cmp.Compare(have.start, start) })
@@ -97,7 +100,7 @@ func (s *segment) addHole(h unreadableRange) {
 	}
 }
 
-// firstHole returns the first of some holes that reaches into a region, or nil.
+// firstHole returns the first hole that overlaps the range [start, end), or nil.
 func firstHole(holes []unreadableRange, start, end int64) *unreadableRange {
 	for i := range holes {
 		if holes[i].start < end && start < holes[i].end {
@@ -107,17 +110,19 @@ func firstHole(holes []unreadableRange, start, end int64) *unreadableRange {
 	return nil
 }
 
-// pageBytes is the unit in which systems read and write a file: all of a page is lost with one of its sectors.
+// pageBytes is the operating system's unit of file I/O. One bad sector makes its entire page
+// unreadable.
 var pageBytes = int64(os.Getpagesize())
 
 // partialReader reads the readable parts of a file.
 type partialReader struct {
 	f     vfs.File
-	data  []byte            // all of the file; zeros in the holes
-	holes []unreadableRange // in order
+	data  []byte            // the entire file, with zeros in the holes
+	holes []unreadableRange // sorted by offset
 }
 
-// read reads a stretch. An error is one of other kinds than that the disk cannot read.
+// read reads a range, recording unreadable pages as holes. It returns only errors that are not disk
+// errors.
 func (v *partialReader) read(from, to int64) error {
 	for from < to {
 		n, err := v.f.ReadAt(v.data[from:to], from)
@@ -130,7 +135,8 @@ func (v *partialReader) read(from, to int64) error {
 		if !isDiskError(err) {
 			return err
 		}
-		// It stops before the page that it cannot read, or gives nothing at all of a stretch with such a page in it.
+		// A failed read either stops just before the bad page, or returns nothing from the entire
+		// range that contains it.
 		page := from / pageBytes * pageBytes
 		end := min(page+pageBytes, to)
 		var unread *readError
@@ -152,7 +158,7 @@ func (v *partialReader) read(from, to int64) error {
 	return nil
 }
 
-// addHole notes that a page cannot be read.
+// addHole records that a page is unreadable.
 func (v *partialReader) addHole(start, end int64, err *readError) {
 	clear(v.data[start:end])
 	if n := len(v.holes); n > 0 && v.holes[n-1].end == start {
@@ -162,8 +168,8 @@ func (v *partialReader) addHole(start, end int64, err *readError) {
 	v.holes = append(v.holes, unreadableRange{segmentRange{start, end}, err})
 }
 
-// readSalvageable reads all parts of a file of a known size that the disk can read. It skips the known holes: a failing disk takes seconds to report an
-// error.
+// readSalvageable reads all readable parts of a file of known size. It skips the known holes,
+// because a failing disk can take seconds to report each error.
 func readSalvageable(f vfs.File, size int64, knownHoles []unreadableRange) ([]byte, []unreadableRange, error) {
 	v := partialReader{f: f, data: make([]byte, size)}
 	from := int64(0)
@@ -177,8 +183,8 @@ func readSalvageable(f vfs.File, size int64, knownHoles []unreadableRange) ([]by
 	return v.data, v.holes, v.read(from, size)
 }
 
-// readSegment reads the readable parts of a segment that has no whole index. The others are reported as faults, and make
-// the segment a damaged one. While opening.
+// readSegment reads the readable parts of a segment that has no valid index. Unreadable parts are
+// recorded as faults and mark the segment as damaged. It is called only while opening the store.
 func (s *Store) readSegment(f vfs.File, seg *segment) ([]byte, error) {
 	data, holes, err := readSalvageable(f, seg.size, seg.holes)
 	if err != nil {
@@ -186,7 +192,7 @@ func (s *Store) readSegment(f vfs.File, seg *segment) ([]byte, error) {
 	}
 	for _, h := range holes {
 		if firstHole(seg.holes, h.start, h.end) != nil {
-			continue // reported
+			continue // already reported
 		}
 		seg.damaged = true
 		s.faults = append(s.faults, s.holeFault(seg, h))

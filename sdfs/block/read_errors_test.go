@@ -17,15 +17,16 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// sectors is a disk with sectors that it cannot read: all of a page is lost with one of them, wherever the file is moved.
+// sectors is a disk with bad sectors. A bad sector makes its entire page unreadable, even after the
+// file is renamed.
 type sectors struct {
 	vfs.FS
-	whole bool // nothing is given of a stretch with a bad page in it; else what is before that
+	whole bool // a failed read returns no data, rather than the data before the bad page
 
 	mu   sync.Mutex
-	bad  map[string][]int64 // by file, where pages begin
+	bad  map[string][]int64 // offsets of the bad pages, by file
 	err  error
-	once bool   // it fails once only
+	once bool   // each bad page fails only once
 	shut string // a file that cannot be opened
 	hurt []string
 }
@@ -34,14 +35,14 @@ func newSectors(disk vfs.FS) *sectors {
 	return &sectors{FS: disk, bad: map[string][]int64{}, err: syscall.EIO}
 }
 
-// ruin makes the page unreadable in which a byte stands.
+// ruin makes the page that contains offset at unreadable.
 func (d *sectors) ruin(name string, at int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.bad[name] = append(d.bad[name], at/pageBytes*pageBytes)
 }
 
-// hits gives where the first bad page begins that reaches into a stretch of a file.
+// hits returns the first unreadable offset in a range of a file.
 func (d *sectors) hits(name string, from, to int64) (int64, bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -128,7 +129,7 @@ func (f sectorFile) Truncate(size int64) error {
 	return f.File.Truncate(size)
 }
 
-// unreadableAt checks that an error says which copy the disk cannot read, where, and why.
+// unreadableAt checks that err identifies the unreadable copy, the offset and the cause.
 func unreadableAt(t *testing.T, what string, err error, id namespace.BlockID, file string, off int64) {
 	t.Helper()
 	var corrupt *CorruptError
@@ -138,17 +139,17 @@ func unreadableAt(t *testing.T, what string, err error, id namespace.BlockID, fi
 	}
 }
 
-// copies are the kinds of copies that a bad sector may hit.
+// copies lists the kinds of data that a bad sector can hit.
 var copies = map[string]struct {
 	length int
-	off    int64 // in the file, of the page that cannot be read
+	off    int64 // file offset of the unreadable page
 }{
 	"data":   {40 * Chunk, 3*Chunk + 8192},
 	"footer": {40 * Chunk, 40 * Chunk},
 	"small":  {1000, 0},
 }
 
-// putCopy puts a block, as a file of its own if it is long.
+// putCopy stores a small or large block, depending on length.
 func putCopy(s *Store, length int) (namespace.Block, error) {
 	if length > MaxSmall {
 		return writeFile(s, idOf(1), dataOf(1, length))
@@ -178,7 +179,7 @@ func ruinedCopy(t *testing.T, kind string, opts Options, d *sectors) (s *Store, 
 	return s, b, file, off
 }
 
-// TestUnreadable: a copy that the disk cannot read is damaged, as one with a wrong checksum, and the error says so.
+// TestUnreadable checks that an unreadable copy is reported as damaged, like a checksum mismatch.
 func TestUnreadable(t *testing.T) {
 	for kind := range copies {
 		disk := newDisk(t)
@@ -195,7 +196,8 @@ func TestUnreadable(t *testing.T) {
 	}
 }
 
-// TestUnreadableIsTakenOut: QuarantineIfDifferent and QuarantineIfDamaged take it out of use, and it can be put again; the file is kept.
+// TestUnreadableIsTakenOut checks that QuarantineIfDifferent and QuarantineIfDamaged quarantine an
+// unreadable copy and keep its file, and that the block can be stored again.
 func TestUnreadableIsTakenOut(t *testing.T) {
 	for kind, c := range copies {
 		for by, look := range map[string]func(*Store, namespace.Block) error{
@@ -223,7 +225,7 @@ func TestUnreadableIsTakenOut(t *testing.T) {
 	}
 }
 
-// TestUnreadablePutAgain: a copy that the disk cannot read is not there for one who puts the block: his takes its place.
+// TestUnreadablePutAgain checks that storing a block replaces an unreadable copy.
 func TestUnreadablePutAgain(t *testing.T) {
 	for kind, c := range copies {
 		t.Run(kind, func(t *testing.T) {
@@ -243,7 +245,8 @@ func TestUnreadablePutAgain(t *testing.T) {
 	}
 }
 
-// TestReadAgain: what the disk can read the second time is no damage, and what the process lacks says nothing about the disk.
+// TestReadAgain checks that neither a transient read error nor resource exhaustion counts as
+// damage.
 func TestReadAgain(t *testing.T) {
 	for kind := range copies {
 		disk := newDisk(t)
@@ -264,8 +267,8 @@ func TestReadAgain(t *testing.T) {
 	}
 }
 
-// TestCompactUnreadable: compaction goes on past a block that the disk cannot read, and with other segments, and what it cannot read is
-// kept.
+// TestCompactUnreadable checks that compaction continues past an unreadable block and keeps the
+// affected segment for inspection.
 func TestCompactUnreadable(t *testing.T) {
 	disk := newDisk(t)
 	opts, d := tiny(disk), newSectors(disk)
@@ -274,7 +277,7 @@ func TestCompactUnreadable(t *testing.T) {
 	opts.OnDamaged = func(e *CorruptError) { told = append(told, e) }
 	s := openAll(t, opts)
 	var all []int
-	for n := range 50 { // four full segments of 12, and a little
+	for n := range 50 { // four full segments of 12 blocks, plus a few more
 		putSmall(t, s, 1000, n)
 		all = append(all, n)
 	}
@@ -285,7 +288,7 @@ func TestCompactUnreadable(t *testing.T) {
 	}
 	all = slices.DeleteFunc(all, func(n int) bool { return n%12 >= 3 })
 	d.ruin(sealedFile, 0)
-	must(t, s.Free(idOf(0), idOf(1))) // of this one the least is wanted
+	must(t, s.Free(idOf(0), idOf(1))) // make this the emptiest segment
 	for more, rounds := true, 0; more; rounds++ {
 		var err error
 		more, err = s.Compact(t.Context(), 1<<20)
@@ -308,17 +311,18 @@ func TestCompactUnreadable(t *testing.T) {
 	}
 }
 
-// TestCompactUnopened: a segment that the disk cannot open is an error once, and then compaction goes on with others.
+// TestCompactUnopened checks that a segment that cannot be opened causes one error, after which
+// compaction continues with the others.
 func TestCompactUnopened(t *testing.T) {
 	disk := newDisk(t)
 	opts, d := tiny(disk), newSectors(disk)
 	opts.FS, opts.MemoryBytes = d, 1
 	s := openAll(t, opts)
-	for n := range 30 { // two full segments of 12, and a little
+	for n := range 30 { // two full segments of 12 blocks, plus a few more
 		putSmall(t, s, 1000, n)
 	}
 	for n := range 24 {
-		if n != 11 && n < 22 { // of the first one the least is wanted
+		if n != 11 && n < 22 { // make the first segment the emptiest
 			must(t, s.Free(idOf(n)))
 		}
 	}
@@ -346,8 +350,8 @@ func asErrors(list []*CorruptError) (errs []error) {
 	return errs
 }
 
-// TestCompactUnreadableAlone: where there is one copy only, the segment with a block that the disk cannot read stays, the block is
-// reported, and compaction goes on with other segments.
+// TestCompactUnreadableAlone checks that without other replicas, a segment with an unreadable block
+// is kept, the block is reported, and compaction continues with other segments.
 func TestCompactUnreadableAlone(t *testing.T) {
 	disk := newDisk(t)
 	opts, d := tiny(disk), newSectors(disk)
@@ -359,7 +363,7 @@ func TestCompactUnreadableAlone(t *testing.T) {
 		list = append(list, putOne(t, s, dataOf(n, 1000)))
 	}
 	for n, b := range list {
-		if n > 2 && n < 24 && n != 13 { // but for block 13 the second one is empty
+		if n > 2 && n < 24 && n != 13 { // leave only block 13 in the second segment
 			must(t, s.Free(b.ID))
 		}
 	}
@@ -386,7 +390,7 @@ func TestCompactUnreadableAlone(t *testing.T) {
 	}
 }
 
-// unsync makes of what is in a file something that a loss of power takes away.
+// unsync makes a file's content unsynced, so that a power loss discards it.
 func unsync(t *testing.T, disk *disks.Disk, name string) {
 	t.Helper()
 	var good []byte
@@ -401,8 +405,8 @@ func unsync(t *testing.T, disk *disks.Disk, name string) {
 	must(t, err, f.Close())
 }
 
-// TestOpenUnreadable: with a region of a segment that the disk cannot read the store opens, has what is whole around it, says what
-// it cannot read, and throws nothing away.
+// TestOpenUnreadable checks that a store with a partly unreadable segment opens, keeps the intact
+// blocks, reports the unreadable range, and discards nothing.
 func TestOpenUnreadable(t *testing.T) {
 	const length = 1000
 	count := func(from, to int) (list []int) {
@@ -412,7 +416,7 @@ func TestOpenUnreadable(t *testing.T) {
 		return list
 	}
 	for what, c := range map[string]struct {
-		blocks int // 12 fill a segment
+		blocks int // 12 blocks fill a segment
 		at     []int64
 		want   []int
 	}{
@@ -449,7 +453,7 @@ func TestOpenUnreadable(t *testing.T) {
 				for _, at := range c.at {
 					d.ruin(file, at)
 				}
-				for range 2 { // opening again finds the same
+				for range 2 { // reopening must give the same result
 					s = openAll(t, opts)
 					sameList(t, what, present(t, s, length, 20), c.want)
 					if !slices.ContainsFunc(s.Faults(), func(e *CorruptError) bool {
@@ -470,7 +474,7 @@ func TestOpenUnreadable(t *testing.T) {
 				d.FS = disk
 				s = openAll(t, opts)
 				for n := range c.blocks {
-					putSmall(t, s, length, n) // from another server
+					putSmall(t, s, length, n) // simulate repair from another server
 				}
 				for more := true; more; {
 					more, err = s.Compact(t.Context(), 1<<20)
@@ -495,7 +499,8 @@ func TestOpenUnreadable(t *testing.T) {
 	}
 }
 
-// TestOpenUnreadableAlone: the same where there is one copy only, and it is known what is wanted.
+// TestOpenUnreadableAlone is like TestOpenUnreadable, but for a store without other replicas, whose
+// live blocks are known.
 func TestOpenUnreadableAlone(t *testing.T) {
 	for what, at := range map[string]int64{"content": 5000, "head": 20 + 3*recordSize(20000) + 10, "behind all that is wanted": 150_000} {
 		disk := newDisk(t)
@@ -530,7 +535,7 @@ func TestOpenUnreadableAlone(t *testing.T) {
 					bad = append(bad, n)
 				}
 			}
-			want := map[string][]int{"content": {0}, "head": {2, 3}}[what] // the head of 3 is in the last page of 2
+			want := map[string][]int{"content": {0}, "head": {2, 3}}[what] // the header of block 3 is in the last page of block 2
 			sameList(t, what, bad, want)
 			if len(s.Faults()) != 1 || !errors.Is(s.Faults()[0], syscall.EIO) || s.Faults()[0].Path != openFile {
 				t.Errorf("%s: faults %v", what, s.Faults())
@@ -543,7 +548,8 @@ func TestOpenUnreadableAlone(t *testing.T) {
 	}
 }
 
-// TestOpenUnreadableZeros: what cannot be read does not pass for zeros that match a checksum.
+// TestOpenUnreadableZeros checks that an unreadable page is not mistaken for zeros that match the
+// checksum.
 func TestOpenUnreadableZeros(t *testing.T) {
 	disk := newDisk(t)
 	s := openAll(t, tiny(disk))
@@ -560,7 +566,8 @@ func TestOpenUnreadableZeros(t *testing.T) {
 	must(t, s.Close())
 }
 
-// TestSalvage: all that can be read is, whatever the disk gives of a stretch that it cannot read all of.
+// TestSalvage checks that all readable data is recovered, whether or not failed reads return
+// partial data.
 func TestSalvage(t *testing.T) {
 	const pages = 37
 	want := dataOf(1, int(pages*pageBytes)-100)
@@ -594,7 +601,8 @@ func TestSalvage(t *testing.T) {
 	}
 }
 
-// TestErrorsOfDisk: a file that is gone, or a lack in the process, is no sign of a bad sector.
+// TestErrorsOfDisk checks that missing files and resource exhaustion are not mistaken for bad
+// sectors.
 func TestErrorsOfDisk(t *testing.T) {
 	for errno, want := range map[syscall.Errno]bool{syscall.EIO: true, syscall.ENOENT: false, syscall.EACCES: false, syscall.EMFILE: false} {
 		if got := isDiskError(fmt.Errorf("read: %w", errno)); got != want {
@@ -603,7 +611,7 @@ func TestErrorsOfDisk(t *testing.T) {
 	}
 }
 
-// TestHolesStayInOrder: the holes of a segment are listed by their offsets, each once, in whatever order reads find them.
+// TestHolesStayInOrder checks that holes stay sorted and unique, whatever order they are found in.
 func TestHolesStayInOrder(t *testing.T) {
 	var seg segment
 	for _, start := range []int64{20, 40, 0, 30, 20, 10} {

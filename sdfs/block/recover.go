@@ -12,16 +12,18 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// OpenWithAll ends opening if it is not known yet which blocks are wanted, in place of Claim and OpenWithClaimed: every block that is found
-// is claimed, even one that was given up but is still there, and writing may begin. All claimed blocks are durable.
+// OpenWithAll finishes opening the store when the set of live blocks is not yet known. It replaces
+// Claim and OpenWithClaimed. It claims every block on disk, even one that was freed earlier, and
+// enables writing. All claimed blocks are durable.
 //
-// A segment without a whole index, above all the one that was being filled, is read through, and of its blocks only
-// those that match their checksums are claimed: the others may have been under way when the process ended. The bytes
-// after the last whole one are cut off, unless the disk cannot read all of the segment. Damage before that is in
-// Faults, and in time compaction copies the good blocks out of such a segment. Faults also names the files that cannot be
-// large blocks, which go to DamagedDir; other damage of large blocks shows when they are read.
+// A segment without a valid index, typically the one that was being filled, is scanned. Only blocks
+// that match their checksums are claimed, since the others may have been in flight when the process
+// exited. The segment is truncated after its last intact block, unless it is partly unreadable.
+// Earlier damage is reported by Faults, and compaction eventually copies the intact blocks out of
+// such a segment. Faults also lists files that cannot be large blocks, which are moved to
+// DamagedDir. Other damage to large blocks is detected when they are read.
 //
-// An error leaves the store unusable, but for Close.
+// After an error, only Close may be called.
 func (s *Store) OpenWithAll(ctx context.Context) error {
 	s.claimsAll = true
 	if err := s.quarantineInvalidFiles(); err != nil {
@@ -54,17 +56,18 @@ func (s *Store) OpenWithAll(ctx context.Context) error {
 	if err := s.removeStrayFiles(); err != nil {
 		return err
 	}
-	// Names may be those that the last process gave just before it was killed.
+	// The previous process may have been killed before it synced its last renames.
 	for _, dir := range []string{blockDir, segmentDir} {
 		if err := s.disk.SyncDir(dir); err != nil {
-			return s.setFailed("making blocks durable", err)
+			return s.setFailed("syncing blocks", err)
 		}
 	}
 	s.writer.Go(s.writeGroups)
 	return nil
 }
 
-// quarantineInvalidFiles moves files that have the names of blocks but cannot be blocks to the folder of damaged ones.
+// quarantineInvalidFiles moves the files that are named like blocks but have an impossible size to
+// DamagedDir.
 func (s *Store) quarantineInvalidFiles() error {
 	s.damagedLock.Lock()
 	defer s.damagedLock.Unlock()
@@ -77,7 +80,7 @@ func (s *Store) quarantineInvalidFiles() error {
 			return err
 		}
 		id, _ := parseBlockName(name)
-		s.faults = append(s.faults, &CorruptError{Block: id, Chunk: -1, Path: s.disk.Path(to), Reason: "no block has a file of this size"})
+		s.faults = append(s.faults, &CorruptError{Block: id, Chunk: -1, Path: s.disk.Path(to), Reason: "invalid size for a block file"})
 		if err := s.syncDamagedDir(blockDir); err != nil {
 			return err
 		}
@@ -86,8 +89,8 @@ func (s *Store) quarantineInvalidFiles() error {
 	return nil
 }
 
-// recoverSegment reads a segment without a whole index and takes in only the records that are whole. A segment that was being filled
-// is cut after the last of them, and the rest is made durable.
+// recoverSegment scans a segment that has no valid index and indexes only its intact records. An
+// unsealed segment is truncated after the last intact record and synced.
 func (s *Store) recoverSegment(seg *segment) error {
 	s.removeRecords(seg)
 	f, err := s.disk.Open(seg.name())
@@ -101,7 +104,7 @@ func (s *Store) recoverSegment(seg *segment) error {
 	l := parseSegment(data, seg.number)
 	end := int64(segHeader)
 	if len(seg.holes) > 0 {
-		end = seg.size // nothing is cut off: what is behind the last whole one may be what the disk cannot read
+		end = seg.size // don't truncate, since the tail may be unreadable rather than torn
 	}
 	var good []segmentRecord
 	var bad []*CorruptError
@@ -116,15 +119,15 @@ func (s *Store) recoverSegment(seg *segment) error {
 	}
 	for _, g := range l.gaps {
 		if firstHole(seg.holes, g.start, g.end) != nil {
-			continue // reported
+			continue // already reported
 		}
-		if g.start < end && !seg.sealed { // that of one with a damaged index was found on opening
-			s.addFault(seg, g.start, "what stands there is no record of a block")
+		if g.start < end && !seg.sealed { // for a sealed segment, Open already reported the gap
+			s.addFault(seg, g.start, "invalid block record")
 			seg.damaged = true
 		}
 	}
 	for _, wrong := range bad {
-		if wrong.Offset < end || seg.sealed { // else it may just have been on its way
+		if wrong.Offset < end || seg.sealed { // otherwise it may just be a torn write
 			s.faults = append(s.faults, wrong)
 			seg.damaged = true
 		}
@@ -138,14 +141,15 @@ func (s *Store) recoverSegment(seg *segment) error {
 	return s.rewriteDurably(seg, data[:min(end, seg.size)])
 }
 
-// checkRecord returns the fault of a record, or nil. data is all of the segment but the holes.
+// checkRecord returns the damage in a record, or nil. data is the entire segment, with zeros in the
+// holes.
 func checkRecord(data []byte, r segmentRecord, holes []unreadableRange) *CorruptError {
 	if h := firstHole(holes, r.off, r.off+recordSize(r.blk.Length)); h != nil {
 		return &CorruptError{Block: r.blk.ID, Chunk: -1, Offset: max(r.off, h.start), Reason: h.err.reason(), Err: h.err.err}
 	}
 	rec := data[r.off : r.off+recordSize(r.blk.Length)]
 	head := len(rec) - int(r.blk.Length)
-	wrong := &CorruptError{Block: r.blk.ID, Chunk: firstBadChunk(rec, r.blk), Offset: r.off, Reason: "its checksum is wrong"}
+	wrong := &CorruptError{Block: r.blk.ID, Chunk: firstBadChunk(rec, r.blk), Offset: r.off, Reason: "checksum mismatch"}
 	switch {
 	case wrong.Chunk >= 0:
 		wrong.Offset += int64(head + wrong.Chunk*Chunk)
@@ -155,7 +159,7 @@ func checkRecord(data []byte, r segmentRecord, holes []unreadableRange) *Corrupt
 	return wrong
 }
 
-// removeRecords takes the records of a segment out of the index.
+// removeRecords removes a segment's records from the index.
 func (s *Store) removeRecords(seg *segment) {
 	for _, r := range seg.records {
 		if p, ok := s.index.get(r.blk.ID); ok && p.segment == seg.number {
@@ -165,16 +169,17 @@ func (s *Store) removeRecords(seg *segment) {
 	s.duplicates = slices.DeleteFunc(s.duplicates, func(c blockCopy) bool { return c.at.segment == seg.number })
 }
 
-// rewriteDurably writes the kept part of a segment once more and makes it durable. The last process may have been killed
-// before it was durable, or its fsync have failed: then another fsync would succeed without writing anything, and blocks
-// that other servers rely on would be lost with the power.
+// rewriteDurably rewrites the retained part of a segment and syncs it. The previous process may
+// have been killed before its fsync, or the fsync may have failed. After a failure, a second fsync
+// alone would succeed without writing anything, and a power loss would then lose blocks that other
+// servers rely on.
 func (s *Store) rewriteDurably(seg *segment, content []byte) error {
 	f, err := s.disk.OpenWrite(seg.name())
 	if err != nil {
 		return err
 	}
-	seg.f = f // Close closes it
-	// A hole stays as it is: its bytes may yet be recovered from the disk.
+	seg.f = f // closed by Store.Close
+	// Don't overwrite holes, because their bytes might still be recoverable.
 	from := int64(0)
 	for _, h := range seg.holes {
 		if err == nil {
@@ -186,7 +191,7 @@ func (s *Store) rewriteDurably(seg *segment, content []byte) error {
 		err = s.writeAt(f, content[from:], from)
 	}
 	if errors.Is(err, syscall.ENOSPC) {
-		err = nil // some disks want room to write what is there; to serve what is there is worth more
+		err = nil // some file systems need space to overwrite; prefer staying available
 	}
 	if err == nil && int64(len(content)) < seg.size {
 		err = f.Truncate(int64(len(content)))
@@ -195,15 +200,15 @@ func (s *Store) rewriteDurably(seg *segment, content []byte) error {
 		err = f.Sync()
 	}
 	if err != nil {
-		return s.setFailed("making a segment durable", err)
+		return s.setFailed("syncing a segment", err)
 	}
 	seg.size = int64(len(content))
 	return nil
 }
 
-// chooseCopies decides which copy counts where a block was found more than once: the newest that is whole. An older one
-// may have been found damaged, and the block been put again; a newer one may be what an unfinished compaction
-// left.
+// chooseCopies selects the newest intact copy of each block that was found more than once. An older
+// copy may have been damaged and replaced, and a newer one may be left over from an interrupted
+// compaction.
 func (s *Store) chooseCopies() error {
 	found := map[namespace.BlockID][]location{}
 	for _, c := range s.duplicates {
@@ -217,7 +222,7 @@ func (s *Store) chooseCopies() error {
 		slices.SortFunc(list, compareNewestFirst)
 		best, oldest := slices.IndexFunc(list, func(p location) bool { return s.isIntact(id, p) }), list[len(list)-1]
 		if best < 0 {
-			best = len(list) - 1 // reading it will find the fault
+			best = len(list) - 1 // a later read will report the damage
 		}
 		s.index.set(id, list[best])
 		if oldest.segment == 0 && list[best].segment != 0 {
@@ -237,7 +242,7 @@ func compareNewestFirst(a, b location) int {
 	return cmp.Compare(b.off, a.off)
 }
 
-// isIntact reads a copy in a segment, or the footer of one that has a file.
+// isIntact verifies a small block's record or a large block's footer.
 func (s *Store) isIntact(id namespace.BlockID, at location) bool {
 	name := blockName(id)
 	if at.segment != 0 {
@@ -247,7 +252,8 @@ func (s *Store) isIntact(id namespace.BlockID, at location) bool {
 	return err == nil
 }
 
-// resumeRecovered goes on with the newest segment that is not full and gives up those without anything in them.
+// resumeRecovered continues writing to the newest unsealed segment and drops the segments with no
+// live blocks.
 func (s *Store) resumeRecovered() error {
 	list := s.sortedSegments()
 	for i, seg := range list {

@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// putSmall puts the blocks of some numbers, all of one length, in a group.
+// putSmall stores the numbered test blocks, all of the same length, in one group.
 func putSmall(t testing.TB, s *Store, length int, numbers ...int) {
 	t.Helper()
 	var small []SmallBlock
@@ -22,7 +22,7 @@ func putSmall(t testing.TB, s *Store, length int, numbers ...int) {
 	must(t, err)
 }
 
-// present gives which of the blocks 0 to most there are, and checks that they are as putSmall has put them.
+// present returns which of the test blocks 0 through most exist, and verifies their contents.
 func present(t testing.TB, s *Store, length, most int) []int {
 	t.Helper()
 	var list []int
@@ -41,7 +41,7 @@ func present(t testing.TB, s *Store, length, most int) []int {
 	return list
 }
 
-// edit changes a file of a disk.
+// edit applies change to the content of a file on disk.
 func edit(t testing.TB, disk *disks.Disk, name string, change func([]byte) []byte) {
 	t.Helper()
 	f, err := disk.OpenWrite(name)
@@ -88,7 +88,7 @@ func TestTornTail(t *testing.T) {
 			if len(s.Faults()) > 0 {
 				t.Errorf("a torn tail is called damage: %v", s.Faults())
 			}
-			// What comes behind the cut is well when the segment is full.
+			// Blocks written after the truncation must be intact once the segment is sealed.
 			putSmall(t, s, length, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12)
 			putSmall(t, s, length, 13)
 			must(t, s.Close())
@@ -107,7 +107,8 @@ func TestTornTail(t *testing.T) {
 	}
 }
 
-// TestLongTornTail: of a tail that is longer than what is written next nothing is left behind it.
+// TestLongTornTail checks that a torn tail is removed entirely, even if it is longer than the data
+// written next.
 func TestLongTornTail(t *testing.T) {
 	disk := newDisk(t)
 	s := openAll(t, tiny(disk))
@@ -129,8 +130,8 @@ func TestLongTornTail(t *testing.T) {
 	must(t, s.Close())
 }
 
-// TestDamagedRecord has a record in the middle of an open segment not verify. The others stay, what is damaged is reported, and
-// compaction gets rid of it.
+// TestDamagedRecord damages a record in the middle of an open segment. The other records must
+// survive, the damage must be reported, and compaction must remove it.
 func TestDamagedRecord(t *testing.T) {
 	const length, record = 1000, 32 + 4 + 1000
 	for what, off := range map[string]int64{"content": 20 + record + 500, "head": 20 + record + 9, "checksum": 20 + record + 33, "header": 3} {
@@ -144,7 +145,7 @@ func TestDamagedRecord(t *testing.T) {
 		if what == "header" {
 			want = []int{0, 1, 2}
 		}
-		for range 2 { // opening again finds the same
+		for range 2 { // reopening must give the same result
 			s = openAll(t, tiny(disk))
 			sameList(t, what, present(t, s, length, 5), want)
 			faults := s.Faults()
@@ -157,7 +158,7 @@ func TestDamagedRecord(t *testing.T) {
 			must(t, s.Close())
 		}
 		s = openAll(t, tiny(disk))
-		putSmall(t, s, length, 1) // from another server
+		putSmall(t, s, length, 1) // simulate repair from another server
 		for range 2 {
 			_, err := s.Compact(t.Context(), 1<<20)
 			must(t, err)
@@ -177,8 +178,9 @@ func TestDamagedRecord(t *testing.T) {
 	}
 }
 
-// TestFlippedBits flips bits all over a closed store. No block is served with other bytes, none but the one
-// that was hit is lost, and what is missing was reported, or is the torn tail.
+// TestFlippedBits flips bits throughout a closed store. No block may be returned with wrong bytes,
+// only the affected block may be lost, and a loss must be reported unless it looks like a torn
+// tail.
 func TestFlippedBits(t *testing.T) {
 	const length, most = 1000, 16
 	disk := newDisk(t)
@@ -220,7 +222,7 @@ func TestFlippedBits(t *testing.T) {
 			if lost > 1 {
 				t.Errorf("%s at %d: %d blocks are lost", name, off, lost)
 			}
-			for id := range s.IDs(0, 0) { // what is claimed and bad can be told
+			for id := range s.IDs(0, 0) { // damage in any claimed block must be detectable
 				if id == idOf(99) {
 					err = s.QuarantineIfDifferent(t.Context(), blockOf(id, large))
 				} else {
@@ -231,7 +233,7 @@ func TestFlippedBits(t *testing.T) {
 					t.Errorf("%s at %d: %v", name, off, err)
 				}
 			}
-			// Repair brings all back.
+			// Storing the blocks again repairs everything.
 			putSmall(t, s, length, all...)
 			_, err := writeFile(s, idOf(99), large)
 			must(t, err)
@@ -265,14 +267,14 @@ func TestImpossibleSize(t *testing.T) {
 	}
 }
 
-// TestNewestWholeCopyCounts: a copy that was found damaged is still in its segment when the store is opened again, beside
-// the one that replaced it; and what an unfinished compaction left is beside a good one.
+// TestNewestWholeCopyCounts checks that reopening selects the newest intact copy, whether the
+// damaged duplicate is older (since replaced) or newer (an interrupted compaction).
 func TestNewestWholeCopyCounts(t *testing.T) {
 	const length, record = 1000, 32 + 4 + 1000
 	disk := newDisk(t)
 	s := openAll(t, tiny(disk))
 	putSmall(t, s, length, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12)
-	putSmall(t, s, length, 13) // the first segment is full now
+	putSmall(t, s, length, 13) // the first segment is now full
 	must(t, disk.FlipBit(sealedFile, (20+3*record+200)*8))
 	b := blockOf(idOf(3), dataOf(3, length))
 	if err := s.QuarantineIfDifferent(t.Context(), b); err == nil {
@@ -285,7 +287,7 @@ func TestNewestWholeCopyCounts(t *testing.T) {
 	must(t, holds(s, idOf(3), dataOf(3, length)))
 	must(t, s.Close())
 
-	// Now the newer copy of 3 is damaged, too, in a segment with an index; an older one of 4 is good.
+	// Now damage the newer copy of block 4, in a sealed segment. Its older copy is intact.
 	s = openAll(t, tiny(disk))
 	must(t, outOfUse(s, blockOf(idOf(4), dataOf(4, length))))
 	putSmall(t, s, length, 4, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29)
@@ -303,7 +305,8 @@ func TestNewestWholeCopyCounts(t *testing.T) {
 	must(t, s.Close())
 }
 
-// TestFileAndRecord: of a block that is in a segment and in a file of its own, one copy stays.
+// TestFileAndRecord checks that only one copy is kept of a block that is in both a segment and its
+// own file.
 func TestFileAndRecord(t *testing.T) {
 	disk := newDisk(t)
 	s := openAll(t, tiny(disk))
@@ -313,7 +316,7 @@ func TestFileAndRecord(t *testing.T) {
 	must(t, outOfUse(s, blockOf(idOf(0), data)))
 	putSmall(t, s, 1000, 0)
 	bad := disk.Files()[0]
-	must(t, disk.Rename(bad, blockName(idOf(0))), disk.SyncDir(DamagedDir), disk.SyncDir(blockDir)) // as if it had never been durable
+	must(t, disk.Rename(bad, blockName(idOf(0))), disk.SyncDir(DamagedDir), disk.SyncDir(blockDir)) // undo the quarantine, as if it had not been durable
 	must(t, s.Close())
 	s = openAll(t, tiny(disk.Restart(true, 0)))
 	sameList(t, "both", present(t, s, 1000, 3), []int{0})
@@ -323,7 +326,8 @@ func TestFileAndRecord(t *testing.T) {
 	must(t, s.EmptyTrash(), s.Close())
 }
 
-// TestLeftOverIsClaimed: nobody knows yet what is wanted, so what nothing names stays, and the trash does too.
+// TestLeftOverIsClaimed checks that OpenWithAll keeps unreferenced blocks and the trash, since the
+// live blocks are not yet known.
 func TestLeftOverIsClaimed(t *testing.T) {
 	disk := newDisk(t)
 	s := openAll(t, tiny(disk))
@@ -342,7 +346,7 @@ func TestLeftOverIsClaimed(t *testing.T) {
 			got = append(got, idOf(n))
 		}
 	}
-	if !slices.Equal(got, []namespace.BlockID{idOf(0), idOf(1), idOf(9)}) { // a small one is there as long as its segment
+	if !slices.Equal(got, []namespace.BlockID{idOf(0), idOf(1), idOf(9)}) { // a freed small block lasts as long as its segment
 		t.Errorf("there are %v", got)
 	}
 	if u := s.Usage(); u.TrashBytes < 100000 {

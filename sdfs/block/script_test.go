@@ -17,7 +17,7 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write down what the scripts of testdata give now")
 
-// TestScripts runs the scripts of testdata. Block 7 is #7 in them.
+// TestScripts runs the scripts in testdata, in which block 7 is written as #7.
 func TestScripts(t *testing.T) {
 	if pageBytes != 4096 {
 		t.Skip("the numbers are of pages of 4096 bytes")
@@ -28,19 +28,19 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// player runs the commands to a block store.
+// player runs script commands against a block store.
 type player struct {
 	*scripts.World
 	bad   *sectors
 	store *Store
-	clean bool // the store was closed in order
+	clean bool // the store was closed cleanly
 	now   time.Time
 	put   map[int]namespace.Block
 
-	size, trash, compactable int64 // of a disk with bounds: its bytes, and how many more the store finds if it empties the trash and compacts
+	size, trash, compactable int64 // disk capacity, and the bytes gained by emptying the trash and by compacting
 }
 
-// id is that of a block, which the store may have chosen.
+// id returns the ID of block n, which the store may have chosen.
 func (r *player) id(n int) namespace.BlockID {
 	if b, ok := r.put[n]; ok {
 		return b.ID
@@ -72,7 +72,7 @@ func (r *player) File(short string) string {
 	return strings.TrimSuffix(dir+"/"+r.id(scripts.Number(n)).String()+"."+suffix, ".")
 }
 
-// capacity makes room, if there is any to be made.
+// capacity adds *more to the disk's capacity and reports whether it grew.
 func (r *player) capacity(more *int64) bool {
 	gives := *more > 0
 	if gives {
@@ -119,7 +119,7 @@ func (r *player) State() [][2]string {
 	}
 }
 
-// readAll reads a block in each way there is, and gives the error of each.
+// readAll reads a block through every API and returns each call's error.
 func (r *player) readAll(b namespace.Block, want []byte) (errs []error) {
 	read := func(from, to int, willReread bool) {
 		got := make([]byte, to-from)
@@ -140,7 +140,7 @@ func (r *player) readAll(b namespace.Block, want []byte) (errs []error) {
 	return append(errs, r.store.Verify(r.Context, b), derr, serr)
 }
 
-// sayOnce tells errors of readAll, and of several that are the same the first one.
+// sayOnce prints the errors from readAll, omitting consecutive duplicates.
 func (r *player) sayOnce(say scripts.Say, errs []error) {
 	last := "<nil>"
 	for i, err := range errs {
@@ -171,7 +171,7 @@ func (r *player) Run(verb string, args []string, say scripts.Say) error {
 		return list
 	}
 	switch verb {
-	case "open": // all, or these blocks
+	case "open": // arguments: "all", or the blocks to claim
 		opts := tiny(r.Disk)
 		opts.FS, opts.ClosedCleanly, opts.OnDamaged, opts.Now = r.bad, r.clean, tell, func() time.Time { return r.now }
 		opts.FreeSpace = func() { r.capacity(&r.trash) }
@@ -205,9 +205,9 @@ func (r *player) Run(verb string, args []string, say scripts.Say) error {
 		return s.Close()
 	case "kill", "cut-power":
 		left := r.Disk.Restart(verb == "kill", 0)
-		_ = s.Close() // of a process that is gone
+		_ = s.Close() // simulate a killed process
 		r.store, r.Disk, r.bad.FS = nil, left, left
-	case "put", "write": // small blocks in a group, or a file for each: their length, and which
+	case "put", "write": // arguments: a length and block numbers; "write" uses large blocks
 		length := scripts.Number(args[0])
 		var group []SmallBlock
 		for _, n := range numbers(args[1:]) {
@@ -223,7 +223,7 @@ func (r *player) Run(verb string, args []string, say scripts.Say) error {
 			_, err := s.PutAll(ctx, group)
 			return err
 		}
-	case "put-new": // the store chooses the ids
+	case "put-new": // the store chooses the IDs
 		var data [][]byte
 		for _, n := range numbers(args[1:]) {
 			data = append(data, dataOf(n, scripts.Number(args[0])))
@@ -239,11 +239,11 @@ func (r *player) Run(verb string, args []string, say scripts.Say) error {
 			ids = append(ids, r.id(n))
 		}
 		return s.Free(ids...)
-	case "read": // all blocks, in each way there is
+	case "read": // read the blocks through every API
 		for _, n := range numbers(args) {
 			r.sayOnce(say, r.readAll(r.put[n], dataOf(n, int(r.put[n].Length))))
 		}
-	case "read-others": // blocks that are longer than those there are, or have another checksum, or less than nothing
+	case "read-others": // read with a wrong length, a wrong checksum, and invalid offsets
 		for _, n := range numbers(args) {
 			b := r.put[n]
 			r.sayOnce(say, r.readAll(namespace.Block{ID: b.ID, Length: b.Length + 1, CRC: b.CRC}, make([]byte, b.Length+1)))
@@ -263,7 +263,7 @@ func (r *player) Run(verb string, args []string, say scripts.Say) error {
 		strays, serr := s.StrayFiles()
 		say("%d bytes are checked, strays: %v", read, strays)
 		return errors.Join(err, serr)
-	case "compact": // segments with at most so many wanted bytes
+	case "compact": // argument: maximum live bytes per segment
 		for n := 0; ; n++ {
 			more, err := s.Compact(ctx, int64(scripts.Number(args[0])))
 			if err != nil || !more || n > 20 {
@@ -271,7 +271,7 @@ func (r *player) Run(verb string, args []string, say scripts.Say) error {
 				return err
 			}
 		}
-	case "room": // on the disk, in the trash and by compaction
+	case "room": // arguments: free bytes, bytes in the trash, and compactable bytes
 		r.size, r.trash, r.compactable = r.Disk.Used()+int64(scripts.Number(args[0])), int64(scripts.Number(args[1])), int64(scripts.Number(args[2]))
 		r.Disk.SetCapacity(r.size)
 	case "keep-space":
@@ -282,18 +282,18 @@ func (r *player) Run(verb string, args []string, say scripts.Say) error {
 		return s.DropUnusedSegment()
 	case "empty-trash":
 		return s.EmptyTrash()
-	case "empty-old-trash": // of what was given up before now
+	case "empty-old-trash": // remove the files that were trashed before now
 		return s.EmptyTrashBefore(r.now)
 	case "remove-damaged":
 		return s.RemoveDamaged()
-	case "copy": // a small block to a file of its own, as if that had come back
+	case "copy": // copy a small block to its own file, as if that file had reappeared
 		b := r.put[scripts.Number(args[0])]
 		data := dataOf(scripts.Number(args[0]), int(b.Length))
 		f, err := r.Disk.Create(blockName(b.ID))
 		must(r.T, err)
 		_, err = f.WriteAt(append(data, encodeFooter(b, le.AppendUint32(nil, b.CRC))...), 0)
 		must(r.T, err, f.Close())
-	case "ruin": // a page that the disk cannot read any more
+	case "ruin": // make a page unreadable
 		r.bad.ruin(r.File(args[0]), int64(scripts.Number(args[1])))
 	default:
 		r.T.Fatalf("unknown command %q", verb)

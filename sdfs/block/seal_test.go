@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// TestSealIsTakenBack: a segment whose new name finds no room loses its index again. If that fails, the store writes no more.
+// TestSealIsTakenBack checks that a segment's index is removed again if its rename fails for lack
+// of space. If that removal fails too, the store becomes read-only.
 func TestSealIsTakenBack(t *testing.T) {
 	for _, failing := range []string{"", "truncate", "sync"} {
 		disk := newDisk(t)
@@ -33,6 +34,6 @@ func TestSealIsTakenBack(t *testing.T) {
 		if !errors.Is(err, syscall.ENOSPC) || (s.Err() == nil) != (failing == "") {
 			t.Errorf("%q fails: %v, and the store has failed by %v", failing, err, s.Err())
 		}
-		_ = s.Close() // it may have failed
+		_ = s.Close() // the store may have failed
 	}
 }

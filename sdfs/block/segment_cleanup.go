@@ -5,16 +5,17 @@ import (
 	"syscall"
 )
 
-// KeepSpaceForCompaction refuses, while on, to use the disk's last room for anything else: Put and LargeBlockWriters fail with an error that matches
-// syscall.ENOSPC.
+// KeepSpaceForCompaction sets whether the remaining disk space is reserved for compaction. While it
+// is, Put and LargeBlockWriter fail with an error that matches syscall.ENOSPC.
 func (s *Store) KeepSpaceForCompaction(on bool) {
-	s.writeLock.Lock() // what is being written counts as written before
+	s.writeLock.Lock() // let any write in progress finish first
 	defer s.writeLock.Unlock()
 	s.spaceKept.Store(on)
 }
 
-// refuseNew answers the puts that must not take room, and gives the others.
-func (s *Store) refuseNew(batch []*pendingPut) []*pendingPut {
+// rejectNew fails the puts of new blocks if space is reserved for compaction, and returns the
+// remaining puts.
+func (s *Store) rejectNew(batch []*pendingPut) []*pendingPut {
 	if !s.spaceKept.Load() {
 		return batch
 	}
@@ -29,8 +30,8 @@ func (s *Store) refuseNew(batch []*pendingPut) []*pendingPut {
 	return rest
 }
 
-// DropUnusedSegment drops the open segment if none of its blocks are wanted and it is large enough to matter. While a group is being written it does
-// nothing: the writer checks by itself.
+// DropUnusedSegment drops the open segment if it has no live blocks and is large enough to matter.
+// It does nothing while a group is being written, because the writer performs the same check.
 func (s *Store) DropUnusedSegment() error {
 	if !s.writeLock.TryLock() {
 		return nil
@@ -44,37 +45,41 @@ func (s *Store) DropUnusedSegment() error {
 	return s.dropOpenSegment()
 }
 
-// isUnused reports whether no block of a segment is wanted, and it is large enough to matter. Called with the lock held.
+// isUnused reports whether a segment has no live blocks and is large enough to matter. s.mu must be
+// held.
 func (s *Store) isUnused(seg *segment) bool {
 	const enough = 1 << 20
 	return seg.usedBytes == 0 && seg.size > min(enough, s.opts.SegmentBytes/2)
 }
 
-// isMostlyUnused tells whether the open segment is to be sealed before it is full: of what it holds, so little is wanted that
-// compaction gives most of it back. A table that is written anew with each epoch would fill it otherwise. Called with the lock held.
+// isMostlyUnused reports whether the open segment should be sealed early because compaction would
+// reclaim most of it. Otherwise, a table that is rewritten every epoch would fill the segment with
+// dead blocks. s.mu must be held.
 func (s *Store) isMostlyUnused(seg *segment) bool {
 	const enough = 8 << 20
 	return seg.usedBytes < seg.size/8 && seg.size > min(enough, s.opts.SegmentBytes/2)
 }
 
-// dropOpenSegment gives up the open segment, in which nothing is wanted. Called with the lock and writing held.
+// dropOpenSegment drops the open segment, which must have no live blocks. s.mu and s.writeLock must
+// be held.
 func (s *Store) dropOpenSegment() error {
 	seg := s.open
 	s.retire(seg)
 	return s.dropIfUnused(seg)
 }
 
-// retire ends the filling of a segment without an index: for that it is no use, or there is no room. The next
-// opening seals it. Called with the lock and writing held, or while opening.
+// retire stops writing to a segment without adding an index, because an index would be useless or
+// would not fit on the disk. The next Open seals the segment. s.mu and s.writeLock must be held,
+// except during Open.
 func (s *Store) retire(seg *segment) {
-	_ = seg.f.Close() // all of it is synced
+	_ = seg.f.Close() // already synced
 	seg.retired, seg.records, seg.f = true, nil, nil
 	if s.open == seg {
 		s.open = nil
 	}
 }
 
-// finishOpenSegment gives up the open segment, or seals it, if it is time. Called with writing held.
+// finishOpenSegment drops or seals the open segment if it is due. s.writeLock must be held.
 func (s *Store) finishOpenSegment() error {
 	s.mu.Lock()
 	seg := s.open
@@ -82,7 +87,7 @@ func (s *Store) finishOpenSegment() error {
 		defer s.mu.Unlock()
 		return s.dropOpenSegment()
 	}
-	if seg != nil && len(seg.holes) > 0 { // a disk that cannot read a part may not be able to write beside it either
+	if seg != nil && len(seg.holes) > 0 { // writes near an unreadable sector may fail too
 		s.retire(seg)
 		seg = nil
 	}
@@ -105,8 +110,8 @@ func (s *Store) sealOrRetire(seg *segment) error {
 	return nil
 }
 
-// PrepareCompaction reports whether compacting segments with at most maxWanted wanted bytes would give space back; the open one is retired if it is one
-// of them.
+// PrepareCompaction reports whether compacting the segments with at most maxWanted live bytes would
+// free space. If the open segment qualifies, it is retired.
 func (s *Store) PrepareCompaction(maxWanted int64) bool {
 	s.writeLock.Lock()
 	defer s.writeLock.Unlock()
@@ -118,11 +123,11 @@ func (s *Store) PrepareCompaction(maxWanted int64) bool {
 	return s.emptiestSegment(maxWanted) != nil
 }
 
-// isWorthCompacting tells whether compacting a segment is worth it.
+// isWorthCompacting reports whether less than half of a segment is live.
 func isWorthCompacting(seg *segment) bool { return seg.usedBytes*2 < seg.size-segHeader }
 
-// emptiestSegment finds the segment with the least wanted bytes, at most maxWanted, among those that are filled no more and worth it. Called with the
-// lock held.
+// emptiestSegment returns the sealed or retired segment with the fewest live bytes, considering
+// only those that are worth compacting and have at most maxWanted live bytes. s.mu must be held.
 func (s *Store) emptiestSegment(maxWanted int64) *segment {
 	var worst *segment
 	for _, seg := range s.segments {

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// TestStaleSegment: a small table that is written anew again and again beside a block that stays takes little room, long before a segment is full.
+// TestStaleSegment checks that repeatedly rewriting a small table next to a long-lived block uses
+// little space, well before a segment fills up.
 func TestStaleSegment(t *testing.T) {
 	disk := newDisk(t)
 	s := openAll(t, Options{FS: disk, SegmentBytes: 1 << 20, BlockBytes: 1 << 20, CacheBytes: 1 << 20, MemoryBytes: 16 << 10})
@@ -37,7 +38,8 @@ func TestStaleSegment(t *testing.T) {
 	must(t, holds(s, kept.ID, dataOf(0, 5000)))
 }
 
-// TestStaleMove: a copy that compaction has made of a block does not replace a block that was stored under the same id since.
+// TestStaleMove checks that a compaction move does not overwrite a block stored later under the
+// same ID.
 func TestStaleMove(t *testing.T) {
 	s := openAll(t, tiny(newDisk(t)))
 	defer func() { must(t, s.Close()) }()

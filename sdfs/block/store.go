@@ -1,7 +1,10 @@
-// Package block stores immutable blocks of bytes under random ids: large ones in
-// a disk file each, small ones many to a segment. The store does not know which blocks are
-// wanted; the owner claims them on opening and frees them later. A server of a cluster, which holds copies of blocks that
-// others named, claims all it finds (OpenWithAll) and stores blocks under the ids it is given (PutAll, NewLargeBlockWithID).
+// Package block stores immutable blocks of bytes under random IDs. Each large block has its own
+// disk file, and small blocks are packed into segment files.
+//
+// The store does not know which blocks are live. Its owner claims them when opening the store and
+// frees them later. A cluster server holds replicas of blocks whose IDs were assigned elsewhere, so
+// it claims everything it finds (OpenWithAll) and stores blocks under given IDs (PutAll,
+// NewLargeBlockWithID).
 package block
 
 import (
@@ -24,44 +27,45 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Options are the place of a store's blocks, and the memory that they may take.
+// Options specifies a store's location and limits.
 type Options struct {
 	FS           vfs.FS
-	SegmentBytes int64 // a segment longer than this is full
-	BlockBytes   int64 // most bytes of a block
-	CacheBytes   int64 // of chunks read from disk
-	MemoryBytes  int64 // of small blocks written lately
-	// FreeSpace is called when the disk is full, from any goroutine that writes; the write is then tried
-	// once more. It must not write blocks. nil: no room can be made.
+	SegmentBytes int64 // size at which a segment is full
+	BlockBytes   int64 // maximum block size
+	CacheBytes   int64 // size of the cache of chunks read from disk
+	MemoryBytes  int64 // size of the cache of recently written small blocks
+	// FreeSpace, if not nil, is called from any writing goroutine when the disk is full. The write
+	// is then retried once. FreeSpace must not write blocks.
 	FreeSpace func()
-	// CompactOnFullDisk is called when that was not enough, and reports whether another try may help. It may
-	// compact. nil: it cannot help.
+	// CompactOnFullDisk, if not nil, is called when FreeSpace did not free enough. It may compact
+	// segments, and reports whether the write is worth retrying.
 	CompactOnFullDisk func() bool
-	// ClosedCleanly means that the store was closed in order, so that a torn tail is damage. OpenWithAll does not
-	// look at it.
+	// ClosedCleanly indicates that the store was closed cleanly, so a torn tail counts as damage.
+	// OpenWithAll ignores it.
 	ClosedCleanly bool
-	// Now is the clock by which things lie in the trash; nil: time.Now.
+	// Now is the clock for timestamps in the trash. If nil, time.Now is used.
 	Now func() time.Time
-	// MaxDamagedBytes bounds the large damaged blocks that are kept for inspection; 0: 1 GB.
+	// MaxDamagedBytes limits the total size of the damaged files kept for inspection. The default
+	// is 1 GB.
 	MaxDamagedBytes int64
-	// OnDamaged is called for a copy that the store itself finds bad and takes out of use during other work: compaction
-	// of segments that OpenWithAll found, or a Put of a block that is there already. It may be called from any goroutine, and must
-	// not wait for the store. It may be nil.
+	// OnDamaged, if not nil, is called when the store quarantines a damaged copy in the course of
+	// other work. That happens when compacting after OpenWithAll, or when storing a block that
+	// already exists. It may be called from any goroutine and must not block on the store.
 	OnDamaged func(*CorruptError)
 }
 
-// The folders of a block store.
+// Directories of a block store.
 const (
 	blockDir   = "blocks"
 	segmentDir = "segments"
 	trashDir   = "trash"
 )
 
-// Dirs lists the folders that a block store needs.
+// Dirs returns the directories that a block store requires.
 func Dirs() []string { return []string{blockDir, segmentDir, trashDir} }
 
-// Store holds blocks. Until OpenWithClaimed or OpenWithAll it is used by one goroutine; from then on all
-// methods may run concurrently.
+// A Store holds blocks. It is safe for concurrent use once OpenWithClaimed or OpenWithAll has
+// returned.
 type Store struct {
 	opts         Options
 	disk         vfs.FS
@@ -70,43 +74,43 @@ type Store struct {
 	memory       *lru.Cache[namespace.BlockID, []byte]
 	queue        *batchqueue.Queue[*pendingPut]
 	writer       sync.WaitGroup
-	faults       []*CorruptError // found on opening
-	duplicates   []blockCopy     // found on opening, beside those in the index
-	invalidFiles []string        // found on opening: files in the folder of blocks that cannot be blocks
+	faults       []*CorruptError // faults found while opening
+	duplicates   []blockCopy     // extra copies of indexed blocks, found while opening
+	invalidFiles []string        // files in blockDir with an impossible size, found while opening
 	claimsAll    bool            // opened with OpenWithAll
 
-	mu        sync.RWMutex // guards what follows
+	mu        sync.RWMutex // guards the fields below
 	index     index
 	segments  map[uint64]*segment
 	next      uint64   // number of the next segment
-	open      *segment // being filled, or nil; changed with writing held
-	diskBytes int64    // in files of their own
-	failed    error    // why nothing can be written any more
-	serial    uint16   // of the file that was named last
+	open      *segment // segment being filled, or nil; changed only with writeLock held
+	diskBytes int64    // total size of the large blocks' files
+	failed    error    // error that made the store read-only
+	serial    uint16   // serial number of the most recent large block file
 
 	trash       trashTimes
-	damagedLock sync.Mutex // held while the folder of bad copies is changed
-	writeLock   sync.Mutex // held while a group is written, and for every other change of the open segment
+	damagedLock sync.Mutex // held while modifying DamagedDir
+	writeLock   sync.Mutex // held while writing a group or otherwise changing the open segment
 
-	spaceKept atomic.Bool   // the disk's last room is not for new blocks
-	temps     atomic.Uint64 // number of the last LargeBlockWriter of a given id
-	named     atomic.Uint64 // files that got their name so far
-	synced    atomic.Uint64 // of these, those whose name is known to be durable
+	spaceKept atomic.Bool   // the remaining disk space is reserved for compaction
+	temps     atomic.Uint64 // counter for the temporary names of NewLargeBlockWithID
+	named     atomic.Uint64 // number of large block files renamed into place
+	synced    atomic.Uint64 // number of those renames known to be durable
 }
 
-// segment is a disk file with many small blocks.
+// A segment is a disk file that holds many small blocks.
 type segment struct {
 	number     uint64
-	sealed     bool              // full, with an index; else records may lack
-	retired    bool              // filled no more, though without an index
-	damaged    bool              // left as it is
-	size       int64             // in bytes
-	usedBytes  int64             // bytes of records that are claimed
-	records    []segmentRecord   // while it is open: what its index will say
-	gaps       []segmentRange    // found on opening: parts that are no records
-	holes      []unreadableRange // in order: parts that the disk cannot read, as far as is known. Such a segment goes to DamagedDir
-	unopenable bool              // could not be opened: left as it is until the next opening
-	f          vfs.File          // while it is open
+	sealed     bool              // the segment is complete and has an index
+	retired    bool              // no longer written to, but has no index
+	damaged    bool              // contains damage, so it is left unmodified
+	size       int64             // size in bytes
+	usedBytes  int64             // total size of the claimed records
+	records    []segmentRecord   // the future index entries, while the segment is open
+	gaps       []segmentRange    // ranges that are not valid records, found while opening
+	holes      []unreadableRange // known unreadable ranges, sorted; the segment will go to DamagedDir
+	unopenable bool              // could not be opened, so it is skipped until the next Open
+	f          vfs.File          // non-nil while the segment is open for writing
 }
 
 func (s *segment) name() string {
@@ -124,14 +128,14 @@ const (
 
 func blockName(id namespace.BlockID) string { return path.Join(blockDir, id.String()) }
 
-// NewID is a fresh id.
+// NewID returns a new random block ID.
 func NewID() namespace.BlockID {
 	var id namespace.BlockID
 	_, _ = rand.Read(id[:]) // never fails
 	return id
 }
 
-// Open finds the blocks on disk. It changes nothing there.
+// Open scans the disk for blocks without modifying it.
 func Open(ctx context.Context, opts Options) (*Store, error) {
 	if opts.Now == nil {
 		opts.Now = time.Now
@@ -156,7 +160,8 @@ func Open(ctx context.Context, opts Options) (*Store, error) {
 	return s, nil
 }
 
-// Claim notes that a block is wanted, and reports whether it is there. Before OpenWithClaimed only.
+// Claim marks a block as live and reports whether it exists. It may be called only before
+// OpenWithClaimed.
 func (s *Store) Claim(b namespace.Block) bool {
 	p, ok := s.index.get(b.ID)
 	if !ok || p.length != b.Length {
@@ -172,9 +177,10 @@ func (s *Store) Claim(b namespace.Block) bool {
 	return true
 }
 
-// OpenWithClaimed ends opening: blocks that were not claimed go to the trash, torn tails of segments are
-// cut off, and writing may begin. missing means that a claimed block is not there: then nothing
-// is cut or given up, for the block may be in an apparent torn tail.
+// OpenWithClaimed finishes opening the store. It moves unclaimed blocks to the trash, truncates
+// torn segment tails, and enables writing. missing indicates that a claimed block was not found. In
+// that case nothing is truncated or dropped, because the block may be in what looks like a torn
+// tail.
 func (s *Store) OpenWithClaimed(missing bool) error {
 	s.FindDamagedSegments()
 	s.duplicates, s.invalidFiles = nil, nil
@@ -196,11 +202,12 @@ func (s *Store) OpenWithClaimed(missing bool) error {
 	if err := s.removeStrayFiles(); err != nil {
 		return err
 	}
-	// Blocks that the log names were durable before the log named them. But the last process may have been killed
-	// before the name was durable of the segment that is about to take more.
+	// Blocks were made durable before the log referenced them. However, the previous process may
+	// have been killed before syncing the directory entry of the segment that will now receive more
+	// blocks.
 	if s.open != nil {
 		if err := s.disk.SyncDir(segmentDir); err != nil {
-			return s.setFailed("making a segment durable", err)
+			return s.setFailed("syncing a segment", err)
 		}
 	}
 	s.writer.Go(s.writeGroups)
@@ -224,7 +231,7 @@ func (s *Store) removeStrayFiles() error {
 	return nil
 }
 
-// findBlocks lists the blocks that have files of their own.
+// findBlocks indexes the large blocks, which have their own files.
 func (s *Store) findBlocks() error {
 	list, err := s.disk.List(blockDir)
 	if err != nil {
@@ -237,7 +244,7 @@ func (s *Store) findBlocks() error {
 			s.invalidFiles = append(s.invalidFiles, e.Name)
 		}
 		if !ok || !sized {
-			continue // temporary, or not whole: Check tells of those that are wanted
+			continue // temporary or incomplete; Check reports it if it is referenced
 		}
 		s.index.set(id, location{length: length})
 		s.diskBytes += e.Size
@@ -245,17 +252,18 @@ func (s *Store) findBlocks() error {
 	return nil
 }
 
-// Faults returns the faults that opening found; reading finds the rest.
+// Faults returns the faults found while opening. Other faults are found by reading.
 func (s *Store) Faults() []*CorruptError { return s.faults }
 
-// Err is why nothing can be written any more, or nil.
+// Err returns the error that made the store read-only, or nil.
 func (s *Store) Err() error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.failed
 }
 
-// setFailed stops all writing for good: what is on disk is unknown after a failed fsync.
+// setFailed permanently stops all writes, because the on-disk state is unknown after a failed
+// fsync.
 func (s *Store) setFailed(what string, err error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -265,17 +273,17 @@ func (s *Store) setFailed(what string, err error) error {
 	return s.failed
 }
 
-// Usage is the space that the blocks take.
+// Usage describes the space used by blocks.
 type Usage struct {
-	Blocks      int   // wanted, or being written
-	DiskBytes   int64 // in their files and in segments
-	DeadBytes   int64 // of these, in segments and wanted no more
+	Blocks      int   // number of blocks that are live or being written
+	DiskBytes   int64 // total size of the block files and segments
+	DeadBytes   int64 // portion of DiskBytes taken by dead records in segments
 	TrashBytes  int64
-	MemoryBytes int64 // in the memory tier
+	MemoryBytes int64 // size of the memory tier
 	CacheBytes  int64
 }
 
-// Usage returns the space that the blocks take now.
+// Usage returns the current space usage.
 func (s *Store) Usage() Usage {
 	s.mu.RLock()
 	u := Usage{Blocks: s.index.count, DiskBytes: s.diskBytes, MemoryBytes: s.memory.Cost(), CacheBytes: s.cache.Cost()}
@@ -292,7 +300,7 @@ func (s *Store) Usage() Usage {
 	return u
 }
 
-// Close waits for writes under way and closes all files. Put must not be called any more.
+// Close waits for writes in progress and closes all files. Put must not be called afterward.
 func (s *Store) Close() error {
 	s.queue.Close()
 	s.writer.Wait()
@@ -306,7 +314,7 @@ func (s *Store) Close() error {
 	return errors.Join(errs...)
 }
 
-// writeAt writes to a file of the store, if need be after making room.
+// writeAt writes to one of the store's files. If the disk is full, it frees space and retries.
 func (s *Store) writeAt(f vfs.File, p []byte, off int64) error {
 	_, err := f.WriteAt(p, off)
 	if errors.Is(err, syscall.ENOSPC) && s.opts.FreeSpace != nil {
@@ -316,12 +324,12 @@ func (s *Store) writeAt(f vfs.File, p []byte, off int64) error {
 	return err
 }
 
-// shouldRetryWrite reports whether a failed write is worth another try.
+// shouldRetryWrite reports whether a failed write should be retried.
 func (s *Store) shouldRetryWrite(err error) bool {
 	return errors.Is(err, syscall.ENOSPC) && s.Err() == nil && s.opts.CompactOnFullDisk != nil && s.opts.CompactOnFullDisk()
 }
 
-// create makes a disk file, and its folder if that was removed.
+// create creates a disk file, recreating its directory if that was removed.
 func (s *Store) create(name string) (vfs.File, error) {
 	f, err := s.disk.Create(name)
 	if !isNotFound(err) {
@@ -331,7 +339,7 @@ func (s *Store) create(name string) (vfs.File, error) {
 		return nil, err
 	}
 	if err := s.disk.SyncDir(""); err != nil {
-		return nil, s.setFailed("making a folder durable", err)
+		return nil, s.setFailed("syncing a directory", err)
 	}
 	return s.disk.Create(name)
 }

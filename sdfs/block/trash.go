@@ -9,16 +9,16 @@ import (
 	"time"
 )
 
-// trashTimes keeps the times of the files in the trash, which are about to be removed.
+// trashTimes records when each file was moved to the trash.
 type trashTimes struct {
-	emptyLock sync.Mutex // held while it is emptied
-	mu        sync.Mutex // guards given
+	emptyLock sync.Mutex // held while emptying the trash
+	mu        sync.Mutex // guards addedAt
 	addedAt   map[string]time.Time
-	opened    time.Time // those that were there before count from then
+	opened    time.Time // time assigned to the files already in the trash at Open
 }
 
-// add chooses the name in the trash of a file given up at a time. No name is given twice while a file has
-// it: the removal of that file must not hit this one.
+// add returns a unique name for a file moved to the trash at the given time. A name is not reused
+// while it is taken, so that removing the earlier file cannot remove this one.
 func (t *trashTimes) add(base string, at time.Time) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -38,7 +38,7 @@ func (t *trashTimes) forget(name string) {
 	delete(t.addedAt, name)
 }
 
-// timeOf returns when a file was given up.
+// timeOf returns when a file was moved to the trash.
 func (t *trashTimes) timeOf(name string) time.Time {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -48,7 +48,7 @@ func (t *trashTimes) timeOf(name string) time.Time {
 	return t.opened
 }
 
-// findTrash notes the files in the trash on opening.
+// findTrash records the files that are in the trash when the store is opened.
 func (s *Store) findTrash() error {
 	s.trash.opened, s.trash.addedAt = s.opts.Now(), map[string]time.Time{}
 	list, err := s.disk.List(trashDir)
@@ -61,8 +61,8 @@ func (s *Store) findTrash() error {
 	return nil
 }
 
-// moveToTrash takes a file out of use. It need not be durable: if the file comes back, it is one
-// that nothing names.
+// moveToTrash takes a file out of use. The move need not be durable, because a file that reappears
+// is just unreferenced.
 func (s *Store) moveToTrash(name string) error {
 	to := s.trash.add(path.Base(name), s.opts.Now())
 	err := s.disk.Rename(name, path.Join(trashDir, to))
@@ -75,14 +75,16 @@ func (s *Store) moveToTrash(name string) error {
 	return err
 }
 
-// EmptyTrash removes all files in the trash for good. It may run concurrently with everything.
+// EmptyTrash permanently removes all files in the trash. It may run concurrently with any other
+// method.
 func (s *Store) EmptyTrash() error {
 	return s.emptyTrash(func(string) bool { return true })
 }
 
-// EmptyTrashBefore removes for good the large blocks that were given up before a time by the clock of Options.Now, and all
-// segments in the trash: a job that writes small files all the time would fill the disk with them.
-// Files that were in the trash on opening count as given up then. It may run concurrently with everything.
+// EmptyTrashBefore permanently removes the large blocks that were moved to the trash before t, as
+// measured by Options.Now. Files that were already in the trash at Open count as moved at that
+// time. It removes all segments regardless of age, because a job that constantly writes small files
+// would fill the disk with them. It may run concurrently with any other method.
 func (s *Store) EmptyTrashBefore(t time.Time) error {
 	return s.emptyTrash(func(name string) bool {
 		return strings.Contains(name, sealedSuffix) || strings.Contains(name, openSuffix) || s.trash.timeOf(name).Before(t)

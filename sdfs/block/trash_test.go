@@ -43,14 +43,14 @@ func TestTrashDelay(t *testing.T) {
 	inTrash(0, 1)
 	must(t, s.EmptyTrashBefore(start.Add(time.Second)))
 	inTrash(1)
-	must(t, s.EmptyTrashBefore(start.Add(time.Minute))) // not before
+	must(t, s.EmptyTrashBefore(start.Add(time.Minute))) // the cutoff is exclusive
 	inTrash(1)
 
-	// Given up, put and given up once more: the later one stays its time.
+	// A block that is freed, stored and freed again gets a new retention period.
 	put(1)
 	now = start.Add(10 * time.Minute)
 	must(t, s.Free(idOf(1)))
-	if got := inDir(disk, trashDir); len(got) != 2 { // one must not go in place of the other
+	if got := inDir(disk, trashDir); len(got) != 2 { // the second file must not overwrite the first
 		t.Errorf("in the trash: %v", got)
 	}
 	must(t, s.EmptyTrashBefore(start.Add(5*time.Minute)))
@@ -61,7 +61,7 @@ func TestTrashDelay(t *testing.T) {
 	inTrash()
 	must(t, s.Free(idOf(2)), s.Close())
 
-	// What is found on opening counts from then.
+	// Files already in the trash count as trashed at Open.
 	disk = disk.Restart(true, 0)
 	now = start.Add(time.Hour)
 	opts.FS = disk
@@ -70,7 +70,7 @@ func TestTrashDelay(t *testing.T) {
 	inTrash(2)
 	put(2)
 	now = now.Add(time.Minute)
-	must(t, s.Free(idOf(2))) // beside the one of the same name
+	must(t, s.Free(idOf(2))) // the trash already has a file with this name
 	must(t, s.EmptyTrashBefore(now))
 	if got := inDir(disk, trashDir); len(got) != 1 {
 		t.Errorf("in the trash: %v", got)
@@ -82,7 +82,7 @@ func TestTrashDelay(t *testing.T) {
 	must(t, s.Close())
 }
 
-// TestTrashIsGone: a file that another has taken out of the trash counts as removed.
+// TestTrashIsGone checks that a file already removed from the trash does not cause an error.
 func TestTrashIsGone(t *testing.T) {
 	disk := newDisk(t)
 	s := openAll(t, tiny(disk))

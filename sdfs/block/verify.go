@@ -11,9 +11,9 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// Verify reads all of a block from disk, past all caches, for small blocks too, and checks
-// it. A *CorruptError tells the fault. In a store opened with OpenWithAll nil means besides that the copy is
-// durable: other servers may rely on it.
+// Verify reads an entire block from disk, bypassing all caches, and checks it. Damage is reported
+// as a *CorruptError. In a store opened with OpenWithAll, success also means that the copy is
+// durable, so other servers can rely on it.
 func (s *Store) Verify(ctx context.Context, b namespace.Block) error {
 	var err error
 	for range lookupTries {
@@ -27,7 +27,7 @@ func (s *Store) Verify(ctx context.Context, b namespace.Block) error {
 func (s *Store) verify(ctx context.Context, b namespace.Block) error {
 	at, name, ok := s.locate(b.ID)
 	if s.claimsAll {
-		// A file that lies there without being known is no copy.
+		// A file that is not in the index does not count as a replica.
 		if err := s.checkLocation(b, at, name, ok); err != nil {
 			return err
 		}
@@ -43,7 +43,7 @@ func (s *Store) verify(ctx context.Context, b namespace.Block) error {
 		}
 		return err
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // read-only
 	where := s.disk.Path(name)
 	h := &cachedFile{f: f}
 	if !large {
@@ -66,13 +66,13 @@ func (s *Store) verify(ctx context.Context, b namespace.Block) error {
 		sum = crc32.Update(sum, castagnoli, buf)
 	}
 	if sum != b.CRC {
-		return &CorruptError{Block: b.ID, Chunk: -1, Path: where, Reason: "it is not the block that the namespace names"}
+		return &CorruptError{Block: b.ID, Chunk: -1, Path: where, Reason: "the block does not match the checksum in the namespace"}
 	}
 	return nil
 }
 
-// CheckSegments reads all segments from disk, wanted blocks and others, and
-// reports faults. done is told of bytes read.
+// CheckSegments reads all segments from disk, including their dead blocks, and reports faults. It
+// calls done with the number of bytes read.
 func (s *Store) CheckSegments(ctx context.Context, report func(*CorruptError), done func(int64)) error {
 	s.mu.RLock()
 	var list []segment
@@ -92,9 +92,9 @@ func (s *Store) CheckSegments(ctx context.Context, report func(*CorruptError), d
 		}
 		if err != nil && (isNotFound(err) || errors.Is(err, io.ErrUnexpectedEOF)) {
 			if !s.isUnchanged(seg) {
-				continue // given up, or filled, since: its records are checked with the files they belong to
+				continue // dropped or sealed since; live records are checked with their files
 			}
-			report(&CorruptError{Chunk: -1, Path: s.disk.Path(seg.name()), Offset: seg.size, Reason: "the disk file is missing or cut short"})
+			report(&CorruptError{Chunk: -1, Path: s.disk.Path(seg.name()), Offset: seg.size, Reason: "the disk file is missing or truncated"})
 			err = nil
 		}
 		if err != nil {
@@ -133,7 +133,7 @@ func (s *Store) checkSegment(f vfs.File, seg *segment, report func(*CorruptError
 		if ok {
 			body = off
 		} else {
-			bad(namespace.BlockID{}, -1, seg.size, "its index is wrong")
+			bad(namespace.BlockID{}, -1, seg.size, "the segment index is invalid")
 		}
 		if !ok || seg.damaged {
 			body = s.indexStart(data, seg.number)
@@ -142,7 +142,7 @@ func (s *Store) checkSegment(f vfs.File, seg *segment, report func(*CorruptError
 	l := parseSegment(data[:body], seg.number)
 	for _, g := range l.gaps {
 		if (seg.sealed || seg.damaged) && firstHole(holes, g.start, g.end) == nil {
-			bad(namespace.BlockID{}, -1, g.start, "what stands there is no record of a block")
+			bad(namespace.BlockID{}, -1, g.start, "invalid block record")
 		}
 	}
 	for _, r := range l.records {
@@ -153,15 +153,15 @@ func (s *Store) checkSegment(f vfs.File, seg *segment, report func(*CorruptError
 		rec := data[r.off:end]
 		head := int64(len(rec)) - int64(r.blk.Length)
 		if chunk := firstBadChunk(rec, r.blk); chunk >= 0 {
-			bad(r.blk.ID, chunk, r.off+head+int64(chunk)*Chunk, "its checksum is wrong")
+			bad(r.blk.ID, chunk, r.off+head+int64(chunk)*Chunk, "checksum mismatch")
 		} else if crc32.Checksum(rec[head:], castagnoli) != r.blk.CRC {
-			bad(r.blk.ID, -1, r.off, "its checksum is wrong")
+			bad(r.blk.ID, -1, r.off, "checksum mismatch")
 		}
 	}
 	return nil
 }
 
-// indexStart returns where the records end of a full segment whose index is damaged.
+// indexStart returns the end of the records in a sealed segment whose index is damaged.
 func (s *Store) indexStart(data []byte, number uint64) int64 {
 	l := parseSegment(data, number)
 	if n := len(l.records); n > 0 {
@@ -171,8 +171,8 @@ func (s *Store) indexStart(data []byte, number uint64) int64 {
 	return int64(len(data))
 }
 
-// StrayFiles lists the disk files that hold no block that is wanted: those that a crash left until
-// the next opening, and those that do not belong here.
+// StrayFiles lists the disk files that hold no live block. These are leftovers from a crash, which
+// the next Open removes, and files that do not belong to the store.
 func (s *Store) StrayFiles() ([]string, error) {
 	var strays []string
 	for _, dir := range []string{blockDir, segmentDir} {
@@ -185,7 +185,7 @@ func (s *Store) StrayFiles() ([]string, error) {
 			if path.Ext(name) == tmpSuffix || s.isKnownFile(name) {
 				continue
 			}
-			if _, err := s.disk.Stat(name); err == nil && !s.isKnownFile(name) { // it may just have gone, or been named
+			if _, err := s.disk.Stat(name); err == nil && !s.isKnownFile(name) { // recheck, since it may have just been removed or indexed
 				strays = append(strays, s.disk.Path(name))
 			}
 		}

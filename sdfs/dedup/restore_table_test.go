@@ -4,7 +4,8 @@ import (
 	"testing"
 )
 
-// TestRestoredResults: a table is restored only from results that it can have had. No request has the number 0.
+// TestRestoredResults checks that RestoreTable rejects impossible results, and that sequence number
+// 0 is invalid.
 func TestRestoredResults(t *testing.T) {
 	const codes = 3
 	many := make([]uint64, Window+1)

@@ -1,5 +1,5 @@
-// Package dedup remembers the results of recent requests, so that a repeated request is
-// applied once. It is part of a state machine: pure, without a clock, told log time.
+// Package dedup records the results of recent requests, so that a retried request is applied only
+// once. It is part of a deterministic state machine, so it uses log time instead of a clock.
 package dedup
 
 import (
@@ -12,26 +12,26 @@ import (
 	"github.com/rainsql/rainsql/internal/persistent"
 )
 
-// Retention is for how long, in µs of log time, the result of a request is remembered.
+// Retention is how long the result of a request is kept, in µs of log time.
 const Retention = 10 * 60 * 1e6
 
-// Window is how many results of a client are remembered, the latest by sequence. A client must send nothing at
-// or beyond the oldest of its requests under way + Window: that one would be refused as stale, or forgotten as
-// soon as it is applied.
+// Window is the number of results kept per client, for the highest sequence numbers. A client must
+// keep its sequence numbers below that of its oldest outstanding request plus Window. Otherwise
+// that request would be rejected as stale, or forgotten as soon as it is applied.
 const Window = 64
 
-// Table has the results that are remembered. It is immutable, and may be read concurrently; changes give a new
-// one. The zero value is empty.
+// A Table holds the recorded results. It is immutable and safe for concurrent reads, and each
+// change returns a new Table. The zero value is an empty table.
 type Table struct {
 	clients persistent.Map[*client]
-	sweep   int64 // when to look for clients to forget
+	sweep   int64 // log time of the next scan for expired clients
 }
 
-// client has the results of one client's requests.
+// A client holds the results of one client's requests.
 type client struct {
-	last    int64 // log time of its last request
+	last    int64 // log time of the client's last request
 	floor   uint64
-	results []result // by rising seq
+	results []result // sorted by seq
 }
 
 type result struct {
@@ -39,19 +39,20 @@ type result struct {
 	code uint8
 }
 
-// RequestState is the state of a request by the table.
+// RequestState is the status of a request according to a Table.
 type RequestState int
 
-// The verdicts.
+// Request states.
 const (
-	Fresh RequestState = iota // it was never applied
-	Done                      // it was applied, with the code that comes along
-	Stale                     // it is too old to tell
+	Fresh RequestState = iota // never applied
+	Done                      // already applied, with the returned code
+	Stale                     // too old to determine
 )
 
-// Lookup finds the result of a request that was applied before. A repeated request keeps its
-// time at, and a result is kept for Retention after the request was applied, which was no earlier: so
-// a request within the span that is not remembered was never applied.
+// Lookup returns the result of a request if it was already applied. A retry keeps its original
+// timestamp at, and a result is kept for Retention after it was applied, which is no earlier than
+// at. Therefore, a request within the retention period that has no recorded result was never
+// applied.
 func (t Table) Lookup(id, seq uint64, at, now int64) (code uint8, v RequestState) {
 	if at < now-Retention || seq == 0 {
 		return 0, Stale
@@ -78,7 +79,8 @@ func (t Table) Lookup(id, seq uint64, at, now int64) (code uint8, v RequestState
 	return 0, Fresh
 }
 
-// Record keeps the result of a request, and forgets the client's oldest beyond Window.
+// Record stores the result of a request, and drops the client's oldest result if it has more than
+// Window.
 func (t Table) Record(id, seq uint64, now int64, code uint8) Table {
 	c := &client{last: now}
 	if old, ok := t.get(id); ok {
@@ -98,7 +100,7 @@ func (t Table) Record(id, seq uint64, now int64, code uint8) Table {
 	return t
 }
 
-// Expire forgets the results whose time has passed.
+// Expire drops the results that are older than Retention.
 func (t Table) Expire(now int64) Table {
 	if now < t.sweep || t.Len() == 0 {
 		return t
@@ -112,12 +114,13 @@ func (t Table) Expire(now int64) Table {
 	return Table{clients: txn.Map(), sweep: now + Retention/4}
 }
 
-// Len is the number of clients.
+// Len returns the number of clients.
 func (t Table) Len() int {
 	return t.clients.Len()
 }
 
-// NextSweep returns when the table is next searched for old results, a part of its state.
+// NextSweep returns the log time of the next scan for expired results. It is part of the table's
+// state.
 func (t Table) NextSweep() int64 { return t.sweep }
 
 // ClientItem is one client in a snapshot.
@@ -130,7 +133,7 @@ type ClientItem struct {
 	Codes []byte
 }
 
-// Clients yields the clients in the order of their ids.
+// Clients yields the clients in order of ID.
 func (t Table) Clients() iter.Seq[ClientItem] {
 	return func(yield func(ClientItem) bool) {
 		for k, c := range t.clients.All() {
@@ -146,10 +149,11 @@ func (t Table) Clients() iter.Seq[ClientItem] {
 	}
 }
 
-// RestoreTable makes a table of count items that next gives; all codes are less than maxCode.
+// RestoreTable builds a table from count items read by calling next. All codes must be less than
+// maxCode.
 func RestoreTable(lastSweep int64, count int, maxCode uint8, next func(*ClientItem) error) (Table, error) {
 	if lastSweep > math.MaxInt64-Retention {
-		return Table{}, errors.New("its time is out of range")
+		return Table{}, errors.New("the sweep time is out of range")
 	}
 	txn := Table{}.clients.Edit()
 	for range count {
@@ -159,7 +163,7 @@ func RestoreTable(lastSweep int64, count int, maxCode uint8, next func(*ClientIt
 		}
 		c := &client{last: item.Last, floor: item.Floor}
 		if len(item.Seqs) != len(item.Codes) || len(item.Seqs) > Window {
-			return Table{}, errors.New("a client's results do not add up")
+			return Table{}, errors.New("a client has an invalid number of results")
 		}
 		for i, seq := range item.Seqs {
 			if item.Codes[i] >= maxCode || i > 0 && seq <= item.Seqs[i-1] {
@@ -174,5 +178,5 @@ func RestoreTable(lastSweep int64, count int, maxCode uint8, next func(*ClientIt
 
 func (t Table) get(id uint64) (*client, bool) { return t.clients.Get(key(id)) }
 
-// key orders numbers in a tree.
+// key encodes n so that keys sort in numeric order.
 func key(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }

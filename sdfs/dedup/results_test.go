@@ -2,11 +2,12 @@ package dedup
 
 import "testing"
 
-// TestWindow: what a request that was late by so many others can rely on.
+// TestWindow checks the state of a request that has been overtaken by various numbers of later
+// requests.
 func TestWindow(t *testing.T) {
 	const id, late, code = 7, 100, 3
 	for _, test := range []struct {
-		past         uint64 // how many later ones were applied first
+		past         uint64 // number of later requests applied first
 		before, then RequestState
 	}{
 		{0, Fresh, Done},

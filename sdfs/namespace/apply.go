@@ -9,35 +9,36 @@ import (
 	"github.com/rainsql/rainsql/internal/persistent"
 )
 
-// Result is the result of an entry.
+// Result is the outcome of applying an entry.
 type Result struct {
 	Err      error   // a *Refusal, or nil
-	Repeated bool    // the entry was applied before, with this Err; it changed nothing now
-	File     *File   // the file as it is after a single Create, Replace, Append, Rename or Merge
-	Freed    []Freed // blocks that no manifest names any more
+	Repeated bool    // the entry was already applied with this Err, and changed nothing now
+	File     *File   // the resulting file after a single Create, Replace, Append, Rename or Merge
+	Freed    []Freed // blocks that no manifest refers to anymore
 }
 
-// Freed is blocks that a file gave up.
+// Freed lists blocks that a file no longer refers to.
 type Freed struct {
 	File   uint64
 	Blocks Blocks
 }
 
-// Apply gives the state after one more entry. It is pure and total: whatever the
-// entry, the result is a state, and a refusal leaves all but index, log time and
-// what ended with it as it was. index must exceed that of s; else s itself comes back.
+// Apply returns the state after applying an entry. It is a pure function and is defined for every
+// entry. A rejected entry changes only the index, the log time, and whatever expires with that
+// time. If index is not greater than the index of s, Apply returns s unchanged.
 func Apply(s *State, index uint64, e Entry) (*State, Result) {
 	s, res := ApplyAll(s, index, []Entry{e}, nil)
 	return s, res[0]
 }
 
-// ApplyAll is Apply for several entries that stand at one index of the log; each takes effect, or is refused, by itself and in their
-// order. admit, if not nil, may refuse the one at a place among them, with a *Refusal, once it is known not to be a repeated one.
+// ApplyAll is like Apply for several entries at the same log index. The entries are applied in
+// order, and each succeeds or fails independently. If admit is not nil, it is called with the
+// position of each entry that is not a retry, and can reject the entry by returning a *Refusal.
 func ApplyAll(s *State, index uint64, entries []Entry, admit func(i int) error) (*State, []Result) {
 	results := make([]Result, len(entries))
 	if index <= s.index {
 		for i := range results {
-			results[i].Err = &Refusal{Reason: ErrEntry, Detail: fmt.Sprintf("entry %d after %d", index, s.index)}
+			results[i].Err = &Refusal{Reason: ErrEntry, Detail: fmt.Sprintf("log index %d does not follow %d", index, s.index)}
 		}
 		return s, results
 	}
@@ -51,7 +52,7 @@ func ApplyAll(s *State, index uint64, entries []Entry, admit func(i int) error) 
 	return s, results
 }
 
-// applyNext gives the state after one more entry, which stands at an index no lower than that of s.
+// applyNext returns the state after applying an entry whose index is at least that of s.
 func (s *State) applyNext(index uint64, e Entry, admit func() error) (*State, Result) {
 	next := *s
 	next.index = index
@@ -76,13 +77,13 @@ func (s *State) applyNext(index uint64, e Entry, admit func() error) (*State, Re
 	return &next, res
 }
 
-// mayChangeAndRetry reports whether a refused request may be sent again with other blocks, or under another lease: then the refusal must
-// not be remembered as its answer.
+// mayChangeAndRetry reports whether a rejected request may be resent with different blocks or a
+// different lease. Such a rejection must not be recorded as the request's result.
 func mayChangeAndRetry(err error) bool {
 	return errors.Is(err, ErrHolders) || errors.Is(err, ErrLeaseEnded)
 }
 
-// apply changes s, a copy of its own; after a refusal s is thrown away.
+// apply modifies s, which must be a private copy. The caller discards s if the entry is rejected.
 func (s *State) apply(e Entry) Result {
 	switch e.Kind {
 	case Tick:
@@ -97,7 +98,7 @@ func (s *State) apply(e Entry) Result {
 	if e.Kind == Commit {
 		parts = e.List
 		if len(parts) == 0 || len(parts) > MaxList {
-			return Result{Err: &Refusal{Reason: ErrEntry, Detail: fmt.Sprintf("a commit of %d changes", len(parts))}}
+			return Result{Err: &Refusal{Reason: ErrEntry, Detail: fmt.Sprintf("a commit cannot have %d changes", len(parts))}}
 		}
 	}
 	if err := s.checkLeases(e, parts); err != nil {
@@ -129,7 +130,7 @@ func (s *State) checkLeases(e Entry, parts []Entry) error {
 	return nil
 }
 
-// change is an entry being applied.
+// A change holds the state for an entry that is being applied.
 type change struct {
 	*State
 	txn persistent.Edit[*File]
@@ -141,7 +142,7 @@ func (c *change) applyEntry(e Entry, inList bool) (*File, error) {
 		return nil, &Refusal{Reason: reason, Name: abbreviate(e.Name), Detail: detail}
 	}
 	if inList && (e.Kind == Merge || e.Kind == Commit || len(e.List) > 0) {
-		return refuse(ErrEntry, "a commit holds creates, replaces, appends, renames and removes only")
+		return refuse(ErrEntry, "a commit can contain only creates, replaces, appends, renames and removes")
 	}
 	if err := CheckName(e.Name); err != nil {
 		return nil, err
@@ -154,7 +155,7 @@ func (c *change) applyEntry(e Entry, inList bool) (*File, error) {
 	expects := e.File != 0 || e.Generation != 0 || e.Version != 0
 	if e.Kind == Create && exists {
 		if expects {
-			return refuse(ErrConflict, "another was made")
+			return refuse(ErrConflict, "another writer created it")
 		}
 		return refuse(ErrExists, "")
 	}
@@ -198,7 +199,7 @@ func (c *change) applyEntry(e Entry, inList bool) (*File, error) {
 		if _, taken := c.txn.Get([]byte(e.To)); taken {
 			return nil, &Refusal{Reason: ErrExists, Name: abbreviate(e.To)}
 		}
-		file.Modified = old.Modified // the content is what it was
+		file.Modified = old.Modified // a rename does not change the content
 		c.txn.Delete([]byte(e.Name))
 		c.txn.Set([]byte(e.To), &file)
 		return &file, nil
@@ -244,22 +245,23 @@ func matchesExpected(e Entry, f *File) bool {
 		(e.Version == 0 || e.Version == f.Version)
 }
 
-// checkBlocks gives the bytes in blocks.
+// checkBlocks validates the blocks' lengths and returns their total size.
 func checkBlocks(blocks []Block) (int64, error) {
 	var total int64
 	for _, b := range blocks {
 		if b.Length == 0 || b.Length > MaxBlock {
-			return 0, fmt.Errorf("block %s has %d bytes, 1 to %d are allowed", b.ID, b.Length, MaxBlock)
+			return 0, fmt.Errorf("block %s has %d bytes, but must have between 1 and %d", b.ID, b.Length, MaxBlock)
 		}
 		total += int64(b.Length)
 	}
 	return total, nil
 }
 
-// findMergeRun finds the blocks that a merge replaces. Ids are never reused and a merge only
-// lessens their number, so first, last and count tell whether the run is as it was.
+// findMergeRun returns the blocks that a merge replaces. IDs are never reused and a merge only
+// reduces the number of blocks, so the first ID, last ID and count are enough to show that the run
+// is unchanged.
 func findMergeRun(blocks Blocks, e Entry) (Blocks, error) {
-	gone := &Refusal{Reason: ErrConflict, Name: abbreviate(e.Name), Detail: "the blocks to merge are no longer there"}
+	gone := &Refusal{Reason: ErrConflict, Name: abbreviate(e.Name), Detail: "the blocks to merge no longer exist"}
 	if len(e.Blocks) != 1 || e.Count < 1 || e.Count > blocks.Len() || e.Offset < 0 {
 		return Blocks{}, gone
 	}
@@ -282,7 +284,7 @@ func findMergeRun(blocks Blocks, e Entry) (Blocks, error) {
 
 func (s *State) applyLease(e Entry) error {
 	if e.Lease == 0 {
-		return &Refusal{Reason: ErrEntry, Detail: "a lease without id"}
+		return &Refusal{Reason: ErrEntry, Detail: "missing lease ID"}
 	}
 	open := s.IsLeaseOpen(e.Lease)
 	switch {
@@ -303,7 +305,7 @@ func (s *State) applyLease(e Entry) error {
 	return nil
 }
 
-// expire ends leases and forgets results whose time has passed.
+// expire removes expired leases and results.
 func (s *State) expire() {
 	if s.logTime >= s.nextEnd {
 		txn := s.leases.Edit()

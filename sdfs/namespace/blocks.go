@@ -6,27 +6,28 @@ import (
 	"slices"
 )
 
-// BlockID names a block: 128 random bits, never reused.
+// A BlockID identifies a block. It consists of 128 random bits and is never reused.
 type BlockID [16]byte
 
 func (id BlockID) String() string { return hex.EncodeToString(id[:]) }
 
-// Block is one stretch of a file's content, stored under its ID.
+// A Block describes a contiguous range of a file's content, stored under its ID.
 type Block struct {
 	ID     BlockID
-	Length uint32 // bytes, at least 1
+	Length uint32 // size in bytes; at least 1
 	CRC    uint32 // CRC32C of the content
 }
 
-// Blocks is an ordered list of blocks. It is immutable: changes give a new list that
-// shares most of its memory with the old one, so that appending to a long list costs no
-// more than to a short one. The zero value is the empty list.
+// Blocks is an immutable, ordered list of blocks. Each change returns a new list that shares most
+// of its memory with the old one, so appending is cheap even for a long list. The zero value is the
+// empty list.
 type Blocks struct {
 	root   *node
-	height int // of root; 0: a leaf
+	height int // height of root; 0 if it is a leaf
 }
 
-// node is a leaf with blocks or an inner node with kids, never empty and never changed.
+// A node is either a leaf that holds blocks or an inner node with children. It is immutable and
+// never empty.
 type node struct {
 	leaf  []Block
 	kids  []*node
@@ -34,7 +35,7 @@ type node struct {
 	size  int64
 }
 
-// maxChildren is the most blocks or kids that a node has.
+// maxChildren is the maximum number of blocks or children in a node.
 const maxChildren = 32
 
 func newLeaf(blocks []Block) *node {
@@ -54,7 +55,7 @@ func newInner(kids []*node) *node {
 	return n
 }
 
-// Len is the number of blocks.
+// Len returns the number of blocks.
 func (b Blocks) Len() int {
 	if b.root == nil {
 		return 0
@@ -62,7 +63,7 @@ func (b Blocks) Len() int {
 	return b.root.count
 }
 
-// Size is the number of bytes in all blocks.
+// Size returns the total size of the blocks in bytes.
 func (b Blocks) Size() int64 {
 	if b.root == nil {
 		return 0
@@ -70,7 +71,7 @@ func (b Blocks) Size() int64 {
 	return b.root.size
 }
 
-// Append gives the list with more blocks at its end. It keeps no reference to them.
+// Append returns the list with more blocks added at the end. It does not retain the slice.
 func (b Blocks) Append(more ...Block) Blocks {
 	if len(more) == 0 {
 		return b
@@ -112,7 +113,8 @@ func (b Blocks) push(leaf *node) Blocks {
 	return Blocks{root: newInner([]*node{root, over}), height: b.height + 1}
 }
 
-// push adds a leaf at the right end of n, or gives it as a sibling of n's own height.
+// push adds a leaf at the right end of n. If n is full, it returns the leaf in a new sibling with
+// the same height as n.
 func push(n, leaf *node) (*node, *node) {
 	if n.kids == nil {
 		return n, leaf
@@ -120,7 +122,7 @@ func push(n, leaf *node) (*node, *node) {
 	last := len(n.kids) - 1
 	kid, over := push(n.kids[last], leaf)
 	if over != nil && len(n.kids) == maxChildren {
-		return n, newInner([]*node{over}) // kid is unchanged: only a full path overflows
+		return n, newInner([]*node{over}) // kid is unchanged, because only a full path overflows
 	}
 	kids := append(make([]*node, 0, len(n.kids)+1), n.kids...)
 	kids[last] = kid
@@ -130,11 +132,11 @@ func push(n, leaf *node) (*node, *node) {
 	return newInner(kids), nil
 }
 
-// All yields every block with the offset it starts at.
+// All yields every block with its starting offset.
 func (b Blocks) All() iter.Seq2[int64, Block] { return b.From(0) }
 
-// From yields the blocks from the one that holds the byte at off on, each with the offset
-// it starts at.
+// From yields the block that contains offset off and all later blocks, each with its starting
+// offset.
 func (b Blocks) From(off int64) iter.Seq2[int64, Block] {
 	return func(yield func(int64, Block) bool) {
 		if b.root != nil {
@@ -160,8 +162,8 @@ func (n *node) from(start, off int64, yield func(int64, Block) bool) bool {
 	return true
 }
 
-// replaceRange replaces the blocks that start in [from, to) by one. It copies the upper levels
-// of the tree, and shares the leaves outside the range.
+// replaceRange replaces the blocks that start in [from, to) with a single block. It rebuilds the
+// inner nodes and shares the leaves outside the range.
 func (b Blocks) replaceRange(from, to int64, replacement Block) Blocks {
 	var leaves []*node
 	add := func(blocks []Block, whole *node) {
@@ -218,7 +220,7 @@ func (b Blocks) replaceRange(from, to int64, replacement Block) Blocks {
 	return buildTree(leaves)
 }
 
-// buildTree makes a list of leaves.
+// buildTree builds a tree from its leaves.
 func buildTree(level []*node) Blocks {
 	if len(level) == 0 {
 		return Blocks{}

@@ -1,21 +1,23 @@
-// Package namespace is the pure state machine of the file store: names and
-// the blocks behind them, leases, and the requests that were answered lately.
-// It knows no disk, no network and no clock. Applying the same entries in the
-// same order gives the same state anywhere, in one process and under the
-// replicated log of a cluster.
+// Package namespace is the file store's deterministic state machine. It tracks file names and their
+// blocks, leases, and the results of recent requests. It uses no disk, network or clock, so
+// applying the same entries in the same order always produces the same state, whether in one
+// process or under a cluster's replicated log.
 //
 // # Entries
 //
-// An entry (sdfs/namespace/entry.go) creates, replaces, extends, renames, removes or merges a file, or opens, renews or
-// closes a lease; a commit applies a list of them, all or none. It is refused if the names, generations, versions, blocks or
-// leases that it expects are not there, or a name that must be free is taken.
+// An [Entry] creates, replaces, appends to, renames, removes or merges a file, or it opens, renews
+// or closes a lease. A commit applies a list of entries atomically. An entry is rejected if the
+// names, generations, versions, blocks or leases that it expects do not exist, or if a name that
+// must be unused is taken. Entries that reference blocks require an open lease.
 //
-// Entries that name blocks need an open lease. Apply is a pure, total function, the same in both stores: a hostile entry is
-// refused. Log time is the highest time of the entries so far. Repeated requests are recognised by client and sequence:
-// results are kept for 10 minutes of log time, at most 64 a client; older ones are refused as stale.
+// [Apply] is a pure function shared by the embedded store and the cluster. It is defined for every
+// entry and rejects malformed or malicious ones. Log time is the latest timestamp of any entry so
+// far. Retried requests are recognized by client and sequence number. Up to 64 results per client
+// are kept for 10 minutes of log time, and older requests are rejected as stale.
 //
 // # Memory
 //
-// Each file takes memory on every server: a million small ones 0.7 GB, and 1.3 GB of process with garbage. The server is
-// then ready 8 seconds after its start, and takes 0.4 % of a core while idle (two cores, December 2026).
+// Every file uses memory on every server. A million small files take 0.7 GB, or 1.3 GB of process
+// memory including garbage. Such a server is ready 8 seconds after it starts and uses 0.4% of a
+// core while idle (measured on two cores, December 2026).
 package namespace

@@ -9,63 +9,65 @@ import (
 	"github.com/rainsql/rainsql/internal/strictcbor"
 )
 
-// Kind is the kind of an entry. The numbers are part of the log's format.
+// Kind identifies the type of an entry. The numeric values are part of the log format.
 type Kind uint8
 
-// The kinds of entry.
+// Entry kinds.
 const (
-	Create     Kind = 1 // makes Name with Blocks; refused if it exists
-	Replace    Kind = 2 // makes Name, or gives it Blocks as a new generation
-	Append     Kind = 3 // adds Blocks to the end of Name, making it unless File or Generation is expected
-	Rename     Kind = 4 // moves Name to To; refused if To exists
+	Create     Kind = 1 // creates Name with Blocks; rejected if it exists
+	Replace    Kind = 2 // creates Name, or replaces its content with a new generation
+	Append     Kind = 3 // appends Blocks to Name, creating it unless File or Generation is set
+	Rename     Kind = 4 // renames Name to To; rejected if To exists
 	Remove     Kind = 5 // removes Name
-	Commit     Kind = 6 // applies List, all or none
-	Merge      Kind = 7 // swaps a run of blocks for one with the same bytes
-	LeaseOpen  Kind = 8 // opens the lease Lease until Until
-	LeaseRenew Kind = 9 // moves its end to Until
+	Commit     Kind = 6 // applies List atomically
+	Merge      Kind = 7 // replaces a run of blocks with one block that has the same bytes
+	LeaseOpen  Kind = 8 // opens Lease, expiring at Until
+	LeaseRenew Kind = 9 // changes the expiry of Lease to Until
 	LeaseClose Kind = 10
 	Tick       Kind = 11 // advances log time
 )
 
-// Bounds of an entry.
+// Limits for an entry.
 const (
-	MaxBlock = 64 << 20           // bytes of a block
-	MaxList  = strictcbor.MaxList // entries in a Commit
-	maxSize  = 1 << 60            // bytes of a file
-	maxTime  = 1 << 61            // µs
+	MaxBlock = 64 << 20           // maximum block size in bytes
+	MaxList  = strictcbor.MaxList // maximum number of entries in a Commit
+	maxSize  = 1 << 60            // maximum file size in bytes
+	maxTime  = 1 << 61            // maximum log time in µs
 )
 
-// Entry is one atomic change of the namespace. Fields that its kind does not
-// name are ignored. It is plain data; once proposed it must not be changed.
+// An Entry is one atomic change to the namespace. Fields that do not apply to its kind are ignored.
+// It is serializable, and must not be modified once proposed.
 type Entry struct {
 	Kind   Kind
-	Time   int64    // the proposer's clock, µs since 1970; a repeated request keeps the time it had
-	Client uint64   // with Seq recognises a repeated request; 0: this one will not be repeated
-	Seq    uint64   // from 1, rising; below the oldest of the client under way + Window
-	Lease  uint64   // under which the blocks were written; needed where there are any
-	Leases []uint64 // further ones, under which some of them were
+	Time   int64    // the proposer's Unix time in µs; unchanged on a retry
+	Client uint64   // with Seq, identifies retries; 0 if the request is never retried
+	Seq    uint64   // increases from 1; below the client's oldest outstanding Seq + Window
+	Lease  uint64   // lease under which the blocks were written; required if there are any
+	Leases []uint64 // additional leases under which some blocks were written
 
 	Name, To string
 
-	// The state that Append, Replace, Rename, Remove and Merge expect; 0: any. A Create with any of these was made because there was no
-	// file: if there is one, that is a conflict.
-	File       uint64 // the file's id
+	// Preconditions for Append, Replace, Rename, Remove and Merge, where 0 matches anything. On a
+	// Create, any nonzero value means that the proposer saw no file, so an existing file is a
+	// conflict.
+	File       uint64 // file ID
 	Generation uint64
 	Version    uint64
 
 	Blocks []Block
 
-	// The run that a Merge replaces by its one block: it starts at Offset and has Count blocks.
+	// The run that a Merge replaces with its single block. It starts at Offset and has Count
+	// blocks.
 	Offset      int64
 	First, Last BlockID
 	Count       int
 
-	Until int64 // end of a lease, log time in µs
+	Until int64 // lease expiry in log time, in µs
 
 	List []Entry // Create, Replace, Append, Rename and Remove only
 }
 
-// encodedEntry is an entry as it stands in the log.
+// encodedEntry is the log representation of an entry.
 type encodedEntry struct {
 	Kind       Kind           `cbor:"1,keyasint"`
 	Time       int64          `cbor:"2,keyasint,omitempty"`
@@ -87,11 +89,11 @@ type encodedEntry struct {
 	Leases     []uint64       `cbor:"18,keyasint,omitempty"`
 }
 
-// Encode gives the bytes of an entry for the log.
+// Encode encodes an entry for the log.
 func Encode(e Entry) ([]byte, error) { return strictcbor.Enc.Marshal(encodeEntry(e)) }
 
-// Decode reads an entry from the log. It accepts nothing but what Encode can write, up to
-// the order of fields, and allocates in proportion to data.
+// Decode decodes an entry from the log. It accepts only what Encode can produce, apart from field
+// order, and its allocations are proportional to len(data).
 func Decode(data []byte) (Entry, error) {
 	var w encodedEntry
 	if err := strictcbor.Dec.Unmarshal(data, &w); err != nil {
@@ -114,7 +116,7 @@ func encodeEntry(e Entry) encodedEntry {
 	return w
 }
 
-var errBlockList = errors.New("a list of blocks is cut short")
+var errBlockList = errors.New("truncated block list")
 
 func decodeEntry(w encodedEntry, top bool) (Entry, error) {
 	e := Entry{
@@ -132,7 +134,7 @@ func decodeEntry(w encodedEntry, top bool) (Entry, error) {
 		return Entry{}, err
 	}
 	if len(w.List) > 0 && (!top || w.Kind != Commit) {
-		return Entry{}, &Refusal{Reason: ErrEntry, Detail: "a list within what is no commit"}
+		return Entry{}, &Refusal{Reason: ErrEntry, Detail: "only a top-level commit can contain a list of entries"}
 	}
 	for _, part := range w.List {
 		p, err := decodeEntry(part, false)
@@ -144,10 +146,10 @@ func decodeEntry(w encodedEntry, top bool) (Entry, error) {
 	return e, nil
 }
 
-// packedBlock is the size of a block's description in the log and in snapshots.
+// packedBlock is the encoded size of a Block in the log and in snapshots.
 const packedBlock = 16 + 4 + 4
 
-// PackBlocks gives the bytes of a list of blocks, 24 each.
+// PackBlocks encodes a list of blocks, using 24 bytes for each.
 func PackBlocks(blocks []Block) []byte {
 	if len(blocks) == 0 {
 		return nil
@@ -161,7 +163,7 @@ func PackBlocks(blocks []Block) []byte {
 	return out
 }
 
-// UnpackBlocks reads what PackBlocks gives.
+// UnpackBlocks decodes the output of PackBlocks.
 func UnpackBlocks(data []byte) ([]Block, error) {
 	if len(data)%packedBlock != 0 {
 		return nil, &Refusal{Reason: ErrEntry, Detail: errBlockList.Error()}

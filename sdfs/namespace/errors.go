@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// The reasons for which an entry is refused. A refusal changes nothing.
+// Reasons for rejecting an entry. A rejected entry changes nothing.
 var (
 	ErrNotFound   = errkind.NotFound.New("no such file in the store")
 	ErrExists     = errkind.AlreadyExists.New("the file already exists")
@@ -20,10 +20,10 @@ var (
 	ErrHolders    = errkind.Unavailable.New("too few of the nodes that store the blocks are still active")
 )
 
-// Refusal is the error of a refused entry; errors.Is finds its reason.
+// A Refusal is the error for a rejected entry. Use errors.Is to test its reason.
 type Refusal struct {
-	Reason error  // one of the above, or of package state of the cluster
-	Name   string // of the file, or of another thing that it is about
+	Reason error  // one of this package's errors, or one from the cluster's state package
+	Name   string // name of the file or other object concerned
 	Detail string
 }
 
@@ -38,10 +38,10 @@ func (r *Refusal) Error() string {
 	return text
 }
 
-// Unwrap gives the reason.
+// Unwrap returns the reason.
 func (r *Refusal) Unwrap() error { return r.Reason }
 
-// reasons lists the reasons by the number they have in snapshots; 0 stands for success.
+// reasons lists the reasons by their code in snapshots. Code 0 means success.
 var reasons = []error{nil, ErrNotFound, ErrExists, ErrConflict, ErrLeaseEnded, ErrStale, ErrName, ErrEntry, ErrHolders}
 
 func reasonCode(err error) uint8 {
@@ -53,5 +53,5 @@ func reasonCode(err error) uint8 {
 	return 0
 }
 
-// Reasons lists the reasons of refusals.
+// Reasons returns all reasons for which an entry can be rejected.
 func Reasons() []error { return slices.Clone(reasons[1:]) }

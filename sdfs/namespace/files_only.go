@@ -2,15 +2,16 @@ package namespace
 
 import "math"
 
-// FilesOnly returns the files alone, without leases and the results of requests, for another store.
+// FilesOnly returns a state with only the files, without leases or request results, for use in
+// another store.
 func (s *State) FilesOnly() *State {
 	return &State{
 		index: s.index, logTime: s.logTime, lastID: s.lastID, blocks: s.blocks, bytes: s.bytes, files: s.files, nextEnd: math.MaxInt64,
 	}
 }
 
-// WithFiles returns the state in which the files are those of another one, which have their names, ids, times and blocks from there. Their version
-// is the index of s.
+// WithFiles returns s with its files replaced by those of another state. The files keep their
+// names, IDs, times and blocks, and their version becomes the index of s.
 func (s *State) WithFiles(of *State) *State {
 	next := *s
 	next.logTime, next.lastID = max(s.logTime, of.logTime), max(s.lastID, of.lastID)
@@ -25,7 +26,7 @@ func (s *State) WithFiles(of *State) *State {
 	return &next
 }
 
-// WithFile returns the state with another version of a file, or without the file if f is nil.
+// WithFile returns s with the named file set to f, or removed if f is nil.
 func (s *State) WithFile(name string, f *File) *State {
 	next := *s
 	if old, ok := s.Get(name); ok {

@@ -2,14 +2,14 @@ package namespace
 
 import "strings"
 
-// maxRemembered is how many replaced or removed contents are remembered.
+// maxRemembered is the number of replaced or removed contents that are retained.
 const maxRemembered = 128
 
-// oldContent is a content that no name has any more, linked to those that were given up before it.
+// An oldContent is a replaced or removed content, in a linked list ordered from newest to oldest.
 type oldContent struct {
 	file   *File
 	before *oldContent
-	count  int // of those, as far as they are kept
+	count  int // number of retained contents in the list
 }
 
 func (s *State) rememberContent(name string, f *File) {
@@ -37,8 +37,9 @@ func (l *oldContent) length() int {
 	return l.count
 }
 
-// LastGeneration finds the last content of a file in a generation, if it was replaced or removed a short while ago. Its blocks may be removed at any
-// time unless the file is open. A state that was restored from a snapshot remembers none.
+// LastGeneration returns the final content of a generation of a file that was recently replaced or
+// removed. Unless the file is open, its blocks may be removed at any time. A state restored from a
+// snapshot retains no such contents.
 func (s *State) LastGeneration(id, generation uint64) (*File, bool) {
 	for l := s.oldContents; l != nil; l = l.before {
 		if l.file.ID == id && l.file.Generation == generation {

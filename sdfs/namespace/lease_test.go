@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// TestTwoLeases: blocks that were written under several leases are named while all of them are open, and not once any has ended.
+// TestTwoLeases checks that blocks written under several leases can be committed only while all of
+// those leases are open.
 func TestTwoLeases(t *testing.T) {
 	create := Entry{Kind: Create, Name: "a", Client: 1, Seq: 1, Lease: 7, Leases: []uint64{8, 9}, Blocks: []Block{blk(1, 10), blk(2, 20), blk(3, 30)}}
 	commit := Entry{Kind: Commit, Client: 1, Seq: 1, Lease: 7, Leases: []uint64{8, 9}, List: []Entry{{Kind: Create, Name: "a", Blocks: create.Blocks}}}
@@ -42,7 +43,7 @@ func TestTwoLeases(t *testing.T) {
 			if ended == 0 {
 				continue
 			}
-			again := e // with the blocks of the lease that has ended written once more
+			again := e // retry as if the expired lease's blocks had been rewritten
 			if again.Leases = []uint64{17 - ended}; ended == 7 {
 				again.Lease, again.Leases = 8, []uint64{9}
 			}

@@ -7,52 +7,51 @@ import (
 	"unicode/utf8"
 )
 
-// MaxName is the most bytes of a file's name.
+// MaxName is the maximum length of a file name in bytes.
 const MaxName = 1024
 
-// CheckName returns the fault of a file's name, as an ErrName, or nil.
+// CheckName returns an error that matches ErrName if name is not a valid file name.
 //
-// A name is a key, yet it must not be one that the query language would read as something
-// else: as a local file (/x, ./x, ../x, ~x, file://x), as a folder (x/), as a broker
-// (kafka://…) or as a glob (*, ?, [).
+// A name is just a key, but the query language must not be able to mistake it for a local path (/x,
+// ./x, ../x, ~x, file://x), a directory (x/), a URL (kafka://…) or a glob (*, ?, [).
 func CheckName(name string) error {
 	bad := func(format string, args ...any) error {
 		return &Refusal{Reason: ErrName, Name: abbreviate(name), Detail: fmt.Sprintf(format, args...)}
 	}
 	switch {
 	case name == "":
-		return bad("it is empty")
+		return bad("the name is empty")
 	case len(name) > MaxName:
-		return bad("it has %d bytes, at most %d are allowed", len(name), MaxName)
+		return bad("the name has %d bytes, but the limit is %d", len(name), MaxName)
 	case !utf8.ValidString(name):
-		return bad("it is not UTF-8")
+		return bad("not valid UTF-8")
 	case strings.HasPrefix(name, "/") || strings.HasPrefix(name, "~"):
-		return bad("names that begin with %q are local files; leave that out", name[:1])
+		return bad("names that start with %q refer to local files; remove that character", name[:1])
 	case strings.HasSuffix(name, "/"):
-		return bad("names that end with '/' are folders; add the file's own name")
+		return bad("names that end with '/' refer to directories; add a file name")
 	case strings.Contains(name, "://"):
-		return bad("names with '://' stand for other systems; leave the scheme out")
+		return bad("names that contain '://' refer to other systems; remove the scheme")
 	}
 	for _, r := range name {
 		if unicode.IsControl(r) {
-			return bad("it holds the control character %q", r)
+			return bad("the name contains the control character %q", r)
 		}
 		if strings.ContainsRune(`*?[]\`, r) {
-			return bad("%q has a meaning in patterns; choose another character", r)
+			return bad("%q is a special character in globs; use a different character", r)
 		}
 	}
 	for part := range strings.SplitSeq(name, "/") {
 		switch part {
 		case "":
-			return bad("it has two '/' in a row")
+			return bad("the name contains consecutive '/' characters")
 		case ".", "..":
-			return bad("the part %q belongs to local paths; leave it out", part)
+			return bad("the path element %q is allowed only in local paths; remove it", part)
 		}
 	}
 	return nil
 }
 
-// abbreviate is a name as fit for a message.
+// abbreviate shortens a name for use in a message.
 func abbreviate(name string) string {
 	const most = 100
 	if len(name) > most {

@@ -23,7 +23,7 @@ func lengths(f *File) []uint32 {
 	return list
 }
 
-// TestApply runs entries one after the other: each says what comes of it.
+// TestApply applies a sequence of entries and checks the result of each.
 func TestApply(t *testing.T) {
 	const lease = 7
 	run := Entry{Kind: Merge, Name: "a", Lease: lease, Offset: 10, First: BlockID{2}, Last: BlockID{3}, Count: 2, Blocks: []Block{blk(9, 50)}}
@@ -31,7 +31,7 @@ func TestApply(t *testing.T) {
 		name  string
 		entry Entry
 		want  error
-		files string // names, generations, lengths of blocks afterwards
+		files string // expected names, generations and block lengths afterward
 	}{
 		{"blocks need a lease", Entry{Kind: Create, Name: "a", Blocks: []Block{blk(1, 10)}}, ErrLeaseEnded, ""},
 		{"open", Entry{Kind: LeaseOpen, Lease: lease, Time: 100, Until: 1000}, nil, ""},
@@ -141,7 +141,7 @@ func TestRetries(t *testing.T) {
 	if res := apply(refused); !errors.Is(res.Err, ErrNotFound) || !res.Repeated {
 		t.Errorf("repeated: %+v", res)
 	}
-	// A snapshot knows it too.
+	// The results survive a snapshot.
 	var buf bytes.Buffer
 	if err := s.Snapshot(&buf); err != nil {
 		t.Fatal(err)
@@ -153,7 +153,7 @@ func TestRetries(t *testing.T) {
 	if _, res := Apply(restored, restored.Index()+1, create); !res.Repeated {
 		t.Error("forgotten by the snapshot")
 	}
-	// Old by number, then old by time.
+	// Make a request stale by sequence number, and then by time.
 	for seq := uint64(3); seq < 3+Window; seq++ {
 		apply(Entry{Kind: Create, Name: fmt.Sprint(seq), Client: 1, Seq: seq, Time: 2000})
 	}
@@ -171,7 +171,8 @@ func TestRetries(t *testing.T) {
 	}
 }
 
-// TestBlocks compares the persistent list with a slice, and checks that old lists do not change.
+// TestBlocks compares the persistent list with a slice, and checks that old versions of the list do
+// not change.
 func TestBlocks(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 2))
 	var list Blocks
@@ -267,7 +268,7 @@ func TestSnapshot(t *testing.T) {
 	if b, n := got.Size(); b != 3000 || n != 3000*3001/2 || got.Index() != s.Index() || got.Time() != 60 {
 		t.Errorf("%d blocks, %d bytes, index %d, time %d", b, n, got.Index(), got.Time())
 	}
-	// The lease goes on, and ends.
+	// The restored lease is valid until it expires.
 	if _, res := Apply(got, got.Index()+1, Entry{Kind: Append, Name: "x", Lease: 3, Time: 98, Blocks: []Block{blk(1, 1)}}); res.Err != nil {
 		t.Error(res.Err)
 	}
@@ -284,7 +285,8 @@ func TestSnapshot(t *testing.T) {
 	}
 }
 
-// TestDamagedBytes changes each byte of a small snapshot and of an entry, and cuts them everywhere. If the result is accepted, it has valid names and reads back as it is.
+// TestDamagedBytes corrupts and truncates a small snapshot and an entry at every byte. Any input
+// that is accepted must have valid names and must round-trip.
 func TestDamagedBytes(t *testing.T) {
 	s, _ := Apply(New(), 1, Entry{Kind: LeaseOpen, Lease: 1, Until: 1 << 40})
 	s, _ = Apply(s, 2, Entry{Kind: Append, Name: "a", Lease: 1, Client: 4, Seq: 1, Blocks: []Block{blk(1, 10), blk(2, 20)}})
@@ -359,8 +361,8 @@ func TestCheckName(t *testing.T) {
 	}
 }
 
-// TestLongFile holds that a small append to a file of many blocks costs no more memory than one to
-// a short file, by a wide margin.
+// TestLongFile checks that appending to a file with many blocks allocates little more than
+// appending to a short file.
 func TestLongFile(t *testing.T) {
 	s, res := Apply(New(), 1, Entry{Kind: LeaseOpen, Lease: 1, Until: math.MaxInt64})
 	if res.Err != nil {
@@ -462,7 +464,8 @@ func FuzzRestore(f *testing.F) {
 	})
 }
 
-// TestLeft: what was replaced or removed is remembered for a while, but for what queries keep.
+// TestLeft checks that replaced and removed contents are retained for a while, except for the
+// internal files of jobs.
 func TestLeft(t *testing.T) {
 	s := New()
 	do := func(e Entry) {

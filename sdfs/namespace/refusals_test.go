@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/internal/strictcbor"
 )
 
-// TestRefusals applies entries to the same small namespace, each by itself. The whole text of its refusal is compared, or what became of the file.
+// TestRefusals applies each entry separately to the same small namespace, and checks the full error
+// message or the resulting file.
 func TestRefusals(t *testing.T) {
 	const lease = 7
 	start := New()
@@ -114,7 +115,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// TestEncodedEntries: all that its kind uses of an entry comes back from the log.
+// TestEncodedEntries checks that all fields used by an entry's kind survive encoding and decoding.
 func TestEncodedEntries(t *testing.T) {
 	part := Entry{
 		Kind: Append, Time: 1, Client: 2, Seq: 3, Lease: 4, Leases: []uint64{5, 6}, Name: "name", To: "to", File: 7, Generation: 8, Version: 9,

@@ -2,7 +2,8 @@ package namespace
 
 import "github.com/rainsql/rainsql/sdfs/dedup"
 
-// findResult finds the result of a request that was applied before, or refuses one that is too old to know.
+// findResult returns the result of a request that was already applied, or a rejection if the
+// request is too old to determine that.
 func (s *State) findResult(e Entry) (Result, bool) {
 	code, verdict := s.retries.Lookup(e.Client, e.Seq, e.Time, s.logTime)
 	switch verdict {

@@ -11,7 +11,8 @@ import (
 
 var scaleFiles = flag.Int("scale-files", 0, "how many files the measurement of scale has (0: it is left out)")
 
-// TestScale measures what a namespace of many small files costs: each server has it in memory.
+// TestScale measures the cost of a namespace with many small files, which every server holds in
+// memory.
 func TestScale(t *testing.T) {
 	if *scaleFiles == 0 {
 		t.Skip("make scale runs it")

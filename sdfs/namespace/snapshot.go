@@ -12,10 +12,10 @@ import (
 	"github.com/rainsql/rainsql/sdfs/dedup"
 )
 
-// snapshotFormat is the version of a snapshot's format.
+// snapshotFormat is the version of the snapshot format.
 const snapshotFormat = 1
 
-// blocksPerItem is how many blocks one item of a snapshot describes.
+// blocksPerItem is the maximum number of blocks in one snapshot item.
 const blocksPerItem = 1024
 
 // A snapshot is a sequence of CBOR items: a header, the leases, the clients, and each file
@@ -49,7 +49,8 @@ type (
 	}
 )
 
-// Snapshot writes the whole state. s being immutable, this may take as long as it likes.
+// Snapshot writes the entire state to w. Because s is immutable, a slow snapshot does not block
+// other work.
 func (s *State) Snapshot(w io.Writer) error {
 	enc := strictcbor.Enc.NewEncoder(w)
 	err := enc.Encode(headerItem{
@@ -94,9 +95,10 @@ func encodeFile(enc *cbor.Encoder, name string, f *File) error {
 	return err
 }
 
-var errSnapshot = errors.New("not a snapshot of a namespace")
+var errSnapshot = errors.New("invalid namespace snapshot")
 
-// Restore reads what Snapshot wrote. It allocates in proportion to what r holds.
+// Restore reads a snapshot written by Snapshot. Its allocations are proportional to the size of the
+// input.
 func Restore(r io.Reader) (*State, error) {
 	s, err := restore(strictcbor.Dec.NewDecoder(r))
 	if err != nil {
@@ -111,12 +113,12 @@ func restore(dec *cbor.Decoder) (*State, error) {
 		return nil, err
 	}
 	if h.Format != snapshotFormat {
-		return nil, fmt.Errorf("format %d, this program reads %d", h.Format, snapshotFormat)
+		return nil, fmt.Errorf("unsupported format %d; this version of rainsql reads format %d", h.Format, snapshotFormat)
 	}
 	s := New()
 	s.index, s.logTime, s.lastID = h.Index, h.LogTime, h.LastID
 	if s.logTime < 0 || s.logTime > maxTime {
-		return nil, errors.New("its time is out of range")
+		return nil, errors.New("the log time is out of range")
 	}
 	if err := s.restoreLeases(dec, h.Leases); err != nil {
 		return nil, err
@@ -131,7 +133,7 @@ func restore(dec *cbor.Decoder) (*State, error) {
 	}
 	err = dec.Skip()
 	if err == nil {
-		err = errors.New("something follows its end")
+		err = errors.New("unexpected data after the end")
 	}
 	if !errors.Is(err, io.EOF) {
 		return nil, err
@@ -169,7 +171,7 @@ func (s *State) restoreFiles(dec *cbor.Decoder, count int) error {
 		}
 		last = item.Name
 		if item.ID == 0 || item.ID > s.lastID || item.Generation == 0 || item.Version > s.index {
-			return fmt.Errorf("%q: its numbers do not add up", item.Name)
+			return fmt.Errorf("%q: invalid ID, generation or version", item.Name)
 		}
 		f := &File{ID: item.ID, Generation: item.Generation, Version: item.Version, Created: item.Created, Modified: item.Modified}
 		for f.Blocks.Len() < item.Blocks {
@@ -185,7 +187,7 @@ func (s *State) restoreFiles(dec *cbor.Decoder, count int) error {
 				return err
 			}
 			if len(blocks) == 0 || f.Blocks.Len()+len(blocks) > item.Blocks {
-				return fmt.Errorf("%q: its blocks do not add up", item.Name)
+				return fmt.Errorf("%q: the block count does not match", item.Name)
 			}
 			f.Blocks = f.Blocks.Append(blocks...)
 		}

@@ -10,7 +10,8 @@ import (
 	"github.com/rainsql/rainsql/sdfs/dedup"
 )
 
-// TestForgedSnapshots: items that can be read, but are not those of a namespace, are refused.
+// TestForgedSnapshots checks that well-formed items that describe an invalid namespace are
+// rejected.
 func TestForgedSnapshots(t *testing.T) {
 	header := headerItem{Format: snapshotFormat, Index: 9, LogTime: 50, LastID: 3, Leases: 1, Clients: 1, Files: 2}
 	lease, client := leaseItem{ID: 5, End: 60}, dedup.ClientItem{ID: 6, Last: 50, Floor: 1, Seqs: []uint64{2}, Codes: []byte{1}}
@@ -41,28 +42,28 @@ func TestForgedSnapshots(t *testing.T) {
 		items []any
 		want  string
 	}{
-		"the last time there is": {[]any{h(func(h *headerItem) { h.LogTime = maxTime }), lease, client, a, two, b}, ""},
-		"a later time":           {[]any{h(func(h *headerItem) { h.LogTime = maxTime + 1 }), lease, client, a, two, b}, "its time is out of range"},
-		"a time before all":      {[]any{h(func(h *headerItem) { h.LogTime = -1 }), lease, client, a, two, b}, "its time is out of range"},
-		"another format":         {[]any{h(func(h *headerItem) { h.Format = 2 }), lease, client, a, two, b}, "format 2, this program reads 1"},
-		"no header":              {[]any{"header", lease, client, a, two, b}, "cannot unmarshal"},
-		"no lease":               {[]any{header, "lease", client, a, two, b}, "cannot unmarshal"},
-		"no client":              {[]any{header, lease, "client", a, two, b}, "cannot unmarshal"},
-		"no file":                {[]any{header, lease, client, "file", b}, "cannot unmarshal"},
-		"no blocks":              {[]any{header, lease, client, a, 5, two, b}, "cannot unmarshal"},
-		"half a block":           {[]any{header, lease, client, a, two[:30], two, b}, "a list of blocks is cut short"},
-		"an empty list":          {[]any{header, lease, client, a, []byte{}, two, b}, `"a": its blocks do not add up`},
-		"too many blocks":        {[]any{header, lease, client, f(func(f *fileItem) { f.Blocks = 1 }), two, b}, `"a": its blocks do not add up`},
-		"two lists of blocks":    {[]any{header, lease, client, a, two[:24], two[24:], b}, ""},
-		"a block of no bytes":    {[]any{header, lease, client, a, PackBlocks([]Block{blk(1, 10), blk(2, 0)}), b}, "has 0 bytes"},
-		"a bad name":             {[]any{header, lease, client, f(func(f *fileItem) { f.Name = "/a" }), two, b}, "not a valid file name"},
-		"a name twice":           {[]any{header, lease, client, a, two, f(func(f *fileItem) { f.Blocks = 0 })}, `"a" is out of order`},
-		"no id":                  {[]any{header, lease, client, f(func(f *fileItem) { f.ID = 0 }), two, b}, `"a": its numbers do not add up`},
-		"the last id":            {[]any{header, lease, client, f(func(f *fileItem) { f.ID = 3 }), two, b}, ""},
-		"an id to come":          {[]any{header, lease, client, f(func(f *fileItem) { f.ID = 4 }), two, b}, `"a": its numbers do not add up`},
-		"no generation":          {[]any{header, lease, client, f(func(f *fileItem) { f.Generation = 0 }), two, b}, `"a": its numbers do not add up`},
-		"a version to come":      {[]any{header, lease, client, f(func(f *fileItem) { f.Version = 10 }), two, b}, `"a": its numbers do not add up`},
-		"something at the end":   {[]any{header, lease, client, a, two, b, 1}, "something follows its end"},
+		"the last time there is":      {[]any{h(func(h *headerItem) { h.LogTime = maxTime }), lease, client, a, two, b}, ""},
+		"a later time":                {[]any{h(func(h *headerItem) { h.LogTime = maxTime + 1 }), lease, client, a, two, b}, "the sweep time is out of range"},
+		"a time before all":           {[]any{h(func(h *headerItem) { h.LogTime = -1 }), lease, client, a, two, b}, "the sweep time is out of range"},
+		"another format":              {[]any{h(func(h *headerItem) { h.Format = 2 }), lease, client, a, two, b}, "format 2, this program reads 1"},
+		"no header":                   {[]any{"header", lease, client, a, two, b}, "cannot unmarshal"},
+		"no lease":                    {[]any{header, "lease", client, a, two, b}, "cannot unmarshal"},
+		"no client":                   {[]any{header, lease, "client", a, two, b}, "cannot unmarshal"},
+		"no file":                     {[]any{header, lease, client, "file", b}, "cannot unmarshal"},
+		"no blocks":                   {[]any{header, lease, client, a, 5, two, b}, "cannot unmarshal"},
+		"half a block":                {[]any{header, lease, client, a, two[:30], two, b}, "truncated block list"},
+		"an empty list":               {[]any{header, lease, client, a, []byte{}, two, b}, `"a": its blocks do not add up`},
+		"too many blocks":             {[]any{header, lease, client, f(func(f *fileItem) { f.Blocks = 1 }), two, b}, `"a": its blocks do not add up`},
+		"two lists of blocks":         {[]any{header, lease, client, a, two[:24], two[24:], b}, ""},
+		"cannot store an empty block": {[]any{header, lease, client, a, PackBlocks([]Block{blk(1, 10), blk(2, 0)}), b}, "has 0 bytes"},
+		"a bad name":                  {[]any{header, lease, client, f(func(f *fileItem) { f.Name = "/a" }), two, b}, "not a valid file name"},
+		"a name twice":                {[]any{header, lease, client, a, two, f(func(f *fileItem) { f.Blocks = 0 })}, `"a" is out of order`},
+		"no id":                       {[]any{header, lease, client, f(func(f *fileItem) { f.ID = 0 }), two, b}, `"a": its numbers do not add up`},
+		"the last id":                 {[]any{header, lease, client, f(func(f *fileItem) { f.ID = 3 }), two, b}, ""},
+		"an id to come":               {[]any{header, lease, client, f(func(f *fileItem) { f.ID = 4 }), two, b}, `"a": its numbers do not add up`},
+		"no generation":               {[]any{header, lease, client, f(func(f *fileItem) { f.Generation = 0 }), two, b}, `"a": its numbers do not add up`},
+		"a version to come":           {[]any{header, lease, client, f(func(f *fileItem) { f.Version = 10 }), two, b}, `"a": its numbers do not add up`},
+		"something at the end":        {[]any{header, lease, client, a, two, b, 1}, "unexpected data after the end"},
 	} {
 		_, err := restore(tt.items...)
 		if err == nil != (tt.want == "") || err != nil && (!strings.Contains(err.Error(), tt.want) || !errors.Is(err, errSnapshot)) {
@@ -71,7 +72,7 @@ func TestForgedSnapshots(t *testing.T) {
 	}
 }
 
-// fullWriter has no room for one of the writes.
+// fullWriter fails one chosen write with errFull.
 type fullWriter struct{ left int }
 
 var errFull = errors.New("no room")
@@ -83,7 +84,7 @@ func (w *fullWriter) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// TestSnapshotWithoutRoom: a write that fails once is an error of the snapshot, whichever it is.
+// TestSnapshotWithoutRoom checks that Snapshot returns the error from any failed write.
 func TestSnapshotWithoutRoom(t *testing.T) {
 	s, _ := Apply(New(), 1, Entry{Kind: LeaseOpen, Lease: 1, Until: 1 << 40})
 	s, _ = Apply(s, 2, Entry{Kind: LeaseOpen, Lease: 2, Until: 1 << 40})
@@ -98,7 +99,7 @@ func TestSnapshotWithoutRoom(t *testing.T) {
 		}
 	}
 	w := &fullWriter{}
-	if err := s.Snapshot(w); err != nil || w.left != -13 { // a header, 2 leases, 2 clients, and 2 files with 3 lists of blocks each
+	if err := s.Snapshot(w); err != nil || w.left != -13 { // a header, 2 leases, 2 clients, and 2 files with 3 block lists each
 		t.Fatalf("%d writes, %v", -w.left, err)
 	}
 	for n := 1; n <= 13; n++ {

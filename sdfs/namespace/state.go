@@ -9,60 +9,61 @@ import (
 	"github.com/rainsql/rainsql/sdfs/dedup"
 )
 
-// RetryWindow is for how long, in µs of log time, the result of a request is remembered.
+// RetryWindow is how long the result of a request is kept, in µs of log time.
 const RetryWindow = dedup.Retention
 
-// Window is how far ahead of its oldest request under way a client may be, and how many results of it are remembered.
+// Window is the number of results kept per client. It also limits how far a client may run ahead of
+// its oldest outstanding request.
 const Window = dedup.Window
 
-// MaxLease is the longest, in µs, that a lease may last from log time on.
+// MaxLease is the maximum duration of a lease from the current log time, in µs.
 const MaxLease = 60 * 60 * 1e6
 
-// State is the namespace after some entry. It is immutable, and may be read concurrently.
+// A State is the namespace as of some log index. It is immutable and safe for concurrent reads.
 type State struct {
 	index       uint64
-	logTime     int64 // µs, the latest of the entries' times
+	logTime     int64 // latest timestamp of any entry, in µs
 	lastID      uint64
 	blocks      int64
 	bytes       int64
 	files       persistent.Map[*File]
-	leases      persistent.Map[int64] // id to end
-	nextEnd     int64                 // no lease ends before
+	leases      persistent.Map[int64] // expiry time by lease ID
+	nextEnd     int64                 // lower bound on the expiry time of all leases
 	retries     dedup.Table
-	oldContents *oldContent // the newest
+	oldContents *oldContent // head of the list, newest first
 }
 
-// File is the record of a file in the namespace. It is immutable.
+// A File is the namespace's record of a file. It is immutable.
 type File struct {
-	ID         uint64 // never reused; a rename keeps it
-	Generation uint64 // from 1; counts replacements. Offsets stay valid within a generation
-	Version    uint64 // index of the entry that last changed name or content; a merge changes neither
-	Created    int64  // µs since 1970, log time
+	ID         uint64 // never reused, and kept across renames
+	Generation uint64 // starts at 1 and counts replacements; offsets are stable within one
+	Version    uint64 // index of the last entry that changed the name or content, excluding merges
+	Created    int64  // log time, in µs since the Unix epoch
 	Modified   int64
 	Blocks     Blocks
 }
 
-// New is the empty namespace.
+// New returns an empty namespace.
 func New() *State {
 	return &State{nextEnd: math.MaxInt64}
 }
 
-// Index is that of the last entry applied; 0: none.
+// Index returns the index of the last applied entry, or 0 if none has been applied.
 func (s *State) Index() uint64 { return s.index }
 
-// Time is the log time in µs since 1970.
+// Time returns the log time in µs since the Unix epoch.
 func (s *State) Time() int64 { return s.logTime }
 
-// Len is the number of files.
+// Len returns the number of files.
 func (s *State) Len() int { return s.files.Len() }
 
-// Size is the number of blocks and bytes in all files.
+// Size returns the total number of blocks and bytes in all files.
 func (s *State) Size() (blocks, bytes int64) { return s.blocks, s.bytes }
 
-// Get finds a file.
+// Get returns the named file and reports whether it exists.
 func (s *State) Get(name string) (*File, bool) { return s.files.Get([]byte(name)) }
 
-// Files yields the files whose names begin with prefix, in the order of their names.
+// Files yields the files whose names start with prefix, sorted by name.
 func (s *State) Files(prefix string) iter.Seq2[string, *File] {
 	return func(yield func(string, *File) bool) {
 		for name, f := range s.files.Prefix([]byte(prefix)) {
@@ -73,7 +74,7 @@ func (s *State) Files(prefix string) iter.Seq2[string, *File] {
 	}
 }
 
-// Leases lists the leases that have not ended.
+// Leases returns the IDs of the open leases.
 func (s *State) Leases() []uint64 {
 	var ids []uint64
 	for k := range s.leases.All() {
@@ -82,14 +83,15 @@ func (s *State) Leases() []uint64 {
 	return ids
 }
 
-// IsLeaseOpen tells whether a lease has not ended.
+// IsLeaseOpen reports whether a lease is open.
 func (s *State) IsLeaseOpen(id uint64) bool {
 	_, open := s.leases.Get(encodeKey(id))
 	return open
 }
 
-// NextLeaseEnd returns when the first open lease ends, in µs of log time; math.MaxInt64: none is open.
+// NextLeaseEnd returns the earliest expiry of any open lease, in µs of log time, or math.MaxInt64
+// if no lease is open.
 func (s *State) NextLeaseEnd() int64 { return s.nextEnd }
 
-// encodeKey orders numbers in a tree.
+// encodeKey encodes n so that keys sort in numeric order.
 func encodeKey(n uint64) []byte { return binary.BigEndian.AppendUint64(nil, n) }

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// large is 10,000 nodes, of which some join, some leave, and some are down.
+// large returns 10,000 nodes, some of which are joining, leaving or down.
 func large() []Member {
 	list := make([]Member, 10000)
 	for i := range list {
@@ -23,7 +23,7 @@ func large() []Member {
 	return list
 }
 
-// BenchmarkNew makes two rings, since some join and leave.
+// BenchmarkNew builds two rings, because some nodes are joining or leaving.
 func BenchmarkNew(b *testing.B) {
 	list := large()
 	b.ReportAllocs()
@@ -32,7 +32,7 @@ func BenchmarkNew(b *testing.B) {
 	}
 }
 
-// BenchmarkNext is what it costs when only a status has changed.
+// BenchmarkNext measures the cost of a change that affects only a status.
 func BenchmarkNext(b *testing.B) {
 	list := large()
 	m := NewMap(1, list, 3)

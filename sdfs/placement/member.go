@@ -1,45 +1,47 @@
-// Package placement computes where a block of the distributed store belongs: its owners, the servers that a writer sends it to, the
-// order in which a reader asks, and the owners after all pending joins and leaves.
-// It is consistent hashing on the ring of package ring (Chord, Stoica et al., 2001), with each node's state from
-// the log. docs/STORE.md has the protocol that uses it.
+// Package placement computes where each block of the distributed store belongs. It determines a
+// block's owners, the servers that a writer sends it to, the order in which a reader tries servers,
+// and the owners after all pending joins and leaves. It uses consistent hashing on the ring from
+// package ring (Chord, Stoica et al., 2001), together with each node's status from the log. The
+// protocol that uses it is described in docs/STORE.md.
 //
-// All is pure: no clock, network or disk. Nodes that have applied the same entries of the log have the same Map.
+// The package is deterministic and uses no clock, network or disk. Nodes that have applied the same
+// log entries have the same Map.
 package placement
 
 import "encoding/binary"
 
-// Status is the status of a node in the log. The numbers are those of the log.
+// Status is the status of a node. The numeric values are part of the log format.
 type Status uint8
 
-// The statuses.
+// Node statuses.
 const (
-	Pending Status = 1 // joins, or starts anew; is not counted yet
+	Pending Status = 1 // joining or restarting; not counted yet
 	Active  Status = 2
-	Leaving Status = 3 // gets no new blocks, and goes when its blocks are elsewhere
-	Down    Status = 4 // dead; it keeps its place in the ring
-	Evicted Status = 5 // is not coming back, and is nowhere
+	Leaving Status = 3 // gets no new blocks, and is removed once its blocks have moved
+	Down    Status = 4 // failed, but keeps its positions on the ring
+	Evicted Status = 5 // permanently removed and not on the ring
 )
 
-// Member is a node as the log knows it.
+// A Member is a node as recorded in the log.
 type Member struct {
 	ID           [16]byte
-	Incarnation  uint64 // counts its starts
+	Incarnation  uint64 // incremented on each start
 	Status       Status
-	OnRing       bool // it owns positions of the ring: it has been active, and is not evicted
-	AskedToLeave bool // it was asked to leave, whatever its status
+	OnRing       bool // the node has been active and is not evicted, so it owns ring positions
+	AskedToLeave bool // the node has been asked to leave, regardless of its status
 	Zone         string
 }
 
-// keepsBlocks reports whether a node should own blocks, now or once it is active.
+// keepsBlocks reports whether a node should own blocks, either now or once it becomes active.
 func (m Member) keepsBlocks() bool {
 	return !m.AskedToLeave && m.Status != Leaving && m.Status != Evicted && (m.OnRing || m.Status == Pending)
 }
 
-// isOnRing tells whether a node owns blocks now.
+// isOnRing reports whether a node currently owns blocks.
 func (m Member) isOnRing() bool { return m.OnRing && m.Status != Evicted }
 
 // takesNewBlocks reports whether new blocks are sent to a node.
 func (m Member) takesNewBlocks() bool { return m.isOnRing() && m.Status == Active && !m.AskedToLeave }
 
-// Position is where a block is on the ring: its id is random, and the first 8 bytes of it are the position.
+// Position returns a block's position on the ring, which is the first 8 bytes of its random ID.
 func Position(block [16]byte) uint64 { return binary.BigEndian.Uint64(block[:8]) }

@@ -18,8 +18,8 @@ func id(n int) (id [16]byte) {
 	return id
 }
 
-// plainOrder is all nodes in the order in which the ring comes to them, worked out from how far behind the key the
-// first position of each is.
+// plainOrder is a reference implementation of ring order. It sorts nodes by the distance from key
+// to their nearest following position.
 func plainOrder(nodes []Member, key uint64) []Member {
 	way := map[[16]byte]uint64{}
 	for _, n := range nodes {
@@ -33,12 +33,13 @@ func plainOrder(nodes []Member, key uint64) []Member {
 	return list
 }
 
-// spread is the order of some members for a place, given their order on the ring: the first of each zone, then the second of each, and so on.
+// spread reorders members from ring order to placement order: the first of each zone, then the
+// second of each zone, and so on.
 func spread(order []Member, as func(Member) bool) []Member {
 	list := slices.DeleteFunc(slices.Clone(order), func(n Member) bool { return !as(n) })
 	turn, had := map[[16]byte]int{}, map[string]int{}
 	for _, n := range list {
-		if n.Zone != "" { // else it is always the first of its own
+		if n.Zone != "" { // a member without a zone is always first in its own zone
 			turn[n.ID] = had[n.Zone]
 			had[n.Zone]++
 		}
@@ -49,7 +50,7 @@ func spread(order []Member, as func(Member) bool) []Member {
 
 func all(Member) bool { return true }
 
-// ids are those of the first n members that are as asked.
+// ids returns the IDs of the first n members that satisfy the predicate.
 func ids(list []Member, n int, as func(Member) bool) [][16]byte {
 	var found [][16]byte
 	for _, m := range list {
@@ -60,7 +61,7 @@ func ids(list []Member, n int, as func(Member) bool) [][16]byte {
 	return found
 }
 
-// anyCluster makes a cluster of n nodes of all kinds that the log can bring about.
+// anyCluster returns n nodes in random states, covering all states that the log can produce.
 func anyCluster(rnd *rand.Rand, n int) []Member {
 	kinds := []Member{
 		{Status: Active, OnRing: true}, {Status: Active, OnRing: true}, {Status: Active, OnRing: true},
@@ -79,7 +80,7 @@ func anyCluster(rnd *rand.Rand, n int) []Member {
 	return list
 }
 
-// TestAnyCluster holds every function against what it is to say, in clusters of all kinds of nodes.
+// TestAnyCluster compares every method with a reference implementation on random clusters.
 func TestAnyCluster(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 1))
 	for round := range 400 {
@@ -108,7 +109,7 @@ func checkPlace(t *testing.T, m *Map, order []Member, pos uint64) {
 		}
 	}
 	owners := spread(order, func(n Member) bool { return n.OnRing })
-	// Who will be there once all have joined or left, down ones that come back included.
+	// The nodes that remain after all joins and leaves, including down nodes that will return.
 	stays := func(n Member) bool { return !n.AskedToLeave && (n.OnRing || n.Status == Pending) }
 	same("owners", m.Owners(pos), ids(owners, m.Copies(), all))
 	same("targets", slices.Collect(m.WriteTargets(pos)), ids(owners, 99, func(n Member) bool { return n.Status == Active }))
@@ -116,7 +117,8 @@ func checkPlace(t *testing.T, m *Map, order []Member, pos uint64) {
 	checkReaders(t, m, ids(owners, 99, all), pos)
 }
 
-// checkReaders does without the order in which they are made: it looks at what each pair must be like.
+// checkReaders checks the ordering constraints between each pair of readers, without reimplementing
+// Readers.
 func checkReaders(t *testing.T, m *Map, order [][16]byte, pos uint64) {
 	t.Helper()
 	status := func(id [16]byte) Status {
@@ -135,7 +137,7 @@ func checkReaders(t *testing.T, m *Map, order [][16]byte, pos uint64) {
 			} else {
 				others++
 			}
-			for _, b := range got[i+1:] { // a is asked before b
+			for _, b := range got[i+1:] { // a is tried before b
 				owns := func(id [16]byte) bool { return slices.Index(order, id) < m.Copies() }
 				good := func(id [16]byte) bool { return owns(id) && status(id) == Active }
 				switch {
@@ -158,7 +160,7 @@ func checkReaders(t *testing.T, m *Map, order [][16]byte, pos uint64) {
 	}
 }
 
-// TestReaders by example.
+// TestReaders checks the read order in specific examples.
 func TestReaders(t *testing.T) {
 	const pos = 12345
 	var order []Member
@@ -168,7 +170,7 @@ func TestReaders(t *testing.T) {
 	order = plainOrder(order, pos)
 	for _, c := range []struct {
 		name   string
-		status map[int]Status // by the place in the order; Active where nothing is said
+		status map[int]Status // by index in ring order; the default is Active
 		self   int
 		want   []int
 	}{
@@ -196,8 +198,8 @@ func TestReaders(t *testing.T) {
 	}
 }
 
-// TestWrittenIsFound: who reads asks all who were written to, while the cluster is as it was, and also once up to R nodes
-// that were down are back.
+// TestWrittenIsFound checks that readers try every node that a block was written to, even after up
+// to R down nodes have returned.
 func TestWrittenIsFound(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(2, 2))
 	for range 2000 {
@@ -235,7 +237,7 @@ func first(walk func(func([16]byte) bool), n int) [][16]byte {
 	return list
 }
 
-// TestComeAndGo: once all that join have joined and all that leave have left, the owners are those foreseen.
+// TestComeAndGo checks that FutureOwners predicts the owners after all joins and leaves.
 func TestComeAndGo(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(3, 3))
 	for range 500 {
@@ -261,7 +263,7 @@ func TestComeAndGo(t *testing.T) {
 	}
 }
 
-// TestNext says the same as NewMap, and makes a ring only if it is another one.
+// TestNext checks that Next matches NewMap and builds a new ring only when the ring changes.
 func TestNext(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(4, 4))
 	members := anyCluster(rnd, 20)
@@ -286,7 +288,7 @@ func TestNext(t *testing.T) {
 	}
 }
 
-// TestFew: clusters in which there is nobody, or nobody to write to.
+// TestFew checks clusters with few or no nodes, or no writable nodes.
 func TestFew(t *testing.T) {
 	for _, c := range []struct {
 		name                             string
@@ -349,7 +351,8 @@ func TestAllocations(t *testing.T) {
 	}
 }
 
-// TestNoBlocksForMemberThatLeaves: a member that was asked to leave gets no new blocks, though it is still active.
+// TestNoBlocksForMemberThatLeaves checks that a member that was asked to leave gets no new blocks,
+// even while it is active.
 func TestNoBlocksForMemberThatLeaves(t *testing.T) {
 	members := inZones("", "")
 	members[0].AskedToLeave = true

@@ -7,31 +7,31 @@ import (
 	"github.com/rainsql/rainsql/sdfs/ring"
 )
 
-// Map is the placement of blocks at some epoch, while the nodes have some statuses. It is immutable and may be used
-// concurrently. Where a function returns a list, the list is the caller's.
+// A Map is the placement of blocks for one epoch and one set of node statuses. It is immutable and
+// safe for concurrent use. The caller owns any slice that its methods return.
 type Map struct {
 	epoch   uint64
 	copies  int
-	members []Member // in the order of their ids
+	members []Member // sorted by ID
 	current ringMembers
-	future  ringMembers // the same as now if no node joins or leaves
+	future  ringMembers // same as current if no node is joining or leaving
 }
 
-// ringMembers is a ring with its members, in the order of the ring's Nodes.
+// ringMembers holds a ring and its members, in the same order as the ring's Nodes.
 type ringMembers struct {
 	ring    *ring.Ring
 	members []Member
-	zones   *zoneTable // nil: they change nothing
+	zones   *zoneTable // nil if zones do not affect placement
 }
 
-// NewMap returns the map of an epoch, its members and a number of copies of each block, at least
-// one. If a node is given twice the last one counts.
+// NewMap returns the map for an epoch, given its members and the number of replicas per block,
+// which is at least one. If a node is listed twice, the last entry is used.
 func NewMap(epoch uint64, members []Member, copies int) *Map {
 	return buildMap(nil, epoch, members, copies)
 }
 
-// Next is the map of the same cluster later, as NewMap makes it. It costs much less while the rings are as they were, that
-// is, when only statuses have changed.
+// Next returns a later map of the same cluster. The result is the same as from NewMap, but is much
+// cheaper to compute if only statuses have changed, because the rings are reused.
 func (m *Map) Next(epoch uint64, members []Member) *Map { return buildMap(m, epoch, members, m.copies) }
 
 func buildMap(old *Map, epoch uint64, members []Member, copies int) *Map {
@@ -45,7 +45,8 @@ func buildMap(old *Map, epoch uint64, members []Member, copies int) *Map {
 	return m
 }
 
-// newRingMembers is the ring of some of the members: an earlier one, if it has the same nodes.
+// newRingMembers returns the ring of the members that satisfy in. It reuses an earlier ring that
+// has the same nodes.
 func (m *Map) newRingMembers(in func(Member) bool, earlier []*ring.Ring) ringMembers {
 	var s ringMembers
 	var ids [][16]byte
@@ -64,21 +65,21 @@ func (m *Map) newRingMembers(in func(Member) bool, earlier []*ring.Ring) ringMem
 	return s
 }
 
-// sortMembers is the members in the order of their ids, the last of each.
+// sortMembers returns the members sorted by ID, keeping only the last entry for each ID.
 func sortMembers(members []Member) []Member {
 	list := slices.Clone(members)
-	slices.Reverse(list) // so that the last comes first, and stays
+	slices.Reverse(list) // the stable sort and CompactFunc then keep the last duplicate
 	slices.SortStableFunc(list, func(a, b Member) int { return bytes.Compare(a.ID[:], b.ID[:]) })
 	return slices.CompactFunc(list, func(a, b Member) bool { return a.ID == b.ID })
 }
 
-// Epoch is that of the ring: the index of the entry that made it.
+// Epoch returns the ring's epoch, which is the index of the log entry that created the ring.
 func (m *Map) Epoch() uint64 { return m.epoch }
 
-// Copies is R, how many owners a block has.
+// Copies returns the replication factor R, which is the number of owners per block.
 func (m *Map) Copies() int { return m.copies }
 
-// Member finds a node by its id, evicted ones too.
+// Member returns the node with the given ID, even if it has been evicted.
 func (m *Map) Member(id [16]byte) (Member, bool) {
 	k, found := slices.BinarySearchFunc(m.members, id, func(n Member, id [16]byte) int { return bytes.Compare(n.ID[:], id[:]) })
 	if !found {
@@ -87,17 +88,18 @@ func (m *Map) Member(id [16]byte) (Member, bool) {
 	return m.members[k], true
 }
 
-// Ring is the ring of the epoch, for its Ranges and Views.
+// Ring returns the ring for the map's epoch.
 func (m *Map) Ring() *ring.Ring { return m.current.ring }
 
-// FutureRing is the ring as it will be: without the nodes that leave and with those that join. If there are none it is
-// Ring itself.
+// FutureRing returns the ring as it will be after all pending joins and leaves. If none are
+// pending, it is the same as Ring.
 func (m *Map) FutureRing() *ring.Ring { return m.future.ring }
 
-// Owners are the first R distinct nodes of the ring from a position on, whatever their status, or all nodes where there
-// are fewer. A node that is down for minutes keeps its place, so that nothing moves. Where nodes have zones, the owners are in as many
-// of them as possible.
+// Owners returns the first R distinct nodes on the ring starting at pos, regardless of their
+// status, or all nodes if there are fewer than R. A node that is down for a few minutes keeps its
+// positions, so no data moves. If nodes have zones, the owners span as many zones as possible.
 func (m *Map) Owners(pos uint64) [][16]byte { return m.current.owners(pos, m.copies) }
 
-// FutureOwners are the owners in FutureRing: those that must hold a block before nodes that leave are let go.
+// FutureOwners returns the owners in FutureRing. They must hold a block before leaving nodes can be
+// removed.
 func (m *Map) FutureOwners(pos uint64) [][16]byte { return m.future.owners(pos, m.copies) }

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// candidate is a node that may have a block, and how early it is asked.
+// A candidate is a node that may have a block, and its priority for reads.
 type candidate struct {
 	id    [16]byte
 	order readOrder
@@ -16,21 +16,27 @@ type readOrder int
 const (
 	orderSelf readOrder = iota
 	orderOwner
-	orderLeavingOwner // has what is old, and nothing that is new
+	orderLeavingOwner // has old blocks but no new ones
 	orderSuccessor    // may hold a block for an owner that was down
 	orderRestarting
-	orderDown // the log may be behind
+	orderDown // tried last, in case the log's status is out of date
 )
 
-// Readers returns the order in which a reader asks for a block: first itself, if it is one of those listed; the owners that are active,
-// then those that leave; the nodes behind them, which may have been written to in place of an owner; owners and others
-// that start anew; and at last those that are down, since the log may be wrong about them. The list is of the first 2R active
-// nodes of the ring, and of the others before the last of these, at most 2R too. To count only active nodes is what a
-// writer does: so a new block is found however many nodes are down or leave, and so is a block that was written when up to R of
-// the nodes were down that are active now.
+// Readers returns the nodes that a reader should try for a block, in this order:
 //
-// It does not tell which of several active owners is the nearest; a caller that knows may order them further. Nor does a node
-// need it to look for a block on its own disk.
+//   - the reader itself, if it is a candidate
+//   - the active owners, and then the leaving owners
+//   - their successors, which may have received the block in place of an owner
+//   - restarting nodes
+//   - nodes that are down, since the log may be out of date
+//
+// The candidates are the first 2R active nodes on the ring, plus up to 2R inactive nodes that
+// precede the last of them. Writers also count only active nodes, so a new block is found however
+// many nodes are down or leaving. A block is also found if up to R of the currently active nodes
+// were down when it was written.
+//
+// Active owners are not ordered by proximity, so a caller with that information may reorder them. A
+// node does not need Readers to look for a block on its own disk.
 func (m *Map) Readers(pos uint64, self [16]byte) [][16]byte {
 	list := m.candidates(pos, self)
 	slices.SortStableFunc(list, func(a, b candidate) int { return cmp.Compare(a.order, b.order) })
@@ -41,7 +47,7 @@ func (m *Map) Readers(pos uint64, self [16]byte) [][16]byte {
 	return ids
 }
 
-// candidates are those of Readers in the order in which the block belongs to them.
+// candidates returns the nodes for Readers, in placement order.
 func (m *Map) candidates(pos uint64, self [16]byte) []candidate {
 	list := make([]candidate, 0, 2*m.copies)
 	met, active, others := 0, 0, 0

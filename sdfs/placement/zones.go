@@ -5,14 +5,17 @@ import (
 	"slices"
 )
 
-// zoneTable are the zones of a ring's members: racks, rooms or buildings that may be lost as a whole.
+// A zoneTable holds the zones of a ring's members. A zone is a failure domain, such as a rack, room
+// or building.
 type zoneTable struct {
 	zoneOf []int // the zone of each member, numbered from 0
-	size   []int // how many members each zone has
+	size   []int // number of members in each zone
 }
 
-// newZoneTable returns the zones of some members, nil if they change nothing: if all members are in one, or each is in another. A member that
-// has none counts as a zone of its own. So the blocks move little by little while the members of a cluster are given zones one by one.
+// newZoneTable returns the zone table for members. It returns nil if zones would not affect
+// placement, because all members are in the same zone or all are in different zones. A member
+// without a zone counts as a separate zone, so blocks move gradually as zones are assigned to
+// members one by one.
 func newZoneTable(members []Member) *zoneTable {
 	z := &zoneTable{zoneOf: make([]int, len(members))}
 	numbers := map[string]int{}
@@ -31,9 +34,10 @@ func newZoneTable(members []Member) *zoneTable {
 	return z
 }
 
-// blockOrder yields every member once, as an index, in the order in which a block at a place belongs to them. Without zones that is the order
-// of the ring. With zones it is the first member of each zone, then the second of each, and so on, each time in the order of the ring: so
-// copies are in as many zones as there are. The order does not depend on which members are down, as Readers needs it.
+// blockOrder yields the index of every member once, in placement order for a block at pos. Without
+// zones, this is ring order. With zones, it yields the first member of each zone, then the second
+// of each zone, and so on, with each round in ring order. This spreads replicas across as many
+// zones as possible. The order does not depend on which members are down, which Readers relies on.
 func (s ringMembers) blockOrder(pos uint64) iter.Seq[int] {
 	return func(yield func(int) bool) {
 		if s.zones == nil {
@@ -44,9 +48,9 @@ func (s ringMembers) blockOrder(pos uint64) iter.Seq[int] {
 			}
 			return
 		}
-		met := make([]int, len(s.zones.size)) // how many members of each zone the ring has had so far
+		met := make([]int, len(s.zones.size)) // number of members of each zone seen so far in this round
 		for round := range slices.Max(s.zones.size) {
-			left := 0 // zones that have a member for this round
+			left := 0 // number of zones that still have a member for this round
 			for zone, size := range s.zones.size {
 				met[zone] = 0
 				if size > round {
@@ -69,7 +73,7 @@ func (s ringMembers) blockOrder(pos uint64) iter.Seq[int] {
 	}
 }
 
-// owners are the first n members for a place, fewer where there are fewer.
+// owners returns the first n members in placement order, or all members if there are fewer.
 func (s ringMembers) owners(pos uint64, n int) [][16]byte {
 	if s.zones == nil {
 		return s.ring.Owners(pos, n)

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// inZones is as many active members as there are names, each in the zone that is named.
+// inZones returns one active member for each of the given zone names.
 func inZones(names ...string) []Member {
 	list := make([]Member, len(names))
 	for i, name := range names {
@@ -15,7 +15,7 @@ func inZones(names ...string) []Member {
 	return list
 }
 
-// zonesAt are the zones of the owners of a place, in their order of names.
+// zonesAt returns the sorted zones of the owners of a position.
 func zonesAt(m *Map, pos uint64) []string {
 	var list []string
 	for _, id := range m.Owners(pos) {
@@ -26,13 +26,13 @@ func zonesAt(m *Map, pos uint64) []string {
 	return list
 }
 
-// TestZones: three copies are in as many zones as there are.
+// TestZones checks that three replicas span as many zones as possible.
 func TestZones(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(5, 5))
 	for _, c := range []struct {
 		name    string
 		members []Member
-		zones   int // of the owners of each place
+		zones   int // expected number of distinct zones among the owners
 	}{
 		{"as many zones as copies", inZones("a", "a", "a", "b", "b", "b", "c", "c", "c"), 3},
 		{"more zones than copies", inZones("a", "a", "b", "b", "c", "c", "d", "d", "e"), 3},
@@ -50,7 +50,8 @@ func TestZones(t *testing.T) {
 	}
 }
 
-// TestZonesOneByOne: while the members of a cluster are given zones one after the other, no step moves more than a third of the copies.
+// TestZonesOneByOne checks that assigning a zone to one member at a time never moves more than a
+// third of the replicas in one step.
 func TestZonesOneByOne(t *testing.T) {
 	const places = 3000
 	members := inZones("", "", "", "", "", "", "", "", "")

@@ -10,7 +10,7 @@ import (
 	"github.com/zeebo/xxh3"
 )
 
-// NewRing is the ring of some nodes. One that is given twice counts once.
+// NewRing returns the ring of the given nodes. Duplicates are ignored.
 func NewRing(nodes [][16]byte) *Ring {
 	nodes = slices.Clone(nodes)
 	slices.SortFunc(nodes, compareIDs)
@@ -24,7 +24,8 @@ func NewRing(nodes [][16]byte) *Ring {
 	return build(nodes, places)
 }
 
-// nodePositions is where the positions of a node are, in no order. It never changes: data lies where this says.
+// nodePositions returns a node's positions, unsorted. This function must never change, because it
+// determines where existing data is stored.
 func nodePositions(node [16]byte) (list [Positions]uint64) {
 	var seed [24]byte
 	copy(seed[:], node[:])
@@ -35,8 +36,9 @@ func nodePositions(node [16]byte) (list [Positions]uint64) {
 	return list
 }
 
-// build sorts places into buckets by their leading bits, and then each bucket, which has about two: hashes spread
-// evenly. The buckets serve search as well. Two places at one position are in the order of their nodes.
+// build sorts positions into buckets by their leading bits, and then sorts each bucket. Hashes are
+// uniformly distributed, so a bucket holds about two positions. The buckets also speed up searches.
+// Equal positions are ordered by node.
 func build(nodes [][16]byte, places []position) *Ring {
 	width := bits.Len(uint(len(places) / 4))
 	r := &Ring{nodes: nodes, positions: make([]position, len(places)), buckets: make([]uint32, 1<<width+1), shift: uint(64 - width)}
@@ -60,7 +62,7 @@ func build(nodes [][16]byte, places []position) *Ring {
 	return r
 }
 
-// firstAtOrAfter is the index of the first place at or after a position.
+// firstAtOrAfter returns the index of the first position at or after at, wrapping around the ring.
 func (r *Ring) firstAtOrAfter(at uint64) int {
 	if len(r.positions) == 0 {
 		return 0

@@ -2,14 +2,14 @@ package ring
 
 import "slices"
 
-// nodeSet is a set of nodes by their indices. A few of them, which is what most walks meet, cost no memory.
+// A nodeSet is a set of node indexes. It does not allocate for the small sets that most walks need.
 type nodeSet struct {
 	few   [16]uint32
-	many  []uint64 // bits, once few is full
+	many  []uint64 // bitmap, used once few is full
 	count int
 }
 
-// add puts in one node of total; false: it was in the set.
+// add adds a node and reports whether it was absent. total is the number of nodes in the ring.
 func (s *nodeSet) add(node uint32, total int) bool {
 	switch {
 	case s.many != nil:

@@ -2,5 +2,5 @@
 
 package ring
 
-// simulated is how many nodes the simulations have.
+// simulated is the number of nodes in the simulations.
 const simulated = 10000

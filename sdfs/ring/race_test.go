@@ -2,5 +2,6 @@
 
 package ring
 
-// simulated is how many nodes the simulations have; the race detector makes all slow, and finds nothing more in many.
+// simulated is the number of nodes in the simulations. It is lower under the race detector, which
+// is slow and gains nothing from more nodes.
 const simulated = 1000

@@ -1,38 +1,43 @@
-// Package ring places blocks on nodes: nodes and blocks have positions on one ring of identifiers, after
-// Chord (Stoica et al., "Chord: A Scalable Peer-to-peer Lookup Service for Internet Applications", 2001). A node
-// has several positions, so that the copies of its blocks are spread over many others.
+// Package ring assigns blocks to nodes by consistent hashing. Nodes and blocks have positions on a
+// single ring of identifiers, as in Chord (Stoica et al., "Chord: A Scalable Peer-to-peer Lookup
+// Service for Internet Applications", 2001). Each node has several positions, so that the replicas
+// of its blocks are spread over many other nodes.
 //
-// A Ring is computed from the members that the log has committed, whole and at once. It does without Chord's stabilisation
-// between neighbours, which is incorrect under churn (Zave, "Using lightweight modeling to understand Chord",
-// 2012), and without its lookup over fingers: every node has the whole ring.
+// A Ring is computed in full from the membership committed in the log. It does not use Chord's
+// stabilization protocol, which is incorrect under churn (Zave, "Using lightweight modeling to
+// understand Chord", 2012). It also needs no finger tables, because every node has the entire ring.
 //
-// All is pure: no clock, network or disk. Rings are immutable and may be used concurrently.
+// The package is deterministic and uses no clock, network or disk. Rings are immutable and safe for
+// concurrent use.
 package ring
 
 import "iter"
 
-// Positions is how many each node has.
+// Positions is the number of ring positions per node.
 const Positions = 64
 
-// Ring is all positions in their order. It is a pure function of its members, whatever order they came in: members
-// with the same ring have the same owners everywhere. The zero value is the ring of no nodes.
+// A Ring is the sorted list of all node positions. It depends only on the set of members and not on
+// their order, so every node computes the same owners. The zero value is an empty ring.
 type Ring struct {
 	nodes     [][16]byte // ascending
 	positions []position // ascending
-	buckets   []uint32   // of each bucket of places, and one more: where it starts
-	shift     uint       // a place is in the bucket at>>shift
+	buckets   []uint32   // start index of each bucket in positions, plus a final sentinel
+	shift     uint       // a position's bucket is its value >> shift
 }
 
-// position is one position of a node, which owns the places after the position before it, up to itself.
+// A position is one of a node's points on the ring. It owns the range from the previous position
+// (exclusive) to itself (inclusive).
 type position struct {
 	value uint64
-	node  uint32 // as an index into the nodes of the ring
+	node  uint32 // index into Ring.nodes
 }
 
-// Nodes are the members of the ring in the order of their ids, each once. They must not be changed.
+// Nodes returns the distinct members of the ring, sorted by ID. The caller must not modify the
+// result.
 func (r *Ring) Nodes() [][16]byte { return r.nodes }
 
-// Owners are the first n distinct nodes from a place on, fewer where there are fewer.
+// Owners returns the first n distinct nodes at or after a position, or all nodes if there are
+// fewer.
 func (r *Ring) Owners(at uint64, n int) [][16]byte {
 	if n = min(n, len(r.nodes)); n <= 0 {
 		return nil
@@ -46,8 +51,9 @@ func (r *Ring) Owners(at uint64, n int) [][16]byte {
 	return list
 }
 
-// NodesFrom yields every node once, as an index into Nodes, in the order in which the ring has them from a place on: the
-// owners of the place, then those that would be next. With each comes its first position from there.
+// NodesFrom yields every node once, in ring order starting at from, so the owners come first and
+// their successors follow. It yields each node's index in Nodes and its first position at or after
+// from.
 func (r *Ring) NodesFrom(from uint64) iter.Seq2[int, uint64] {
 	return func(yield func(int, uint64) bool) {
 		var nodes nodeSet
@@ -63,7 +69,7 @@ func (r *Ring) NodesFrom(from uint64) iter.Seq2[int, uint64] {
 	}
 }
 
-// Shares is the part of the ring that each node owns first.
+// Shares returns the fraction of the ring for which each node is the first owner.
 func (r *Ring) Shares() map[[16]byte]float64 {
 	shares := make(map[[16]byte]float64, len(r.nodes))
 	for i, p := range r.positions {
@@ -72,8 +78,9 @@ func (r *Ring) Shares() map[[16]byte]float64 {
 	return shares
 }
 
-// shareOf is the part of the ring that the i-th place owns: nothing if the one before it is at the same position.
+// shareOf returns the fraction of the ring that the ith position owns. It is zero if the previous
+// position has the same value.
 func (r *Ring) shareOf(i int) float64 {
 	before := r.positions[(i+len(r.positions)-1)%len(r.positions)].value
-	return float64(r.positions[i].value-before) / (1 << 63) / 2 // modulo 2^64, as the ring is
+	return float64(r.positions[i].value-before) / (1 << 63) / 2 // modulo 2^64, like the ring
 }

@@ -22,7 +22,7 @@ func nodes(n int) [][16]byte {
 
 var worked = map[[16]byte][]uint64{}
 
-// plainPlaces is where a node is, worked out anew, once.
+// plainPlaces is a memoized reference implementation of nodePositions.
 func plainPlaces(node [16]byte) []uint64 {
 	if list := worked[node]; list != nil {
 		return list
@@ -35,7 +35,8 @@ func plainPlaces(node [16]byte) []uint64 {
 	return list
 }
 
-// plainOwners orders all nodes by how far behind the key their first position is, and knows of no ring.
+// plainOwners is a reference implementation of Owners. It sorts nodes by the distance from key to
+// their nearest following position.
 func plainOwners(all [][16]byte, key uint64, n int) [][16]byte {
 	type far struct {
 		node [16]byte
@@ -59,7 +60,8 @@ func plainOwners(all [][16]byte, key uint64, n int) [][16]byte {
 	return first
 }
 
-// keysOf are those at which mistakes show: about the ends of the numbers and each position, and some in between.
+// keysOf returns edge-case keys near the numeric limits and around node positions, plus some random
+// keys.
 func keysOf(all [][16]byte, seed uint64) []uint64 {
 	keys := []uint64{0, 1, math.MaxUint64, math.MaxUint64 - 1, 1 << 63}
 	rnd := rand.New(rand.NewPCG(seed, 0))
@@ -85,7 +87,7 @@ func TestOwners(t *testing.T) {
 	}
 }
 
-// TestNoNodes: the ring of nobody has nothing, and nothing fails on it.
+// TestNoNodes checks that an empty ring is usable and has no owners.
 func TestNoNodes(t *testing.T) {
 	for name, r := range map[string]*Ring{"none": NewRing(nil), "zero": {}} {
 		for _, at := range []uint64{0, 5, math.MaxUint64} {
@@ -96,7 +98,8 @@ func TestNoNodes(t *testing.T) {
 	}
 }
 
-// TestMembers: neither their order nor that one is named twice makes another ring, and what was given is not changed.
+// TestMembers checks that the ring is independent of member order and duplicates, and that NewRing
+// does not modify its argument.
 func TestMembers(t *testing.T) {
 	all := nodes(10)
 	mixed := append(slices.Clone(all), all[3], all[0])
@@ -111,7 +114,7 @@ func TestMembers(t *testing.T) {
 	}
 }
 
-// TestOrder: sorting by buckets sorts, also when many positions begin alike.
+// TestOrder checks that the bucket sort is correct even if many positions share their leading bits.
 func TestOrder(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(3, 4))
 	for _, alike := range []int{0, 8, 40, 60, 64} {
@@ -135,7 +138,7 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-// TestEnds: positions at both ends of the numbers, and two nodes at one position.
+// TestEnds checks positions at the numeric limits, and two nodes at the same position.
 func TestEnds(t *testing.T) {
 	all := nodes(3)
 	r := build(all, []position{{value: math.MaxUint64, node: 2}, {value: 100, node: 1}, {value: 0, node: 0}, {value: 100, node: 0}})
@@ -151,12 +154,12 @@ func TestEnds(t *testing.T) {
 			t.Errorf("from 101 on node %d comes at %x first, not %x", node, at, want)
 		}
 	}
-	if s := r.Shares(); s[all[1]] != 0 || math.Abs(s[all[0]]+s[all[2]]-1) > 1e-9 { // node 0 is at the position of node 1 and comes first
+	if s := r.Shares(); s[all[1]] != 0 || math.Abs(s[all[0]]+s[all[2]]-1) > 1e-9 { // nodes 0 and 1 share a position, and node 0 comes first
 		t.Errorf("the shares are %v", s)
 	}
 }
 
-// TestWalkStops: a walk may be left anywhere, and done again.
+// TestWalkStops checks that an iteration can be stopped at any point and repeated.
 func TestWalkStops(t *testing.T) {
 	r := NewRing(nodes(100))
 	walk := r.NodesFrom(7)

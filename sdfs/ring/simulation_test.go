@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// source gives random numbers and nodes, the same ones at each run.
+// source generates deterministic random numbers and nodes.
 type source struct{ *rand.Rand }
 
 func newSource(seed uint64) source { return source{rand.New(rand.NewPCG(seed, 1))} }
@@ -22,8 +22,9 @@ func (s source) nodes(n int) [][16]byte {
 	return list
 }
 
-// TestBalance: how even the load is with R = 3, of the ring itself and of random blocks on it. In theory a node holds
-// 64 times three gaps of exponential width, which is a deviation of 1/√192 of the mean; blocks add their own, 1/√blocks.
+// TestBalance checks how evenly the ring and random blocks are distributed with R = 3. In theory, a
+// node holds 64 × 3 gaps of exponentially distributed width, so the standard deviation is 1/√192 of
+// the mean. Sampling blocks adds a deviation of 1/√blocks.
 func TestBalance(t *testing.T) {
 	rnd := newSource(2)
 	r := NewRing(rnd.nodes(simulated))
@@ -37,7 +38,7 @@ func TestBalance(t *testing.T) {
 			k++
 		}
 	}
-	const perNode = 100 // blocks of which a node is the first owner
+	const perNode = 100 // mean number of blocks for which a node is the first owner
 	held := make([]float64, simulated)
 	for range perNode * simulated {
 		k := 0
@@ -73,8 +74,8 @@ func spreadOf(load []float64) (deviation, most float64) {
 	return math.Sqrt(square) / mean, slices.Max(load) / mean
 }
 
-// TestMovement: what changes hands when members change is what newcomers must hold, or what the leaver held, and
-// nothing goes from one node to another that were both there before and after.
+// TestMovement checks that a membership change moves data only to joining nodes or away from
+// leaving nodes, and never between other nodes.
 func TestMovement(t *testing.T) {
 	rnd := newSource(3)
 	all := rnd.nodes(simulated + 100)
@@ -96,8 +97,9 @@ func TestMovement(t *testing.T) {
 	}
 }
 
-// movement is which part of all bytes gets a new owner, exactly, and which part must: what the nodes that came must
-// hold, and what those that went held where no newcomer takes it over. It looks at each arc of both rings together.
+// movement returns the exact fraction of data that gets a new owner, and the minimum possible
+// fraction. The minimum is the data that joining nodes must hold, plus the data of leaving nodes
+// that no joining node takes over. It examines every arc of the union of both rings.
 func movement(t *testing.T, before, after *Ring) (moved, ideal float64) {
 	t.Helper()
 	const copies = 3
@@ -107,7 +109,7 @@ func movement(t *testing.T, before, after *Ring) (moved, ideal float64) {
 		if slices.Equal(old, now) {
 			continue
 		}
-		lost := 0 // owners that have gone, whose copies somebody must take over
+		lost := 0 // number of removed owners, whose replicas must be taken over
 		for _, node := range old {
 			if !slices.Contains(after.Nodes(), node) {
 				lost++

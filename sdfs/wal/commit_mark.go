@@ -10,12 +10,15 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// The mark is a lower bound of the acknowledged records, which tells damage at the end of the
-// log from a torn write. It is written after each group's fsync and itself synced only when
-// the log is closed: a killed process leaves it exact, a loss of power may leave an older one.
+// The commit mark is a lower bound on the index of the last acknowledged record. It distinguishes
+// damage at the end of the log from a torn write. It is written after each group's fsync, but is
+// itself synced only when the log is closed. It is therefore exact after a process crash, and may
+// be stale after a power loss.
 //
-// It has two slots in disk pages of their own, written in turn, so that a torn write leaves
-// the other: magic (4) | turn (8) | index (8) | CRC32C of these (4), then zeros.
+// The mark has two slots in separate disk pages. They are written alternately, so that a torn write
+// leaves one intact. Each slot has this layout, followed by zeros:
+//
+//	magic (4) | turn (8) | index (8) | CRC32C of the preceding fields (4)
 const (
 	markName  = "committed"
 	markMagic = "RSQM"
@@ -23,8 +26,8 @@ const (
 	markSize  = 4 + 8 + 8 + 4
 )
 
-// An empty file says by its name whether the log was closed in order. A rename cannot be torn
-// and takes no space.
+// The name of an empty file records whether the log was closed cleanly. A rename is atomic and
+// needs no disk space.
 const (
 	closedName  = "closed"
 	runningName = "running"
@@ -55,8 +58,8 @@ func parseMark(page []byte) (commitMark, bool) {
 	return commitMark{turn: binary.LittleEndian.Uint64(page[4:]), index: binary.LittleEndian.Uint64(page[12:])}, true
 }
 
-// readMark gives the newer of the slots that are whole. A slot that is not is damage, unless
-// the log was not closed in order and the other one is whole.
+// readMark returns the newer of the valid slots. An invalid slot counts as damage, unless the log
+// was not closed cleanly and the other slot is valid.
 func readMark(disk vfs.FS, name string, clean bool) (commitMark, *DamageError, error) {
 	f, err := disk.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -65,14 +68,14 @@ func readMark(disk vfs.FS, name string, clean bool) (commitMark, *DamageError, e
 	if err != nil {
 		return commitMark{}, nil, err
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // read-only
 	buf := make([]byte, 2*markPage+1)
 	n, err := f.ReadAt(buf, 0)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return commitMark{}, nil, err
 	}
 	if n != 2*markPage {
-		return commitMark{}, &DamageError{Path: disk.Path(name), Reason: "it has the wrong size"}, nil
+		return commitMark{}, &DamageError{Path: disk.Path(name), Reason: "the file has the wrong size"}, nil
 	}
 	a, aok := parseMark(buf[:markPage])
 	b, bok := parseMark(buf[markPage : 2*markPage])
@@ -83,20 +86,20 @@ func readMark(disk vfs.FS, name string, clean bool) (commitMark, *DamageError, e
 	if aok && bok || (aok || bok) && !clean {
 		return best, nil, nil
 	}
-	damage := &DamageError{Path: disk.Path(name), Reason: "its checksum is wrong"}
+	damage := &DamageError{Path: disk.Path(name), Reason: "checksum mismatch"}
 	if aok {
 		damage.Offset = markPage
 	}
 	return best, damage, nil
 }
 
-// markFile is the mark, open to be moved.
+// A markFile is the commit mark, open for writing.
 type markFile struct {
 	f    vfs.File
 	turn uint64
 }
 
-// createMark makes the file of the mark, or makes it anew.
+// createMark creates or overwrites the mark file.
 func createMark(disk vfs.FS, name string, m commitMark) error {
 	f, err := disk.Create(name)
 	if errors.Is(err, fs.ErrExist) {
@@ -121,7 +124,7 @@ func (m *markFile) advance(index uint64) error {
 	return err
 }
 
-// sync writes both slots and makes them durable.
+// sync writes both slots and syncs the file.
 func (m *markFile) sync(index uint64) error {
 	for range 2 {
 		if err := m.advance(index); err != nil {

@@ -1,29 +1,38 @@
-// Package wal is the log of the file store. It makes entries durable in groups,
-// writes snapshots of the state that they lead to, and reads both on opening. It
-// does not interpret entries.
+// Package wal implements the file store's write-ahead log. It makes entries durable using group
+// commit, writes snapshots of the resulting state, and replays both on opening. It does not
+// interpret entries.
 //
-// # What is on disk when
+// # Durability
 //
-// Entries that arrive during an fsync share the next one. An entry is applied, and acknowledged, only after the fsync that
-// covers it. Each record also has the highest index known to be on disk when it was written (durable).
+// Entries that arrive during an fsync share the next one. An entry is applied and acknowledged only
+// after the fsync that covers it. Each record also stores, in its durable field, the highest index
+// known to be on disk when it was written.
 //
-// A snapshot is taken when the records behind the last one exceed LogBytes and that snapshot's own size. It blocks nothing,
-// is written beside, fsynced and renamed; then older log files go.
+// A snapshot is taken when the records since the previous snapshot exceed both LogBytes and that
+// snapshot's size. It does not block other work. It is written to a temporary file, synced and
+// renamed, and then older log files are removed.
 //
-// On opening, a record that is cut short or fails its CRC is cut off as the torn end of an unacknowledged write only if all
-// of this holds; otherwise it is damage, and the store refuses to open, naming file and offset:
+// A failed fsync is never retried, even if the cause is a full disk. The store becomes read-only,
+// later writes report the cause, and reopening determines what reached the disk. If a write fails
+// because the disk is full, the partial write is truncated and the truncation is synced before the
+// entries are rejected.
 //
-//   - it is in the last log file;
-//   - its index is above the mark, which moves after each group's fsync (two slots in disk pages of their own, written in
-//     turn, fsynced only on closing). After a killed process the mark is exact, after a loss of power it may be older;
-//   - no whole record behind it says by its durable that this one had been on disk.
+// # Recovery
 //
-// So only damage to the last group before a loss of power can pass for a torn write. The log must also reach the mark.
+// On opening, a record that is incomplete or fails its CRC is truncated as a torn, unacknowledged
+// write only if all of these conditions hold:
 //
-// Whole records behind the mark count, though no client was told. They are first written once more and fsynced: after a
-// failed fsync, systems take the pages in memory for written, so a mere second fsync would succeed without them.
+//   - It is in the last log file.
+//   - Its index is above the commit mark, which advances after each group's fsync. The mark has two
+//     slots in separate disk pages, which are written alternately and synced only on closing. It is
+//     exact after a process crash, and may be stale after a power loss.
+//   - No later valid record has a durable field showing that this record was on disk.
 //
-// A failed fsync is never retried. The store takes no more changes, later writes say why, reads go on, and reopening finds
-// out what is on disk. This also holds for an fsync that fails for want of space. A write that finds the disk full is cut
-// off, the cut is fsynced, and only then the entries are refused.
+// Otherwise the log is damaged, and opening fails with an error that names the file and offset. As
+// a result, only damage to the last group before a power loss can be mistaken for a torn write. The
+// log must also extend at least to the mark.
+//
+// Valid records after the mark are applied even though they were never acknowledged. They are first
+// rewritten and synced. After a failed fsync, the operating system may treat the cached pages as
+// clean, so a second fsync alone would succeed without writing them.
 package wal

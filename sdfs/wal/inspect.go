@@ -10,14 +10,15 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// Inspection is the result of reading a log that is not opened.
+// An Inspection is the result of reading a log without opening it.
 type Inspection struct {
 	Faults []*DamageError
-	Clean  bool // it was closed in order
+	Clean  bool // the log was closed cleanly
 	Bytes  int64
 }
 
-// InspectLog reads a log into t as far as it goes and reports all damage. It changes nothing.
+// InspectLog replays as much of a log as possible into t and reports all damage. It does not modify
+// the log.
 func InspectLog(ctx context.Context, opts Options, t StateMachine) (Inspection, error) {
 	r, err := readLog(ctx, opts.FS, opts.Dir, t)
 	if err != nil {
@@ -30,7 +31,7 @@ func InspectLog(ctx context.Context, opts Options, t StateMachine) (Inspection, 
 	return in, nil
 }
 
-// Check reads the files of an open log again. It returns the damage, and the bytes read.
+// Check rereads the files of an open log. It returns any damage found and the number of bytes read.
 func (l *Log) Check(ctx context.Context) ([]*DamageError, int64, error) {
 	l.mu.Lock()
 	files := append([]logFile(nil), l.files...)
@@ -58,7 +59,7 @@ func (l *Log) Check(ctx context.Context) ([]*DamageError, int64, error) {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return faults, total, err
 		}
-		data = data[:min(int64(len(data)), file.size)] // the log may be writing after that
+		data = data[:min(int64(len(data)), file.size)] // ignore data that is being appended concurrently
 		total += int64(len(data))
 		end := parseFile(data, func(int64, record) bool { return true })
 		start, ok := parseFileHeader(data, fileMagic)
@@ -66,7 +67,7 @@ func (l *Log) Check(ctx context.Context) ([]*DamageError, int64, error) {
 			end = 0
 		}
 		if end < file.size && l.isNeeded(file.start, walSuffix) {
-			faults = append(faults, &DamageError{Path: disk.Path(name), Offset: end, Reason: "a record's checksum or length is wrong"})
+			faults = append(faults, &DamageError{Path: disk.Path(name), Offset: end, Reason: "invalid record checksum or length"})
 		}
 	}
 	l.markLock.Lock()
@@ -78,7 +79,8 @@ func (l *Log) Check(ctx context.Context) ([]*DamageError, int64, error) {
 	return faults, total + 2*markPage, err
 }
 
-// isNeeded tells whether a file still is part of the log: a snapshot may have replaced it meanwhile.
+// isNeeded reports whether a file is still part of the log. A concurrent snapshot may have made it
+// obsolete.
 func (l *Log) isNeeded(index uint64, suffix string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -101,7 +103,7 @@ func checkSnapshot(disk vfs.FS, name string, index uint64) (int64, *DamageError,
 	if err != nil {
 		return 0, nil, err
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // read-only
 	frames, err := newFrameReader(f, disk.Path(name), index)
 	var n int64
 	if err == nil {

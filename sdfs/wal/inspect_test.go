@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// watchedDisk calls a function once, before a file is opened.
+// watchedDisk calls a function once, before the next file is opened.
 type watchedDisk struct {
 	vfs.FS
 	before func()
@@ -22,7 +22,8 @@ func (d *watchedDisk) Open(name string) (vfs.File, error) {
 	return d.FS.Open(name)
 }
 
-// TestCheckBesideSnapshot: files that a new snapshot removes during a check are no damage.
+// TestCheckBesideSnapshot checks that files removed by a concurrent snapshot are not reported as
+// damage.
 func TestCheckBesideSnapshot(t *testing.T) {
 	opts := newLog(t, disks.New())
 	disk := &watchedDisk{FS: opts.FS}

@@ -14,27 +14,27 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// StateMachine takes the content of a log. Its methods are called one at a time.
+// A StateMachine receives the contents of a log. Its methods are not called concurrently.
 type StateMachine interface {
-	// Restore takes a snapshot. It reads r to its end.
+	// Restore loads a snapshot. It must read r to the end.
 	Restore(r io.Reader) error
-	// Apply takes an entry. payload is the target's only during the call. An error
-	// means that the entry cannot be understood.
+	// Apply applies an entry. payload is valid only during the call. An error means that the entry
+	// cannot be decoded.
 	Apply(index uint64, payload []byte) error
 }
 
-// logContent is the content of a log's folder.
+// logContent describes the contents of a log directory.
 type logContent struct {
-	snaps, wals  []uint64 // as the files' names say, rising
-	strays       []string // files that a crash left
-	clean        bool     // the log was closed in order
-	hasStateFile bool     // there is a file that tells
+	snaps, wals  []uint64 // indexes from the file names, in ascending order
+	strays       []string // temporary files left by a crash
+	clean        bool     // the log was closed cleanly
+	hasStateFile bool     // the "closed" or "running" file exists
 	mark         commitMark
-	last         uint64 // index of the last whole record
-	end          int64  // where it ends in the last file
-	size         int64  // of the last file
-	unconfirmed  []byte // whole records at its end, behind the mark: they may not be on disk yet
-	bytes        int64  // of records behind the snapshot
+	last         uint64 // index of the last valid record
+	end          int64  // end offset of that record in the last file
+	size         int64  // size of the last file
+	unconfirmed  []byte // valid records after the mark, which may not be durable yet
+	bytes        int64  // total size of the records after the snapshot
 	faults       []*DamageError
 	markFault    *DamageError
 }
@@ -47,8 +47,8 @@ const (
 
 func fileName(index uint64, suffix string) string { return fmt.Sprintf("%016x%s", index, suffix) }
 
-// readLog reads the newest snapshot and the records behind it into t. It changes nothing on
-// disk. Damage is gathered in faults: t then holds what comes before the first of them.
+// readLog replays the newest snapshot and the records after it into t, without modifying the disk.
+// Damage is collected in faults, and t receives only the data before the first fault.
 func readLog(ctx context.Context, disk vfs.FS, dir string, t StateMachine) (*logContent, error) {
 	r := &logContent{}
 	list, err := disk.List(dir)
@@ -83,7 +83,7 @@ func readLog(ctx context.Context, disk vfs.FS, dir string, t StateMachine) (*log
 			return nil, err
 		}
 	}
-	first := 0 // the log file that holds the record behind the snapshot
+	first := 0 // the log file that holds the first record after the snapshot
 	for i, start := range r.wals {
 		if start <= r.last+1 {
 			first = i
@@ -98,11 +98,11 @@ func readLog(ctx context.Context, disk vfs.FS, dir string, t StateMachine) (*log
 		}
 	}
 	if len(r.wals) == 0 {
-		r.addFault(disk.Path(dir), 0, "the log file behind the snapshot is missing")
+		r.addFault(disk.Path(dir), 0, "the log file that follows the snapshot is missing")
 	}
 	if r.last < r.mark.index && len(r.faults) == 0 {
 		r.addFault(disk.Path(path.Join(dir, fileName(r.wals[len(r.wals)-1], walSuffix))), r.end,
-			fmt.Sprintf("it ends with entry %d, but entry %d was acknowledged", r.last, r.mark.index))
+			fmt.Sprintf("the log ends at entry %d, but entry %d was acknowledged", r.last, r.mark.index))
 	}
 	return r, nil
 }
@@ -117,15 +117,15 @@ func (r *logContent) readSnapshot(disk vfs.FS, dir string, t StateMachine) error
 	if err != nil {
 		return err
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // read-only
 	frames, err := newFrameReader(f, disk.Path(name), r.last)
 	if err == nil {
 		err = t.Restore(frames)
 		switch {
 		case frames.failed != nil:
-			err = frames.failed // and not the error that the target made of it
+			err = frames.failed // prefer the original error to the state machine's version of it
 		case err != nil:
-			err = &DamageError{Path: disk.Path(name), Offset: frames.off, Reason: err.Error()} // the target could not read it
+			err = &DamageError{Path: disk.Path(name), Offset: frames.off, Reason: err.Error()} // the state machine could not decode the snapshot
 		default:
 			err = frames.checkEnd()
 		}
@@ -138,13 +138,13 @@ func (r *logContent) readSnapshot(disk vfs.FS, dir string, t StateMachine) error
 	return err
 }
 
-// readFile reads the log file i.
+// readFile replays the ith log file.
 func (r *logContent) readFile(disk vfs.FS, dir string, i int, isFirst bool, t StateMachine) error {
 	name := path.Join(dir, fileName(r.wals[i], walSuffix))
 	where := disk.Path(name)
 	data, err := readAll(disk, name)
 	if errors.Is(err, fs.ErrNotExist) {
-		r.addFault(where, 0, "the file vanished while the log was read")
+		r.addFault(where, 0, "the file was removed while the log was being read")
 		return nil
 	}
 	if err != nil {
@@ -152,23 +152,23 @@ func (r *logContent) readFile(disk vfs.FS, dir string, i int, isFirst bool, t St
 	}
 	start, ok := parseFileHeader(data, fileMagic)
 	if !ok || start != r.wals[i] {
-		r.addFault(where, 0, "its header is wrong")
+		r.addFault(where, 0, "invalid file header")
 		return nil
 	}
 	expect := r.last + 1
 	if isFirst && start <= expect {
-		expect = start // records that the snapshot holds already
+		expect = start // the file starts with records that the snapshot already covers
 	}
 	if start != expect {
-		r.addFault(where, 0, fmt.Sprintf("it begins with entry %d, but entry %d should follow: a log file is missing or cut short", start, expect))
+		r.addFault(where, 0, fmt.Sprintf("the file starts at entry %d, expected entry %d; a log file is missing or truncated", start, expect))
 		expect = start
 	}
-	reason := "a record's checksum or length is wrong"
+	reason := "invalid record checksum or length"
 	r.size = int64(len(data))
 	sure := int64(fileHeader)
 	r.end = parseFile(data, func(off int64, rec record) bool {
 		if rec.index != expect {
-			reason = fmt.Sprintf("entry %d stands where entry %d belongs", rec.index, expect)
+			reason = fmt.Sprintf("found entry %d, expected entry %d", rec.index, expect)
 			return false
 		}
 		expect++
@@ -180,9 +180,9 @@ func (r *logContent) readFile(disk vfs.FS, dir string, i int, isFirst bool, t St
 		}
 		r.last = rec.index
 		r.bytes += recordHeader + int64(len(rec.payload))
-		if len(r.faults) == 0 { // what follows a gap has no meaning
+		if len(r.faults) == 0 { // entries after a fault cannot be applied
 			if err := t.Apply(rec.index, rec.payload); err != nil {
-				r.addFault(where, off, fmt.Sprintf("entry %d cannot be understood (a newer version may have written it): %v", rec.index, err))
+				r.addFault(where, off, fmt.Sprintf("cannot decode entry %d (it may have been written by a newer version): %v", rec.index, err))
 			}
 		}
 		return true
@@ -203,7 +203,7 @@ func readAll(disk vfs.FS, name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = f.Close() }() // only read
+	defer func() { _ = f.Close() }() // read-only
 	size, err := f.Size()
 	if err != nil {
 		return nil, err

@@ -8,13 +8,13 @@ import (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Layout of a log file: a header, then records. All numbers are little-endian.
+// A log file consists of a header followed by records. All numbers are little-endian.
 //
 //	header: magic (8) | index of the first record (8) | CRC32C of these (4)
-//	record: length of the payload (4) | CRC32C of all the rest (4) | kind (1) | index (8) | durable (8) | payload
+//	record: payload length (4) | CRC32C of other fields (4) | kind (1) | index (8) | durable (8) | payload
 //
-// durable is the highest index known to be on disk as the record was written: a later
-// record thereby proves that earlier ones had been acknowledged.
+// durable is the highest index known to be on disk when the record was written. A later record thus
+// proves that earlier records were acknowledged.
 const (
 	fileMagic    = "RSQLWAL\x01"
 	fileHeader   = 8 + 8 + 4
@@ -22,13 +22,13 @@ const (
 	kindEntry    = 1
 )
 
-// MaxPayload is the most bytes in a record.
+// MaxPayload is the maximum size of a record's payload in bytes.
 const MaxPayload = 64 << 20
 
-// DamageError means that a file of the log is damaged.
+// A DamageError reports that one of the log's files is damaged.
 type DamageError struct {
-	Path   string // on disk
-	Offset int64  // in bytes
+	Path   string // path on disk
+	Offset int64  // byte offset in the file
 	Reason string
 }
 
@@ -48,7 +48,7 @@ func appendFileHeader(b []byte, magic string, index uint64) []byte {
 	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(b[start:], castagnoli))
 }
 
-// parseFileHeader gives the index in the header of a log file or snapshot.
+// parseFileHeader returns the index in the header of a log file or snapshot.
 func parseFileHeader(data []byte, magic string) (uint64, bool) {
 	if len(data) < fileHeader || string(data[:8]) != magic ||
 		crc32.Checksum(data[:16], castagnoli) != binary.LittleEndian.Uint32(data[16:]) {
@@ -72,7 +72,8 @@ func recordCRC(rec []byte) uint32 {
 	return crc32.Update(crc32.Checksum(rec[:4], castagnoli), castagnoli, rec[8:])
 }
 
-// parseRecord reads the record at the start of data; n is its size, 0 if there is no whole one.
+// parseRecord parses the record at the start of data. n is its size, or 0 if the record is
+// incomplete or invalid.
 func parseRecord(data []byte) (r record, n int) {
 	if len(data) < recordHeader {
 		return record{}, 0
@@ -92,8 +93,8 @@ func parseRecord(data []byte) (r record, n int) {
 	}, int(size)
 }
 
-// parseFile reads the records of a log file and hands each with its offset to fn, until one
-// is not whole or fn returns false. It returns the offset where it stopped.
+// parseFile calls fn with each record of a log file and its offset, until a record is invalid or fn
+// returns false. It returns the offset at which it stopped.
 func parseFile(data []byte, fn func(off int64, r record) bool) int64 {
 	off := min(int64(fileHeader), int64(len(data)))
 	for off < int64(len(data)) {
@@ -106,14 +107,14 @@ func parseFile(data []byte, fn func(off int64, r record) bool) int64 {
 	return off
 }
 
-// provesDurable tells whether data, which does not begin with a whole record, holds one further
-// on that was written when the record of the given index was known to be on disk.
+// provesDurable searches data, which starts with an invalid record, for a valid record that was
+// written after the record at index was known to be durable.
 func provesDurable(data []byte, index uint64) bool {
 	for i := 1; i+recordHeader <= len(data); i++ {
 		at := binary.LittleEndian.Uint64(data[i+9:])
 		durable := binary.LittleEndian.Uint64(data[i+17:])
 		if data[i+8] != kindEntry || durable < index || durable >= at {
-			continue // spares the checksum at nearly every byte
+			continue // this cheap test avoids computing a checksum at most offsets
 		}
 		if _, n := parseRecord(data[i:]); n > 0 {
 			return true

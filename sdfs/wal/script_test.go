@@ -15,7 +15,7 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "write down what the scripts of testdata give now")
 
-// TestScripts runs the scripts of testdata. The names of the log's files are short in them.
+// TestScripts runs the scripts in testdata, which use abbreviated log file names.
 func TestScripts(t *testing.T) {
 	scripts.Test(t, *rewrite, func(w *scripts.World) scripts.Player {
 		if err := errors.Join(w.Disk.Mkdir("log"), w.Disk.SyncDir("")); err != nil {
@@ -25,14 +25,15 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// player runs the commands to a log.
+// player runs script commands against a log.
 type player struct {
 	*scripts.World
 	log    *Log
 	memory journal
 }
 
-// journal is the state that a log's entries lead to: all of them. Entry 255 cannot be understood, and no snapshot with it.
+// journal is a state machine that records all entries. It rejects entry 255, and any snapshot that
+// contains it.
 type journal struct{ entries []byte }
 
 func (j *journal) Restore(r io.Reader) error {
@@ -54,7 +55,7 @@ func (j *journal) Apply(_ uint64, payload []byte) error {
 	return nil
 }
 
-// String lists the entries, those in a row by the first and the last.
+// String lists the entries, abbreviating consecutive ones as ranges.
 func (j *journal) String() string {
 	var out []string
 	for i, e := range j.entries {
@@ -119,13 +120,13 @@ func (p *player) Run(verb string, args []string, say scripts.Say) error {
 		left := p.Disk.Restart(verb == "kill", 0)
 		p.End()
 		p.log, p.Disk = nil, left
-	case "append": // entries one by one
+	case "append": // argument: number of entries, appended one at a time
 		for range scripts.Number(args[0]) {
 			if err := l.Append(bytes.Repeat([]byte{byte(l.Last() + 1)}, 40)); err != nil {
 				return err
 			}
 		}
-	case "append-group": // of so many bytes each
+	case "append-group": // arguments: the size of each entry
 		var group [][]byte
 		for i, size := range args {
 			group = append(group, append([]byte{byte(int(l.Last()) + i + 1)}, make([]byte, scripts.Number(size))...)[:scripts.Number(size)])
@@ -133,7 +134,7 @@ func (p *player) Run(verb string, args []string, say scripts.Say) error {
 		return l.Append(group...)
 	case "append-odd":
 		return l.Append([]byte{255})
-	case "snapshot", "snapshot-odd": // after an entry
+	case "snapshot", "snapshot-odd": // argument: index of the last entry covered
 		index := scripts.Number(args[0])
 		return l.Snapshot(uint64(index), func(w io.Writer) error {
 			var all []byte
@@ -146,7 +147,7 @@ func (p *player) Run(verb string, args []string, say scripts.Say) error {
 			_, err := w.Write(all)
 			return err
 		})
-	case "snapshot-large": // of several frames
+	case "snapshot-large": // a snapshot that spans several frames
 		return l.Snapshot(l.Last(), func(w io.Writer) error {
 			_, err := w.Write(make([]byte, 2*frameSize+10))
 			return err
@@ -168,7 +169,7 @@ func (p *player) Run(verb string, args []string, say scripts.Say) error {
 		}
 		say("read %v, closed in order: %t, %d bytes", &p.memory, in.Clean, in.Bytes)
 		return err
-	case "forge": // a record behind the last one of a file, of an index, which says that another one was durable
+	case "forge": // append a raw record; arguments: file, index and durable index
 		f, err := p.Disk.OpenWrite(p.File(args[0]))
 		if err != nil {
 			return err
@@ -180,7 +181,7 @@ func (p *player) Run(verb string, args []string, say scripts.Say) error {
 		index := scripts.Number(args[1])
 		_, err = f.WriteAt(appendRecord(nil, record{index: uint64(index), durable: uint64(scripts.Number(args[2])), payload: []byte{byte(index)}}), size)
 		return errors.Join(err, f.Close())
-	case "header": // of a file, which says that it is a log file or a snapshot, and its index
+	case "header": // overwrite a header; arguments: file, "log" or "snapshot", and index
 		f, err := p.Disk.OpenWrite(p.File(args[0]))
 		if err != nil {
 			return err

@@ -9,23 +9,23 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// A snapshot file has the header of a log file with its own magic and the index of the last
-// entry it holds, then frames of
+// A snapshot file starts with the same header as a log file, but with its own magic and the index
+// of the last entry that it covers. The header is followed by frames:
 //
 //	length (4) | CRC32C of length and data (4) | data
 //
-// The last frame has length 0 and holds, as 8 bytes, the total length of the others.
+// The last frame has length 0, and its data is the total length of the other frames as 8 bytes.
 const (
 	snapMagic = "RSQLSNP\x01"
 	frameSize = 64 << 10
 )
 
-// frameWriter cuts a stream into frames.
+// A frameWriter splits a stream into frames.
 type frameWriter struct {
 	f     vfs.File
 	off   int64
 	total uint64
-	buf   []byte // the frame being filled, its header first
+	buf   []byte // the current frame, including its header
 }
 
 func newFrameWriter(f vfs.File, index uint64) (*frameWriter, error) {
@@ -81,7 +81,7 @@ func frameCRC(frame []byte) uint32 {
 	return crc32.Update(crc32.Checksum(frame[:4], castagnoli), castagnoli, frame[8:])
 }
 
-// frameReader reads the frames of a frameWriter; it returns only checked data.
+// A frameReader reads the output of a frameWriter. It returns only verified data.
 type frameReader struct {
 	f      vfs.File
 	path   string
@@ -99,7 +99,7 @@ func newFrameReader(f vfs.File, path string, index uint64) (*frameReader, error)
 		return nil, err
 	}
 	if found, ok := parseFileHeader(head, snapMagic); !ok || found != index {
-		return nil, &DamageError{Path: path, Reason: "its header is wrong"}
+		return nil, &DamageError{Path: path, Reason: "invalid file header"}
 	}
 	return r, nil
 }
@@ -107,7 +107,7 @@ func newFrameReader(f vfs.File, path string, index uint64) (*frameReader, error)
 func (r *frameReader) readExactly(b []byte) error {
 	n, err := r.f.ReadAt(b, r.off)
 	if n < len(b) && errors.Is(err, io.EOF) {
-		return r.damageError("it is cut short")
+		return r.damageError("the file is truncated")
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
@@ -148,7 +148,7 @@ func (r *frameReader) readFrame() error {
 	}
 	if n > frameSize {
 		r.off = start
-		return r.damageError("the length of a frame is wrong")
+		return r.damageError("invalid frame length")
 	}
 	frame := append(head, make([]byte, size)...)
 	if err := r.readExactly(frame[8:]); err != nil {
@@ -156,7 +156,7 @@ func (r *frameReader) readFrame() error {
 	}
 	if frameCRC(frame) != binary.LittleEndian.Uint32(frame[4:]) {
 		r.off = start
-		return r.damageError("the checksum of a frame is wrong")
+		return r.damageError("frame checksum mismatch")
 	}
 	if n == 0 {
 		r.done = true
@@ -170,16 +170,16 @@ func (r *frameReader) readFrame() error {
 	return nil
 }
 
-// checkEnd checks that the file ends with the last frame and that all was read.
+// checkEnd checks that all data was consumed and that the file ends with the last frame.
 func (r *frameReader) checkEnd() error {
 	var b [1]byte
 	if n, err := r.Read(b[:]); n > 0 {
-		return r.damageError("something follows the snapshot")
+		return r.damageError("unexpected data after the snapshot")
 	} else if !errors.Is(err, io.EOF) {
 		return err
 	}
 	if n, err := r.f.ReadAt(b[:], r.off); n > 0 {
-		return r.damageError("something follows its end")
+		return r.damageError("unexpected data after the end")
 	} else if !errors.Is(err, io.EOF) {
 		return err
 	}

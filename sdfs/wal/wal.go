@@ -14,17 +14,17 @@ import (
 	"github.com/rainsql/rainsql/internal/vfs"
 )
 
-// Options are the place of a log and the size of its files.
+// Options specifies the location of a log and the size of its files.
 type Options struct {
 	FS        vfs.FS
 	Dir       string
-	FileBytes int64 // a log file that is longer is followed by a new one; 0: 16 MB
+	FileBytes int64 // size at which a new log file is started; the default is 16 MB
 }
 
 func (o Options) path(name string) string { return path.Join(o.Dir, name) }
 
-// Log is an open log. Append and Close are for one goroutine at a time; the
-// other methods may run along with them and with each other.
+// A Log is an open write-ahead log. Append and Close must not be called concurrently. The other
+// methods may run concurrently with them and with each other.
 type Log struct {
 	opts      Options
 	markFault *DamageError
@@ -34,22 +34,22 @@ type Log struct {
 	last uint64   // index of the last record
 	mark markFile
 
-	mu       sync.Mutex // guards what follows
-	files    []logFile  // rising; the last is f
-	snap     uint64     // index of the newest snapshot, 0: none
-	snapLen  int64      // its size in bytes
-	bytes    int64      // of records behind it
-	failed   error      // why nothing can be written any more
+	mu       sync.Mutex // guards the fields below
+	files    []logFile  // in ascending order; the last one is f
+	snap     uint64     // index of the newest snapshot, or 0
+	snapLen  int64      // size of the newest snapshot in bytes
+	bytes    int64      // total size of the records after the newest snapshot
+	failed   error      // error that made the log read-only
 	markLock sync.Mutex // held while the mark is written or read
 }
 
 type logFile struct {
-	start uint64 // index of its first record
-	size  int64  // of the durable part
+	start uint64 // index of the file's first record
+	size  int64  // size of the durable part
 }
 
-// Create makes the folder's first log file and its mark. The folder is there and holds no log;
-// what an earlier Create cut short has left is replaced.
+// Create creates the first log file and the commit mark. The directory must exist and must not
+// contain a log. Leftovers from an interrupted Create are replaced.
 func Create(opts Options) error {
 	if err := newFile(opts, 1); err != nil {
 		return err
@@ -67,8 +67,8 @@ func Create(opts Options) error {
 	return opts.FS.SyncDir(opts.Dir)
 }
 
-// newFile makes a log file whose name never stands for less than a whole header. The name is durable
-// after a SyncDir. On an error there is no such file.
+// newFile atomically creates a log file with a complete header. The name is durable only after a
+// SyncDir. On error, the file does not exist.
 func newFile(opts Options, start uint64) error {
 	name := opts.path(fileName(start, walSuffix))
 	tmp := name + tmpSuffix
@@ -86,13 +86,13 @@ func newFile(opts Options, start uint64) error {
 		err = opts.FS.Rename(tmp, name)
 	}
 	if err != nil {
-		_ = opts.FS.Remove(tmp) // else the next opening does it
+		_ = opts.FS.Remove(tmp) // on failure, the next Open removes it
 	}
 	return err
 }
 
-// Open reads a log into t and makes it ready for more. A torn write at its end, which was
-// never acknowledged, is cut off; any other damage is a *DamageError.
+// Open replays a log into t and prepares it for appending. A torn, unacknowledged write at the end
+// is truncated. Any other damage is returned as a *DamageError.
 func Open(ctx context.Context, opts Options, t StateMachine) (*Log, error) {
 	if opts.FileBytes <= 0 {
 		opts.FileBytes = 16 << 20
@@ -125,7 +125,8 @@ func Open(ctx context.Context, opts Options, t StateMachine) (*Log, error) {
 	return l, nil
 }
 
-// openNewestFile opens the newest file, cuts it to its whole records, and opens the mark.
+// openNewestFile opens the newest log file and the mark, and truncates the file after its last
+// valid record.
 func (l *Log) openNewestFile(r *logContent) error {
 	disk := l.opts.FS
 	for _, name := range r.strays {
@@ -152,10 +153,10 @@ func (l *Log) openNewestFile(r *logContent) error {
 	if r.end < r.size {
 		err = l.f.Truncate(r.end)
 	}
-	// Whole records behind the mark may not be on disk yet: the process may have been killed
-	// before their fsync. They are taken as written, so they must be durable from now on. They are written
-	// once more, for if that fsync failed, the system has them in memory and takes them for written: a mere
-	// fsync would succeed without them.
+	// Valid records after the mark may not be on disk yet, because the process may have been killed
+	// before their fsync. They have now been applied, so they must be made durable. Rewrite them
+	// first, because after a failed fsync the operating system may treat the cached pages as clean,
+	// and another fsync alone would not write them.
 	if err == nil && len(r.unconfirmed) > 0 {
 		_, err = l.f.WriteAt(r.unconfirmed, r.end-int64(len(r.unconfirmed)))
 	}
@@ -171,8 +172,8 @@ func (l *Log) openNewestFile(r *logContent) error {
 	return nil
 }
 
-// setRunning says, before anything is written, that the log was not closed in order. It makes the
-// names durable that an earlier process gave, too.
+// setRunning marks the log as not cleanly closed before anything is written. It also makes any
+// renames by an earlier process durable.
 func (l *Log) setRunning(r *logContent) error {
 	disk := l.opts.FS
 	var err error
@@ -191,38 +192,39 @@ func (l *Log) setRunning(r *logContent) error {
 	return disk.SyncDir(l.opts.Dir)
 }
 
-// MarkDamage returns the damage of the mark that opening found, or nil. The log was read all
-// the same, and the mark made anew.
+// MarkDamage returns the damage that Open found in the commit mark, or nil. Such damage does not
+// prevent reading the log, and the mark is recreated.
 func (l *Log) MarkDamage() *DamageError { return l.markFault }
 
-// WasClean tells whether the log had been closed in order before it was opened.
+// WasClean reports whether the log had been closed cleanly before it was opened.
 func (l *Log) WasClean() bool { return l.wasClean }
 
-// Last is the index of the last record.
+// Last returns the index of the last record.
 func (l *Log) Last() uint64 { return l.last }
 
-// Bytes is the size of the records behind the newest snapshot, which opening has to read.
+// Bytes returns the size of the records after the newest snapshot, which Open would have to replay.
 func (l *Log) Bytes() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.bytes
 }
 
-// SnapshotBytes is the size of the newest snapshot.
+// SnapshotBytes returns the size of the newest snapshot.
 func (l *Log) SnapshotBytes() int64 {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.snapLen
 }
 
-// Err is why the log takes no more records, or nil.
+// Err returns the error that made the log read-only, or nil.
 func (l *Log) Err() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.failed
 }
 
-// setFailed stops all writing for good: what is on disk is unknown after a failed fsync.
+// setFailed permanently stops all writes, because the on-disk state is unknown after a failed
+// fsync.
 func (l *Log) setFailed(what string, err error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -232,10 +234,13 @@ func (l *Log) setFailed(what string, err error) error {
 	return l.failed
 }
 
-// Append adds records with the indexes Last()+1 on, all in one write and one fsync; they are
-// durable when it returns. Where the disk is full the error matches syscall.ENOSPC, nothing was added and
-// a later Append may succeed, unless Err then tells of a failure: after any other error, and where the want of
-// space comes out at the fsync only, the log takes nothing more, and the records may or may not be found on reopening.
+// Append adds records starting at index Last()+1, using one write and one fsync. They are durable
+// when it returns.
+//
+// If the write finds the disk full, the error matches syscall.ENOSPC, nothing is added, and a later
+// Append may succeed. After any other I/O error, including a full disk reported by fsync, Err
+// returns non-nil and the log accepts no more records. The records may or may not then be found on
+// reopening.
 func (l *Log) Append(payloads ...[]byte) error {
 	if err := l.Err(); err != nil {
 		return err
@@ -250,12 +255,12 @@ func (l *Log) Append(payloads ...[]byte) error {
 		}
 		if err == nil {
 			size = fileHeader
-		} // without space for a new file the old one does as well
+		} // if there is no space for a new file, keep using the old one
 	}
 	total := 0
 	for _, p := range payloads {
 		if len(p) > MaxPayload {
-			return fmt.Errorf("an entry of %d bytes is too large for the log (at most %d)", len(p), MaxPayload)
+			return fmt.Errorf("an entry of %d bytes is too large for the log (the limit is %d)", len(p), MaxPayload)
 		}
 		total += recordHeader + len(p)
 	}
@@ -267,7 +272,8 @@ func (l *Log) Append(payloads ...[]byte) error {
 		if !errors.Is(err, syscall.ENOSPC) {
 			return l.setFailed("writing the log", err)
 		}
-		// The written part must not be found after a loss of power: the caller is told that nothing was added.
+		// The partial write must not reappear after a power loss, because the caller will assume
+		// that nothing was added.
 		terr := l.f.Truncate(size)
 		if terr == nil {
 			terr = l.f.Sync()
@@ -278,7 +284,7 @@ func (l *Log) Append(payloads ...[]byte) error {
 		return err
 	}
 	if err := l.f.Sync(); err != nil {
-		return l.setFailed("making the log durable", err)
+		return l.setFailed("syncing the log", err)
 	}
 	l.last += uint64(len(payloads))
 	l.mu.Lock()
@@ -288,14 +294,15 @@ func (l *Log) Append(payloads ...[]byte) error {
 	l.markLock.Lock()
 	defer l.markLock.Unlock()
 	if err := l.mark.advance(l.last); err != nil {
-		// The records are durable, so they count; but without the mark damage could pass for a torn write.
-		_ = l.setFailed("writing the log's mark", err)
+		// The records are durable, so Append succeeds. Stop further writes, because without the
+		// mark, damage could be mistaken for a torn write.
+		_ = l.setFailed("writing the log's commit mark", err)
 	}
 	return nil
 }
 
-// rotate begins a new file, unless the newest is empty. The log has not failed where there is only no
-// space for one.
+// rotate starts a new log file, unless the newest file is empty. Running out of space for the new
+// file does not make the log read-only.
 func (l *Log) rotate() error {
 	if err := l.Err(); err != nil {
 		return err
@@ -311,28 +318,28 @@ func (l *Log) rotate() error {
 		if errors.Is(err, syscall.ENOSPC) {
 			return err
 		}
-		return l.setFailed("beginning a new log file", err)
+		return l.setFailed("starting a new log file", err)
 	}
-	// The file has its name now: going on with the one before would break the sequence.
+	// The new file now exists, so continuing with the previous file would break the sequence.
 	err := l.opts.FS.SyncDir(l.opts.Dir)
 	var f vfs.File
 	if err == nil {
 		f, err = l.opts.FS.OpenWrite(l.opts.path(fileName(start, walSuffix)))
 	}
 	if err != nil {
-		return l.setFailed("beginning a new log file", err)
+		return l.setFailed("starting a new log file", err)
 	}
-	_ = l.f.Close() // all of it is synced
+	_ = l.f.Close() // already synced
 	l.f = f
 	l.mu.Lock()
 	l.files = append(l.files, logFile{start: start, size: fileHeader})
 	l.mu.Unlock()
-	l.removeReplaced() // the file before may have been needed for being the newest only
+	l.removeReplaced() // the previous file may have been kept only because it was the newest
 	return nil
 }
 
-// Snapshot has write write the state after the entry of the given index, makes it durable, and
-// then removes the log files and snapshots that it replaces. One at a time.
+// Snapshot calls write to save the state as of the given index, makes the snapshot durable, and
+// removes the log files and snapshots that it supersedes. Calls must not overlap.
 func (l *Log) Snapshot(index uint64, write func(io.Writer) error) error {
 	if err := l.Err(); err != nil {
 		return err
@@ -341,7 +348,7 @@ func (l *Log) Snapshot(index uint64, write func(io.Writer) error) error {
 	tmp := name + tmpSuffix
 	size, err := l.writeSnapshot(tmp, index, write)
 	if err != nil {
-		_ = l.opts.FS.Remove(tmp) // else the next opening does it
+		_ = l.opts.FS.Remove(tmp) // on failure, the next Open removes it
 		return err
 	}
 	if err := l.opts.FS.Rename(tmp, name); err != nil {
@@ -349,7 +356,7 @@ func (l *Log) Snapshot(index uint64, write func(io.Writer) error) error {
 		return err
 	}
 	if err := l.opts.FS.SyncDir(l.opts.Dir); err != nil {
-		return l.setFailed("making a snapshot durable", err)
+		return l.setFailed("syncing a snapshot", err)
 	}
 	l.mu.Lock()
 	l.snap, l.snapLen = index, size
@@ -381,13 +388,14 @@ func (l *Log) writeSnapshot(tmp string, index uint64, write func(io.Writer) erro
 	}
 	if err == nil {
 		if err = f.Sync(); err != nil {
-			err = l.setFailed("making a snapshot durable", err)
+			err = l.setFailed("syncing a snapshot", err)
 		}
 	}
 	return frames.off, errors.Join(err, f.Close())
 }
 
-// removeReplaced removes the files that the newest snapshot replaces. A file that cannot be removed now goes the next time.
+// removeReplaced removes the files that the newest snapshot supersedes. Failures are retried on the
+// next call.
 func (l *Log) removeReplaced() {
 	l.mu.Lock()
 	snap := l.snap
@@ -422,15 +430,15 @@ func (l *Log) removeReplaced() {
 	}
 }
 
-// Close ends the log. With clean, and unless writing has failed, the mark then tells that it was
-// closed in order.
+// Close closes the log. If clean is true and no write has failed, it records that the log was
+// closed cleanly.
 func (l *Log) Close(clean bool) error {
 	var err error
 	if clean && l.Err() == nil {
 		l.markLock.Lock()
 		err = l.mark.sync(l.last)
 		l.markLock.Unlock()
-		if err == nil { // should a loss of power undo it, damage at the end may pass for a torn write, no more
+		if err == nil { // if a power loss undoes this, damage at the end may merely look like a torn write
 			err = l.opts.FS.Rename(l.opts.path(runningName), l.opts.path(closedName))
 		}
 	}

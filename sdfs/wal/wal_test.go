@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/test/disks"
 )
 
-// memo gathers what a log holds.
+// memo collects the entries of a log.
 type memo struct{ entries []string }
 
 func (m *memo) Restore(r io.Reader) error {
@@ -106,7 +106,8 @@ func TestReopenAndSnapshot(t *testing.T) {
 	}
 }
 
-// TestCheckOpenLog: Check finds a flipped bit in each file of an open log, were it the only one.
+// TestCheckOpenLog checks that Check finds a flipped bit in any file of an open log, even if there
+// is only one file.
 func TestCheckOpenLog(t *testing.T) {
 	for _, n := range []int{1, 20} {
 		disk := disks.New()
@@ -116,7 +117,7 @@ func TestCheckOpenLog(t *testing.T) {
 			if !strings.HasSuffix(name, walSuffix) {
 				continue
 			}
-			const bit = 8 * (fileHeader + recordHeader + 5) // of the first record's payload
+			const bit = 8 * (fileHeader + recordHeader + 5) // a bit in the first record's payload
 			if err := disk.FlipBit(name, bit); err != nil {
 				t.Fatal(err)
 			}
@@ -133,7 +134,8 @@ func TestCheckOpenLog(t *testing.T) {
 	}
 }
 
-// TestSnapshotsOfAnySize: what is written in pieces of any size is restored, with as many frames as it takes.
+// TestSnapshotsOfAnySize checks that snapshots of various sizes, spanning any number of frames, are
+// restored.
 func TestSnapshotsOfAnySize(t *testing.T) {
 	for _, size := range []int{0, 1, frameSize - 1, frameSize, frameSize + 1, 3*frameSize + 7} {
 		opts := newLog(t, disks.New())
@@ -164,8 +166,8 @@ func TestSnapshotsOfAnySize(t *testing.T) {
 	}
 }
 
-// TestLastRecord changes the last record of a log in ways that are damage if the record was
-// acknowledged, and a torn write if not.
+// TestLastRecord corrupts the last record of a log. This must count as damage if the record was
+// acknowledged, and as a torn write otherwise.
 func TestLastRecord(t *testing.T) {
 	changes := map[string]func(disk *disks.Disk, name string, size int64) error{
 		"a bit of the payload": func(d *disks.Disk, name string, size int64) error { return d.FlipBit(name, size*8-5) },
@@ -186,7 +188,7 @@ func TestLastRecord(t *testing.T) {
 			opts.FileBytes = 1 << 20
 			l, _ := open(t, opts)
 			appendAll(t, l, 4)
-			if !acknowledged { // the process dies before the fsync that would acknowledge it
+			if !acknowledged { // crash before the fsync that would acknowledge the record
 				disk.SetHook(func(op disks.Op) disks.Fault { return disks.Fault{Stop: op.Kind == "sync"} })
 				if err := l.Append(bytes.Repeat([]byte{5}, 40)); !errors.Is(err, disks.ErrStopped) {
 					t.Fatal(err)
@@ -225,7 +227,8 @@ func TestLastRecord(t *testing.T) {
 	}
 }
 
-// TestMissingFiles: a log without the file that tells how it was closed, or without its mark, is read all the same and says what is missing, the mark first.
+// TestMissingFiles checks that a log is readable without its state file or its mark, and that the
+// missing file is reported, with the mark taking priority.
 func TestMissingFiles(t *testing.T) {
 	for _, missing := range [][]string{nil, {closedName}, {markName}, {markName, closedName}} {
 		disk := disks.New()
@@ -250,7 +253,7 @@ func TestMissingFiles(t *testing.T) {
 	}
 }
 
-// TestForeignFiles: files of other names in the folder are no part of the log, and stay.
+// TestForeignFiles checks that unrelated files in the log directory are ignored and kept.
 func TestForeignFiles(t *testing.T) {
 	disk := disks.New()
 	opts := newLog(t, disk)
@@ -275,8 +278,8 @@ func TestForeignFiles(t *testing.T) {
 	}
 }
 
-// TestLaterProof: after a loss of power the mark may be old, but a whole record behind the damaged one
-// tells that it had been acknowledged.
+// TestLaterProof checks that even with a stale mark after a power loss, a later valid record proves
+// that a damaged record was acknowledged.
 func TestLaterProof(t *testing.T) {
 	disk := disks.New()
 	opts := newLog(t, disk)
@@ -315,7 +318,8 @@ func TestFailedSync(t *testing.T) {
 	}
 }
 
-// TestSeenEntryStays: an entry whose fsync failed, and which the next process has read, survives a loss of power.
+// TestSeenEntryStays checks that an entry whose fsync failed survives a power loss once the next
+// process has read it.
 func TestSeenEntryStays(t *testing.T) {
 	disk := disks.New()
 	opts := newLog(t, disk)
@@ -345,8 +349,9 @@ func TestSeenEntryStays(t *testing.T) {
 	}
 }
 
-// TestOneFailure has each operation of a log's life fail once, for want of space or for good, and ends the process some operations later. Whatever the log
-// does in between, entries that it had acknowledged are found after the process was killed and after a loss of power, and so are those that were found once.
+// TestOneFailure fails each disk operation once, with ENOSPC or a permanent error, and crashes some
+// operations later. Every entry that was acknowledged or replayed must survive both a process crash
+// and a power loss.
 func TestOneFailure(t *testing.T) {
 	use := func(l *Log) {
 		for range 3 {
