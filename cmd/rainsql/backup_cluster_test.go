@@ -13,7 +13,8 @@ import (
 	"github.com/rainsql/rainsql/server"
 )
 
-// TestRestoreCluster: a new cluster gets settings, tokens and jobs of another from a backup, and the jobs go on with the next row.
+// TestRestoreCluster checks that a new cluster restores settings, tokens and jobs from a backup,
+// and that the jobs resume at the next row.
 func TestRestoreCluster(t *testing.T) {
 	t.Chdir(t.TempDir())
 	certs := makeCerts(t)
@@ -64,14 +65,14 @@ func TestRestoreCluster(t *testing.T) {
 	first(0, "backup", "saved")
 
 	second := start()
-	for range 5 { // so that the files get other ids than they had
+	for range 5 { // give the restored files different IDs
 		second(0, "fs", "put", "-f", "unrelated", "unrelated")
 		second(0, "fs", "rm", "unrelated")
 	}
 	if out := second(0, "restore", "saved", "--cluster"); !strings.Contains(out, "3 settings, 1 token and 2 continuous jobs restored") {
 		t.Error(out)
 	}
-	second(0, "restore", "saved", "--cluster") // once more, as after an error
+	second(0, "restore", "saved", "--cluster") // run it again, as if retrying after an error
 	second(0, "fs", "append", "more.csv", "in.csv")
 	waitFor(second, "rows.csv", "n\n1\n2\n3\n")
 	if out := second(0, "jobs"); !strings.Contains(out, "sums") || !strings.Contains(out, "paused") {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestBackup copies folders into a store, backs it up, and restores it to a cluster, command by command.
+// TestBackup copies directories into a store, backs up the store, and restores it to a cluster.
 func TestBackup(t *testing.T) {
 	addrs := servers(t, t.TempDir(), nil, "n1")
 	t.Chdir(t.TempDir())
@@ -29,7 +29,7 @@ func TestBackup(t *testing.T) {
 		args string
 		code int
 		out  string
-		errs string // how standard error begins
+		errs string // expected prefix of standard error
 	}{
 		{args: "fs put in logs/", errs: "3 files copied to logs/\n1 left out: only files are copied"},
 		{args: "fs put in logs", code: 1, errs: "in: is a directory; its files go to a name that ends with /: 'rainsql fs put in logs/'\n"},

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/internal/listing"
 )
 
-// certFlags are the flags of `rainsql cert`.
+// certFlags holds the flags of `rainsql cert`.
 type certFlags struct {
 	std      streams
 	dir, out string
@@ -22,25 +22,25 @@ type certFlags struct {
 	format   string
 }
 
-// newCert is `rainsql cert`.
 func newCert(std streams) *cobra.Command {
 	f := &certFlags{std: std}
 	cmd := &cobra.Command{
-		Use: "cert", Short: "Create the certificates of nodes and clients",
-		Long: `With certificates all traffic of a cluster is encrypted, nodes and clients
-prove who they are, and a client may do what its role says. Make the authority
-once, then a folder for each machine, and copy it there:
+		Use: "cert", Short: "Create TLS certificates for nodes and clients",
+		Long: `Create TLS certificates for a cluster. With certificates, all traffic is
+encrypted, nodes and clients are authenticated, and each client is limited to
+its role. Create the certificate authority (CA) once. Then create a
+certificate directory for each machine and copy it to that machine:
 
   rainsql cert ca
   rainsql cert node n1
   rainsql cert client ann --role write
 
-The folder of the authority stays where you made it: its key is needed only to
-make more. No existing file is replaced. Certificates are valid for a year;
-'rainsql cert show FOLDER' shows the end date.`,
+Do not distribute the CA directory; its key is needed only to issue more
+certificates. Existing files are never overwritten. Certificates are valid for
+one year, and 'rainsql cert show DIR' shows the expiration date.`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 {
-				return usagef("cert has no command %q; 'rainsql cert --help' lists them", args[0])
+				return usagef("unknown cert command %q; run 'rainsql cert --help' for a list", args[0])
 			}
 			return nil
 		},
@@ -50,31 +50,31 @@ make more. No existing file is replaced. Certificates are valid for a year;
 		sub := &cobra.Command{
 			Use: use, Short: short, Args: argumentRange(args, args),
 			RunE:              func(_ *cobra.Command, args []string) error { return run(args) },
-			ValidArgsFunction: cobra.NoFileCompletions, // a NAME of these is none in the file store
+			ValidArgsFunction: cobra.NoFileCompletions, // NAME is not a file in the store here
 		}
 		cmd.AddCommand(sub)
 		return sub
 	}
-	ca := add("ca", "Create the CA", 0, f.ca)
+	ca := add("ca", "Create the certificate authority (CA)", 0, f.ca)
 	node := add("node NAME", "Create a node certificate", 1, f.node)
-	node.Flags().StringSliceVar(&f.hosts, "host", nil, "additional host name or IP address in the certificate")
+	node.Flags().StringSliceVar(&f.hosts, "host", nil, "additional host name or IP address to include in the certificate")
 	client := add("client NAME", "Create a client certificate", 1, f.client)
-	client.Flags().StringVar(&f.role, "role", "read", "what the client may do: read, write or admin")
+	client.Flags().StringVar(&f.role, "role", "read", "role of the client: read, write or admin")
 	for _, c := range []*cobra.Command{ca, node, client} {
-		c.Flags().StringVar(&f.dir, "dir", "certs", "folder of the authority")
+		c.Flags().StringVar(&f.dir, "dir", "certs", "directory of the certificate authority")
 	}
 	for _, c := range []*cobra.Command{node, client} {
-		c.Flags().StringVar(&f.out, "out", "", "output folder (default NAME in the CA's folder)")
+		c.Flags().StringVar(&f.out, "out", "", "output directory (default NAME in the CA directory)")
 	}
-	show := add("show FOLDER", "Show the name, role and end date of a folder", 1, f.show)
-	show.Flags().StringVar(&f.format, "format", "", "table, csv, json, … as for queries")
+	show := add("show DIR", "Show a certificate's name, role and expiration date", 1, f.show)
+	show.Flags().StringVar(&f.format, "format", "", "output format, such as table, csv or json")
 	show.ValidArgsFunction = func(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		return nil, cobra.ShellCompDirectiveFilterDirs
 	}
 	return cmd
 }
 
-// target is the folder to write for a name.
+// target returns the output directory for the certificate with the given name.
 func (f *certFlags) target(name string) string {
 	if f.out != "" {
 		return f.out
@@ -86,7 +86,7 @@ func (f *certFlags) ca([]string) error {
 	if err := identity.CreateCA(f.dir); err != nil {
 		return err
 	}
-	fmt.Fprintf(f.std.err, "wrote %s; keep it safe. Next: rainsql cert node NAME for each machine\n", f.dir)
+	fmt.Fprintf(f.std.err, "wrote %s; keep it safe. Next, run 'rainsql cert node NAME' for each machine\n", f.dir)
 	return nil
 }
 
@@ -103,7 +103,7 @@ func (f *certFlags) node(args []string) error {
 	if err := identity.IssueNode(f.dir, to, args[0], f.hosts); err != nil {
 		return err
 	}
-	fmt.Fprintf(f.std.err, "wrote %s; copy it to that machine and start it with: rainsql server --data DIR --certs FOLDER\n", to)
+	fmt.Fprintf(f.std.err, "wrote %s; copy it to the node and run: rainsql server --data DIR --certs CERT_DIR\n", to)
 	return nil
 }
 
@@ -119,7 +119,7 @@ func (f *certFlags) client(args []string) error {
 	if err := identity.IssueClient(f.dir, to, args[0], role); err != nil {
 		return err
 	}
-	fmt.Fprintf(f.std.err, "wrote %s; use it with --certs FOLDER or RAINSQL_CERTS\n", to)
+	fmt.Fprintf(f.std.err, "wrote %s; use it with --certs DIR or RAINSQL_CERTS\n", to)
 	return nil
 }
 

@@ -10,14 +10,13 @@ import (
 	"github.com/rainsql/rainsql/cluster/identity"
 )
 
-// TestCert makes an authority, a node and a client, command by command.
 func TestCert(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, s := range []struct {
 		args string
 		code int
-		out  string // how standard output begins
-		errs string // how standard error begins
+		out  string // expected prefix of standard output
+		errs string // expected prefix of standard error
 	}{
 		{args: "cert node n1", code: 1, errs: "certs holds no certificate authority"},
 		{args: "cert ca", errs: "wrote certs; keep it safe. Next: rainsql cert node NAME"},

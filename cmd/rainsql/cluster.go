@@ -23,7 +23,7 @@ import (
 	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
-// clusterFlags are the flags of commands that talk to a cluster.
+// clusterFlags holds the flags of commands that connect to a cluster.
 type clusterFlags struct {
 	std     streams
 	connect []string
@@ -32,19 +32,19 @@ type clusterFlags struct {
 	wait    time.Duration
 }
 
-// registerConnection adds the flags that name a cluster and identify the caller.
+// registerConnection adds the flags that specify the cluster and the client's credentials.
 func (f *clusterFlags) registerConnection(fl *pflag.FlagSet, connect string) {
 	fl.StringSliceVar(&f.connect, "connect", nil, connect)
-	fl.StringVar(&f.certs, "certs", "", "folder of the client's certificate, or the CA's ca.pem if you use a token (default $RAINSQL_CERTS)")
-	fl.StringVar(&f.token, "token", "", "client's token (default $RAINSQL_TOKEN, which process lists do not show)")
-	fl.DurationVar(&f.wait, "wait", cmp.Or(f.wait, commands.DefaultWait), "how long to keep trying")
+	fl.StringVar(&f.certs, "certs", "", "client certificate directory, or the CA's ca.pem if you use a token (default $RAINSQL_CERTS)")
+	fl.StringVar(&f.token, "token", "", "authentication token (default $RAINSQL_TOKEN, which keeps it out of process listings)")
+	fl.DurationVar(&f.wait, "wait", cmp.Or(f.wait, commands.DefaultWait), "how long to keep retrying")
 }
 
-// addClusterCommands adds the commands of package commands to the root command.
+// addClusterCommands adds every command in [commands.All] to root.
 func addClusterCommands(root *cobra.Command, std streams) {
 	parents := map[string]*cobra.Command{"": root}
 	for name, short := range map[string]string{
-		"job": "Show, cancel, pause, resume or drop a job", "task": "Make a task of a query fail", "token": "Create, list and revoke client tokens",
+		"job": "Show, cancel, pause, resume or drop a job", "task": "Kill a task of a running query", "token": "Create, list and revoke client tokens",
 	} {
 		parents[name] = &cobra.Command{Use: name, Short: short, Args: noArgs, RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() }}
 		root.AddCommand(parents[name])
@@ -59,7 +59,7 @@ func addClusterCommands(root *cobra.Command, std streams) {
 		if c.MaxArgs > 0 {
 			cmd.Args = argumentRange(c.MinArgs, c.MaxArgs)
 		}
-		f.registerConnection(cmd.Flags(), "HOST:PORT of one or more nodes (default $RAINSQL_CONNECT, or 127.0.0.1:7400)")
+		f.registerConnection(cmd.Flags(), "HOST:PORT of one or more cluster nodes (default $RAINSQL_CONNECT, or 127.0.0.1:7400)")
 		run := c.Bind(cmd.Flags())
 		cmd.RunE = func(cmd *cobra.Command, args []string) error {
 			return f.with(cmd.Context(), !c.IsStreamed, func(ctx context.Context, cl *client.Client) error { return run(ctx, f.admin(cl), args) })
@@ -72,8 +72,8 @@ func (f *clusterFlags) admin(cl *client.Client) *admin.Admin {
 	return &admin.Admin{Client: cl, Addrs: f.connect, Wait: f.wait, Out: f.std.printer()}
 }
 
-// with calls run with a client. If hasDeadline is set, run gets the time of --wait. Otherwise --wait
-// limits only how long a call is retried.
+// with calls run with a cluster client. If hasDeadline is set, --wait is the timeout for all of
+// run. Otherwise, --wait limits only how long each RPC is retried.
 func (f *clusterFlags) with(ctx context.Context, hasDeadline bool, run func(context.Context, *client.Client) error) error {
 	retryTimeout := f.wait
 	if hasDeadline {
@@ -93,37 +93,40 @@ func (f *clusterFlags) with(ctx context.Context, hasDeadline bool, run func(cont
 	return f.explain(ctx, run(waiting, c))
 }
 
-// showWaiting tells a user at a terminal what the command waits for, if that takes long. done ends it.
+// showWaiting prints a "waiting" message if standard error is a terminal and done is not called
+// within a second.
 func (f *clusterFlags) showWaiting() (done func()) {
 	if !stdio.IsTerminal(f.std.err) {
 		return func() {}
 	}
 	t := time.AfterFunc(time.Second, func() {
-		fmt.Fprintf(f.std.err, "waiting for %s, for %v at most (--wait)\n", strings.Join(f.connect, ", "), f.wait)
+		fmt.Fprintf(f.std.err, "waiting for %s for up to %v (--wait)\n", strings.Join(f.connect, ", "), f.wait)
 	})
 	return func() { t.Stop() }
 }
 
-// explain returns an error of a command in the words for a user.
+// explain converts a command's error to a user-facing error. It returns the cause of ctx if ctx was
+// canceled, and adds a hint if the cluster requires TLS.
 func (f *clusterFlags) explain(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); err != nil && cause != nil {
 		return cause
 	}
 	if err != nil && f.certs == "" && isTLSRequired(err) {
-		return fmt.Errorf("%w\nA cluster with certificates hangs up on those who show none: name yours with --certs", err)
+		return fmt.Errorf("%w\nthe cluster may require TLS; specify your certificate with --certs", err)
 	}
 	return err
 }
 
-// client is a client of the cluster that the flags and the environment name. perCall bounds each of its calls; 0: nothing does but their
-// contexts. The caller closes it.
+// client returns a client for the cluster specified by the flags and the environment. perCall
+// limits how long each RPC is retried; if it is 0, only the RPC's context does. The caller must
+// close the client.
 func (f *clusterFlags) client(perCall time.Duration) (*client.Client, error) {
 	if f.wait <= 0 {
-		return nil, usagef("--wait %v: give it some time", f.wait)
+		return nil, usagef("--wait %v: must be greater than 0", f.wait)
 	}
 	for _, addr := range f.connect {
 		if _, _, err := net.SplitHostPort(addr); err != nil {
-			return nil, usagef("--connect %s: write HOST:PORT", addr)
+			return nil, usagef("--connect %s: expected HOST:PORT", addr)
 		}
 	}
 	or := func(value *string, name string) {
@@ -147,41 +150,42 @@ func (f *clusterFlags) client(perCall time.Duration) (*client.Client, error) {
 		}
 		cfg.Dialer.TLS = b.ClientTLS()
 	} else if f.token != "" {
-		return nil, usagef("a token is sent over TLS only: name the authority's ca.pem with --certs")
+		return nil, usagef("a token requires TLS; specify the CA's ca.pem with --certs")
 	}
 	return client.New(cfg), nil
 }
 
-// isClusterMeant tells whether a command that works with or without a cluster works with one. Flags count before the environment, --data before
-// RAINSQL_CONNECT too.
-func (f *clusterFlags) isClusterMeant(cmd *cobra.Command) (bool, error) {
+// usesCluster reports whether a command that can run either locally or on a cluster should use a
+// cluster. Flags take precedence over the environment, so --data overrides RAINSQL_CONNECT.
+func (f *clusterFlags) usesCluster(cmd *cobra.Command) (bool, error) {
 	given := func(name string) bool { return cmd.Flags().Changed(name) }
 	if given("connect") && given("data") {
-		return false, usagef("--data is the embedded store, --connect a cluster's: give one of them")
+		return false, usagef("--data (embedded store) and --connect (cluster) cannot be used together")
 	}
 	if given("connect") && len(f.connect) == 0 {
-		return false, usagef("--connect: write HOST:PORT")
+		return false, usagef("--connect: expected HOST:PORT")
 	}
 	if given("connect") || os.Getenv("RAINSQL_CONNECT") != "" && !given("data") {
 		return true, nil
 	}
 	for _, name := range []string{"certs", "token", "wait"} {
 		if given(name) {
-			return false, usagef("--%s is for a cluster: name one with --connect", name)
+			return false, usagef("--%s requires a cluster; specify one with --connect", name)
 		}
 	}
 	return false, nil
 }
 
-// store connects to a cluster and its files. The caller closes both, the files first.
+// store connects to a cluster and opens its file store. The caller must close the store and then
+// the client.
 func (f *clusterFlags) store(ctx context.Context) (*client.Client, *files.ClusterStore, error) {
 	cl, err := f.client(f.wait)
 	if err != nil {
 		return nil, nil, err
 	}
-	told := f.showWaiting()
+	stopWaiting := f.showWaiting()
 	err = cl.Discover(ctx)
-	told()
+	stopWaiting()
 	if err != nil {
 		cl.Close()
 		return nil, nil, err
@@ -198,12 +202,13 @@ func (f *clusterFlags) connectEngine(ctx context.Context) (*server.Connection, e
 	return server.Connect(ctx, f.admin(cl), store, engine.Config{})
 }
 
-// isTLSRequired recognises the error of a connection without TLS to a server that wants it.
+// isTLSRequired reports whether err came from a plaintext connection to a server that requires TLS.
 func isTLSRequired(err error) bool {
 	return strings.Contains(err.Error(), "error reading server preface: EOF") //nolint:errortext // gRPC's error has no type
 }
 
-// loadCerts reads a client's folder, or only the authorities to trust.
+// loadCerts loads the certificate directory at path. It loads only the trusted CAs if path is a
+// file, or if trustOnly is set and the directory has no client or node certificate.
 func loadCerts(path string, trustOnly bool) (*identity.Bundle, error) {
 	info, err := os.Stat(path)
 	if err != nil {

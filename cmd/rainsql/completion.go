@@ -10,11 +10,11 @@ import (
 	"github.com/rainsql/rainsql/terminal/render"
 )
 
-// newCompletion writes the script with which a shell completes our command lines.
+// newCompletion returns the command that prints shell completion scripts.
 func newCompletion(std streams) *cobra.Command {
 	shells := map[string]func(root *cobra.Command, out io.Writer) error{
 		"bash": func(root *cobra.Command, out io.Writer) error {
-			if _, err := out.Write([]byte(withoutPackage)); err != nil {
+			if _, err := out.Write([]byte(bashFallbacks)); err != nil {
 				return err
 			}
 			return root.GenBashCompletionV2(out, true)
@@ -26,17 +26,17 @@ func newCompletion(std streams) *cobra.Command {
 	return &cobra.Command{
 		Use:   "completion bash|zsh|fish",
 		Short: "Print the completion script for a shell",
-		Long: `completion writes the script by which a shell completes the commands, flags and
-files of rainsql. 'make install' and the packages put it where shells look; to
-try it in the shell you are in:
+		Long: `Print a script that lets a shell complete rainsql commands, flags and file
+names. 'make install' and the packages install it for you. To try it in the
+current shell, run:
 
   source <(rainsql completion bash)   in bash
-  source <(rainsql completion zsh)    in zsh, once compinit has run
+  source <(rainsql completion zsh)    in zsh, after compinit
   rainsql completion fish | source    in fish`,
 		ValidArgs: []cobra.Completion{"bash", "zsh", "fish"},
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 || shells[args[0]] == nil {
-				return usagef("completion takes the name of a shell: bash, zsh or fish")
+				return usagef("completion requires a shell name: bash, zsh or fish")
 			}
 			return nil
 		},
@@ -46,8 +46,9 @@ try it in the shell you are in:
 	}
 }
 
-// withoutPackage has the function of the package bash-completion that cobra's script uses, for a bash without it: it cuts words as bash does, but not at : and =.
-const withoutPackage = `if ! declare -F _get_comp_words_by_ref >/dev/null; then
+// bashFallbacks defines the functions from the bash-completion package that cobra's script needs,
+// in case that package is not installed. Words are split as bash splits them, except at : and =.
+const bashFallbacks = `if ! declare -F _get_comp_words_by_ref >/dev/null; then
 _get_comp_words_by_ref() {
     local i joined=("${COMP_WORDS[0]}") at=0 glue=
     for ((i = 1; i < ${#COMP_WORDS[@]}; i++)); do
@@ -72,8 +73,9 @@ __ltrim_colon_completions() {
 fi
 `
 
-// registerCompletions sets what the flags and arguments of all commands below root can be. It comes after they are made, for it goes by the names of the
-// flags, and only where a shell asks: it takes longer than making them.
+// registerCompletions registers completions for the flags and arguments of root and its
+// subcommands. It looks up flags by name, so all commands must already exist. It is slower than
+// creating the commands, so it is called only for completion requests.
 func registerCompletions(root *cobra.Command, c *commonFlags) {
 	flags := map[string]cobra.CompletionFunc{
 		"format":   cobra.FixedCompletions(render.Names(), cobra.ShellCompDirectiveNoFileComp),
@@ -102,7 +104,7 @@ func registerCompletions(root *cobra.Command, c *commonFlags) {
 			}
 			if cmd.LocalFlags().Lookup(name) != nil {
 				if err := cmd.RegisterFlagCompletionFunc(name, complete); err != nil {
-					panic(err) // two of one name: a mistake in this function
+					panic(err) // bug: the flag was registered twice
 				}
 			}
 		}
@@ -116,7 +118,8 @@ func registerCompletions(root *cobra.Command, c *commonFlags) {
 	visit(root)
 }
 
-// argumentCompletion completes arguments by the command's line of usage: NAME is a name in the store, LOCAL and FILE are left to the shell.
+// argumentCompletion returns a completion function based on the usage line of cmd. NAME is
+// completed from the file store, and LOCAL and FILE are left to the shell.
 func argumentCompletion(cmd *cobra.Command, c *commonFlags) cobra.CompletionFunc {
 	words := strings.Fields(cmd.Use)[1:]
 	return func(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
@@ -137,7 +140,7 @@ func argumentCompletion(cmd *cobra.Command, c *commonFlags) cobra.CompletionFunc
 	}
 }
 
-// completeSetting offers key= of --set.
+// completeSetting completes the key= part of a --set argument.
 func completeSetting(_ *cobra.Command, _ []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	var list []cobra.Completion
 	for _, s := range setting.All() {

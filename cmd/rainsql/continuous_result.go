@@ -9,12 +9,13 @@ import (
 	"github.com/rainsql/rainsql/terminal/render"
 )
 
-// Stream implements engine.StreamHandler. No row is left out of a table that has no end, nor does it wait for a pager.
+// Stream implements engine.StreamHandler. An unbounded table is printed without a row limit or a
+// pager.
 func (h *resultHandler) Stream(schema types.Schema) (connect.Sink, error) {
 	if h.format != "table" {
 		return h.Rows(schema)
 	}
-	h.given++
+	h.results++
 	o := h.options()
 	o.MaxRows, o.Page = 0, nil
 	to, err := render.New(h.outputWithoutProgress(), h.format, schema, o)
@@ -24,7 +25,7 @@ func (h *resultHandler) Stream(schema types.Schema) (connect.Sink, error) {
 	return &rowCountingSink{to, &h.rows}, nil
 }
 
-// Table implements engine.StreamHandler: on a terminal each table is drawn over the one before.
+// Table implements engine.StreamHandler. On a terminal, each table overwrites the previous one.
 func (h *resultHandler) Table(schema types.Schema) (connect.Sink, error) {
 	if !h.screen || h.format != "table" || h.table == nil {
 		return nil, nil
@@ -32,18 +33,19 @@ func (h *resultHandler) Table(schema types.Schema) (connect.Sink, error) {
 	r := &redrawnTable{h: h}
 	o := h.options()
 	o.Page, o.Elapsed = nil, nil
-	if o.Height > 0 { // what has scrolled away cannot be drawn over
-		o.MaxRows = max(1, min(o.MaxRows, o.Height-around))
+	if o.Height > 0 { // lines that scroll off the screen cannot be redrawn
+		o.MaxRows = max(1, min(o.MaxRows, o.Height-tableOverhead))
 	}
 	var err error
 	r.Sink, err = render.New(&r.text, h.format, schema, o)
 	return r, err
 }
 
-// around is how many lines a table has beside its rows, with those that stand for others and that of the cursor.
-const around = 11
+// tableOverhead is the number of screen lines that a table needs in addition to its rows, including
+// the ellipsis rows and the cursor line.
+const tableOverhead = 11
 
-// redrawnTable is a table that takes the place of the last one.
+// A redrawnTable is a sink that overwrites the previous table on the screen.
 type redrawnTable struct {
 	connect.Sink
 	h    *resultHandler

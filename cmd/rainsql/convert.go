@@ -20,17 +20,18 @@ func newDescribe(c *commonFlags) *cobra.Command {
 func newConvert(c *commonFlags) *cobra.Command {
 	return runStatementOnFiles(c, &cobra.Command{
 		Use:   "convert FROM TO",
-		Short: "Convert a file; the file extensions name the formats",
+		Short: "Convert a file to another format, based on the file extensions",
 		Args:  argumentRange(2, 2),
 	}, func(files []string) string { return fmt.Sprintf("FROM %s INTO %s", files[0], files[1]) })
 }
 
-// runStatementOnFiles has a command run one statement about the files of its arguments: of this machine, or with --connect of the cluster's store.
+// runStatementOnFiles sets up cmd to run a single statement on the files named by its arguments.
+// The files are local, or in the cluster's store if --connect is set.
 func runStatementOnFiles(c *commonFlags, cmd *cobra.Command, statement func(files []string) string) *cobra.Command {
 	q := &queryFlags{commonFlags: c}
 	q.cluster.std = q.std
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		clustered, err := q.cluster.isClusterMeant(cmd)
+		clustered, err := q.cluster.usesCluster(cmd)
 		if err != nil {
 			return err
 		}
@@ -44,6 +45,6 @@ func runStatementOnFiles(c *commonFlags, cmd *cobra.Command, statement func(file
 		q.scripts = []script{{file: "-c", text: statement(files)}}
 		return q.run(cmd)
 	}
-	q.cluster.registerConnection(cmd.Flags(), "HOST:PORT of one or more nodes of a cluster, whose files are meant then (default $RAINSQL_CONNECT; without either they are this machine's)")
+	q.cluster.registerConnection(cmd.Flags(), "HOST:PORT of one or more cluster nodes, to use the cluster's files (default $RAINSQL_CONNECT; local files if neither is set)")
 	return cmd
 }

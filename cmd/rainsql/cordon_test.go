@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// TestCordonCommands: of three nodes two may be cordoned. The first, which leads and runs a query, is drained only once the query is cancelled.
+// TestCordonCommands checks that at most two of three nodes can be cordoned, and that draining the
+// leader completes only after its running query is canceled.
 func TestCordonCommands(t *testing.T) {
 	t.Parallel()
 	addrs := servers(t, t.TempDir(), nil, "n1", "n2", "n3")
@@ -26,7 +27,7 @@ func TestCordonCommands(t *testing.T) {
 			t.Errorf("%s%s, want %s", out, errs, want)
 		}
 	}
-	for began := time.Now(); ; { // the last have just come
+	for began := time.Now(); ; { // wait for the last nodes to finish joining
 		if code, _, _ := on("status"); code == 0 {
 			break
 		}
@@ -75,13 +76,14 @@ func TestCordonCommands(t *testing.T) {
 	work("n1,yes\nn2,cordoned\nn3,yes\n")
 }
 
-// TestDrainOnlyVoter: of two nodes one votes, and leads on after it was drained.
+// TestDrainOnlyVoter checks that the only voter in a two-node cluster remains the leader after it
+// is drained.
 func TestDrainOnlyVoter(t *testing.T) {
 	t.Parallel()
 	addrs := servers(t, t.TempDir(), nil, "n1", "n2")
 	var code int
 	var errs string
-	for began := time.Now(); time.Since(began) < time.Minute; { // until gossip has the second
+	for began := time.Now(); time.Since(began) < time.Minute; { // retry until gossip discovers the second node
 		if code, _, errs = invoke(t, "", "drain", "n1", "--connect", addrs[1]); code == 0 {
 			break
 		}

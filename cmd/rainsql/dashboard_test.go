@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/server"
 )
 
-// TestDashboard holds the metrics and labels that the Grafana dashboard asks for against those that a server gives, with a continuous job on it.
+// TestDashboard checks that a server running a continuous job exports every metric and label that
+// the Grafana dashboard uses.
 func TestDashboard(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("../../deploy/grafana.json")
@@ -37,14 +38,14 @@ func TestDashboard(t *testing.T) {
 		}
 	}
 	var out string
-	for began := time.Now(); !strings.Contains(out, "rainsql_stream_epoch"); time.Sleep(50 * time.Millisecond) { // once the job's first epoch has ended
+	for began := time.Now(); !strings.Contains(out, "rainsql_stream_epoch"); time.Sleep(50 * time.Millisecond) { // wait for the job's first epoch to finish
 		var code int
 		var errs string
 		if code, out, errs = invoke(t, "", "-c", "FROM system.metrics TRANSFORM name, label", "--connect", addr); code != 0 || time.Since(began) > time.Minute {
 			t.Fatal(errs, out)
 		}
 	}
-	labels := map[string]string{} // by metric
+	labels := map[string]string{} // keyed by metric name
 	for line := range strings.Lines(out) {
 		name, label, _ := strings.Cut(strings.TrimSpace(line), ",")
 		labels[name] = label
@@ -70,7 +71,7 @@ func TestDashboard(t *testing.T) {
 				t.Errorf("%s: no server gives %s", p.Title, names[0])
 			}
 			for _, found := range label.FindAllStringSubmatch(target.Expr+target.LegendFormat, -1) {
-				if name := found[1] + found[2] + found[3]; name != has && name != "instance" { // which Prometheus adds
+				if name := found[1] + found[2] + found[3]; name != has && name != "instance" { // Prometheus adds the instance label
 					t.Errorf("%s: %s has no label %s", p.Title, names[0], name)
 				}
 			}

@@ -11,18 +11,18 @@ import (
 	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
-// commonFlags are the flags of every command that runs or moves something.
+// commonFlags holds the flags shared by the commands that run queries or transfer files.
 type commonFlags struct {
 	std      streams
 	signals  *interrupts
 	data     string
 	progress string
-	names    func(cmd *cobra.Command, word string) []string // files of the store that begin so, for Tab
+	names    func(cmd *cobra.Command, word string) []string // completes a file name in the store
 }
 
 func (c *commonFlags) register(root *cobra.Command) {
 	fl := root.PersistentFlags()
-	fl.StringVar(&c.data, "data", "", "folder of the embedded file store (default "+filepath.Join("$XDG_DATA_HOME", "rainsql")+")")
+	fl.StringVar(&c.data, "data", "", "directory of the embedded file store (default "+filepath.Join("$XDG_DATA_HOME", "rainsql")+")")
 	fl.StringVar(&c.progress, "progress", "auto", "show the progress of queries and transfers: auto, on or off")
 }
 
@@ -34,7 +34,7 @@ func (c *commonFlags) check() error {
 	return usagef("unknown --progress %q: use auto, on or off", c.progress)
 }
 
-// dataDir is where the embedded store lies; "" if no home is known.
+// dataDir returns the directory of the embedded store, or "" if the home directory is unknown.
 func (c *commonFlags) dataDir() string {
 	if c.data != "" {
 		return c.data
@@ -48,15 +48,15 @@ func (c *commonFlags) dataDir() string {
 	return ""
 }
 
-// engine returns an engine over the embedded store. The caller closes it.
+// engine returns an engine that uses the embedded store. The caller must close it.
 func (c *commonFlags) engine() *engine.Engine {
 	return engine.New(engine.Config{Store: c.storeConfig()})
 }
 
 func (c *commonFlags) storeConfig() sdfs.Config { return sdfs.Config{Dir: c.dataDir()} }
 
-// showsProgress reports whether progress is shown: on a terminal that can draw over a
-// line, or where it is asked for.
+// showsProgress reports whether to show progress. With --progress=auto, it is shown only on a
+// terminal that supports redrawing a line.
 func (c *commonFlags) showsProgress() bool {
 	switch c.progress {
 	case "on":

@@ -2,8 +2,9 @@ package main
 
 import "github.com/rainsql/rainsql/connect/csv/layout"
 
-// decodeScript returns the text of a script file: the shell of Windows writes UTF-16, and some editors end lines in CR alone. Text that is not UTF-8
-// either stays as it is, so that the parser can tell the place.
+// decodeScript converts the contents of a script file to UTF-8. It handles UTF-16, which Windows
+// shells write, and CR-only line endings. Input in any other encoding is returned unchanged so that
+// the parser can report the position of the invalid bytes.
 func decodeScript(b []byte) string {
 	encoding, mark := layout.EncodingOf(b, true)
 	switch encoding {

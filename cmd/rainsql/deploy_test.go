@@ -16,13 +16,14 @@ import (
 	"github.com/rainsql/rainsql/server"
 )
 
-// TestDeployedMetrics: a server has each metric that a file of deploy names. It has a certificate, a continuous job, and ships its logs.
+// TestDeployedMetrics checks that a server exports every metric named in the deploy directory. The
+// server has a certificate, runs a continuous job and ships its logs.
 func TestDeployedMetrics(t *testing.T) {
 	files, err := filepath.Glob("../../deploy/*.*")
 	if err != nil || len(files) == 0 {
 		t.Fatal(files, err)
 	}
-	named := map[string]string{} // and the file
+	named := map[string]string{} // maps each metric to a file that names it
 	for _, path := range files {
 		text, err := os.ReadFile(path)
 		if err != nil {
@@ -57,7 +58,7 @@ func TestDeployedMetrics(t *testing.T) {
 	_, token, _ := invoke(t, "", "token", "add", "prometheus", "--role", "read", "--connect", addr, "--certs", "certs/boss")
 	page = strings.Replace(page, "//", "//prometheus:"+strings.TrimSpace(token)+"@", 1)
 	var lacks []string
-	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) { // until the job's first epoch has ended
+	for began := time.Now(); time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) { // wait for the job's first epoch to finish
 		resp, err := http.Get(page)
 		if err != nil {
 			t.Fatal(err)
@@ -80,7 +81,8 @@ func TestDeployedMetrics(t *testing.T) {
 	t.Errorf("no server gives %s", strings.Join(lacks, ", "))
 }
 
-// TestDeployedSettings: a server takes server.toml as it is, and with each of the settings that it has in comments.
+// TestDeployedSettings checks that the server accepts server.toml, both as shipped and with its
+// commented-out settings enabled.
 func TestDeployedSettings(t *testing.T) {
 	text, err := os.ReadFile("../../deploy/server.toml")
 	if err != nil {
@@ -95,14 +97,15 @@ func TestDeployedSettings(t *testing.T) {
 		if err := os.WriteFile(path, []byte(settings), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		// The server reads its settings, and ends for the flag.
+		// The server parses the file and then exits because of the invalid --slots flag.
 		if code, _, errs := invoke(t, "", "server", "--data", t.TempDir(), "--config", path, "--slots", "-1"); code != exitUsage || !strings.HasPrefix(errs, "rainsql: --slots -1: ") {
 			t.Errorf("%d, %s", code, errs)
 		}
 	}
 }
 
-// TestAlerts reads the alert rules as Prometheus would, but for their expressions, of which only the brackets are counted.
+// TestAlerts parses the alert rules as Prometheus would. Expressions are checked only for balanced
+// brackets.
 func TestAlerts(t *testing.T) {
 	text, err := os.ReadFile("../../deploy/alerts.yaml")
 	if err != nil {

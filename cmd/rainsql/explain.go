@@ -12,7 +12,7 @@ func newExplain(c *commonFlags) *cobra.Command {
 	var format string
 	cmd := &cobra.Command{
 		Use:   "explain [-f FILE | -c TEXT]…",
-		Short: "Show how the queries of a script would run",
+		Short: "Show the query plans for a script",
 		Args:  noArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			switch format {
@@ -24,8 +24,8 @@ func newExplain(c *commonFlags) *cobra.Command {
 		},
 	}
 	q.register(cmd, false)
-	cmd.Flags().BoolVar(&analyze, "analyze", false, "run the query and show the rows of each operator")
-	cmd.Flags().StringVar(&format, "format", "text", "text, json or dot")
+	cmd.Flags().BoolVar(&analyze, "analyze", false, "run the query and show row counts for each operator")
+	cmd.Flags().StringVar(&format, "format", "text", "output format: text, json or dot")
 	return cmd
 }
 
@@ -49,7 +49,7 @@ func (q *queryFlags) explain(cmd *cobra.Command, analyze bool, format string) (e
 			continue
 		}
 		if err := s.ExplainScript(cmd.Context(), name, text, analyze, format, h); err != nil {
-			return sc.tellQuotes(err)
+			return sc.addQuotingHint(err)
 		}
 	}
 	return nil

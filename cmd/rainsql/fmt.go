@@ -13,35 +13,37 @@ import (
 	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
-// errDiffers ends fmt -d where a difference was shown: exit status 1, with no more to say.
+// errDiffers is returned by fmt -d after it prints a diff. It results in exit status 1 with no
+// message.
 var errDiffers = errors.New("files differ")
 
 func newFmt(std streams) *cobra.Command {
 	f := &formatter{std: std}
 	cmd := &cobra.Command{
 		Use:   "fmt [-w] [-d] [FILE…]",
-		Short: "Write scripts in their canonical form",
-		Long: `fmt writes scripts in their canonical form: one verb a line, canonical verbs,
-reserved words in upper case. It changes how a script looks, not what it does.
+		Short: "Format scripts in the canonical style",
+		Long: `Format scripts in the canonical style: one verb per line, canonical verb
+names, and uppercase reserved words. Formatting never changes what a script
+does.
 
-Without FILE, or for -, it formats standard input. The result goes to standard
-output, unless -w or -d says otherwise.`,
+If FILE is omitted or is -, the script is read from standard input. The result
+is written to standard output unless -w or -d is given.`,
 		RunE: func(_ *cobra.Command, args []string) error { return f.run(args) },
 	}
-	cmd.Flags().BoolVarP(&f.write, "write", "w", false, "rewrite the files, each whole or not at all")
-	cmd.Flags().BoolVarP(&f.diff, "diff", "d", false, "show the difference instead; exit 1 if there is any")
+	cmd.Flags().BoolVarP(&f.write, "write", "w", false, "rewrite each file in place, atomically")
+	cmd.Flags().BoolVarP(&f.diff, "diff", "d", false, "print a diff instead; exit with status 1 if there are differences")
 	return cmd
 }
 
-// formatter is the fmt command with its flags.
+// formatter holds the flags and state of the fmt command.
 type formatter struct {
 	std     streams
 	write   bool
 	diff    bool
-	differs bool // some text was not in its canonical form
+	differs bool // at least one input was not already formatted
 }
 
-// run formats every file, those behind one that fails too.
+// run formats every file, continuing after errors.
 func (f *formatter) run(files []string) error {
 	if len(files) == 0 {
 		files = []string{"-"}
@@ -49,7 +51,7 @@ func (f *formatter) run(files []string) error {
 	var failed []error
 	for _, file := range files {
 		if file == "-" && f.write {
-			return usagef("fmt -w rewrites files, and standard input is none")
+			return usagef("fmt -w cannot rewrite standard input")
 		}
 	}
 	for _, file := range files {
@@ -93,12 +95,12 @@ func (f *formatter) file(file string) error {
 	return err
 }
 
-// read returns a file's text and the name by which messages call it.
+// read returns the name to use for file in messages, and the file's contents.
 func (f *formatter) read(file string) (name, text string, err error) {
 	if file == "-" {
 		b, err := io.ReadAll(f.std.in)
 		if err != nil {
-			return "", "", fmt.Errorf("standard input cannot be read: %w", err)
+			return "", "", fmt.Errorf("cannot read standard input: %w", err)
 		}
 		return "stdin", decodeScript(b), nil
 	}

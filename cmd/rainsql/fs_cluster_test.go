@@ -13,13 +13,15 @@ import (
 	"github.com/rainsql/rainsql/server"
 )
 
-// servers starts a cluster of some servers, each on a folder of its name in dir, and gives their addresses.
+// servers starts a cluster with one server per name and returns their addresses. Each server uses a
+// subdirectory of dir.
 func servers(t *testing.T, dir string, certs *identity.Bundle, names ...string) []string {
 	t.Helper()
 	return serversWith(t, dir, func(c *node.Config) { c.Certs = certs }, names...)
 }
 
-// makeCerts makes certificates in the working folder: for the server n1, which it returns, and in certs/boss for an admin.
+// makeCerts creates certificates in the working directory for the server n1 and for an admin
+// (certs/boss). It returns the server's certificate.
 func makeCerts(t *testing.T) *identity.Bundle {
 	t.Helper()
 	for _, args := range []string{"cert ca", "cert node n1", "cert client boss --role admin"} {
@@ -34,7 +36,7 @@ func makeCerts(t *testing.T) *identity.Bundle {
 	return certs
 }
 
-// serversWith is servers whose configuration is changed before they start.
+// serversWith is like servers, but calls change on each configuration before starting the server.
 func serversWith(t *testing.T, dir string, change func(*node.Config), names ...string) []string {
 	t.Helper()
 	var addrs []string
@@ -61,7 +63,8 @@ func serversWith(t *testing.T, dir string, change func(*node.Config), names ...s
 	return addrs
 }
 
-// TestFileStoreOnCluster drives `rainsql fs` over --connect, command by command, by way of one server and the other.
+// TestFileStoreOnCluster runs `rainsql fs` commands with --connect, alternating between two
+// servers.
 func TestFileStoreOnCluster(t *testing.T) {
 	dir := t.TempDir()
 	addrs := servers(t, dir, nil, "n1", "n2")
@@ -80,8 +83,8 @@ func TestFileStoreOnCluster(t *testing.T) {
 		args  string
 		input string
 		code  int
-		out   string // how standard output begins, or all of it, with $ at its end
-		errs  string // how standard error begins
+		out   string // expected prefix of standard output; a final $ matches the end
+		errs  string // expected prefix of standard error
 	}{
 		{args: "fs ls", out: "$"},
 		{args: "fs ls no*", code: 1, errs: "no file matches \"no*\"\n"},
@@ -175,7 +178,8 @@ func TestFileStoreOnCluster(t *testing.T) {
 	}
 }
 
-// TestFileStoreRoles: who may read may not write, and only administrators have servers read files of their own.
+// TestFileStoreRoles checks that readers cannot write and that only admins can make servers read
+// their local files.
 func TestFileStoreRoles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, args := range []string{"cert ca", "cert node n1", "cert client reader", "cert client writer --role write", "cert client boss --role admin"} {

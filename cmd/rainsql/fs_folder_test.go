@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// localFiles lists the files below a folder with their text.
+// localFiles returns the path and contents of every file under dir.
 func localFiles(t *testing.T, dir string) (list []string) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
@@ -26,12 +26,12 @@ func localFiles(t *testing.T, dir string) (list []string) {
 	return list
 }
 
-// folderSteps are commands on the store with the files d/one, "d/in {x}/two ü", "d/in {x}/three" and other, each of which has its own name as its text.
-// ~ stands for a space.
-var folderSteps = []struct {
+// directorySteps lists commands to run on a store that contains d/one, "d/in {x}/two ü", "d/in
+// {x}/three" and other. Each file contains its own name. In args, ~ represents a space.
+var directorySteps = []struct {
 	args string
 	code int
-	errs string // how standard error begins
+	errs string // expected prefix of standard error
 	out  string
 }{
 	{args: "fs get d/ d", errs: "3 files copied to d\n"},
@@ -78,7 +78,8 @@ var folderSteps = []struct {
 	{args: "fs ls"},
 }
 
-// TestFileStoreFolders drives the commands of `rainsql fs` that take folders, on the embedded store and on a cluster.
+// TestFileStoreFolders tests the `rainsql fs` commands that accept directories, on the embedded
+// store and on a cluster.
 func TestFileStoreFolders(t *testing.T) {
 	for _, cluster := range []bool{false, true} {
 		t.Run(map[bool]string{false: "embedded", true: "cluster"}[cluster], func(t *testing.T) {
@@ -93,7 +94,7 @@ func TestFileStoreFolders(t *testing.T) {
 					t.Fatal(errs)
 				}
 			}
-			for _, s := range folderSteps {
+			for _, s := range directorySteps {
 				args := strings.Fields(s.args)
 				for i := range args {
 					args[i] = strings.ReplaceAll(args[i], "~", " ")
@@ -115,7 +116,8 @@ func TestFileStoreFolders(t *testing.T) {
 	}
 }
 
-// TestFileAndFolderOfOneName: a disk cannot have both, so fs get refuses before it copies anything.
+// TestFileAndFolderOfOneName checks that fs get fails before copying anything if a name is both a
+// file and a directory, which a local file system cannot represent.
 func TestFileAndFolderOfOneName(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, name := range []string{"d/a", "d/a/b/c"} {
@@ -134,7 +136,8 @@ func TestFileAndFolderOfOneName(t *testing.T) {
 	}
 }
 
-// TestDamagedFileInFolder: the files beside one that cannot be read are copied.
+// TestDamagedFileInFolder checks that a damaged file does not prevent the rest of its directory
+// from being copied.
 func TestDamagedFileInFolder(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, name := range []string{"d/a", "d/b"} {

@@ -1,77 +1,84 @@
 package main
 
-const locateText = `Lists the blocks of a file, a row for each copy: first the owners' in ring
-order, then others. position is the block's place on the ring, node_position
-the node's next place after it. state is
+const locateText = `List the blocks of a file, one row per replica. The block's owners come first,
+in ring order, followed by any other nodes. position is the block's position
+on the hash ring, and node_position is the node's next position after it.
+state is one of:
 
-  here      the node has it
-  missing   it belongs there, and is not there (yet)
-  unknown   it belongs there, and the node does not answer
-  stand-in  it is there, and belongs elsewhere`
+  here      the node has the replica
+  missing   the node should have a replica but does not have one yet
+  unknown   the node should have a replica but is not responding
+  stand-in  the node has a replica that belongs on another node`
 
-const storeText = `Lists what each node holds: its positions on the ring, and the share of blocks
-that it owns first; blocks and the bytes they take on disk, those no longer
-used (dead) and those about to be removed (trash); bytes in memory; free bytes
-on the disk; blocks that should be there and are not (missing); copies found
-damaged since the node was started (bad). For a node that does not answer,
-only what others know is listed.
+const storeText = `Show storage usage by node: the node's positions on the hash ring, the share
+of blocks for which it is the first owner, its block count and disk usage,
+unused data (dead), data awaiting deletion (trash), bytes in memory, free disk
+space, blocks that it should have but does not (missing), and damaged replicas
+found since it started (bad). If a node is not responding, only the
+information available from other nodes is shown.
 
-With NODE it lists the blocks that this node holds, in the order of the ring.`
+With NODE, list the blocks on that node in ring order.`
 
-const checkText = `Reads all stored data and lists what is damaged. In the embedded store it
-changes nothing.
+const checkText = `Read all stored data and report any damage. The embedded store is never
+modified.
 
-In a cluster each node reads all its copies. Listed are damaged copies, and
-blocks with too few intact ones. A damaged copy is no longer used, and the
-nodes replace it by themselves. --repair restores missing copies at once; the
-exit status is 0 if nothing is wrong afterwards.`
+On a cluster, each node reads all of its replicas. The report lists damaged
+replicas and under-replicated blocks. Damaged replicas are taken out of use
+and replaced automatically. With --repair, missing replicas are restored
+immediately, and the exit status is 0 if no problems remain.`
 
-const multiappendText = `Each node appends the file LOCAL of its own disk to NAME. The appends run at
-the same time, each is atomic, and their order is not fixed. A relative path
-is taken from where the node's server was started. It needs the role admin: it
-can read every file the server can. Without certificates it must be one that
-everyone on the node's machine may read, unless the server was started with
---allow-private-files. It lists what each appended. If one fails, the others
-still count, and the exit status is 1.
+const multiappendText = `Make each NODE append the file LOCAL from its own disk to NAME. The appends
+run concurrently and in no particular order, and each one is atomic. Relative
+paths are resolved against the server's working directory. The output shows
+what each node appended. If one append fails, the others still take effect and
+the exit status is 1.
 
-The embedded store has one node, local.`
+This command requires the admin role, because it can read any file that the
+server can read. On a cluster without certificates, the file must be
+world-readable unless the server was started with --allow-private-files.
 
-const putText = `Copy a local file, or standard input for -, into the store. Where NAME ends
-with /, the file keeps its own name below it. The files below a folder are
-copied, each to its path below NAME/; small ones appear in groups.`
+The embedded store has a single node, named local.`
 
-const getText = `Copy a file of the store to a local one, or to standard output for -. Of a
-folder the files below it are copied, each to its path below LOCAL. If the
-folder LOCAL exists, a file or folder gets its own name in it; the files of
-NAME/, with a / at the end, go straight into it, as those of put do.`
+const putText = `Copy a local file or directory into the store. If LOCAL is -, read standard
+input. If NAME ends with /, the file is stored in that directory under its own
+name. A directory is copied recursively into NAME/, and its small files are
+committed in batches.`
 
-const mvText = `Rename a file, or all files of a folder. Where TO ends with /, a file keeps its
-own name below it. If the folder TO exists, a folder goes into it under its own
-name; the files of FROM/, with a / at the end, go straight into it. No file is
-replaced.`
+const getText = `Copy a file or directory from the store to the local disk. If LOCAL is -,
+write to standard output. Directories are copied recursively. If LOCAL is an
+existing directory, NAME is copied into it under its own name. If NAME ends
+with /, its contents are copied directly into LOCAL, as with put.`
 
-const rmText = `Remove files. A pattern removes all files that it matches, -r also folders with
-the files below them. Files that are not there are told at the end, as rm does.`
+const mvText = `Rename a file or directory. If TO ends with /, a file is moved into that
+directory under its own name. If TO is an existing directory, a directory is
+moved into it under its own name. If FROM ends with /, its contents are moved
+directly into TO. Existing files are never overwritten.`
 
-const duText = `Show what the store takes on disk. With PATTERN: the files and bytes of each
-file and folder that it matches, such as fs du '*' or fs du 'logs/*'.`
+const rmText = `Remove files. A glob pattern removes every matching file. With -r, also remove
+directories and their contents. Files that do not exist are reported at the
+end.`
 
-const backupText = `Copies all files of the file store, as they are at one moment, into the
-folder DIR. The next backup to the same folder copies only what is new. What
-was copied is read back from the disk. Until all is there, the folder keeps
-the last backup. Files that cannot be read are listed, and the exit status is
-1: the others are saved. The settings, tokens and continuous jobs of a cluster
-are saved, too; tokens need the role admin.
+const duText = `Show the disk usage of the store. With PATTERN, show the file count and size
+of each matching file and directory, as in fs du '*' or fs du 'logs/*'.`
 
-The folder is a file store that can only be read: 'rainsql --data DIR' queries
-it, and 'rainsql fs check --data DIR' reads all of it for damage.`
+const backupText = `Copy a consistent snapshot of the file store to the directory DIR. Later
+backups to the same directory copy only new data. Copied data is read back and
+verified, and the previous backup stays intact until the new one is complete.
+If some files cannot be read, they are listed, the other files are saved, and
+the exit status is 1. A cluster backup also includes settings, tokens and
+continuous jobs. Saving tokens requires the admin role.
 
-const restoreText = `Copies the files of a backup into the file store, all of them or those that
-match PATTERN. Files that are there with the same content are left as they are,
-so after an error the same command goes on. If others are there with different
-content, nothing is copied without -f. Files of which the store has lost blocks
-are restored; with -f all is read, and damaged ones are restored, too.
+The backup is a read-only file store. Use 'rainsql --data DIR' to query it and
+'rainsql fs check --data DIR' to check it for damage.`
 
-With --cluster the settings, tokens and continuous jobs of the backup come back
-after its files. Jobs go on from where they were then. A cluster gets no other
-files below system/, such as shipped logs, unless PATTERN begins with system/.`
+const restoreText = `Restore all files from a backup, or only the files that match PATTERN. Files
+that already exist with the same content are skipped, so you can rerun the
+command to resume after an error. If any file exists with different content,
+nothing is copied unless you pass -f. Files with lost blocks are always
+restored. With -f, existing files are read in full, and damaged files are
+restored too.
+
+With --cluster, settings, tokens and continuous jobs are restored after the
+files, and jobs resume from their position at the time of the backup. Other
+files under system/, such as shipped logs, are restored to a cluster only if
+PATTERN starts with system/.`

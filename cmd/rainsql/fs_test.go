@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// TestFileStore drives `rainsql fs` through a store, command by command.
+// TestFileStore runs `rainsql fs` commands on the embedded store.
 func TestFileStore(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv("XDG_DATA_HOME", filepath.Join(t.TempDir(), "data"))
@@ -21,7 +21,7 @@ func TestFileStore(t *testing.T) {
 		input string
 		code  int
 		out   string
-		errs  string // how standard error begins
+		errs  string // expected prefix of standard error
 	}{
 		{args: "fs ls"},
 		{args: "fs ls no*", code: 1, errs: "no file matches \"no*\"\n"},
@@ -80,7 +80,8 @@ func TestFileStore(t *testing.T) {
 	}
 }
 
-// A second process is told who has the store, and what is damaged is named.
+// TestFileStoreDamage checks that errors identify the process that holds the store and the files
+// that are damaged.
 func TestFileStoreDamage(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(t.TempDir())

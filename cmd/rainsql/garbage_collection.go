@@ -7,23 +7,26 @@ import (
 	"runtime/metrics"
 )
 
-// Columns and tables lie outside the Go heap, so that what is left of it is small, and its garbage would be collected a hundred times a second. It is
-// collected as often as usual once more than smallHeap is in use.
+// Columns and hash tables are allocated outside the Go heap, so the heap is small and the default
+// GOGC would trigger about 100 collections per second. A higher GOGC is used until the live heap
+// exceeds smallHeap.
 const (
 	smallHeap       = 16 << 20
-	rareCollection  = 400 // as of GOGC
+	rareCollection  = 400 // GOGC percentage
 	usualCollection = 100
 )
 
-// heapWatcher looks at the heap after each collection: it is garbage itself, and its finalizer runs then.
+// heapWatcher adjusts GOGC after each garbage collection. It is kept unreachable so that every
+// collection runs its finalizer.
 type heapWatcher struct {
 	percent int
 	live    [1]metrics.Sample
 }
 
-// collectGarbageSeldom has no effect if GOGC is set.
-func collectGarbageSeldom() {
-	if _, said := os.LookupEnv("GOGC"); said {
+// reduceGCFrequency makes garbage collection less frequent while the heap is small. It does nothing
+// if GOGC is set.
+func reduceGCFrequency() {
+	if _, isSet := os.LookupEnv("GOGC"); isSet {
 		return
 	}
 	c := &heapWatcher{percent: rareCollection}

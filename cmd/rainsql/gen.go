@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/internal/gen/nexmark"
 )
 
-// dataSets are the data sets of gen, in the order in which it names them.
+// dataSets lists the data sets that gen can generate, in display order.
 var dataSets = []struct {
 	name string
 	make func(w io.Writer, rows int64, seed uint64) error
@@ -31,24 +31,24 @@ func newGen(std streams) *cobra.Command {
 	var out string
 	cmd := &cobra.Command{
 		Use:   "gen signs|nexmark [--rows N] [--seed S] [-o FILE]",
-		Short: "Generate sample data, reproducible by its seed",
-		Long: `Make data to try things on, the same for the same seed.
+		Short: "Generate reproducible sample data",
+		Long: `Generate sample data. The same seed always produces the same data.
 
-signs    traffic signs as csv
-nexmark  events of the NEXMark benchmark as JSON lines`,
+signs    traffic signs, as CSV
+nexmark  NEXMark benchmark events, as JSON Lines`,
 		ValidArgs: names,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return usagef("gen takes the name of a data set: %s", strings.Join(names, " or "))
+				return usagef("gen requires a data set name: %s", strings.Join(names, " or "))
 			}
 			if !slices.Contains(names, args[0]) {
-				return usagef("no data set %q: there are %s", args[0], strings.Join(names, " and "))
+				return usagef("unknown data set %q: the data sets are %s", args[0], strings.Join(names, " and "))
 			}
 			return nil
 		},
 		RunE: func(_ *cobra.Command, args []string) error {
 			if rows < 0 {
-				return usagef("--rows %d is negative", rows)
+				return usagef("--rows %d: must not be negative", rows)
 			}
 			set := dataSets[slices.Index(names, args[0])]
 			if out == "" {
@@ -57,8 +57,8 @@ nexmark  events of the NEXMark benchmark as JSON lines`,
 			return places.WriteFile(out, func(w io.Writer) error { return set.make(w, rows, seed) })
 		},
 	}
-	cmd.Flags().Int64Var(&rows, "rows", 1000, "how many rows")
-	cmd.Flags().Uint64Var(&seed, "seed", 1, "seed of the data")
-	cmd.Flags().StringVarP(&out, "output", "o", "", "the file to write (default standard output)")
+	cmd.Flags().Int64Var(&rows, "rows", 1000, "number of rows")
+	cmd.Flags().Uint64Var(&seed, "seed", 1, "random seed")
+	cmd.Flags().StringVarP(&out, "output", "o", "", "output file (default standard output)")
 	return cmd
 }

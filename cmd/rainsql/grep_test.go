@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestGrep searches the files of two servers by way of either.
+// TestGrep searches the files of two servers, connecting to each in turn.
 func TestGrep(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -35,7 +35,7 @@ func TestGrep(t *testing.T) {
 		args string
 		code int
 		out  string
-		errs string // what standard error holds
+		errs string // expected substring of standard error
 	}{
 		{args: "error app.log", out: n1 + ":2020-01-01 00:00:00 error one\n" + n2 + ":an error: x=7\n"},
 		{args: "-ci error app.log*", code: 1, out: n1 + ":2\n" + packed + ":1\n" + n2 + ":1\n" + at("n2", "app.log.2.xz") + ":0\ntotal 4\n", errs: at("n2", "app.log.2.xz") + " was not searched: unexpected EOF"},
@@ -44,9 +44,9 @@ func TestGrep(t *testing.T) {
 		{args: "--since 1h . app.log", out: n2 + ":2999-01-01T00:00:00Z nothing\n" + n2 + ":  of note\n" + n2 + ":an error: x=7\n"},
 		{args: "end long.log", out: at("n1", "long.log") + ":" + long + " end\n" + at("n1", "long.log") + ":an end\n"},
 		{args: "nowhere app.log", code: 1},
-		{args: "root /etc/passwd", code: 2, errs: "/etc/passwd: no server has such a file\n"}, // which they do not watch
+		{args: "root /etc/passwd", code: 2, errs: "/etc/passwd: no server has such a file\n"}, // not a watched file
 		{args: "error ap.log", code: 2, errs: "ap.log: no server has such a file\n"},
-		{args: "two ap.log app.log", code: 2, out: n1 + ":Error two\n", errs: "ap.log: no server has such a file\n"}, // as GNU grep
+		{args: "two ap.log app.log", code: 2, out: n1 + ":Error two\n", errs: "ap.log: no server has such a file\n"}, // matches GNU grep
 		{args: "end long.log --node n2", code: 2, errs: "long.log: no server has such a file"},
 		{args: "-c . mixed.log --since 2020-01-01T12:00Z --until 2020-01-01T13:00Z", out: at("n1", "mixed.log") + ":4\ntotal 4\n"},
 		{args: "-n . mixed.log --since 2020-01-01T12:00Z --until 2020-01-01T13:00Z", out: strings.ReplaceAll("@:3:2020-01-01 12:00:00 UTC three\n@:4:\tat four\n@:6:2020-01-01 14:30:00 +0200 six\n@:8:2020-01-01 12:10:00Z eight\n", "@", at("n1", "mixed.log"))},

@@ -17,18 +17,19 @@ import (
 	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
-// maxTextWidth is the width beyond which lines of text are hard to read.
+// maxTextWidth limits the width of help text, because longer lines are hard to read.
 const maxTextWidth = 100
 
-// newHelp is the command help: of commands what cobra knows, of all else the manual.
+// newHelp returns the help command, which uses cobra's help for commands and the manual for all
+// other topics.
 func newHelp(std streams, sig *interrupts) *cobra.Command {
 	return &cobra.Command{
 		Use:   "help [COMMAND | TOPIC]",
-		Short: "Show help on a command, verb, function, error, …",
-		Long: `help tells about a command of rainsql (rainsql help fs put) or a topic of the
-manual: a verb (rainsql help filter), a function (rainsql help substring), a
-setting, an option, a type, a task (rainsql help disk full). 'rainsql help
-topics' lists them, 'rainsql help tutorial' is where to begin.`,
+		Short: "Show help for a command, verb, function, error or other topic",
+		Long: `Show help for a command (rainsql help fs put) or a topic in the manual. Topics
+include verbs (rainsql help filter), functions (rainsql help substring),
+settings, options, types and tasks (rainsql help disk full). Run 'rainsql help
+topics' for a list, or 'rainsql help tutorial' to get started.`,
 		ValidArgsFunction: completeHelp,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name := strings.Join(args, " ")
@@ -45,7 +46,7 @@ topics' lists them, 'rainsql help tutorial' is where to begin.`,
 			if err != nil || len(args) == 0 {
 				return found.Help()
 			}
-			var usage strings.Builder // a command and a topic of one name: both
+			var usage strings.Builder // the name is both a command and a topic; show both
 			found.SetOut(&usage)
 			defer found.SetOut(nil)
 			if err := found.Help(); err != nil {
@@ -56,7 +57,8 @@ topics' lists them, 'rainsql help tutorial' is where to begin.`,
 	}
 }
 
-// page writes a topic behind a text; on a terminal that it is too long for it goes to a pager.
+// page prints before followed by topic. It uses a pager if the output is a terminal and the text
+// does not fit on the screen.
 func (s streams) page(ctx context.Context, sig *interrupts, before string, topic manual.Topic) error {
 	screen := stdio.IsTerminal(s.out)
 	var sb strings.Builder
@@ -73,7 +75,7 @@ func (s streams) page(ctx context.Context, sig *interrupts, before string, topic
 	return err
 }
 
-// suggestCommands adds commands to the suggestions for a mistyped topic of help.
+// suggestCommands adds similar command names to the suggestions for an unknown help topic.
 func suggestCommands(root *cobra.Command, err error) error {
 	var missing *manual.NotFoundError
 	if !errors.As(err, &missing) {
@@ -92,7 +94,7 @@ func suggestCommands(root *cobra.Command, err error) error {
 	return errkind.Usage.Wrap(err)
 }
 
-// completeHelp offers the commands, then the topics.
+// completeHelp completes command names and help topics.
 func completeHelp(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	var list []cobra.Completion
 	if at, rest, err := cmd.Root().Find(args); err == nil && len(rest) == 0 {

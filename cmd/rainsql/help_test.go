@@ -18,7 +18,7 @@ func TestHelp(t *testing.T) {
 	for _, c := range []struct {
 		args     []string
 		code     int
-		out, err string // the beginning of each, or what is in it
+		out, err string // expected substring of stdout and prefix of stderr
 	}{
 		{[]string{"help"}, exitDone, "rainsql runs RQL", ""},
 		{[]string{"help", "fs", "put"}, exitDone, "Copy a local file", ""},
@@ -44,10 +44,11 @@ func TestHelp(t *testing.T) {
 	}
 }
 
-// What stands on no terminal is at most 79 columns wide.
+// TestUsageWidth checks that help text is at most 79 columns wide when the output is not a
+// terminal.
 func TestUsageWidth(t *testing.T) {
 	root := newRoot(&commonFlags{std: streams{in: os.Stdin, out: os.Stdout, err: os.Stderr}})
-	for _, c := range append([]*cobra.Command{root}, below(root)...) {
+	for _, c := range append([]*cobra.Command{root}, subcommands(root)...) {
 		args := append(strings.Fields(c.CommandPath())[1:], "--help")
 		code, out, errs := invoke(t, "", args...)
 		if code != exitDone || errs != "" || !strings.Contains(out, "Usage:\n  "+c.CommandPath()) {
@@ -65,7 +66,7 @@ func TestUsageWidth(t *testing.T) {
 	}
 }
 
-// TestCompletion asks as the scripts of the shells do.
+// TestCompletion sends the same requests as the shell completion scripts.
 func TestCompletion(t *testing.T) {
 	t.Chdir(t.TempDir())
 	store := func(args ...string) {
@@ -82,15 +83,15 @@ func TestCompletion(t *testing.T) {
 		return strings.ReplaceAll(strings.TrimSuffix(out, "\n"), "\n", " ")
 	}
 	const (
-		files = ":0" // what a shell does by itself
-		only  = ":4" // no files
+		files = ":0" // the shell's default completion
+		only  = ":4" // no file completion
 	)
 	for _, c := range []struct {
 		words []string
 		want  string
 	}{
 		{[]string{"f"}, "fmt fs " + only},
-		{[]string{"--format", "j"}, "table csv tsv json jsonl markdown arrow parquet xlsx null " + only}, // the shell chooses
+		{[]string{"--format", "j"}, "table csv tsv json jsonl markdown arrow parquet xlsx null " + only}, // the shell filters by prefix
 		{[]string{"explain", "--format", ""}, "text json dot " + only},
 		{[]string{"fs", "ls", "--format", ""}, "table csv tsv json jsonl markdown arrow parquet xlsx null " + only},
 		{[]string{"--progress", ""}, "auto on off " + only},
@@ -157,7 +158,8 @@ func TestVersion(t *testing.T) {
 	}
 }
 
-// TestBashAlone: bash completes without its package of helpers, also behind a word that it cuts at : and =.
+// TestBashAlone checks that completion works without the bash-completion package, including after
+// words that bash splits at : and =.
 func TestBashAlone(t *testing.T) {
 	bash, err := exec.LookPath("bash")
 	if err != nil {

@@ -16,10 +16,11 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// tabTime bounds the wait for a cluster when a shell asks, for Tab, which shows no errors.
-const tabTime = time.Second
+// completionTimeout is how long shell completion waits for a cluster. Completion errors are not
+// shown.
+const completionTimeout = time.Second
 
-// completion returns how the arguments of a cluster command are completed, or nil.
+// completion returns the argument completion function for a cluster command, or nil if it has none.
 func (f *clusterFlags) completion(command string) cobra.CompletionFunc {
 	switch command {
 	case "job show":
@@ -47,14 +48,14 @@ func completeSettings(_ *cobra.Command, args []string, _ string) (list []cobra.C
 	return list, cobra.ShellCompDirectiveNoFileComp
 }
 
-// completeOne completes the one argument of a command with the names from find.
+// completeOne completes a command's only argument with the candidates that find returns.
 func (f *clusterFlags) completeOne(find func(context.Context, *client.Client) ([]cobra.Completion, error)) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, word string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		const directive = cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveKeepOrder
 		if len(args) > 0 {
 			return nil, directive
 		}
-		f.wait = tabTime
+		f.wait = completionTimeout
 		var list []cobra.Completion
 		err := f.with(cmd.Context(), true, func(ctx context.Context, c *client.Client) (err error) {
 			list, err = find(ctx, c)
@@ -67,7 +68,7 @@ func (f *clusterFlags) completeOne(find func(context.Context, *client.Client) ([
 	}
 }
 
-// completeJobs completes the names of continuous jobs and the ids of others, the newest first.
+// completeJobs completes continuous job names and query job IDs, newest first.
 func (f *clusterFlags) completeJobs(onlyRunning bool) cobra.CompletionFunc {
 	return f.completeOne(func(ctx context.Context, c *client.Client) ([]cobra.Completion, error) {
 		resp, err := c.Read(ctx, &api.ReadRequest{Local: true, What: &api.ReadRequest_Jobs{Jobs: &api.JobQuery{}}})
@@ -84,7 +85,7 @@ func (f *clusterFlags) completeJobs(onlyRunning bool) cobra.CompletionFunc {
 	})
 }
 
-// continuousNames returns the completions for continuous jobs: none if the cluster does not answer.
+// continuousNames returns completions for continuous job names, or nil if the request fails.
 func continuousNames(ctx context.Context, c *client.Client) (list []cobra.Completion) {
 	resp, err := queryclient.ContinuousJobs{Client: c}.List(ctx)
 	if err != nil {
@@ -96,7 +97,7 @@ func continuousNames(ctx context.Context, c *client.Client) (list []cobra.Comple
 	return list
 }
 
-// completeTasks completes the ids of tasks that run.
+// completeTasks completes the IDs of running tasks.
 func (f *clusterFlags) completeTasks(ctx context.Context, c *client.Client) ([]cobra.Completion, error) {
 	resp, err := admin.RunningTasks(ctx, c, 0)
 	var list []cobra.Completion

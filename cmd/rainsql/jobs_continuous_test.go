@@ -19,12 +19,12 @@ import (
 	"github.com/rainsql/rainsql/server"
 )
 
-// standingLoop tells a status and stands still; the job "bad" fails instead.
-func standingLoop(ctx context.Context, job continuous.Job, tell func(continuous.Status)) error {
+// idleLoop reports a fixed status and then blocks. It fails immediately for the job named "bad".
+func idleLoop(ctx context.Context, job continuous.Job, report func(continuous.Status)) error {
 	if job.Name == "bad" {
 		return errors.New("a.csv:7: no number\nin column n")
 	}
-	tell(continuous.Status{
+	report(continuous.Status{
 		Epoch: 12, LagBytes: 2048, LagTime: 1500 * time.Millisecond, Watermark: time.Unix(1e9, 0), StateBytes: 3 << 20,
 		Read: 10, Used: 4, Filtered: 3, Late: 2, Skipped: 1, Files: 2,
 	})
@@ -36,12 +36,12 @@ func standingLoop(ctx context.Context, job continuous.Job, tell func(continuous.
 	}
 }
 
-// TestContinuousCommands drives the commands that look at continuous jobs and change them.
+// TestContinuousCommands tests the commands that inspect and control continuous jobs.
 func TestContinuousCommands(t *testing.T) {
 	n, err := node.Start(node.Config{
 		Dir: t.TempDir(), Name: "n1", Listen: "127.0.0.1:0", Profile: "local", Slots: server.SlotsPerCore, ReserveBytes: 1 << 12, MinFreeBytes: 1, Drain: time.Second,
 		Opener:  func(f *sdfs.Store, g *dag.Graph) queryjobs.Opener { return places.NewWorkerOpener(f, g, false) },
-		Streams: standingLoop, OnFatal: func(err error) { t.Error(err) },
+		Streams: idleLoop, OnFatal: func(err error) { t.Error(err) },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -75,8 +75,8 @@ func TestContinuousCommands(t *testing.T) {
 	for _, s := range []struct {
 		args string
 		code int
-		out  string // what standard output has, with its times masked
-		errs string // how standard error begins
+		out  string // expected substring of standard output, with times masked
+		errs string // expected prefix of standard error
 	}{
 		{args: "jobs", out: "N,hot,running,anyone,TIME,X,,,n1,4,12,X,,FROM 'a.csv' FOLLOW INTO 'b.csv'\n"},
 		{args: "job show hot", out: "job        hot N\nstatus     running\nuser       anyone\ncreated    TIME\ndriver     n1, since TIME\nepoch      12\nlag        2.0KB, 1.50 s\nwatermark  TIME\nstate      3.1MB\nfiles      2\n" +
@@ -95,7 +95,7 @@ func TestContinuousCommands(t *testing.T) {
 		{args: "job drop bad", errs: "job bad was dropped\n"},
 	} {
 		code, out, errs := invoke(t, "", append(strings.Fields(s.args), "--connect", n.Addr())...)
-		out = ids.ReplaceAllStringFunc(masked(out), func(id string) string {
+		out = ids.ReplaceAllStringFunc(maskTimes(out), func(id string) string {
 			if strings.HasSuffix(id, ",") {
 				return "N,"
 			}
@@ -107,7 +107,8 @@ func TestContinuousCommands(t *testing.T) {
 	}
 }
 
-// TestLastEpochStages: any server tells what the stages of a continuous job did in its last epoch, and epochs push no query out of what a gateway remembers.
+// TestLastEpochStages checks that any server can report the stages of a continuous job's last
+// epoch, and that epochs do not evict queries from the gateway's history.
 func TestLastEpochStages(t *testing.T) {
 	t.Parallel()
 	list := serversWith(t, t.TempDir(), func(c *node.Config) { c.Streams = server.Config{}.NodeConfig().Streams }, "n1", "n2")

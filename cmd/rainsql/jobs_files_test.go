@@ -12,11 +12,12 @@ import (
 	"github.com/rainsql/rainsql/server"
 )
 
-// TestJobsOfOneFile: of jobs that are created at once by way of two servers, and write the same file, one is kept.
+// TestJobsOfOneFile checks that when jobs writing the same file are created concurrently through
+// two servers, only one is kept.
 func TestJobsOfOneFile(t *testing.T) {
 	t.Parallel()
 	addrs := serversWith(t, t.TempDir(), func(c *node.Config) {
-		c.Streams, c.StreamFiles = standingLoop, server.Config{}.NodeConfig().StreamFiles
+		c.Streams, c.StreamFiles = idleLoop, server.Config{}.NodeConfig().StreamFiles
 	}, "n1", "n2")
 	const most = 6
 	var work sync.WaitGroup

@@ -11,13 +11,14 @@ import (
 	"github.com/rainsql/rainsql/cluster/identity"
 )
 
-// masked is a listing with its times, and the columns that count them, as words.
-func masked(text string) string {
+// maskTimes replaces the timestamps and durations in a listing with placeholders.
+func maskTimes(text string) string {
 	text = regexp.MustCompile(`\d{4}-\d\d-\d\dT[0-9:.]+Z`).ReplaceAllString(text, "TIME")
 	return regexp.MustCompile(`,\d+\.\d+`).ReplaceAllString(text, ",X")
 }
 
-// TestJobCommands runs queries and drives the commands that look at them, by way of one server and the other.
+// TestJobCommands runs queries and inspects them with the job commands, alternating between two
+// servers.
 func TestJobCommands(t *testing.T) {
 	addrs := servers(t, t.TempDir(), nil, "n1", "n2")
 	t.Chdir(t.TempDir())
@@ -50,14 +51,14 @@ func TestJobCommands(t *testing.T) {
 	want := "id,name,status,user,submitted,seconds,attempts,slots,gateway,rows,epoch,lag,reason,query\n" +
 		first + ",,done,anyone,TIME,X,1,0,n1,2,,,,FROM 'a.csv' AGGREGATE count(*) AS n BY s\n" +
 		second + ",,failed,anyone,TIME,X,1,0,n2,,,,"
-	if got := masked(list); !strings.HasPrefix(got, want) || !strings.HasSuffix(got, ",FROM 'a.csv' TRANSFORM cast(s AS INT) AS bad\n") {
+	if got := maskTimes(list); !strings.HasPrefix(got, want) || !strings.HasSuffix(got, ",FROM 'a.csv' TRANSFORM cast(s AS INT) AS bad\n") {
 		t.Errorf("%s\nwant\n%s", got, want)
 	}
 	steps := []struct {
 		args string
 		code int
-		out  string // what standard output has, with its times masked
-		errs string // how standard error begins
+		out  string // expected substring of standard output, with times masked
+		errs string // expected prefix of standard error
 	}{
 		{args: "job show " + first, out: "\nstatus     done\nuser       anyone\nsubmitted  TIME\nbegan      TIME\nended      TIME\n"},
 		{args: "job show " + first, out: "\ngateway    n1\nrows       2\nquery      FROM 'a.csv'\n             AGGREGATE count(*) AS n BY s\n┌"},
@@ -80,8 +81,8 @@ func TestJobCommands(t *testing.T) {
 	}
 	for i, s := range steps {
 		code, out, errs := on(i%2, strings.Fields(s.args)...)
-		if code != s.code || !strings.Contains(masked(out), s.out) || !strings.HasPrefix(errs, s.errs) || s.errs == "" && errs != "" {
-			t.Errorf("rainsql %s: exit status %d, standard output %q, standard error %q\nwant %d, %q, %q", s.args, code, masked(out), errs, s.code, s.out, s.errs)
+		if code != s.code || !strings.Contains(maskTimes(out), s.out) || !strings.HasPrefix(errs, s.errs) || s.errs == "" && errs != "" {
+			t.Errorf("rainsql %s: exit status %d, standard output %q, standard error %q\nwant %d, %q, %q", s.args, code, maskTimes(out), errs, s.code, s.out, s.errs)
 		}
 	}
 	t.Setenv("RAINSQL_CONNECT", addrs[1])
@@ -93,7 +94,8 @@ func TestJobCommands(t *testing.T) {
 	}
 }
 
-// TestJobRoles: who may read may look, who may write may cancel, and only administrators kill.
+// TestJobRoles checks that readers can view jobs, writers can cancel them, and only admins can kill
+// tasks.
 func TestJobRoles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, args := range []string{"cert ca", "cert node n1", "cert client reader", "cert client writer --role write", "cert client boss --role admin"} {
@@ -123,7 +125,7 @@ func TestJobRoles(t *testing.T) {
 	}
 }
 
-// TestTokenTakenBack: a query ends when the token by which it runs does.
+// TestTokenTakenBack checks that revoking a token stops its running queries.
 func TestTokenTakenBack(t *testing.T) {
 	t.Chdir(t.TempDir())
 	certs := makeCerts(t)

@@ -12,9 +12,9 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// output is written to while it works, and keeps nothing until it is synced.
+// output is a writer that buffers data until Sync is called, and that can be made to block.
 type output struct {
-	works   chan struct{} // closed: it does
+	works   chan struct{} // writes block until this is closed
 	pending bytes.Buffer
 	bytes.Buffer
 }
@@ -30,7 +30,8 @@ func (o *output) Sync() error {
 	return err
 }
 
-// TestLastWords: why the process ends is told wherever it can be, and nothing else is waited for.
+// TestLastWords checks that a fatal error is written to every working output and that a blocked
+// output does not prevent the exit.
 func TestLastWords(t *testing.T) {
 	const bound = 500 * time.Millisecond
 	for name, test := range map[string]struct {

@@ -12,12 +12,12 @@ import (
 	"github.com/rainsql/rainsql/cluster/state"
 )
 
-// earlier is a server of a version that has no Lead.
-type earlier struct {
+// oldServer simulates a server version without the Lead RPC.
+type oldServer struct {
 	api.UnimplementedCoordinatorServer
 }
 
-func (earlier) Read(context.Context, *api.ReadRequest) (*api.ReadResponse, error) {
+func (oldServer) Read(context.Context, *api.ReadRequest) (*api.ReadResponse, error) {
 	id := make([]byte, 16)
 	return &api.ReadResponse{Leader: state.ID(id).String(), Nodes: []*api.NodeInfo{{Id: id, Name: "n1", Status: "active"}}}, nil
 }
@@ -30,8 +30,8 @@ func TestLeadCommand(t *testing.T) {
 		t.Fatal(err)
 	}
 	s := grpc.NewServer()
-	api.RegisterCoordinatorServer(s, earlier{})
-	go s.Serve(old) //nolint:errcheck // it ends with the test
+	api.RegisterCoordinatorServer(s, oldServer{})
+	go s.Serve(old) //nolint:errcheck // stopped at the end of the test
 	defer s.Stop()
 	for _, test := range []struct {
 		addr, node string
@@ -39,7 +39,7 @@ func TestLeadCommand(t *testing.T) {
 		errs       string
 	}{
 		{addrs[1], "n1", 0, "n1 leads already\n"},
-		{addrs[1], "n2", 1, "n2 cannot lead: it has no vote\n"}, // of two nodes one has
+		{addrs[1], "n2", 1, "n2 cannot lead: it has no vote\n"}, // only one of two nodes is a voter
 		{addrs[0], "n3", 1, `no node is called "n3"`},
 		{old.Addr().String(), "n1", 1, "the node that was asked runs an earlier version of rainsql"},
 	} {

@@ -9,13 +9,13 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// Defaults of --keep-logs, for each pattern and server.
+// Default --keep-logs limits, which apply per pattern and per server.
 const (
 	keptAge   = 30 * 24 * time.Hour
 	keptBytes = 10e9
 )
 
-// limitLogs reads the limits of shipped logs in the store, and of the backlog.
+// limitLogs parses --log-backlog and --keep-logs into f.cfg.
 func (f *serverFlags) limitLogs() error {
 	var err error
 	if f.cfg.LogBacklog, err = setting.ParseSize(f.logBacklog); err != nil {
@@ -39,7 +39,8 @@ func (f *serverFlags) limitLogs() error {
 	return nil
 }
 
-// parseRetention reads an age such as 7d or 12h, a size, or both. A missing one has no limit.
+// parseRetention parses an age such as 7d or 12h, a size, or both separated by a comma. An omitted
+// value means no limit.
 func parseRetention(text string) (keep ship.Retention, err error) {
 	for part := range strings.SplitSeq(text, ",") {
 		if age, err := setting.ParseDuration(part); err == nil {
@@ -47,7 +48,7 @@ func parseRetention(text string) (keep ship.Retention, err error) {
 			continue
 		}
 		if keep.Bytes, err = setting.ParseSize(part); err != nil {
-			return keep, fmt.Errorf("%q is neither an age, such as 7d, nor a size, such as 10GB", part)
+			return keep, fmt.Errorf("%q is not an age (such as 7d) or a size (such as 10GB)", part)
 		}
 	}
 	return keep, nil

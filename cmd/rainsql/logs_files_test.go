@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// TestLogsOfFiles shows what servers watch, merged by time, whatever the order within a file.
+// TestLogsOfFiles checks that watched files are merged by timestamp, regardless of the line order
+// within each file.
 func TestLogsOfFiles(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -48,7 +49,7 @@ func TestLogsOfFiles(t *testing.T) {
 		"odd":  "2026-01-01T12:00:00.000Z       n2 " + odd + ": no time at all\n",
 	}
 	for i, s := range []struct {
-		args, out, errs string // out: the lines by their names
+		args, out, errs string // out lists the names of the expected lines
 		code            int
 	}{
 		{args: "", out: "slow 0 1 3 2 4 9 odd"},
@@ -56,7 +57,7 @@ func TestLogsOfFiles(t *testing.T) {
 		{args: "--grep one.java --level error", out: "1"},
 		{args: "--grep one.java -C1", out: "0 1 9"},
 		{args: "--grep one.java -B1 app.log", out: "0 1"},
-		{args: "--grep one.java -A2 app.log", out: "slow 1 9"}, // by time
+		{args: "--grep one.java -A2 app.log", out: "slow 1 9"}, // sorted by timestamp
 		{args: "--since 2026-01-01T10:00:02Z --until 2026-01-01T10:00:03Z", out: "3 2"},
 		{args: "--until 2026-01-01T10:00Z", out: "slow 0"},
 		{args: "app* --node n1", out: "slow 0 1 9"},
@@ -80,7 +81,8 @@ func TestLogsOfFiles(t *testing.T) {
 	}
 }
 
-// TestLogsOfFilesFollowed shows lines that are added to watched files, through a rotation, and whatever the clock of the one who writes says.
+// TestLogsOfFilesFollowed checks that lines appended to watched files are shown across a rotation,
+// regardless of their timestamps.
 func TestLogsOfFilesFollowed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -13,13 +13,13 @@ import (
 	"github.com/rainsql/rainsql/cluster/node"
 )
 
-// written is a line of a log, and what is known of it without reading it.
-type written struct {
+// A writtenLine is a generated log line with its server and timestamp.
+type writtenLine struct {
 	server, text string
 	at           time.Time
 }
 
-// loggers write a line of a time as ten kinds of programs do.
+// loggers format a log line in ten common styles.
 var loggers = []func(at time.Time, level, text string) string{
 	func(at time.Time, level, text string) string {
 		return at.UTC().Format("2006-01-02T15:04:05.000Z ") + strings.ToUpper(level) + " " + text
@@ -53,18 +53,20 @@ var loggers = []func(at time.Time, level, text string) string{
 	},
 }
 
-// TestRandomLogs: what grep, logs and system.logs find in logs of ten forms on three servers, rotated and packed, is what was written, also by a server whose clock is an hour slow.
+// TestRandomLogs checks that grep, logs and system.logs find exactly the lines that were written.
+// The logs are in ten formats on three servers and are rotated and compressed. One server's clock
+// is an hour behind.
 func TestRandomLogs(t *testing.T) {
 	t.Parallel()
 	const each = 400
 	rnd := rand.New(rand.NewPCG(7, 11))
 	dir, from := t.TempDir(), time.Now().Add(-4*time.Hour).Truncate(time.Second)
-	for _, before := from.Zone(); ; from = from.Add(-24 * time.Hour) { // each local time must be one moment
+	for _, before := from.Zone(); ; from = from.Add(-24 * time.Hour) { // avoid DST changes, which make local times ambiguous
 		if _, after := from.Add(4 * time.Hour).Zone(); after == before {
 			break
 		}
 	}
-	var all []written
+	var all []writtenLine
 	for s, server := range []string{"n1", "n2", "n3"} {
 		folder := filepath.Join(dir, server, "watched")
 		if err := os.MkdirAll(folder, 0o755); err != nil {
@@ -72,7 +74,7 @@ func TestRandomLogs(t *testing.T) {
 		}
 		for kind, logger := range loggers {
 			if (kind+s)%2 == 0 && s > 0 {
-				continue // not all servers have all
+				continue // not every server has every format
 			}
 			var lines []string
 			at := from
@@ -85,10 +87,10 @@ func TestRandomLogs(t *testing.T) {
 				level := []string{"info", "error"}[rnd.IntN(2)]
 				text := fmt.Sprintf("request %d of %s failed", i, []string{"anna", "bert"}[rnd.IntN(2)])
 				lines = append(lines, logger(says, level, text))
-				all = append(all, written{server, text, says})
+				all = append(all, writtenLine{server, text, says})
 				if kind < 7 && rnd.IntN(20) == 0 {
 					lines = append(lines, "\tat app.java: anna")
-					all = append(all, written{server, "anna", says})
+					all = append(all, writtenLine{server, "anna", says})
 				}
 			}
 			a, b := len(lines)/3, 2*len(lines)/3
@@ -152,7 +154,7 @@ func TestRandomLogs(t *testing.T) {
 	}
 }
 
-// writeLog writes a file, packed if its name says so.
+// writeLog writes text to path, compressing it if path ends in .gz.
 func writeLog(t *testing.T, path, text string) {
 	t.Helper()
 	f, err := os.Create(path)

@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// TestLogs shows the logs of two servers as one.
+// TestLogs checks that the logs of two servers are merged.
 func TestLogs(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -58,7 +58,8 @@ func TestLogs(t *testing.T) {
 	}
 }
 
-// TestLogsFollowed shows what servers log from now on, also behind the change from a file that is full to the next, until it is interrupted.
+// TestLogsFollowed checks that new log lines are shown, including after a rotation, until the
+// command is interrupted.
 func TestLogsFollowed(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

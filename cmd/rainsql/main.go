@@ -1,6 +1,8 @@
-// Command rainsql runs RQL: scripts over local files, with no server.
+// Command rainsql runs SQL and RQL over files, logs and live streams, either locally or on a
+// cluster.
 //
-// A query pays about 1.4 ms of its start of 8 ms for the cluster's libraries, which register messages when they are loaded.
+// About 1.4 ms of the 8 ms startup time is spent in the cluster's libraries, which register
+// protobuf messages during initialization.
 package main
 
 import (
@@ -8,6 +10,6 @@ import (
 )
 
 func main() {
-	collectGarbageSeldom()
+	reduceGCFrequency()
 	os.Exit(run(os.Args[1:], streams{in: os.Stdin, out: os.Stdout, err: os.Stderr}))
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// invoke runs the program in this process and returns what it said.
+// invoke runs rainsql in this process and returns its exit status and output.
 func invoke(t *testing.T, stdin string, args ...string) (code int, out, errs string) {
 	t.Helper()
 	dir := t.TempDir()
@@ -143,7 +143,7 @@ func TestCommandLine(t *testing.T) {
 	}
 }
 
-// A query that fails leaves no file behind, whole or half.
+// A failed query must not leave an output file behind, even a partial one.
 func TestFailureLeavesNothing(t *testing.T) {
 	t.Chdir(t.TempDir())
 	text := "a\n" + strings.Repeat("1\n", 100_000) + "0\n"
@@ -203,7 +203,7 @@ stage 0: 1 task
 	}
 }
 
-// A script may have more statements than a process may have files open.
+// A script can have more statements than the open file limit.
 func TestLongScript(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.WriteFile("a.csv", []byte("a\n1\n"), 0o644); err != nil {
@@ -216,7 +216,7 @@ func TestLongScript(t *testing.T) {
 	}
 }
 
-// A pipe can be read once: by the query, not by the planning before it.
+// A pipe can be read only once, so planning must not consume it.
 func TestPipeIsReadOnce(t *testing.T) {
 	pipe := func() (path string, done func()) {
 		r, w, err := os.Pipe()

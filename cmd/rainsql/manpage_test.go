@@ -14,11 +14,11 @@ import (
 	"github.com/spf13/pflag"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the manual page anew")
+var rewrite = flag.Bool("rewrite", false, "regenerate the man page")
 
-// TestManPage holds docs/man/rainsql.1 to the commands and their flags, of
-// which it is written: `make generate` runs this with -rewrite. It stands in a
-// test so that nothing of it is part of the program.
+// TestManPage checks that docs/man/rainsql.1 matches the commands and flags from which it is
+// generated. `make generate` runs it with -rewrite. The generator is in a test file to keep it out
+// of the binary.
 func TestManPage(t *testing.T) {
 	path := filepath.Join("..", "..", "docs", "man", "rainsql.1")
 	page := manPage(newRoot(&commonFlags{std: streams{in: os.Stdin, out: os.Stdout, err: os.Stderr}}))
@@ -35,42 +35,49 @@ func TestManPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(have) != page {
-		t.Error("docs/man/rainsql.1 is old: run make generate")
+		t.Error("docs/man/rainsql.1 is out of date: run make generate")
 	}
 }
 
-// manTail are the sections behind those of the commands.
+// manTail lists the man page sections that follow the commands.
 var manTail = []struct{ title, text string }{
-	{"THE PROMPT", "Without -f and -c, on a terminal, rainsql is a prompt. A statement ends with a semicolon and may take several lines; " +
-		"Tab completes; \\h NAME tells about a verb or a function, \\? lists what else there is; exit leaves. 'rainsql help prompt' tells more."},
-	{"ENVIRONMENT", "XDG_DATA_HOME\n\tThe file store lies in its folder rainsql; without it in ~/.local/share/rainsql.\n" +
-		"XDG_STATE_HOME\n\tWhat was entered at the prompt lies in its file rainsql/history; without it below ~/.local/state.\n" +
-		"RAINSQL_CONNECT\n\tWhere a cluster is, for the commands with --connect; those of fs then work on its files.\n" +
-		"RAINSQL_CERTS, RAINSQL_TOKEN\n\tWhat --certs and --token would say.\n" +
-		"RAINSQL_HISTORY\n\tAnother file for that; empty, none.\n" +
-		"RAINSQLRC\n\tA script that the prompt runs first, in place of ~/.rainsqlrc; empty, none.\n" +
-		"RAINSQL_PAGER, PAGER\n\tThe program by which the prompt and help show what is longer than the screen; without either less.\n" +
-		"NO_COLOR\n\tIf it is set, nothing is coloured.\n" +
-		"TERM\n\tA terminal that calls itself dumb gets neither colours nor progress.\n" +
-		"COLUMNS, LINES\n\tThe size of a terminal that does not tell it."},
-	{"FILES", "~/.local/share/rainsql\n\tThe file store.\n~/.local/state/rainsql/history\n\tWhat was entered at the prompt.\n" +
-		"~/.rainsqlrc\n\tWhat the prompt runs first."},
-	{"EXIT STATUS", "0\n\tDone.\n1\n\tThe query or command failed, or fmt -d found a difference.\n2\n\tWrong usage of the command line.\n" +
-		"3\n\tThe cluster cannot be reached.\n130\n\tInterrupted. The first Ctrl-C cancels the query, a second leaves at once."},
-	{"EXAMPLES", "The first rows of a file:\n\n\trainsql -c \"FROM './visits.csv' LIMIT 10\"\n\nWhat a script does, and then its answer as Parquet:\n\n" +
+	{"THE PROMPT", "Without -f or -c, rainsql opens an interactive prompt on a terminal. Statements end with a semicolon " +
+		"and can span several lines. Press Tab to complete, type \\h NAME for help on a verb or function, \\? for a list " +
+		"of commands, and exit to quit. Run 'rainsql help prompt' for details."},
+	{"ENVIRONMENT", "XDG_DATA_HOME\n\tThe embedded file store is in $XDG_DATA_HOME/rainsql. The default is ~/.local/share.\n" +
+		"XDG_STATE_HOME\n\tThe prompt's history is saved in $XDG_STATE_HOME/rainsql/history. The default is ~/.local/state.\n" +
+		"RAINSQL_CONNECT\n\tThe default for --connect. If it is set, queries and fs commands use that cluster.\n" +
+		"RAINSQL_CERTS, RAINSQL_TOKEN\n\tThe defaults for --certs and --token.\n" +
+		"RAINSQL_HISTORY\n\tThe path of the prompt's history file. If it is empty, history is not saved.\n" +
+		"RAINSQLRC\n\tThe prompt's startup script, used instead of ~/.rainsqlrc. If it is empty, no script is run.\n" +
+		"RAINSQL_PAGER, PAGER\n\tThe pager for results and help that do not fit on the screen. The default is less.\n" +
+		"NO_COLOR\n\tIf it is set, output is not colored.\n" +
+		"TERM\n\tIf it is set to dumb, colors and progress are disabled.\n" +
+		"COLUMNS, LINES\n\tThe terminal size, used if the terminal does not report one."},
+	{"FILES", "~/.local/share/rainsql\n\tThe embedded file store.\n" +
+		"~/.local/state/rainsql/history\n\tThe prompt's history.\n" +
+		"~/.rainsqlrc\n\tThe prompt's startup script."},
+	{"EXIT STATUS", "0\n\tSuccess.\n" +
+		"1\n\tThe query or command failed, or fmt -d found a difference.\n" +
+		"2\n\tThe command line is invalid.\n" +
+		"3\n\tThe cluster is unreachable.\n" +
+		"130\n\tInterrupted. The first Ctrl-C cancels the query, and a second exits immediately."},
+	{"EXAMPLES", "Show the first rows of a file:\n\n\trainsql -c \"FROM './visits.csv' LIMIT 10\"\n\n" +
+		"Show a script's query plan, then run it and save the result as Parquet:\n\n" +
 		"\trainsql explain -f slow.rql --param least=100\n\trainsql -f slow.rql --param least=100 -o slow.parquet\n\n" +
-		"A file in the store, read by its name:\n\n\trainsql fs put visits.csv visits/january.csv\n\trainsql -c \"FROM 'visits/*.csv' AGGREGATE count(*) AS n BY page\""},
-	{"SEE ALSO", "rainsql help tutorial, rainsql help topics, and the folder docs of the source."},
+		"Copy a file into the store and query it by name:\n\n\trainsql fs put visits.csv visits/january.csv\n" +
+		"\trainsql -c \"FROM 'visits/*.csv' AGGREGATE count(*) AS n BY page\""},
+	{"SEE ALSO", "rainsql help tutorial, rainsql help topics, and the docs directory of the source tree."},
 }
 
-// manPage writes the page in the man macros of roff. It has no date, so that
-// it changes only with what it describes.
+// manPage returns the man page in roff format. The page has no date, so it changes only when its
+// content does.
 func manPage(root *cobra.Command) string {
 	var sb strings.Builder
 	sb.WriteString(".\\\" Written by make generate from the commands; do not edit.\n.TH RAINSQL 1 \"\" rainsql \"User Commands\"\n")
 	fmt.Fprintf(&sb, ".SH NAME\nrainsql \\- %s\n", roff(lowerFirst(root.Short)))
 	sb.WriteString(".SH SYNOPSIS\n.nf\n")
-	commands := below(root)
+	commands := subcommands(root)
 	for _, c := range append([]*cobra.Command{root}, commands...) {
 		if !c.HasSubCommands() || c == root {
 			fmt.Fprintf(&sb, "\\fB%s\\fR %s\n", c.CommandPath(), roff(strings.TrimSpace(strings.TrimPrefix(c.Use, c.Name()))))
@@ -95,12 +102,12 @@ func manPage(root *cobra.Command) string {
 	return sb.String()
 }
 
-// below lists the commands, each before those below it.
-func below(c *cobra.Command) []*cobra.Command {
+// subcommands returns the visible descendants of c in preorder.
+func subcommands(c *cobra.Command) []*cobra.Command {
 	var list []*cobra.Command
 	for _, sub := range c.Commands() {
 		if !sub.Hidden {
-			list = append(append(list, sub), below(sub)...)
+			list = append(append(list, sub), subcommands(sub)...)
 		}
 	}
 	return list
@@ -127,8 +134,8 @@ func options(sb *strings.Builder, flags *pflag.FlagSet) {
 	})
 }
 
-// paragraphs writes text. Lines that are indented stay as they are; behind a
-// line of their own, those that begin with a tab say what it means.
+// paragraphs converts text to roff. Indented blocks are preformatted. An unindented line followed
+// by tab-indented lines becomes a term and its definition.
 func paragraphs(text string) string {
 	var sb strings.Builder
 	lines := strings.Split(text, "\n")
@@ -159,7 +166,7 @@ func paragraphs(text string) string {
 	return strings.ReplaceAll(sb.String(), ".PP\n.PP\n", ".PP\n")
 }
 
-// roff writes text so that nothing in it is a command.
+// roff escapes s so that none of it is interpreted as a roff command.
 func roff(s string) string {
 	s = strings.NewReplacer(`\`, `\e`, "-", `\-`, "'", `\(aq`, "…", "...", "·", `\(bu`).Replace(s)
 	if strings.HasPrefix(s, ".") {

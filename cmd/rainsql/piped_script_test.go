@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// A program keeps one session open: it reads the answer to a statement before it writes the next.
+// A client can keep a session open through a pipe, reading each result before it sends the next
+// statement.
 func TestSessionThroughPipe(t *testing.T) {
 	for _, args := range [][]string{nil, {"-f", "-"}} {
 		pipe := func() (r, w *os.File) {
@@ -42,7 +43,7 @@ func TestSessionThroughPipe(t *testing.T) {
 				t.Fatalf("%q gives %q, %v", c[0], got, err)
 			}
 		}
-		if _, err := io.WriteString(write, "TRANSFORM 1 AS one;\nFROM t\n  FILTER vlue = 1"); err != nil { // without its ;
+		if _, err := io.WriteString(write, "TRANSFORM 1 AS one;\nFROM t\n  FILTER vlue = 1"); err != nil { // no final semicolon
 			t.Fatal(err)
 		}
 		if err := write.Close(); err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
-// prompt reads statements and commands from standard input: edited on a
-// terminal, line by line on a dumb one, and as a script from anything else.
+// prompt runs statements and commands from standard input. It uses the line editor on a terminal,
+// reads plain lines on a dumb terminal, and treats any other input as a script.
 func (q *queryFlags) prompt(ctx context.Context, s *engine.Session) error {
 	sh := prompt.New(ctx, q.shellConfig(s))
 	if !stdio.IsTerminal(q.std.in) {
@@ -24,7 +24,7 @@ func (q *queryFlags) prompt(ctx context.Context, s *engine.Session) error {
 		}
 		text, err := io.ReadAll(q.std.in)
 		if err != nil {
-			return fmt.Errorf("standard input cannot be read: %w", err)
+			return fmt.Errorf("cannot read standard input: %w", err)
 		}
 		return sh.Script(ctx, "stdin", string(text))
 	}
@@ -35,8 +35,8 @@ func (q *queryFlags) prompt(ctx context.Context, s *engine.Session) error {
 	return sh.Edit(ctx)
 }
 
-// screen is the prompt's output: standard output, unless results go
-// elsewhere than to the terminal.
+// screen returns the file on which the prompt is drawn: standard output if it is a terminal, and
+// standard error otherwise.
 func (q *queryFlags) screen() *os.File {
 	if stdio.IsTerminal(q.std.out) {
 		return q.std.out
@@ -65,22 +65,22 @@ func (q *queryFlags) shellConfig(s *engine.Session) prompt.Config {
 	return c
 }
 
-// greeting is the first line of the prompt. A version that is long, as those made
-// of commits are, would break it.
+// greeting returns the prompt's banner. It omits a long version, such as a pseudo-version, that
+// would make the line wrap.
 func greeting(version string) string {
-	const rest = `: statements end with ; and \? lists commands`
+	const rest = `: end statements with ; and type \? for help`
 	if len("rainsql "+version+rest) < 80 {
 		return "rainsql " + version + rest
 	}
 	return "rainsql" + rest
 }
 
-// promptHandler makes the handler of one input of the prompt.
+// promptHandler returns the result handler for one input at the prompt.
 func (q *queryFlags) promptHandler(v prompt.Display) engine.Handler {
 	h := q.handler(v.Format)
 	h.timer = v.Timing
 	if v.Out != nil {
-		h.out, h.file, h.screen, h.apart, h.table = v.Out, v.File, false, true, nil
+		h.out, h.file, h.screen, h.outIsFile, h.table = v.Out, v.File, false, true, nil
 		return h
 	}
 	if options := h.table; h.screen {
@@ -96,8 +96,8 @@ func (q *queryFlags) promptHandler(v prompt.Display) engine.Handler {
 	return h
 }
 
-// historyFile is the file with the prompt's history: $RAINSQL_HISTORY, or a
-// file of the folder for the state of programs.
+// historyFile returns the path of the prompt's history file: $RAINSQL_HISTORY, or a file in the XDG
+// state directory.
 func historyFile() string {
 	if path, ok := os.LookupEnv("RAINSQL_HISTORY"); ok {
 		return path
@@ -111,7 +111,7 @@ func historyFile() string {
 	return ""
 }
 
-// startupFile is the script that the prompt runs first: $RAINSQLRC, or ~/.rainsqlrc.
+// startupFile returns the path of the prompt's startup script: $RAINSQLRC or ~/.rainsqlrc.
 func startupFile() string {
 	if path, ok := os.LookupEnv("RAINSQLRC"); ok {
 		return path

@@ -17,8 +17,8 @@ import (
 	"github.com/rainsql/rainsql/test/terminals"
 )
 
-// asProgram makes the test binary be rainsql, so that tests can run it on a
-// terminal of its own.
+// asProgram is the environment variable that makes the test binary run as rainsql, so that tests
+// can start it on a pseudo-terminal.
 const asProgram = "RAINSQL_TEST_AS_PROGRAM"
 
 func TestMain(m *testing.M) {
@@ -28,15 +28,17 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// sitting is someone at a terminal, in a folder and a home of their own.
-type sitting struct {
+// A promptSession is a rainsql prompt on a pseudo-terminal, with a private working and home
+// directory.
+type promptSession struct {
 	*testing.T
 	*terminals.Terminal
 	dir string
 }
 
-// sit starts rainsql on a terminal. dir is "" for a new home with visits.csv.
-func sit(t *testing.T, dir string, columns, lines int, env ...string) *sitting {
+// startPrompt starts rainsql on a pseudo-terminal. If dir is "", it creates a home directory that
+// contains visits.csv.
+func startPrompt(t *testing.T, dir string, columns, lines int, env ...string) *promptSession {
 	t.Helper()
 	if dir == "" {
 		dir = t.TempDir()
@@ -67,41 +69,41 @@ func sit(t *testing.T, dir string, columns, lines int, env ...string) *sitting {
 		t.Skipf("this machine has no pseudo-terminal: %v", err)
 	}
 	t.Cleanup(term.Kill)
-	s := &sitting{t, term, dir}
+	s := &promptSession{t, term, dir}
 	s.sees("rainsql>")
 	return s
 }
 
-func (s *sitting) types(keys string) {
+func (s *promptSession) types(keys string) {
 	s.Helper()
 	if err := s.Type(keys); err != nil {
 		s.Fatal(err)
 	}
 }
 
-// sees waits until the screen shows a text.
-func (s *sitting) sees(text string) {
+// sees waits until text appears on the screen.
+func (s *promptSession) sees(text string) {
 	s.Helper()
 	s.until(fmt.Sprintf("sight of %q", text), func(screen string) bool { return strings.Contains(screen, text) })
 }
 
-// prompted waits until a text is above a new, empty prompt.
-func (s *sitting) prompted(text string) {
+// prompted waits until text appears above a new, empty prompt.
+func (s *promptSession) prompted(text string) {
 	s.Helper()
 	s.until(fmt.Sprintf("prompt below %q", text), func(screen string) bool {
 		return strings.Contains(screen, text) && strings.HasSuffix(screen, "\nrainsql>")
 	})
 }
 
-func (s *sitting) until(what string, ok func(string) bool) {
+func (s *promptSession) until(what string, ok func(string) bool) {
 	s.Helper()
 	if err := s.Wait(what, ok); err != nil {
 		s.Fatal(err)
 	}
 }
 
-// leaves ends the session with keys, and checks that it ends well.
-func (s *sitting) leaves(keys string) {
+// leaves types keys to end the session and checks that rainsql exits successfully.
+func (s *promptSession) leaves(keys string) {
 	s.Helper()
 	s.types(keys)
 	if err := s.Close(); err != nil {
@@ -118,10 +120,10 @@ const (
 	up    = "\x1b[A"
 )
 
-// A whole session, and the next one, which remembers it.
+// TestPromptSession runs a full session and checks that the next session has its history.
 func TestPromptSession(t *testing.T) {
 	t.Parallel()
-	s := sit(t, "", 80, 30)
+	s := startPrompt(t, "", 80, 30)
 
 	s.types("FROM './visits.csv'" + enter + "FILTER ms > 200" + enter + "SORT ms DESC;" + enter)
 	s.prompted("2 rows in ")
@@ -157,7 +159,7 @@ func TestPromptSession(t *testing.T) {
 	s.prompted("│   2 │")
 	s.leaves("exit" + enter)
 
-	s = sit(t, s.dir, 80, 30)
+	s = startPrompt(t, s.dir, 80, 30)
 	s.types(up + up)
 	s.sees("rainsql> FROM slow AGGREGATE count(*) AS n;")
 	s.types(ctrlC)
@@ -169,10 +171,10 @@ func TestPromptSession(t *testing.T) {
 	s.leaves(ctrlD)
 }
 
-// Pasting writes the screen once, and a key what it changes.
+// A paste redraws the screen only once, and a keystroke redraws only the part that changed.
 func TestPromptPaste(t *testing.T) {
 	t.Parallel()
-	s := sit(t, "", 80, 24)
+	s := startPrompt(t, "", 80, 24)
 	script := "FROM './visits.csv'\n" + strings.Repeat("FILTER ms > 1 -- with a remark beside it, as they have\n", 198) + "AGGREGATE count(*) AS n"
 	before := s.Written()
 	if err := s.Paste(script); err != nil {
@@ -200,11 +202,10 @@ func TestPromptPaste(t *testing.T) {
 	s.leaves(ctrlD)
 }
 
-// A million rows neither flood the terminal nor stall it; neither does a pager
-// that is left after a few of them.
+// A million rows must not flood or stall the terminal, even if the pager exits after a few rows.
 func TestPromptMillionRows(t *testing.T) {
 	t.Parallel()
-	s := sit(t, "", 80, 24, "RAINSQL_PAGER=head -n 3")
+	s := startPrompt(t, "", 80, 24, "RAINSQL_PAGER=head -n 3")
 	million := "FROM './numbers.csv' CROSS JOIN './numbers.csv' AS b;"
 	s.types(`\pager off` + enter)
 	s.prompted("the pager is off")
@@ -219,10 +220,10 @@ func TestPromptMillionRows(t *testing.T) {
 	s.leaves(ctrlD)
 }
 
-// The last statement goes through an editor, and comes back to be entered.
+// \e opens the last statement in an editor and puts the result back at the prompt.
 func TestPromptEditor(t *testing.T) {
 	t.Parallel()
-	s := sit(t, "", 80, 24, "VISUAL=sed -i s/100/200/")
+	s := startPrompt(t, "", 80, 24, "VISUAL=sed -i s/100/200/")
 	s.types("FROM range(100) AGGREGATE count(*) AS n;" + enter)
 	s.prompted("│ 100 │")
 	s.types(`\e` + enter)
@@ -236,7 +237,7 @@ func TestPromptEditor(t *testing.T) {
 	s.leaves(ctrlD)
 }
 
-// A table keeps its head while less turns pages, if that less can do so.
+// The table header stays visible while paging if less supports --header.
 func TestPromptHeader(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -244,42 +245,42 @@ func TestPromptHeader(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "less"), []byte(less), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	// The screen has room for the text of the pager and the rows that follow it.
-	s := sit(t, "", 80, 60, "RAINSQL_PAGER=less", "LESS=", "PATH="+dir+":"+os.Getenv("PATH"))
+	// The screen is tall enough for both the pager's output and the rows that follow.
+	s := startPrompt(t, "", 80, 60, "RAINSQL_PAGER=less", "LESS=", "PATH="+dir+":"+os.Getenv("PATH"))
 	s.types("FROM './numbers.csv';" + enter)
 	s.sees("asked: -SR --header=4")
 	s.prompted("1,000 rows")
 	s.leaves(ctrlD)
 }
 
-// A command may be given while a statement is not finished, which then goes on.
+// A backslash command can be entered in the middle of a statement without discarding the statement.
 func TestPromptCommandInStatement(t *testing.T) {
 	t.Parallel()
-	s := sit(t, "", 80, 24)
+	s := startPrompt(t, "", 80, 24)
 	s.types("FROM './visits.csv'" + enter + `\timing on` + enter)
 	s.sees("timing is on")
 	s.until("statement that goes on", func(screen string) bool {
 		return strings.HasSuffix(screen, "timing is on\nrainsql> FROM './visits.csv'\n      ->")
 	})
 	s.types("exit" + enter)
-	s.sees(`the statement has no ; yet: Ctrl-C gives it up, \q leaves`)
+	s.sees(`end the statement with ; or press Ctrl-C to discard it; type \q to quit`)
 	s.types("AGGREGATE count(*) AS n;" + enter)
 	s.prompted("│   4 │")
 	s.types("FROM './visits.csv'" + enter)
 	s.leaves(`\q` + enter)
 }
 
-// Leaving the pager ends its result, not the script, and whoever ends the
-// program ends the pager.
+// Quitting the pager discards the rest of the result but does not stop the script. Terminating
+// rainsql also terminates the pager.
 func TestPromptPager(t *testing.T) {
 	t.Parallel()
-	s := sit(t, "", 80, 24, "RAINSQL_PAGER=head -n 3")
+	s := startPrompt(t, "", 80, 24, "RAINSQL_PAGER=head -n 3")
 	s.types("FROM './numbers.csv' CROSS JOIN './numbers.csv' AS b; FROM './visits.csv' INTO './copy.csv';" + enter)
 	s.prompted("wrote 4 rows to ./copy.csv")
 	s.leaves(ctrlD)
 
-	// The pager writes where it runs, so that the test knows when it does.
-	s = sit(t, "", 80, 24, "RAINSQL_PAGER=echo paging; exec sleep 1000")
+	// The pager prints a message so that the test knows it has started.
+	s = startPrompt(t, "", 80, 24, "RAINSQL_PAGER=echo paging; exec sleep 1000")
 	s.types("FROM './numbers.csv';" + enter)
 	s.sees("paging")
 	if err := s.Signal(syscall.SIGTERM); err != nil {
@@ -291,10 +292,10 @@ func TestPromptPager(t *testing.T) {
 	}
 }
 
-// Ctrl-C is for the program that \! runs, not for rainsql.
+// Ctrl-C interrupts the program started by \!, not rainsql.
 func TestPromptShell(t *testing.T) {
 	t.Parallel()
-	s := sit(t, "", 80, 24)
+	s := startPrompt(t, "", 80, 24)
 	s.types(`\! echo waiting; exec cat` + enter)
 	s.sees("\nwaiting")
 	s.types(ctrlC)
@@ -302,10 +303,10 @@ func TestPromptShell(t *testing.T) {
 	s.leaves(ctrlD)
 }
 
-// Results go to a file whole, input by input, or not at all.
+// With \o, the results of each input are written to the file atomically.
 func TestPromptOutput(t *testing.T) {
 	t.Parallel()
-	s := sit(t, "", 80, 24)
+	s := startPrompt(t, "", 80, 24)
 	s.types(`\o out.csv` + enter + "FROM './visits.csv' AGGREGATE count(*) AS n;" + enter + "FROM './visits.csv' TRANSFORM CAST(page AS INT);" + enter)
 	s.prompted("cannot read '/home' as INT")
 	s.types("FROM './visits.csv' LIMIT 1 TRANSFORM ms;" + enter + `\o visits.parquet` + enter)
@@ -323,10 +324,10 @@ func TestPromptOutput(t *testing.T) {
 	s.leaves(ctrlD)
 }
 
-// The screen is drawn anew for its new size, while editing and after it.
+// The screen is redrawn after a resize, both during and after editing.
 func TestPromptResize(t *testing.T) {
 	t.Parallel()
-	s := sit(t, "", 80, 24, "RAINSQL_PAGER=")
+	s := startPrompt(t, "", 80, 24, "RAINSQL_PAGER=")
 	s.types("FROM './visits.csv' FILTER ms > 100 AND page = '/shop'")
 	s.sees("page = '/shop'")
 	if err := s.Resize(40, 20); err != nil {
@@ -344,15 +345,15 @@ func TestPromptResize(t *testing.T) {
 	s.leaves(ctrlD)
 }
 
-// What is on the screen without colours, or without a terminal that can draw.
+// TestPromptPlain tests the prompt with NO_COLOR and on a dumb terminal.
 func TestPromptPlain(t *testing.T) {
 	t.Parallel()
 	for _, env := range []string{"NO_COLOR=1", "TERM=dumb"} {
-		s := sit(t, "", 80, 24, env)
+		s := startPrompt(t, "", 80, 24, env)
 		s.types("FROM './visits.csv'" + enter + "AGGREGATE count(*) AS n;" + enter)
 		s.prompted("│   4 │")
 		s.types("FROM './visits.csv'" + enter)
-		s.until("statement that goes on", func(screen string) bool { // the one before has left such a prompt, too
+		s.until("statement that goes on", func(screen string) bool { // the previous statement also left a continuation prompt
 			return strings.HasSuffix(screen, "\nrainsql> FROM './visits.csv'\n      ->")
 		})
 		s.types(ctrlC)

@@ -24,7 +24,7 @@ import (
 	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
-// queryFlags are the flags of the commands that run scripts.
+// queryFlags holds the flags of the commands that run scripts.
 type queryFlags struct {
 	*commonFlags
 	cluster  clusterFlags
@@ -36,13 +36,13 @@ type queryFlags struct {
 	timer    bool
 }
 
-// script is a -f or a -c.
+// A script is the argument of one -f or -c flag.
 type script struct {
 	file string // "-" is standard input
-	text string // of -c
+	text string // argument of -c
 }
 
-// scriptFlag gathers -f and -c in one list, so that their order is kept.
+// scriptFlag collects -f and -c arguments in a single list to preserve their order.
 type scriptFlag struct {
 	to   *[]script
 	text bool
@@ -67,16 +67,16 @@ func (f scriptFlag) Set(v string) error {
 
 func (q *queryFlags) register(cmd *cobra.Command, rows bool) {
 	fl := cmd.Flags()
-	fl.VarP(scriptFlag{to: &q.scripts}, "file", "f", "run a script; - is standard input; may be repeated")
-	fl.VarP(scriptFlag{to: &q.scripts, text: true}, "command", "c", "run this text; may be repeated")
-	fl.StringArrayVar(&q.params, "param", nil, "value of $name, as `name=value`")
-	fl.StringArrayVar(&q.settings, "set", nil, "a setting, as `key=value`: parallelism, memory_limit, time_limit, row_limit, timezone, checkpoint_interval, priority")
+	fl.VarP(scriptFlag{to: &q.scripts}, "file", "f", "run a script file (- for standard input); may be repeated")
+	fl.VarP(scriptFlag{to: &q.scripts, text: true}, "command", "c", "run the given statements; may be repeated")
+	fl.StringArrayVar(&q.params, "param", nil, "set the query parameter $name, as `name=value`")
+	fl.StringArrayVar(&q.settings, "set", nil, "change a setting, as `key=value`: parallelism, memory_limit, time_limit, row_limit, timezone, checkpoint_interval, priority")
 	q.cluster.std = q.std
-	q.cluster.registerConnection(fl, "HOST:PORT of one or more nodes of a cluster that runs the queries on its own files (default $RAINSQL_CONNECT; if neither is set: run here)")
+	q.cluster.registerConnection(fl, "HOST:PORT of one or more cluster nodes, to run queries on the cluster and its files (default $RAINSQL_CONNECT; run locally if neither is set)")
 	if rows {
-		fl.StringVar(&q.format, "format", "", "row format: "+strings.Join(render.Names(), ", ")+" (default: -o's ending, table on a terminal, or csv)")
-		fl.StringVarP(&q.out, "output", "o", "", "write rows to this `file` atomically, replacing an existing one")
-		fl.BoolVar(&q.timer, "timer", false, "show wall time, rows and bytes read")
+		fl.StringVar(&q.format, "format", "", "output format: "+strings.Join(render.Names(), ", ")+" (default: from the -o extension; otherwise table on a terminal and csv elsewhere)")
+		fl.StringVarP(&q.out, "output", "o", "", "write results to `file`, replacing it atomically if it exists")
+		fl.BoolVar(&q.timer, "timer", false, "show elapsed time, row counts and bytes read")
 	}
 }
 
@@ -86,20 +86,21 @@ func parsePairs(list []string, flag string) (map[string]string, error) {
 	for _, p := range list {
 		name, value, ok := strings.Cut(p, "=")
 		if !ok || name == "" {
-			return nil, usagef("%s %q: write %s name=value", flag, p, flag)
+			return nil, usagef("%s %q: expected %s name=value", flag, p, flag)
 		}
 		out[name] = value
 	}
 	return out, nil
 }
 
-// session makes a session with the settings of the flags, here or on a cluster.
-// done ends it; it is told how the work went, and tells the user of it.
+// session creates a local or cluster session with the settings from the flags. The caller must call
+// done with the outcome of its work; done closes the session and returns the error to show to the
+// user.
 func (q *queryFlags) session(cmd *cobra.Command) (s *engine.Session, done func(error) error, err error) {
 	if err := q.commonFlags.check(); err != nil {
 		return nil, nil, err
 	}
-	clustered, err := q.cluster.isClusterMeant(cmd)
+	clustered, err := q.cluster.usesCluster(cmd)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -112,7 +113,7 @@ func (q *queryFlags) session(cmd *cobra.Command) (s *engine.Session, done func(e
 	if err != nil {
 		return nil, nil, err
 	}
-	for name, value := range settings { // before anything is connected to
+	for name, value := range settings { // validate before connecting
 		if err := setting.Check(name, value); err != nil {
 			return nil, nil, errkind.Usage.Wrap(err)
 		}
@@ -138,7 +139,7 @@ func (q *queryFlags) session(cmd *cobra.Command) (s *engine.Session, done func(e
 	return s, done, nil
 }
 
-// read returns the text of a script and the name by which messages call it.
+// read returns the name to use for s in messages, and the script's contents.
 func (q *queryFlags) read(s script) (name, text string, err error) {
 	switch s.file {
 	case "-c":
@@ -157,15 +158,15 @@ func (q *queryFlags) read(s script) (name, text string, err error) {
 	return s.file, decodeScript(b), nil
 }
 
-// similarScript finds a script with a name like that of one that does not exist; "" if there is none.
+// similarScript returns an existing script whose name is similar to path, or "" if it finds none.
 func similarScript(path string) string {
-	const ending = ".rql"
-	near, _ := filepath.Glob(filepath.Join(globLiteral.Replace(filepath.Dir(path)), "*"+ending))
+	const ext = ".rql"
+	near, _ := filepath.Glob(filepath.Join(globLiteral.Replace(filepath.Dir(path)), "*"+ext))
 	names := make([]string, len(near))
 	for i, n := range near {
-		names[i] = strings.TrimSuffix(filepath.Base(n), ending)
+		names[i] = strings.TrimSuffix(filepath.Base(n), ext)
 	}
-	if i := slices.Index(names, suggest.Nearest(strings.TrimSuffix(filepath.Base(path), ending), names)); i >= 0 {
+	if i := slices.Index(names, suggest.Nearest(strings.TrimSuffix(filepath.Base(path), ext), names)); i >= 0 {
 		return near[i]
 	}
 	return ""
@@ -188,8 +189,8 @@ func (q *queryFlags) run(cmd *cobra.Command) (err error) {
 	if q.out == "" {
 		return q.runAll(ctx, s, h)
 	}
-	h.file, h.screen, h.apart, h.table = q.out, false, true, nil
-	var stopped error // a continuous query: the file has the rows up to then
+	h.file, h.screen, h.outIsFile, h.table = q.out, false, true, nil
+	var stopped error // set if a continuous query was stopped; its output is kept
 	err = places.WriteFile(q.out, func(w io.Writer) error {
 		h.out = w
 		err := q.runAll(ctx, s, h)
@@ -198,23 +199,23 @@ func (q *queryFlags) run(cmd *cobra.Command) (err error) {
 		}
 		return err
 	})
-	if err == nil && h.given > 0 && h.format != "null" {
+	if err == nil && h.results > 0 && h.format != "null" {
 		h.Notice(fmt.Sprintf("wrote %s to %s", human.Count(h.rows, "row"), q.out))
 	}
 	return errors.Join(err, stopped)
 }
 
-// chooseFormat is the format of the rows: that of --format, else that of the
-// file's name, else a table on a terminal and csv elsewhere. A file's ending says
-// how it is compressed, too.
+// chooseFormat sets the output format. It uses --format if given, then the extension of the output
+// file, and otherwise a table on a terminal and CSV elsewhere. The extension also determines the
+// compression.
 func (q *queryFlags) chooseFormat() error {
 	if q.format != "" {
 		if err := render.Check(q.format); err != nil {
 			return errkind.Usage.Wrap(err)
 		}
-		for _, ending := range []string{".gz", ".zst"} {
-			if strings.HasSuffix(q.out, ending) && render.IsFile(q.format) {
-				q.format += ending
+		for _, ext := range []string{".gz", ".zst"} {
+			if strings.HasSuffix(q.out, ext) && render.IsFile(q.format) {
+				q.format += ext
 			}
 		}
 		return nil
@@ -223,7 +224,7 @@ func (q *queryFlags) chooseFormat() error {
 		format, ok := formats.DetectByName(q.out)
 		ok = ok && formats.CanWrite(format)
 		if !ok {
-			return usagef("%s: its name does not tell its format; say it: --format csv, or %s", q.out, strings.Join(formats.Names()[1:], ", "))
+			return usagef("%s: cannot determine the format from the file name; use --format with csv, %s", q.out, strings.Join(formats.Names()[1:], ", "))
 		}
 		if err := formats.CheckWritableName(q.out); err != nil {
 			return errkind.Usage.Wrap(err)
@@ -238,7 +239,7 @@ func (q *queryFlags) chooseFormat() error {
 	return nil
 }
 
-// runAll runs the scripts one after another, in one session.
+// runAll runs the scripts in order in one session.
 func (q *queryFlags) runAll(ctx context.Context, s *engine.Session, h *resultHandler) error {
 	if len(q.scripts) == 0 && q.out == "" {
 		return q.prompt(ctx, s)
@@ -263,13 +264,14 @@ func (q *queryFlags) runAll(ctx context.Context, s *engine.Session, h *resultHan
 			return err
 		}
 		if err := s.Run(ctx, name, text, h); err != nil {
-			return sc.tellQuotes(err)
+			return sc.addQuotingHint(err)
 		}
 	}
 	return nil
 }
 
-// runPipe runs the script that standard input brings, each statement once its ; has come.
+// runPipe runs a script from standard input, executing each statement as soon as its semicolon
+// arrives.
 func (q *queryFlags) runPipe(ctx context.Context, s *engine.Session, h *resultHandler) error {
 	script := prompt.ReadPipe(ctx, "stdin", q.std.in, false)
 	for {

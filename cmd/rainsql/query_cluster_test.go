@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestQueriesOnCluster plans queries over the files of a cluster: what is there, what is refused, and who is asked.
+// TestQueriesOnCluster checks which files a query on a cluster can access and which statements are
+// rejected.
 func TestQueriesOnCluster(t *testing.T) {
 	addr := servers(t, t.TempDir(), nil, "n1")[0]
 	t.Chdir(t.TempDir())
@@ -23,8 +24,8 @@ func TestQueriesOnCluster(t *testing.T) {
 		args  []string
 		input string
 		code  int
-		out   string // how standard output begins
-		errs  string // what standard error has
+		out   string // expected prefix of standard output
+		errs  string // expected substring of standard error
 	}{
 		{args: []string{"-c", "DESCRIBE 'l/a.csv'"}, out: columns},
 		{args: []string{"-c", "DESCRIBE 'l/*.csv'"}, out: columns},

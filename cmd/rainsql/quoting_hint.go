@@ -7,18 +7,19 @@ import (
 	"github.com/rainsql/rainsql/parser"
 )
 
-// inShell is how quotes reach a query through a shell.
-const inShell = `write it in double quotes, names within it as \"order date\": -c "FROM './a.csv' …"`
+// shellQuotingHint explains how to pass quotes to a query through a shell.
+const shellQuotingHint = `put the query in double quotes and escape quoted names as \"order date\": -c "FROM './a.csv' …"`
 
-// tellQuotes adds to the error of a text behind -c that the shell may have taken its quotes: it has none, and an error asks for them.
-func (s script) tellQuotes(err error) error {
+// addQuotingHint adds a hint that the shell may have removed the quotes from a -c argument. It does
+// so only if the argument contains no quotes and err reports missing quotes.
+func (s script) addQuotingHint(err error) error {
 	found := (*parser.Diagnostics)(nil)
 	if s.file != "-c" || strings.ContainsAny(s.text, `'"`) || !errors.As(err, &found) {
 		return err
 	}
 	for _, d := range found.List {
 		if d.NeedsQuotes {
-			return errors.Join(err, errors.New("a shell takes the quotes within -c '…' away: "+inShell))
+			return errors.Join(err, errors.New("the shell removes single quotes inside -c '…'; "+shellQuotingHint))
 		}
 	}
 	return err

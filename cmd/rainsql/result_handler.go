@@ -17,33 +17,33 @@ import (
 	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
-// resultHandler shows the results of a session. It implements engine.PlanHandler and
+// resultHandler prints a session's results. It implements engine.PlanHandler and
 // engine.ProgressWatcher.
 type resultHandler struct {
-	out, err io.Writer
-	format   string
-	file     string                // where out leads, if -o says so
-	screen   bool                  // out is a terminal
-	apart    bool                  // out is a file, so the line of progress does not disturb it
-	table    func() render.Options // asked for each result, as the terminal may change its size; nil: the zero Options
-	progress bool                  // show how far a query has come, on err
-	width    func() int            // of the terminal that err is; nil: not known
-	timer    bool                  // tell time and rows of each query, on err
+	out, err  io.Writer
+	format    string
+	file      string                // output path from -o, if any
+	screen    bool                  // out is a terminal
+	outIsFile bool                  // out is a regular file, so progress cannot overlap it
+	table     func() render.Options // called per result, since the terminal can be resized; may be nil
+	progress  bool                  // show query progress on err
+	width     func() int            // returns the terminal width of err; nil if unknown
+	timer     bool                  // print each query's time and row counts on err
 
-	given int   // results so far
-	rows  int64 // of all results
-	line  *progress.Line
-	began time.Time // when the statement at hand began to run, if it has
-	drawn int       // lines of the table that the next one is drawn over
+	results int   // number of results so far
+	rows    int64 // total rows in all results
+	line    *progress.Line
+	started time.Time // start time of the current statement; zero if none
+	drawn   int       // height of the last table, which the next one overwrites
 }
 
 // progressAfter is how long a query runs before its progress is shown.
 const progressAfter = 300 * time.Millisecond
 
-// handler returns one for the standard files.
+// handler returns a resultHandler that writes to standard output and standard error.
 func (c *commonFlags) handler(format string) *resultHandler {
 	return &resultHandler{
-		out: c.std.printer(), err: c.std.err, format: format, screen: stdio.IsTerminal(c.std.out), apart: isRegularFile(c.std.out),
+		out: c.std.printer(), err: c.std.err, format: format, screen: stdio.IsTerminal(c.std.out), outIsFile: isRegularFile(c.std.out),
 		table: c.std.printer().TableOptions, progress: c.showsProgress(),
 		width: func() int { columns, _ := stdio.ScreenSize(c.std.err); return columns },
 	}
@@ -51,8 +51,8 @@ func (c *commonFlags) handler(format string) *resultHandler {
 
 // Rows implements engine.Handler.
 func (h *resultHandler) Rows(schema types.Schema) (connect.Sink, error) {
-	if h.given++; h.given > 1 && formats.HoldsOneResult(h.format) {
-		return nil, fmt.Errorf("the script gives several results, and format %s holds one: end each pipeline with INTO", h.format)
+	if h.results++; h.results > 1 && formats.HoldsOneResult(h.format) {
+		return nil, fmt.Errorf("the script returns several results, but format %s can hold only one; end each pipeline with INTO", h.format)
 	}
 	var to connect.Sink
 	var err error
@@ -76,7 +76,7 @@ type rowCountingSink struct {
 	rows *int64
 }
 
-// Flush shows the rows that have come, for those that follow may take long.
+// Flush prints the buffered rows, since the next rows may not arrive for a while.
 func (c *rowCountingSink) Flush() error {
 	if f, ok := c.Sink.(interface{ Flush() error }); ok {
 		return f.Flush()
@@ -89,15 +89,15 @@ func (c *rowCountingSink) Write(cols []arrow.Array, rows int) error {
 	return c.Sink.Write(cols, rows)
 }
 
-// options are those of one result.
+// options returns the rendering options for one result.
 func (h *resultHandler) options() render.Options {
 	if h.table == nil {
 		return render.Options{}
 	}
 	o := h.table()
 	if h.screen && o.Elapsed == nil {
-		begin := h.began
-		if begin.IsZero() { // rows are asked for before the query runs, but not those of SUMMARIZE
+		begin := h.started
+		if begin.IsZero() { // Rows is called before the query starts, except for SUMMARIZE
 			begin = time.Now()
 		}
 		o.Elapsed = func() time.Duration { return time.Since(begin) }
@@ -120,7 +120,7 @@ func (h *resultHandler) Text(text string) error {
 	return err
 }
 
-// Plan implements engine.PlanHandler: on a terminal its lines are broken to fit.
+// Plan implements engine.PlanHandler. On a terminal, it wraps long lines.
 func (h *resultHandler) Plan(text string) error {
 	if !h.screen || h.table == nil {
 		return h.Text(text)
@@ -131,13 +131,13 @@ func (h *resultHandler) Plan(text string) error {
 // Notice implements engine.Handler.
 func (h *resultHandler) Notice(text string) {
 	h.hide()
-	h.drawn = 0 // the notice stands between
+	h.drawn = 0 // do not overwrite the notice
 	fmt.Fprintln(h.err, render.Clean(text))
 }
 
 // Watch implements engine.ProgressWatcher.
 func (h *resultHandler) Watch(p *engine.Progress) (done func()) {
-	h.began = time.Now()
+	h.started = time.Now()
 	if !h.progress {
 		return func() {}
 	}
@@ -147,18 +147,18 @@ func (h *resultHandler) Watch(p *engine.Progress) (done func()) {
 	return h.hide
 }
 
-// hide takes the line of progress away for good; the query goes on.
+// hide removes the progress line for the rest of the query.
 func (h *resultHandler) hide() { h.line.Close() }
 
-// outputWithoutProgress returns out, without the line of progress in the way.
+// outputWithoutProgress returns a writer for h.out that clears the progress line before writing.
 func (h *resultHandler) outputWithoutProgress() io.Writer {
-	if h.apart {
+	if h.outIsFile {
 		return h.out
 	}
-	return &progressHider{h} // a pipe, too, may end on the terminal
+	return &progressHider{h} // even piped output may end up on the terminal
 }
 
-// progressHider takes the line of progress away before it writes.
+// progressHider is a writer that clears the progress line before each write.
 type progressHider struct{ h *resultHandler }
 
 func (w *progressHider) Write(p []byte) (int, error) {
@@ -166,14 +166,14 @@ func (w *progressHider) Write(p []byte) (int, error) {
 	return w.h.out.Write(p)
 }
 
-// resetProgress ends a statement that has failed, where another may follow.
-func (h *resultHandler) resetProgress() { h.began, h.drawn = time.Time{}, 0 }
+// resetProgress clears the per-statement state. It must also be called after a statement fails.
+func (h *resultHandler) resetProgress() { h.started, h.drawn = time.Time{}, 0 }
 
 // Done implements engine.Handler.
 func (h *resultHandler) Done(sum engine.Summary) {
 	h.resetProgress()
 	if h.timer {
-		fmt.Fprintf(h.err, "%s, %s and %s read, %s out\n", human.Duration(sum.Elapsed),
+		fmt.Fprintf(h.err, "%s, read %s (%s), returned %s\n", human.Duration(sum.Elapsed),
 			human.Count(sum.RowsRead, "row"), human.Bytes(sum.BytesRead), human.Count(sum.RowsOut, "row"))
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/terminal/progress"
 )
 
-// screen is a terminal, on which results and progress both stand.
+// screen simulates a terminal that receives both results and progress.
 type screen struct {
 	mu    sync.Mutex
 	text  strings.Builder
@@ -24,8 +24,8 @@ func (s *screen) Write(p []byte) (int, error) {
 	return s.text.Write(p)
 }
 
-// Before anything is written the line of progress is gone, and stays away, also
-// where out is a pipe: its other end may be on the same terminal.
+// The progress line must be cleared before any output and must not reappear. This also applies when
+// out is a pipe, whose reader may write to the same terminal.
 func TestProgressGivesWay(t *testing.T) {
 	for name, write := range map[string]func(*resultHandler) error{
 		"rows": func(h *resultHandler) error { _, err := h.outputWithoutProgress().Write([]byte("text\n")); return err },
@@ -48,7 +48,7 @@ func TestProgressGivesWay(t *testing.T) {
 	}
 }
 
-// Of a file, a query's progress says nothing unless it is asked for.
+// By default, no progress is shown when standard error is a file.
 func TestProgressIsForTerminals(t *testing.T) {
 	for _, args := range [][]string{{}, {"--progress", "auto"}, {"--progress", "off"}} {
 		args = append(args, "-c", "FROM range(3) AGGREGATE count(*) AS n")

@@ -15,7 +15,7 @@ import (
 	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
-// streams are the process's standard files.
+// streams holds the standard input, output and error of the process.
 type streams struct {
 	in       *os.File
 	out, err *os.File
@@ -34,13 +34,13 @@ const (
 
 func usagef(format string, args ...any) error { return errkind.Usage.Errorf(format, args...) }
 
-// run is the program: it returns the exit status.
+// run executes the command line args and returns the exit status.
 func run(args []string, std streams) int {
 	ctx, sig := catchSignals()
 	defer sig.stop()
 	c := &commonFlags{std: std, signals: sig}
 	cmd := newRoot(c)
-	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) { // a shell asks, for Tab
+	if len(args) > 0 && strings.HasPrefix(args[0], cobra.ShellCompRequestCmd) { // shell completion request
 		registerCompletions(cmd, c)
 	}
 	cmd.SetArgs(args)
@@ -55,17 +55,17 @@ func run(args []string, std streams) int {
 		fmt.Fprintln(std.err, "interrupted")
 		return exitInterrupted
 	case errors.Is(err, stdio.ErrBrokenPipe):
-		return exitFailed // the reader has what it wanted; a message would be noise
+		return exitFailed // the reader closed the pipe; exit silently
 	case errors.Is(err, errDiffers):
-		return exitFailed // the difference was shown
+		return exitFailed // the diff was already printed
 	case errors.Is(err, admin.ErrProblems):
-		return exitFailed // the damage was shown
+		return exitFailed // the problems were already printed
 	case errors.Is(err, admin.ErrNoSuchFile):
 		return exitUsage
 	case errors.Is(err, admin.ErrIncomplete), errors.Is(err, admin.ErrNoMatch):
-		return exitFailed // the parts that were not searched were named
+		return exitFailed // any skipped files were already reported
 	case errkind.Of(err) == errkind.Usage:
-		fmt.Fprintf(std.err, "rainsql: %s\nrun 'rainsql --help' for how to use it\n", std.printer().FitNotice(firstLine(err)))
+		fmt.Fprintf(std.err, "rainsql: %s\nrun 'rainsql --help' for usage\n", std.printer().FitNotice(firstLine(err)))
 		return exitUsage
 	}
 	fmt.Fprintln(std.err, std.printer().FitNotice(err.Error()))
@@ -86,18 +86,22 @@ func newRoot(c *commonFlags) *cobra.Command {
 	version := false
 	root := &cobra.Command{
 		Use:   "rainsql [-f FILE | -c TEXT]…",
-		Short: "Query files with RQL, here or on a cluster",
-		Long: `rainsql runs RQL, a small declarative language, over files.
+		Short: "Run SQL and RQL over files, logs and live streams",
+		Long: `rainsql runs SQL and RQL over files, logs and live streams, on one machine or
+on a cluster. RQL is a pipeline language: a query is a sequence of verbs.
 
+  rainsql -c "SELECT status, count(*) FROM './logs.csv' GROUP BY status"
   rainsql -c "FROM './logs.csv' FILTER status >= 500 LIMIT 10"
   rainsql -f query.rql
   rainsql explain -f query.rql
 
-Without -f and -c it opens a prompt on a terminal, else it runs the script on
-standard input. With --connect queries run on a cluster, over the files that
-'rainsql fs put' has put there. Rows go to standard output, everything else to
-standard error. 'rainsql help tutorial' is where to begin, and 'rainsql help
-topics' lists what else there is to read.`,
+Without -f or -c, rainsql opens an interactive prompt, or runs the script on
+standard input if that is not a terminal. With --connect, queries run on a
+cluster and can read the files uploaded with 'rainsql fs put'. Results go to
+standard output, and all other messages go to standard error.
+
+Run 'rainsql help tutorial' to get started, or 'rainsql help topics' for a
+list of help topics.`,
 		Args:          noArgs,
 		SilenceErrors: true,
 		SilenceUsage:  true,
@@ -111,9 +115,9 @@ topics' lists what else there is to read.`,
 	q.register(root, true)
 	c.register(root)
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return errkind.Usage.Wrap(err) })
-	// Cobra's own --version brings text/template, with which the linker keeps
-	// every method of every type: a third more program.
-	root.Flags().BoolVar(&version, "version", false, "show the version; 'rainsql version' shows more")
+	// Cobra's built-in --version uses text/template, which prevents the linker from removing unused
+	// methods and makes the binary a third larger.
+	root.Flags().BoolVar(&version, "version", false, "show the version; run 'rainsql version' for build details")
 	root.CompletionOptions.DisableDefaultCmd = true
 	root.SetUsageFunc(std.usage)
 	root.SetHelpCommand(newHelp(std, c.signals))
@@ -128,15 +132,15 @@ func noArgs(cmd *cobra.Command, args []string) error {
 	case len(args) == 0:
 		return nil
 	case cmd.Flags().Lookup("command") == nil:
-		return usagef("%s takes no %q", cmd.CommandPath(), args[0])
+		return usagef("%s: unexpected argument %q", cmd.CommandPath(), args[0])
 	case cmd.Flags().Changed("command"):
-		return usagef("the text behind -c ends before %q, at a blank or a quote: %s", args[0], inShell)
+		return usagef("unexpected argument %q: the -c query ended at a space or a quote; %s", args[0], shellQuotingHint)
 	case strings.ContainsFunc(args[0], unicode.IsSpace):
-		return usagef("%s takes a query behind -c: %s -c \"FROM …\"", cmd.CommandPath(), cmd.CommandPath())
+		return usagef(`%s expects the query after -c: %s -c "FROM …"`, cmd.CommandPath(), cmd.CommandPath())
 	case cmd.HasParent():
-		return usagef("%s takes no %q; for a script write %s -f %s", cmd.CommandPath(), args[0], cmd.CommandPath(), args[0])
+		return usagef("%s: unexpected argument %q; for a script, use %s -f %s", cmd.CommandPath(), args[0], cmd.CommandPath(), args[0])
 	}
-	return usagef("unknown command %q; to run a script write rainsql -f %s", args[0], args[0])
+	return usagef("unknown command %q; to run a script, use rainsql -f %s", args[0], args[0])
 }
 
 func isRegularFile(f *os.File) bool {

@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/test/terminals"
 )
 
-// onScreen starts rainsql with arguments on a terminal.
+// onScreen starts rainsql with args on a pseudo-terminal.
 func onScreen(t *testing.T, dir string, columns, lines int, env []string, args ...string) *terminals.Terminal {
 	t.Helper()
 	program, err := os.Executable()
@@ -34,7 +34,7 @@ func onScreen(t *testing.T, dir string, columns, lines int, env []string, args .
 	return term
 }
 
-// While a query runs its progress stands on the terminal; with the answer it is gone.
+// Progress is shown while a query runs and is cleared when the result is printed.
 func TestProgressOnTerminal(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -81,7 +81,7 @@ func TestProgressOnTerminal(t *testing.T) {
 	}
 }
 
-// A table is no wider than the terminal, and never colours where that is not wished.
+// A table must fit the terminal width and respect NO_COLOR.
 func TestTableOnTerminal(t *testing.T) {
 	t.Parallel()
 	query := "FROM range(100) TRANSFORM value AS number, repeat('long ', 50) AS text, value / 2 AS half"
@@ -113,15 +113,14 @@ func TestTableOnTerminal(t *testing.T) {
 	}
 }
 
-// What is longer than the screen goes to a pager; plans and errors
-// are broken between words.
+// Text longer than the screen goes to a pager. Plans and errors are wrapped at word boundaries.
 func TestTextOnTerminal(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name  string
 		env   string
 		args  []string
-		lines int // of the screen
+		lines int // screen height
 		want  string
 	}{
 		{"a long topic", "PAGER=head -n 3", []string{"help", "filter"}, 10, "FILTER\n══════"},

@@ -17,25 +17,25 @@ import (
 	"github.com/rainsql/rainsql/server"
 )
 
-// serveFlags are the flags of `rainsql serve`.
+// serveFlags holds the flags of `rainsql serve`.
 type serveFlags struct {
 	*commonFlags
 	listen, tokenFile, memory string
 }
 
-// newServe is the command that serves queries over the files of this machine.
+// newServe returns the command that serves queries over local files.
 func newServe(c *commonFlags) *cobra.Command {
 	f := &serveFlags{commonFlags: c}
 	cmd := &cobra.Command{
-		Use: "serve", Short: "Answer queries of other programs over the files of this folder", Args: noArgs,
-		Long: `Serves HTTP, the PostgreSQL protocol, Arrow Flight SQL and the web console on
-one loopback port. Queries can read and write your files, and can run programs
-as you.
+		Use: "serve", Short: "Serve queries over local files to other programs", Args: noArgs,
+		Long: `Serve HTTP, the PostgreSQL protocol, Arrow Flight SQL and the web console on a
+single loopback port. Queries can read and write your files and run programs
+with your permissions.
 
-On Linux, only your own processes may connect. Other users need the token of
---token-file, and cannot run programs. Other systems cannot identify the user
-of a connection: there everyone on the machine may connect or, with
---token-file, everyone needs the token.
+On Linux, only your own processes can connect by default. Other users need the
+token in --token-file and cannot run programs. On other operating systems,
+rainsql cannot identify the connecting user, so any local user can connect
+unless you set --token-file, in which case every client needs the token.
 
   rainsql serve &
   curl localhost:7480/query --data-binary "FROM './logs.csv' LIMIT 10"
@@ -43,9 +43,9 @@ of a connection: there everyone on the machine may connect or, with
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.serve(cmd.Context()) },
 	}
 	fl := cmd.Flags()
-	fl.StringVar(&f.listen, "listen", "127.0.0.1:7480", "HOST:PORT on loopback")
-	fl.StringVar(&f.tokenFile, "token-file", "", "file with the token that admits other users; created if it does not exist")
-	fl.StringVar(&f.memory, "memory", "", "memory limit for the process, such as 8GB (default 80% of the machine's or container's)")
+	fl.StringVar(&f.listen, "listen", "127.0.0.1:7480", "loopback HOST:PORT to listen on")
+	fl.StringVar(&f.tokenFile, "token-file", "", "file containing the token that other users need to connect; created if it does not exist")
+	fl.StringVar(&f.memory, "memory", "", "memory limit for the process, such as 8GB (default 80% of machine or container memory)")
 	return cmd
 }
 
@@ -60,7 +60,7 @@ func (f *serveFlags) serve(ctx context.Context) (err error) {
 	}
 	at, err := netip.ParseAddrPort(l.Addr().String())
 	if err != nil || !at.Addr().Unmap().IsLoopback() {
-		return errors.Join(usagef("--listen %s: other machines would reach your files; a cluster has logins: rainsql server --help", f.listen), l.Close())
+		return errors.Join(usagef("--listen %s: a non-loopback address would expose your files to other machines; for remote access with authentication, see 'rainsql server --help'", f.listen), l.Close())
 	}
 	cfg := server.LocalConfig{Store: f.storeConfig(), Memory: memory, Version: thisBuild().version}
 	if f.tokenFile != "" {
@@ -69,15 +69,15 @@ func (f *serveFlags) serve(ctx context.Context) (err error) {
 		}
 	}
 	cfg.OnReady = func(admitsEveryone bool) {
-		fmt.Fprintf(f.std.err, "rainsql answers at http://%s/ until Ctrl-C: open it in a browser, or send queries to /query\n", l.Addr())
+		fmt.Fprintf(f.std.err, "rainsql is listening at http://%s/ (Ctrl-C to stop); open it in a browser or send queries to /query\n", l.Addr())
 		if admitsEveryone {
-			fmt.Fprintln(f.std.err, "warning: every user of this machine can run queries as you; --token-file FILE prevents that")
+			fmt.Fprintln(f.std.err, "warning: any user on this machine can run queries as you; use --token-file FILE to prevent this")
 		}
 	}
 	return server.ServeLocal(ctx, l, at, cfg)
 }
 
-// minTokenLength keeps a token from being guessed: nothing slows down wrong attempts.
+// minTokenLength makes tokens hard to guess, since failed attempts are not rate-limited.
 const minTokenLength = 16
 
 func readOrCreateToken(path string) (string, error) {

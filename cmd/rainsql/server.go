@@ -30,29 +30,30 @@ import (
 	"github.com/rainsql/rainsql/server"
 )
 
-// serverFlags are the flags of `rainsql server`.
+// serverFlags holds the flags of `rainsql server`.
 type serverFlags struct {
 	std   streams
 	data  *string
 	cfg   node.Config
 	file  string
 	certs string
-	// certsFrom is the source of certs: clients read RAINSQL_CERTS, too.
+	// certsFrom records where certs was set, for error messages. Clients also read RAINSQL_CERTS,
+	// so the variable may name a client certificate by mistake.
 	certsFrom string
 	level     string
 	quiet     bool
 	minFree   int64 // MB
-	repair    int64 // MB a second
+	repair    int64 // MB/s
 	programs  bool
 
-	memory, queryMemory string // sizes
+	memory, queryMemory string // sizes, such as "8GB"
 
-	secrets     string   // a file
-	allowPlaces []string // how addresses begin
+	secrets     string   // path of the secrets file
+	allowPlaces []string // allowed URL prefixes
 	external    *places.ExternalClients
 
 	keepLogs   []string
-	logBacklog string // a size
+	logBacklog string // size, such as "1GB"
 
 	onStarted func(*server.Server) // lets tests find the ports and routes; may be nil
 }
@@ -63,14 +64,16 @@ func newServer(c *commonFlags) *cobra.Command {
 
 func (f *serverFlags) command() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "server --data DIR", Short: "Run a node of a cluster", Args: noArgs,
-		Long: `A node keeps all its data in the folder --data. Start the first node without
---join, the others with the address of a running one. When restarted on its
-folder, a node finds its cluster by itself.
+		Use: "server --data DIR", Short: "Run a cluster node", Args: noArgs,
+		Long: `Run a cluster node that stores all of its data in the --data directory. Start
+the first node without --join, and start the others with --join set to the
+address of a running node. A node restarted with the same directory rejoins
+its cluster automatically.
 
-Every flag but --config can also be given in the environment, as RAINSQL_ and
-its name in capitals with '_' for '-', or in the TOML file that --config names,
-by its name; flags override the environment, which overrides the file.`,
+Every flag except --config can also be set in the TOML file given by --config,
+using the flag name as the key, or in an environment variable: RAINSQL_
+followed by the flag name in uppercase, with '_' for '-'. Flags override the
+environment, which overrides the file.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := f.readOptions(cmd.Flags()); err != nil {
 				return err
@@ -82,42 +85,43 @@ by its name; flags override the environment, which overrides the file.`,
 	fl.StringVar(&f.cfg.Listen, "listen", "127.0.0.1:7400", "HOST:PORT for clients and other nodes")
 	fl.StringVar(&f.cfg.GossipListen, "gossip-listen", "", "HOST:PORT for gossip, UDP and TCP (default --listen's port + 1)")
 	fl.StringVar(&f.cfg.HTTPListen, "http-listen", "", "HOST:PORT for queries over HTTP, PostgreSQL and Flight SQL, the console, health checks and metrics (default --listen's port + 2)")
-	fl.StringVar(&f.cfg.Advertise, "advertise", "", "HOST or HOST:PORT where others reach it, if not --listen")
-	fl.StringVar(&f.cfg.GossipAdvertise, "gossip-advertise", "", "like --advertise, for gossip")
-	fl.StringSliceVar(&f.cfg.Join, "join", nil, "HOST:PORT of nodes of the cluster to join; default: start a new cluster")
-	fl.BoolVar(&f.cfg.Recover, "recover", false, "go on alone with what this node has, once a majority of the cluster is lost for good")
-	fl.StringVar(&f.cfg.Name, "name", "", "name of the node (default the certificate's, or the host's)")
-	fl.IntVar(&f.cfg.Voters, "voters", 5, "maximum number of voters: 1, 3 or 5")
-	fl.IntVar(&f.cfg.Replicas, "replicas", 3, "copies of each block; only the first node of a new cluster sets this")
-	fl.StringVar(&f.cfg.Zone, "zone", "", "rack, room or building of the node; copies of a block go to different zones")
-	fl.Int64Var(&f.minFree, "min-free-mb", 256, "free disk space in MB below which no new blocks are taken")
-	fl.Int64Var(&f.repair, "repair-mb", 128, "limit in MB/s for fetching blocks the node lacks")
-	fl.IntVar(&f.cfg.Slots, "slots", 0, "query tasks that the node runs at once; 0: four per core")
-	fl.StringVar(&f.memory, "memory", "", "memory limit for the server process, such as 8GB (default 80% of the machine's or container's)")
-	fl.StringVar(&f.queryMemory, "query-memory", "", "memory limit for one query on the node; SET memory_limit can lower it (default --memory / 4)")
-	fl.DurationVar(&f.cfg.QueryTime, "query-time", 0, "time limit for one query, such as 1h; SET time_limit can lower it; not for continuous jobs (default no limit)")
-	fl.StringArrayVar(&f.cfg.Logs, "watch-logs", nil, "files that 'rainsql grep' searches here, such as '/var/log/app/*.log*'; may be repeated (default the node's own log)")
-	fl.BoolVar(&f.cfg.ShipLogs, "ship-logs", false, "copy the node's log and the --watch-logs files to the store; query them as system.logs")
-	fl.StringArrayVar(&f.keepLogs, "keep-logs", nil, "age and size limits of shipped logs: [PATTERN=]AGE,SIZE; may be repeated (default 30d,10GB for each pattern)")
-	fl.StringVar(&f.logBacklog, "log-backlog", "1GB", "maximum size of removed log files kept until shipped")
-	fl.BoolVar(&f.programs, "allow-exec", false, "let queries run external programs on the node (TRANSFORM USING EXEC)")
-	fl.StringSliceVar(&f.allowPlaces, "allow-places", nil, "beginnings of the web and S3 addresses that queries may read, such as https://*.example.org,s3://logs (default all but the node's own machine)")
-	fl.StringVar(&f.secrets, "secrets", "", "file of lines NAME=VALUE with what queries need for them, such as AWS_ACCESS_KEY_ID; read when the node starts")
-	fl.BoolVar(&f.cfg.PrivateFiles, "allow-private-files", false, "without certificates, let 'fs multiappend' read files that are not world-readable")
-	fl.StringVar(&f.cfg.Profile, "profile", "lan", "speed of failure detection: lan, or local for one machine")
-	fl.DurationVar(&f.cfg.DownAfter, "down-after", 5*time.Second, "time from dead in gossip to down in the log")
-	fl.DurationVar(&f.cfg.EvictAfter, "evict-after", 10*time.Minute, "time from down to permanent removal; negative: never")
-	fl.DurationVar(&f.cfg.Drain, "drain", 30*time.Second, "how long a stopping node waits for open requests")
-	fl.StringVar(&f.certs, "certs", "", "folder of the node's certificate, made by 'rainsql cert node' (default certs in --data, if it is there)")
-	fl.BoolVar(&f.cfg.PublicMetrics, "public-metrics", false, "serve /metrics without a token")
-	fl.BoolVar(&f.cfg.Insecure, "insecure", false, "listen beyond loopback without certificates")
-	fl.StringVar(&f.level, "log-level", "info", "lowest level logged: debug, info, warn or error; 'rainsql set log_level' changes it for all nodes")
-	fl.BoolVar(&f.quiet, "quiet", false, "log to the file in --data only, not to standard error too")
-	fl.StringVar(&f.file, "config", "", "TOML file with any of these")
+	fl.StringVar(&f.cfg.Advertise, "advertise", "", "HOST or HOST:PORT that clients and other nodes use to reach this node, if different from --listen")
+	fl.StringVar(&f.cfg.GossipAdvertise, "gossip-advertise", "", "like --advertise, but for gossip")
+	fl.StringSliceVar(&f.cfg.Join, "join", nil, "HOST:PORT of one or more nodes in the cluster to join (default: start a new cluster)")
+	fl.BoolVar(&f.cfg.Recover, "recover", false, "restart as a single-node cluster from this node's data, after a majority of the nodes is permanently lost")
+	fl.StringVar(&f.cfg.Name, "name", "", "node name (default the name in the certificate, or the host name)")
+	fl.IntVar(&f.cfg.Voters, "voters", 5, "maximum number of Raft voters: 1, 3 or 5")
+	fl.IntVar(&f.cfg.Replicas, "replicas", 3, "number of replicas of each block; used only by the first node of a new cluster")
+	fl.StringVar(&f.cfg.Zone, "zone", "", "failure domain of the node, such as a rack or building; replicas of a block are placed in different zones")
+	fl.Int64Var(&f.minFree, "min-free-mb", 256, "stop accepting new blocks when free disk space is below this many MB")
+	fl.Int64Var(&f.repair, "repair-mb", 128, "rate limit in MB/s for fetching missing blocks")
+	fl.IntVar(&f.cfg.Slots, "slots", 0, "maximum number of concurrent query tasks on this node (default four per core)")
+	fl.StringVar(&f.memory, "memory", "", "memory limit for the server process, such as 8GB (default 80% of machine or container memory)")
+	fl.StringVar(&f.queryMemory, "query-memory", "", "memory limit per query on this node; SET memory_limit can lower it (default --memory / 4)")
+	fl.DurationVar(&f.cfg.QueryTime, "query-time", 0, "time limit per query, such as 1h; SET time_limit can lower it; does not apply to continuous jobs (default no limit)")
+	fl.StringArrayVar(&f.cfg.Logs, "watch-logs", nil, "log files on this node for 'rainsql grep' to search, such as '/var/log/app/*.log*'; may be repeated (default the node's own log)")
+	fl.BoolVar(&f.cfg.ShipLogs, "ship-logs", false, "copy the node's log and the --watch-logs files to the store, where they can be queried as system.logs")
+	fl.StringArrayVar(&f.keepLogs, "keep-logs", nil, "retention limits for shipped logs, as [PATTERN=]AGE,SIZE; may be repeated (default 30d,10GB per pattern)")
+	fl.StringVar(&f.logBacklog, "log-backlog", "1GB", "maximum total size of deleted log files to retain until they are shipped")
+	fl.BoolVar(&f.programs, "allow-exec", false, "allow queries to run external programs on this node (TRANSFORM USING EXEC)")
+	fl.StringSliceVar(&f.allowPlaces, "allow-places", nil, "HTTP and S3 URL prefixes that queries may access, such as https://*.example.org,s3://logs (default any host except the node's own machine)")
+	fl.StringVar(&f.secrets, "secrets", "", "file of NAME=VALUE credentials for remote storage, such as AWS_ACCESS_KEY_ID; read at startup")
+	fl.BoolVar(&f.cfg.PrivateFiles, "allow-private-files", false, "allow 'fs multiappend' to read files that are not world-readable on a cluster without certificates")
+	fl.StringVar(&f.cfg.Profile, "profile", "lan", "failure detection timing: lan, or local for a cluster on one machine")
+	fl.DurationVar(&f.cfg.DownAfter, "down-after", 5*time.Second, "how long a node must be unreachable before it is marked down")
+	fl.DurationVar(&f.cfg.EvictAfter, "evict-after", 10*time.Minute, "how long a node can be down before it is permanently removed; negative means never")
+	fl.DurationVar(&f.cfg.Drain, "drain", 30*time.Second, "how long to wait for active requests during shutdown")
+	fl.StringVar(&f.certs, "certs", "", "node certificate directory, created by 'rainsql cert node' (default certs in the --data directory, if it exists)")
+	fl.BoolVar(&f.cfg.PublicMetrics, "public-metrics", false, "serve /metrics without authentication")
+	fl.BoolVar(&f.cfg.Insecure, "insecure", false, "allow listening on non-loopback addresses without certificates")
+	fl.StringVar(&f.level, "log-level", "info", "minimum log level: debug, info, warn or error; 'rainsql set log_level' changes it on all nodes")
+	fl.BoolVar(&f.quiet, "quiet", false, "log only to the file in the --data directory, not to standard error")
+	fl.StringVar(&f.file, "config", "", "TOML configuration file that can set any of these flags")
 	return cmd
 }
 
-// readOptions takes the options without a flag from the environment and the file.
+// readOptions sets the flags that were not given on the command line from the environment and the
+// configuration file.
 func (f *serverFlags) readOptions(fl *pflag.FlagSet) error {
 	inFile := map[string]any{}
 	if f.file != "" {
@@ -161,7 +165,7 @@ func (f *serverFlags) readOptions(fl *pflag.FlagSet) error {
 		}
 	})
 	for name := range inFile {
-		errs = append(errs, usagef("%s: there is no setting %q; 'rainsql server --help' lists them", f.file, name))
+		errs = append(errs, usagef("%s: unknown setting %q; run 'rainsql server --help' for a list", f.file, name))
 	}
 	if len(errs) > 0 {
 		return errs[0]
@@ -169,7 +173,7 @@ func (f *serverFlags) readOptions(fl *pflag.FlagSet) error {
 	return nil
 }
 
-// configValueText formats a value of the configuration file as a flag has it.
+// configValueText formats a value from the configuration file as a flag argument.
 func configValueText(v any) string {
 	list, ok := v.([]any)
 	if !ok {
@@ -184,20 +188,20 @@ func configValueText(v any) string {
 
 func (f *serverFlags) run(ctx context.Context) (err error) {
 	if *f.data == "" {
-		return usagef("a server keeps what it knows in a folder: name it with --data")
+		return usagef("a server requires a data directory; specify one with --data")
 	}
 	level, err := zapcore.ParseLevel(f.level)
 	if err != nil {
 		return usagef("unknown --log-level %q: use debug, info, warn or error", f.level)
 	}
 	if f.cfg.Replicas < 1 {
-		return usagef("--replicas %d: at least one copy of a block is kept", f.cfg.Replicas)
+		return usagef("--replicas %d: must be at least 1", f.cfg.Replicas)
 	}
 	if f.minFree < 0 || f.repair <= 0 {
-		return usagef("--min-free-mb %d, --repair-mb %d: they are numbers of megabytes, the second at least 1", f.minFree, f.repair)
+		return usagef("--min-free-mb %d, --repair-mb %d: --min-free-mb must not be negative, and --repair-mb must be at least 1", f.minFree, f.repair)
 	}
 	if f.cfg.Slots < 0 {
-		return usagef("--slots %d: a node takes one task at least; 0 is four times its cores", f.cfg.Slots)
+		return usagef("--slots %d: must be at least 1, or 0 for four per core", f.cfg.Slots)
 	}
 	if err := f.limitMemory(); err != nil {
 		return err
@@ -214,7 +218,7 @@ func (f *serverFlags) run(ctx context.Context) (err error) {
 	f.cfg.Dir, f.cfg.Version = *f.data, thisBuild().version
 	f.cfg.Join = slices.DeleteFunc(f.cfg.Join, func(s string) bool { return s == "" })
 	if f.certs == "" {
-		if there := filepath.Join(f.cfg.Dir, "certs"); isFolder(there) {
+		if there := filepath.Join(f.cfg.Dir, "certs"); isDir(there) {
 			f.certs = there
 		}
 	}
@@ -226,7 +230,7 @@ func (f *serverFlags) run(ctx context.Context) (err error) {
 			return err
 		}
 		if f.cfg.Certs.Peer().Role != identity.Node {
-			return fmt.Errorf("%s (of %s) is the folder of a client; a server needs one of 'rainsql cert node'", f.certs, f.certsFrom)
+			return fmt.Errorf("%s (from %s) contains a client certificate; create a node certificate with 'rainsql cert node'", f.certs, f.certsFrom)
 		}
 		if f.cfg.Name == "" {
 			f.cfg.Name = f.cfg.Certs.Peer().Name
@@ -246,7 +250,7 @@ func (f *serverFlags) run(ctx context.Context) (err error) {
 	f.cfg.Logger, f.cfg.Audit = logger, audit
 	f.cfg.OnFatal = func(err error) {
 		logExit(f.std.err, logger, err)
-		os.Exit(exitFailed) // no wait for work under way: the disk may hang
+		os.Exit(exitFailed) // skip graceful shutdown, since the disk may be hung
 	}
 	processors.AddThreads()
 	n, err := server.Start(server.Config{Node: f.cfg, AllowPrograms: f.programs, External: f.external})
@@ -271,7 +275,8 @@ func (f *serverFlags) run(ctx context.Context) (err error) {
 	return errors.Join(ended, n.Stop(stopping))
 }
 
-// limitMemory reads the memory flags. By default one query gets a quarter, since four run at a time.
+// limitMemory parses the memory flags. By default, each query gets a quarter of the memory, since
+// four queries run at a time.
 func (f *serverFlags) limitMemory() (err error) {
 	if f.cfg.Memory, err = parseMemoryFlag("memory", f.memory, engine.MachineMemory()); err != nil {
 		return err
@@ -294,27 +299,27 @@ func parseMemoryFlag(flag, text string, byDefault int64) (int64, error) {
 	return n, nil
 }
 
-// logExit tells why the process ends. It waits for nothing long: the log may be on the disk that hangs, and
-// standard error may not be read.
+// logExit reports a fatal error to the log and to the writer. It waits only briefly, because the
+// log may be on a hung disk and nothing may be reading standard error.
 func logExit(to io.Writer, logger *zap.Logger, cause error) {
-	var words sync.WaitGroup
-	words.Go(func() { fmt.Fprintf(to, "rainsql: the node cannot go on: %v\n", cause) })
-	words.Go(func() {
-		logger.Error("the node cannot go on", zap.Error(cause))
-		_ = logger.Sync() // an error has nowhere to go
+	var writers sync.WaitGroup
+	writers.Go(func() { fmt.Fprintf(to, "rainsql: the node cannot continue: %v\n", cause) })
+	writers.Go(func() {
+		logger.Error("the node cannot continue", zap.Error(cause))
+		_ = logger.Sync() // there is nowhere to report an error
 	})
-	said := make(chan struct{})
+	done := make(chan struct{})
 	go func() {
-		defer close(said)
-		words.Wait()
+		defer close(done)
+		writers.Wait()
 	}()
 	select {
-	case <-said:
+	case <-done:
 	case <-time.After(500 * time.Millisecond):
 	}
 }
 
-func isFolder(path string) bool {
+func isDir(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.IsDir()
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/queryclient"
 )
 
-// TestAuditNamesTheClient: the address in an audit line is the client's, whichever way the change
-// takes through the server.
+// TestAuditNamesTheClient checks that audit entries record the client's address, whichever protocol
+// was used to make the change.
 func TestAuditNamesTheClient(t *testing.T) {
 	t.Chdir(t.TempDir())
 	makeCerts(t)
@@ -51,7 +51,7 @@ func TestAuditNamesTheClient(t *testing.T) {
 	}
 	s.waitForLog(`"from":"`+c.Conn().LocalAddr().String()+`"`, "remove files", "t.parquet")
 
-	// The rows of an open cursor are no longer available to a revoked token.
+	// A revoked token can no longer fetch from an open cursor.
 	if _, err := c.Exec(t.Context(), "BEGIN; DECLARE k CURSOR FOR FROM range(5); FETCH 1 FROM k").ReadAll(); err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +61,8 @@ func TestAuditNamesTheClient(t *testing.T) {
 	}
 }
 
-// TestStoredTextGainsNoRights: a view, however it got into the store, and the parameters of a job.
+// TestStoredTextGainsNoRights checks that neither a view, however it was stored, nor a job
+// parameter can be used to escalate privileges.
 func TestStoredTextGainsNoRights(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
@@ -70,7 +71,7 @@ func TestStoredTextGainsNoRights(t *testing.T) {
 	program := "FROM range(1) TRANSFORM USING EXEC 'touch' ARGS ('" + ran + "') (format = 'csv', columns = (a INT))"
 	for text, want := range map[string]string{
 		program:                           "a view cannot run programs",
-		program + " PIVOT count(*) FOR a": "a view cannot run programs", // planning would run it
+		program + " PIVOT count(*) FOR a": "a view cannot run programs", // planning a PIVOT would run the program
 		"WITH w AS (" + program + ") SELECT 1 WHERE EXISTS (FROM w)":      "a view cannot run programs",
 		"FROM range(1) TEE INTO 'copy.csv'":                               "a view cannot write files with TEE INTO",
 		"FROM range(1) INTO 'copy.csv'":                                   "a view cannot write files with INTO",
@@ -122,7 +123,8 @@ func TestStoredTextGainsNoRights(t *testing.T) {
 	}
 }
 
-// TestJobTextGainsNoRights: a client can submit any text as a job, without the checks of CREATE JOB.
+// TestJobTextGainsNoRights checks that a job submitted directly, bypassing the checks in CREATE
+// JOB, gains no extra privileges.
 func TestJobTextGainsNoRights(t *testing.T) {
 	dir := t.TempDir()
 	s := startServer(t)
@@ -138,7 +140,7 @@ func TestJobTextGainsNoRights(t *testing.T) {
 		if err := (queryclient.ContinuousJobs{Client: cl}).Create(t.Context(), name, tt.text, nil, nil); err != nil {
 			t.Fatal(err)
 		}
-		s.waitForLog("the loop of a continuous job has ended", `"`+name+`"`, tt.want)
+		s.waitForLog("continuous job ended", `"`+name+`"`, tt.want)
 	}
 	if _, err := os.Stat(local); err == nil {
 		t.Error("a job has written to the server's disk")
@@ -148,7 +150,8 @@ func TestJobTextGainsNoRights(t *testing.T) {
 	}
 }
 
-// TestPlanningIsAJob: while a query is planned it is listed, can be cancelled, and has a time limit.
+// TestPlanningIsAJob checks that a query that is still being planned is listed, can be canceled,
+// and is subject to the time limit.
 func TestPlanningIsAJob(t *testing.T) {
 	stuck := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
 	defer stuck.Close()

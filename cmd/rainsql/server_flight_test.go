@@ -24,7 +24,7 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// One port of a server answers HTTP and Flight SQL, both by TLS, and a token does in both what its role may.
+// One port serves both HTTP and Flight SQL over TLS, and a token's role applies to both.
 func TestQueriesByFlightSQL(t *testing.T) {
 	t.Chdir(t.TempDir())
 	certs := makeCerts(t)
@@ -34,7 +34,7 @@ func TestQueriesByFlightSQL(t *testing.T) {
 	if code != 0 {
 		t.Fatal(errs)
 	}
-	// A port of its own demands TLS, as those beyond loopback do.
+	// Use a separate port that requires TLS, as non-loopback ports do.
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)

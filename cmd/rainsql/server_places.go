@@ -5,7 +5,8 @@ import (
 	"github.com/rainsql/rainsql/engine/places"
 )
 
-// limitPlaces reads what queries may reach outside of the cluster, and the secrets for it. Those of the process's own environment are not used: every user of the cluster would have them.
+// limitPlaces configures which URLs queries may access and loads their credentials. Credentials in
+// the server's own environment are ignored, because every user of the cluster could use them.
 func (f *serverFlags) limitPlaces() (err error) {
 	access := external.Access{Getenv: func(string) string { return "" }}
 	if f.secrets != "" {

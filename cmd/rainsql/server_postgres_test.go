@@ -13,7 +13,8 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// TestPostgresLogin: a token is the password, and accepted only over TLS. Its role limits the statements.
+// TestPostgresLogin checks that a token is accepted as the password, only over TLS, and that its
+// role restricts which statements can run.
 func TestPostgresLogin(t *testing.T) {
 	t.Chdir(t.TempDir())
 	certs := makeCerts(t)
@@ -27,7 +28,7 @@ func TestPostgresLogin(t *testing.T) {
 		}
 		tokens[role] = strings.TrimSpace(out)
 	}
-	// A port of its own demands TLS, as those beyond loopback do.
+	// Use a separate port that requires TLS, as non-loopback ports do.
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
@@ -44,7 +45,7 @@ func TestPostgresLogin(t *testing.T) {
 		}
 	}()
 	for _, tt := range []struct{ who, mode, query, want string }{
-		{"read", "disable", "", "a token is accepted only over TLS"},
+		{"read", "disable", "", "token authentication requires TLS"},
 		{"stranger", "verify-ca", "", "password authentication failed"},
 		{"write", "verify-ca", "CREATE TABLE x AS SELECT 1 AS a", ""},
 		{"read", "verify-ca", "SELECT * FROM x", ""},

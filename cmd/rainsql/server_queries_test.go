@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestQueriesByHTTP: the role of a token says what a request may do, until the token is removed.
+// TestQueriesByHTTP checks that requests are limited by the token's role and are rejected once the
+// token is revoked.
 func TestQueriesByHTTP(t *testing.T) {
 	t.Chdir(t.TempDir())
 	makeCerts(t)
@@ -28,7 +29,7 @@ func TestQueriesByHTTP(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if who == "writer" { // as curl -u and many programs do
+		if who == "writer" { // basic authentication, as with curl -u
 			r.SetBasicAuth("any", tokens[who])
 		} else if who != "" {
 			r.Header.Set("Authorization", "Bearer "+tokens[who])
@@ -50,7 +51,7 @@ func TestQueriesByHTTP(t *testing.T) {
 		status     int
 		want       string
 	}{
-		{"", "SELECT 1 AS x", http.StatusUnauthorized, "a token is needed"},
+		{"", "SELECT 1 AS x", http.StatusUnauthorized, "a token is required"},
 		{"stranger", "SELECT 1 AS x", http.StatusForbidden, "not allowed"},
 		{"writer", "SELECT 1 AS x INTO 'x.csv'", http.StatusOK, "wrote 1 row"},
 		{"reader", "FROM 'x.csv'", http.StatusOK, `{"x":1}`},
@@ -68,7 +69,7 @@ func TestQueriesByHTTP(t *testing.T) {
 	}{
 		{"reader", http.MethodGet, "/cluster/nodes?format=csv", http.StatusOK, "name,id,state"},
 		{"reader", http.MethodGet, "/cluster/jobs", http.StatusOK, "id,name,status"},
-		{"", http.MethodGet, "/cluster/nodes", http.StatusUnauthorized, "a token is needed"},
+		{"", http.MethodGet, "/cluster/nodes", http.StatusUnauthorized, "a token is required"},
 		{"reader", http.MethodPost, "/cluster/set?arg=log_level&arg=warn", http.StatusForbidden, "not allowed"},
 		{"writer", http.MethodGet, "/cluster/drain?arg=n1", http.StatusMethodNotAllowed, "send it with POST"},
 		{"reader", http.MethodGet, "/cluster/nodes?data=/etc", http.StatusBadRequest, "not for requests"},

@@ -27,7 +27,7 @@ import (
 	"github.com/rainsql/rainsql/server/commands"
 )
 
-// The lowest role that may do something. nobody is for what only servers may do.
+// Minimum roles for the access rules. nobody marks actions that only servers may perform.
 const (
 	anyone        = identity.None
 	reader        = identity.Read
@@ -36,15 +36,16 @@ const (
 	nobody        = identity.Node
 )
 
-// accessRule is one action on one endpoint. try returns whether it was refused for lack of rights, and
-// the response. An action that is allowed may still fail for other reasons, such as an unknown name.
+// An accessRule describes one action on one endpoint. try performs the action and returns the
+// response and whether permission was denied. An allowed action may still fail for other reasons,
+// such as an unknown name.
 type accessRule struct {
 	endpoint, action string
 	least            identity.Role
 	try              func(token string) (refused bool, response string)
 }
 
-// statementRules are tried through every protocol that takes queries.
+// statementRules lists statements to try through every query protocol.
 var statementRules = []struct {
 	text  string
 	least identity.Role
@@ -84,7 +85,7 @@ func TestRoles(t *testing.T) {
 		{"write", s.admin("token", "add", "w", "--role", "write"), identity.Write},
 		{"admin", s.admin("token", "add", "a", "--role", "admin"), identity.Admin},
 	}
-	// The revoked token is used first, so that whatever the server caches for it exists.
+	// Use the token before revoking it, so that it is in the server's caches.
 	revoked, adminToken := callers[3].token, callers[6].token
 	const setUp = "SELECT 1 AS a INTO 'visits.csv'; CREATE JOB feed AS FROM 'visits.csv' FOLLOW INTO 'fed.csv'"
 	if status, response := s.query(revoked, setUp); status != http.StatusOK {
@@ -161,7 +162,7 @@ func httpAccessRules(s *testServer) (rules []accessRule) {
 		{administrator, "POST", "set?arg=user_slots&arg=7"}, {administrator, "POST", "settings?arg=user_slots&arg=8"},
 		{administrator, "POST", "task/kill?arg=999999.0.0"}, {administrator, "POST", "lead?arg=n1"},
 		{administrator, "POST", "cordon?arg=n1"}, {administrator, "POST", "drain?arg=n1"}, {administrator, "POST", "uncordon?arg=n1"},
-		{administrator, "POST", "leave?arg=n1"}, // the last server cannot be cordoned or leave
+		{administrator, "POST", "leave?arg=n1"}, // the last server cannot be cordoned or removed
 	} {
 		command, _, _ := strings.Cut(c.path, "?")
 		add("/cluster/"+command, c.least, c.method, "/cluster/"+c.path, "")
@@ -201,7 +202,7 @@ func postgresAccessRules(t *testing.T, s *testServer) (rules []accessRule) {
 	return rules
 }
 
-// dialTLS returns a connection without a client certificate.
+// dialTLS returns a TLS connection that has no client certificate.
 func dialTLS(t *testing.T, addr string) *grpc.ClientConn {
 	t.Helper()
 	trust, err := identity.TrustOnly("certs/ca.pem")
@@ -239,11 +240,12 @@ func callEmpty(ctx context.Context, conn *grpc.ClientConn, method string) error 
 	if err != nil {
 		return err
 	}
-	_, _ = stream.SendMsg(&emptypb.Empty{}), stream.CloseSend() // RecvMsg returns the reason for their errors
+	_, _ = stream.SendMsg(&emptypb.Empty{}), stream.CloseSend() // RecvMsg reports the underlying error
 	return stream.RecvMsg(&emptypb.Empty{})
 }
 
-// flightAccessRules also returns the endpoints: the methods of Arrow Flight, and the actions that the server lists.
+// flightAccessRules returns the Flight SQL rules and the endpoints that they must cover: the Arrow
+// Flight methods and the actions that the server lists.
 func flightAccessRules(t *testing.T, s *testServer, adminToken string) (rules []accessRule, endpoints []string) {
 	conn := dialTLS(t, s.HTTP())
 	c := &flightsql.Client{Client: flight.NewClientFromConn(conn, nil)}
@@ -296,7 +298,7 @@ func flightAccessRules(t *testing.T, s *testServer, adminToken string) (rules []
 		if st.least >= writer && !strings.HasPrefix(st.text, "FROM") { // an update returns no rows
 			rules = append(rules, grpcRule(t, service+"DoPut", st.text, st.least, func(ctx context.Context) error {
 				_, err := c.ExecuteUpdate(ctx, st.text)
-				if errors.Is(err, io.EOF) { // the server refused before the client had sent, and Arrow's client drops the status
+				if errors.Is(err, io.EOF) { // rejected before the send; Arrow's client drops the status
 					err = emptyPut(ctx, c)
 				}
 				return err
@@ -312,7 +314,7 @@ func emptyPut(ctx context.Context, c *flightsql.Client) error {
 	if err != nil {
 		return err
 	}
-	_ = stream.CloseSend() // Recv has the error
+	_ = stream.CloseSend() // Recv reports the error
 	_, err = stream.Recv()
 	return err
 }
@@ -333,7 +335,7 @@ func clusterAccessRules(t *testing.T, s *testServer) (rules []accessRule) {
 			rules = append(rules, grpcRule(t, method, "", least, func(ctx context.Context) error { return callEmpty(ctx, conn, method) }))
 		}
 	}
-	// Where the request decides, the command line makes real ones.
+	// When the required role depends on the request, use the command line to send real requests.
 	command := func(least identity.Role, args ...string) {
 		rules = append(rules, accessRule{"rainsql " + args[0], strings.Join(args, " "), least, func(token string) (bool, string) {
 			_, _, errs := invoke(t, "a\n1\n", append(args, "--connect", s.Addr(), "--certs", "certs/ca.pem", "--token", token)...)

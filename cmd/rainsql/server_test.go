@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/server"
 )
 
-// testServer is `rainsql server` in this process, assembled as the command does it.
+// A testServer is an in-process server, configured the same way as `rainsql server`.
 type testServer struct {
 	*server.Server
 	t     *testing.T
@@ -54,7 +54,7 @@ func startServer(t *testing.T, args ...string) *testServer {
 	return s
 }
 
-// admin runs a command with the certificate that makeCerts made for an admin.
+// admin runs a command with the admin certificate created by makeCerts.
 func (s *testServer) admin(args ...string) string {
 	s.t.Helper()
 	code, out, errs := invoke(s.t, "", append(args, "--connect", s.Addr(), "--certs", "certs/boss")...)
@@ -64,7 +64,7 @@ func (s *testServer) admin(args ...string) string {
 	return strings.TrimSpace(out)
 }
 
-// request sends an HTTP request, with a token unless that is empty.
+// request sends an HTTP request, authenticated with token if it is not empty.
 func (s *testServer) request(ctx context.Context, token, method, path, body string) (status int, text string) {
 	s.t.Helper()
 	r, err := http.NewRequestWithContext(ctx, method, "http://"+s.HTTP()+path, strings.NewReader(body))

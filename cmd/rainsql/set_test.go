@@ -11,7 +11,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/node"
 )
 
-// TestSetCommand: all nodes follow a setting, each of which has a level of its own without it; what cannot be set is refused with what can.
+// TestSetCommand checks that a cluster setting overrides each node's own log level, and that an
+// invalid value is rejected with a list of valid values.
 func TestSetCommand(t *testing.T) {
 	t.Parallel()
 	var levels []zap.AtomicLevel
@@ -23,8 +24,8 @@ func TestSetCommand(t *testing.T) {
 	for i, step := range []struct {
 		args string
 		code int
-		out  string // or standard error, after a failure
-		have string // the levels of the nodes then
+		out  string // expected standard output, or standard error on failure
+		have string // expected log levels of the nodes afterward
 	}{
 		{"set", 0, "name,value,description\nlog_level,,\"lowest level logged by all nodes: ", "info error"},
 		{"set log_level debug", 0, "", "debug debug"},

@@ -10,34 +10,35 @@ import (
 	"time"
 )
 
-// errInterrupted is the cause of a context that Ctrl-C ended.
+// errInterrupted is the cancellation cause of a context canceled by Ctrl-C.
 var errInterrupted = errors.New("interrupted")
 
-// interrupts turns Ctrl-C into the end of a context: of the whole program, or at
-// the prompt of the statement that runs. A second one leaves at once.
+// interrupts turns Ctrl-C into context cancellation. It cancels the running statement at the
+// prompt, and the whole process otherwise. A second Ctrl-C exits immediately.
 type interrupts struct {
 	ch     chan os.Signal
-	cancel context.CancelCauseFunc // of the program
+	cancel context.CancelCauseFunc // cancels the root context
 
-	mu        sync.Mutex
-	statement context.CancelCauseFunc // of the statement that runs, at the prompt
-	prompt    bool                    // Ctrl-C between statements is the prompt's
-	pressed   int                     // since the statement, or the program, began
-	last      time.Time               // when it was
-	aside     bool                    // another program has the terminal: Ctrl-C is its too, and never leaves
-	idle      chan struct{}           // told of Ctrl-C between statements
+	mu          sync.Mutex
+	statement   context.CancelCauseFunc // cancels the statement running at the prompt
+	prompt      bool                    // the prompt handles Ctrl-C between statements
+	pressed     int                     // signals since the statement or process started
+	last        time.Time               // time of the last counted signal
+	childActive bool                    // a child process has the terminal, so Ctrl-C never exits
+	idle        chan struct{}           // signaled on Ctrl-C between statements
 }
 
-// once is the time within which signals count as one: timeout sends it to the program, and then to its group.
-const once = 50 * time.Millisecond
+// signalDebounce is the interval within which repeated signals count as one. timeout(1) signals the
+// process and then its process group.
+const signalDebounce = 50 * time.Millisecond
 
-// catchSignals returns a context that the first Ctrl-C (or SIGTERM, SIGHUP) ends.
+// catchSignals returns a context that is canceled by the first SIGINT, SIGTERM or SIGHUP.
 func catchSignals() (context.Context, *interrupts) {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	s := &interrupts{ch: make(chan os.Signal, 2), cancel: cancel, idle: make(chan struct{}, 1)}
 	signal.Notify(s.ch, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
-	// If the reader of a pipe has left, Write returns an error, and nothing is left behind.
-	// Caught rather than ignored: programs that we run would inherit the latter.
+	// Catch SIGPIPE so that writing to a closed pipe returns an error and cleanup still runs.
+	// Ignoring the signal would also work, but child processes would inherit that.
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	go s.run()
 	return ctx, s
@@ -51,7 +52,7 @@ func (s *interrupts) run() {
 	}
 }
 
-// handleSignal acts on a signal; it reports whether the program leaves at once.
+// handleSignal handles sig and reports whether the process should exit immediately.
 func (s *interrupts) handleSignal(sig os.Signal) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -67,11 +68,11 @@ func (s *interrupts) handleSignal(sig os.Signal) bool {
 	} else {
 		s.cancel(errInterrupted)
 	}
-	if s.aside && sig == os.Interrupt {
+	if s.childActive && sig == os.Interrupt {
 		return false
 	}
 	now := time.Now()
-	if s.pressed > 0 && now.Sub(s.last) < once {
+	if s.pressed > 0 && now.Sub(s.last) < signalDebounce {
 		return false
 	}
 	s.pressed++
@@ -79,19 +80,19 @@ func (s *interrupts) handleSignal(sig os.Signal) bool {
 	return s.pressed > 1
 }
 
-// giveTerminal notes that another program has the terminal, until done is called.
+// giveTerminal records that a child process controls the terminal until done is called.
 func (s *interrupts) giveTerminal() (done func()) {
 	set := func(on bool) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		s.aside = on
+		s.childActive = on
 	}
 	set(true)
 	return func() { set(false) }
 }
 
-// atPrompt makes Ctrl-C end statements only. It returns a channel for the signals that
-// come while none runs.
+// atPrompt makes Ctrl-C cancel only the running statement. The returned channel is signaled when
+// Ctrl-C is pressed between statements.
 func (s *interrupts) atPrompt() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -99,7 +100,7 @@ func (s *interrupts) atPrompt() <-chan struct{} {
 	return s.idle
 }
 
-// withInterrupt returns a context that Ctrl-C ends, until done is called.
+// withInterrupt returns a context that Ctrl-C cancels until done is called.
 func (s *interrupts) withInterrupt(ctx context.Context) (_ context.Context, done func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	s.mu.Lock()
@@ -117,7 +118,7 @@ func (s *interrupts) withInterrupt(ctx context.Context) (_ context.Context, done
 	}
 }
 
-// stop ends the catching.
+// stop stops catching signals.
 func (s *interrupts) stop() {
 	signal.Stop(s.ch)
 	close(s.ch)

@@ -8,13 +8,13 @@ import (
 	"github.com/rainsql/rainsql/cluster/node"
 )
 
-// TestStatus looks at a cluster that is well, and at one that lacks a node.
+// TestStatus checks the status of a healthy cluster and of one with a missing node.
 func TestStatus(t *testing.T) {
 	t.Parallel()
 	addrs := servers(t, t.TempDir(), nil, "n1", "n2")
 	var code int
 	var out, errs string
-	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); { // the second has just come
+	for deadline := time.Now().Add(10 * time.Second); time.Now().Before(deadline); { // wait for the second node to finish joining
 		if code, out, errs = invoke(t, "", "status", "--connect", addrs[0]); code == 0 {
 			break
 		}
@@ -24,7 +24,8 @@ func TestStatus(t *testing.T) {
 	}
 }
 
-// TestVersions: each node tells its version, and status those that differ, though the cluster is well.
+// TestVersions checks that each node reports its version, and that status lists mismatched versions
+// even if the cluster is healthy.
 func TestVersions(t *testing.T) {
 	t.Parallel()
 	next := 0
@@ -35,7 +36,7 @@ func TestVersions(t *testing.T) {
 	var code int
 	var out, errs string
 	const want = "nodes run different versions, as they should only during an upgrade: v1.2.0 on n1, n3; v1.3.0 on n2\n"
-	for deadline := time.Now().Add(10 * time.Second); (code != 0 || errs != want) && time.Now().Before(deadline); { // the last have just come
+	for deadline := time.Now().Add(10 * time.Second); (code != 0 || errs != want) && time.Now().Before(deadline); { // wait for the last nodes to finish joining
 		code, out, errs = invoke(t, "", "status", "--connect", addrs[0])
 	}
 	if code != 0 || !strings.HasPrefix(out, "well: 3 nodes") || errs != want {

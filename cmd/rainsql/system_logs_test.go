@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/cluster/node"
 )
 
-// TestSystemLogs: lines of several days and servers are read as one table, and conditions leave out files without changing the answer.
+// TestSystemLogs checks that logs from several days and servers are read as one table, and that
+// filters prune files without changing the result.
 func TestSystemLogs(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
@@ -53,7 +54,7 @@ func TestSystemLogs(t *testing.T) {
 	for _, s := range []struct {
 		filter string
 		count  int
-		files  string // of 16: one for each server, log and day; "": none is read, all: "16"
+		files  string // files read, out of 16 (one per server, log and day); "" for none
 	}{
 		{"node = 'n1'", 192, "8"},
 		{"node <> 'n1' AND level = 'error'", 96, "8"},
@@ -84,7 +85,7 @@ func TestSystemLogs(t *testing.T) {
 		if got := ask("FROM system.logs FILTER " + s.filter + " AGGREGATE count(*) AS n"); got != want {
 			t.Errorf("%s: %q, not %q", s.filter, got, want)
 		}
-		if got := ask("FROM system.logs LIMIT 1000 FILTER " + s.filter + " AGGREGATE count(*) AS n"); got != want { // which reads all
+		if got := ask("FROM system.logs LIMIT 1000 FILTER " + s.filter + " AGGREGATE count(*) AS n"); got != want { // LIMIT prevents pruning
 			t.Errorf("%s behind a LIMIT: %q, not %q", s.filter, got, want)
 		}
 		read := ""

@@ -6,7 +6,8 @@ import (
 	"testing"
 )
 
-// TestSystemTables: what a cluster tells of itself is read, joined and written like any table.
+// TestSystemTables checks that system tables can be read, joined and written out like any other
+// table.
 func TestSystemTables(t *testing.T) {
 	t.Parallel()
 	examples, err := filepath.Glob("../../queries/ops/*.rql")

@@ -10,10 +10,10 @@ import (
 	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
-// plainWidth is how wide text is where there is no terminal.
+// plainWidth is the text width used when the output is not a terminal.
 const plainWidth = 79
 
-// textWidth is how wide text for reading is on standard output.
+// textWidth returns the width at which to wrap help text on standard output.
 func (s streams) textWidth() int {
 	if !stdio.IsTerminal(s.out) {
 		return plainWidth
@@ -22,8 +22,7 @@ func (s streams) textWidth() int {
 	return min(columns, maxTextWidth)
 }
 
-// usage prints the usage of a command: its forms, the commands below it and its
-// flags, in lines that are not too long.
+// usage prints a command's synopsis, subcommands and flags, wrapped to the text width.
 func (s streams) usage(c *cobra.Command) error {
 	var sb strings.Builder
 	sb.WriteString("Usage:\n")
@@ -45,14 +44,14 @@ func (s streams) usage(c *cobra.Command) error {
 	}
 	flags("Flags", c.LocalFlags())
 	for p := c.Parent(); p != nil; p = p.Parent() {
-		title := "Flags of every command"
+		title := "Global flags"
 		if p.HasParent() {
-			title = "Flags of every command of " + p.Name()
+			title = "Flags inherited from " + p.Name()
 		}
 		flags(title, p.PersistentFlags())
 	}
 	if c.HasAvailableSubCommands() {
-		fmt.Fprintf(&sb, "\n'%s help%s COMMAND' describes a command.\n", c.Root().Name(), strings.TrimPrefix(c.CommandPath(), c.Root().Name()))
+		fmt.Fprintf(&sb, "\nRun '%s help%s COMMAND' for more information about a command.\n", c.Root().Name(), strings.TrimPrefix(c.CommandPath(), c.Root().Name()))
 	}
 	_, err := fmt.Fprint(c.OutOrStderr(), sb.String())
 	return err

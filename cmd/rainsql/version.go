@@ -13,20 +13,20 @@ import (
 // version is set by the linker for a release.
 var version = ""
 
-// buildInfo has the details of the program's build.
+// buildInfo describes how the binary was built.
 type buildInfo struct {
-	version  string // of the release, or of the module as the Go command tells it
-	commit   string // "" outside of a checkout
-	modified bool   // there were changes that are not committed
-	time     string // of the commit, RFC 3339
-	goes     string // version of Go
-	arrow    string // version of Arrow
-	tags     string // build tags, comma between
-	cgo      bool
-	trimmed  bool // without the paths of the machine that made it
+	version   string // release version, or the module version
+	commit    string // "" if not built from a checkout
+	modified  bool   // the checkout had uncommitted changes
+	time      string // commit time in RFC 3339 format
+	goVersion string
+	arrow     string // Arrow module version
+	tags      string // comma-separated build tags
+	cgo       bool
+	trimmed   bool // built with -trimpath
 }
 
-// thisBuild describes the running program.
+// thisBuild returns the build information of the running binary.
 func thisBuild() buildInfo {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
@@ -35,10 +35,10 @@ func thisBuild() buildInfo {
 	return describe(version, info)
 }
 
-// describe reads the Go command's record in a program. A version given by
-// the linker is taken for the module's; without any version it is "dev".
+// describe converts info to a buildInfo. The version set by the linker takes precedence over the
+// module version. If neither is set, the version is "dev".
 func describe(linked string, info *debug.BuildInfo) buildInfo {
-	b := buildInfo{version: linked, goes: cmp.Or(info.GoVersion, runtime.Version())}
+	b := buildInfo{version: linked, goVersion: cmp.Or(info.GoVersion, runtime.Version())}
 	if b.version == "" && info.Main.Version != "(devel)" {
 		b.version = info.Main.Version
 	}
@@ -67,7 +67,7 @@ func describe(linked string, info *debug.BuildInfo) buildInfo {
 	return b
 }
 
-// String is some lines, the version on the first.
+// String returns a multiline description whose first line is the version.
 func (b buildInfo) String() string {
 	var sb strings.Builder
 	fmt.Fprintf(&sb, "rainsql %s\n", b.version)
@@ -78,11 +78,11 @@ func (b buildInfo) String() string {
 	}
 	commit := b.commit
 	if b.modified {
-		commit += ", with changes"
+		commit += ", with uncommitted changes"
 	}
 	line("commit", commit)
 	line("date", b.time)
-	line("go", strings.TrimSpace(fmt.Sprintf("%s for %s/%s", b.goes, runtime.GOOS, runtime.GOARCH)))
+	line("go", strings.TrimSpace(fmt.Sprintf("%s for %s/%s", b.goVersion, runtime.GOOS, runtime.GOARCH)))
 	line("arrow", b.arrow)
 	var how []string
 	if b.cgo {
@@ -109,7 +109,7 @@ func newVersion(std streams) *cobra.Command {
 	}
 }
 
-// printVersion writes one line, or with how it was built several.
+// printVersion prints the version, followed by the build details if all is set.
 func printVersion(std streams, all bool) error {
 	text := thisBuild().String()
 	if !all {

@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/internal/unprivileged"
 )
 
-// What each kind of unusable file gets: an exit status of 1 and exactly this message.
+// TestWrongFiles checks the exit status and exact error message for each kind of invalid file.
 func TestWrongFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{
