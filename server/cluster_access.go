@@ -20,32 +20,32 @@ import (
 // clusterWait is how long a request waits for the cluster.
 const clusterWait = 30 * time.Second
 
-// clusterAccess opens sessions on a cluster. A session is an ordinary client of the cluster port, with
-// its caller's token. So roles, revocation and the audit log are enforced in one place, also for the
-// blocks that the session reads from other servers.
+// clusterAccess opens sessions on a cluster. Each session is an ordinary client of the cluster port
+// and uses its caller's token. Roles, revocation and auditing are therefore enforced in one place,
+// even for blocks that the session reads from other servers.
 type clusterAccess struct {
 	cfg  Config
 	node *node.Node
 
 	mu          sync.Mutex
-	connections map[string]*sharedConnection // by token
+	connections map[string]*sharedConnection // keyed by token
 }
 
-// sharedConnection is used by all requests with one token.
+// A sharedConnection is shared by all requests that use the same token.
 type sharedConnection struct {
 	*Connection
-	made  time.Time
-	users int
+	created time.Time
+	users   int
 }
 
-// New requests get a connection for a limited time only, because it plans for the cluster's size at
-// the time when it was made.
+// A connection is reused for a limited time, because it plans queries for the size that the cluster
+// had when the connection was created.
 const (
 	maxConnectionAge = time.Minute
 	maxConnections   = 100
 )
 
-// IsLocalOnly implements session.Access. Without certificates there are no tokens.
+// IsLocalOnly implements session.Access. A server without certificates has no tokens.
 func (a *clusterAccess) IsLocalOnly() bool { return a.cfg.Node.Certs == nil }
 
 // Identify implements session.Access.
@@ -81,8 +81,9 @@ func (a *clusterAccess) Attribute(ctx context.Context, addr string) context.Cont
 // Memory implements session.Access.
 func (a *clusterAccess) Memory() *op.Memory { return a.cfg.Node.Governor.Memory() }
 
-// Open implements session.Access. It checks the token again, because a long upload may have come first,
-// and because planning reads URLs with the server's secrets without asking the cluster.
+// Open implements session.Access. It rechecks the token, because a long upload may have preceded
+// the call, and because planning reads URLs with the server's credentials without consulting the
+// cluster.
 func (a *clusterAccess) Open(ctx context.Context) (*engine.Session, func(error) error, error) {
 	caller := session.CallerOf(ctx)
 	if err := a.Recheck(caller); err != nil {
@@ -104,11 +105,11 @@ func (a *clusterAccess) ScramKeys(name string) (session.ScramKeys, string, bool)
 	return session.ScramKeys{Salt: k.Salt, StoredKey: k.StoredKey, ServerKey: k.ServerKey, Iterations: identity.ScramIterations}, ticket, ok
 }
 
-// acquire returns the connection for a token; release gives it back.
+// acquire returns a connection for token. The caller must call release when done.
 func (a *clusterAccess) acquire(ctx context.Context, token string) (*sharedConnection, error) {
 	a.mu.Lock()
 	c := a.connections[token]
-	if c != nil && time.Since(c.made) < maxConnectionAge {
+	if c != nil && time.Since(c.created) < maxConnectionAge {
 		c.users++
 		a.mu.Unlock()
 		return c, nil
@@ -123,13 +124,13 @@ func (a *clusterAccess) acquire(ctx context.Context, token string) (*sharedConne
 	if before := a.connections[token]; before != nil && before.users == 0 {
 		err = before.Close()
 	}
-	if a.connections[token] != nil || len(a.connections) < maxConnections { // else it is for this request alone
+	if a.connections[token] != nil || len(a.connections) < maxConnections { // otherwise the connection is not shared
 		a.connections[token] = c
 	}
 	return c, err
 }
 
-// release closes a connection that new requests do not get.
+// release drops a reference to c, and closes c if it is unused and cannot be reused.
 func (a *clusterAccess) release(token string, c *sharedConnection) error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -137,7 +138,7 @@ func (a *clusterAccess) release(token string, c *sharedConnection) error {
 		return nil
 	}
 	if a.connections[token] == c {
-		if time.Since(c.made) < maxConnectionAge && len(a.connections) < maxConnections {
+		if time.Since(c.created) < maxConnectionAge && len(a.connections) < maxConnections {
 			return nil
 		}
 		delete(a.connections, token)
@@ -145,15 +146,17 @@ func (a *clusterAccess) release(token string, c *sharedConnection) error {
 	return c.Close()
 }
 
-// ownStreamWindow is the flow-control window for results that the server reads from itself. There is
-// no latency to cover, and each result that waits for its client holds a full window.
+// ownStreamWindow is the flow-control window for results that the server reads from itself. It is
+// small because there is no network latency to hide, and each result that is waiting for its client
+// holds a full window.
 const ownStreamWindow = 256 << 10
 
-// newAdmin returns a new client of this server with a caller's token. The caller closes its Client.
+// newAdmin returns a new client of this server that authenticates with token. The caller must close
+// its Client.
 func (a *clusterAccess) newAdmin(token string) *admin.Admin {
 	cfg := client.Config{Addrs: []string{a.node.Addr()}, RetryTimeout: clusterWait, Token: token, StreamWindow: ownStreamWindow}
 	if certs := a.cfg.Node.Certs; certs != nil {
-		cfg.Dialer.TLS = certs.AnonymousClientTLS() // the node's certificate would give the caller its rights
+		cfg.Dialer.TLS = certs.AnonymousClientTLS() // the node certificate would grant the caller node privileges
 	}
 	return &admin.Admin{Client: client.New(cfg), Addrs: cfg.Addrs, Wait: clusterWait}
 }
@@ -169,10 +172,10 @@ func (a *clusterAccess) connect(ctx context.Context, token string) (*sharedConne
 	if err != nil {
 		return nil, err
 	}
-	return &sharedConnection{Connection: c, made: time.Now(), users: 1}, nil
+	return &sharedConnection{Connection: c, created: time.Now(), users: 1}, nil
 }
 
-// close closes the idle connections. The others are closed by their last request.
+// close closes the idle connections. Each busy connection is closed when its last request ends.
 func (a *clusterAccess) close() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -185,7 +188,7 @@ func (a *clusterAccess) close() error {
 	return errors.Join(errs...)
 }
 
-// preferCause returns the reason why a request has ended instead of an error that it led to.
+// preferCause returns the cancellation cause of ctx in place of a non-nil err if ctx is done.
 func preferCause(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() != nil {
 		return context.Cause(ctx)

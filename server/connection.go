@@ -14,27 +14,27 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// SlotsPerCore is how many slots a server has for each core by default. Queries are planned for the
-// cores, so that this many run side by side.
+// SlotsPerCore is the default number of task slots per core. A query is planned with one task per
+// core, so this many queries can run concurrently.
 const SlotsPerCore = 4
 
-// newClusterEngine returns an engine that plans queries over a cluster's store, and has run execute
-// them on servers with that many slots in total.
+// newClusterEngine returns an engine that plans queries over a cluster's store and executes them
+// with run. slots is the total number of slots in the cluster.
 func newClusterEngine(cfg engine.Config, store *sdfs.Store, run engine.GraphRunner, slots int) *engine.Engine {
 	cfg.Files, cfg.Remote, cfg.Run = store, true, run
 	cfg.MaxTasks, cfg.Parallelism = state.MaxSlots, max(1, min(state.MaxSlots, slots/SlotsPerCore))
 	return engine.New(cfg)
 }
 
-// Connection is an engine whose queries run on a cluster, with the rights of one client.
+// A Connection is an engine that runs queries on a cluster with the privileges of one client.
 type Connection struct {
 	Engine *engine.Engine
 	client *client.Client
 	store  *files.ClusterStore
 }
 
-// Connect completes cfg for the cluster of a.Client. It takes over the client and the store, and
-// closes them if it fails.
+// Connect returns a Connection to the cluster of a.Client, filling in the cluster-specific fields
+// of cfg. It takes ownership of the client and the store, and closes them on error.
 func Connect(ctx context.Context, a *admin.Admin, store *files.ClusterStore, cfg engine.Config) (*Connection, error) {
 	resp, err := a.Client.Read(ctx, &api.ReadRequest{Local: true, What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}})
 	if err != nil {

@@ -11,10 +11,10 @@ import (
 	"github.com/rainsql/rainsql/planner/jobfiles"
 )
 
-// runContinuousJob runs the loop of a continuous job.
-func (cfg Config) runContinuousJob(ctx context.Context, job continuous.Job, tell func(continuous.Status)) error {
+// runContinuousJob runs the epoch loop of a continuous job.
+func (cfg Config) runContinuousJob(ctx context.Context, job continuous.Job, report func(continuous.Status)) error {
 	if err := continuous.AdoptRestoredState(ctx, job, engine.ProgressFile); err != nil {
-		return fmt.Errorf("taking over the state from a backup: %w", err)
+		return fmt.Errorf("loading the job state from a backup: %w", err)
 	}
 	base := cfg.engineConfig()
 	base.NoPrograms = !cfg.AllowPrograms
@@ -22,7 +22,7 @@ func (cfg Config) runContinuousJob(ctx context.Context, job continuous.Job, tell
 	err := e.RunJob(ctx, engine.Job{
 		Text: job.Text, Params: job.Params, Settings: job.Settings, Folder: job.Folder, Drain: job.Drain, Watch: job.NewFileWatcher,
 		Report: func(s engine.JobStatus) {
-			tell(continuous.Status{
+			report(continuous.Status{
 				Epoch: uint64(s.Epochs), LagBytes: s.Lag, LagTime: s.LagTime, Watermark: s.Watermark, StateBytes: s.State, Files: s.Files,
 				Read: s.Read, Used: s.Used, Filtered: s.Filtered, Late: s.Late, Untimed: s.Untimed, Skipped: s.Skipped,
 				FutureRows: s.Ahead, LatestFuture: time.UnixMicro(s.Furthest), RecentRead: s.Recent.Read, RecentLate: s.Recent.Late,
@@ -32,7 +32,7 @@ func (cfg Config) runContinuousJob(ctx context.Context, job continuous.Job, tell
 	return errors.Join(err, e.Close())
 }
 
-// filesOfJob finds the files that the text of a continuous job names.
+// filesOfJob returns the files that a continuous job's query refers to.
 func filesOfJob(text string, params map[string]string) continuous.JobFiles {
 	return continuous.JobFiles(jobfiles.InText(text, params))
 }

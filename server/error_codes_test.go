@@ -76,8 +76,8 @@ func flightError(ctx context.Context, c *flightsql.Client, query string) error {
 	return r.Err()
 }
 
-// TestErrorCodes checks the codes that clients of a cluster get. Where PostgreSQL has the same error,
-// the SQLSTATE is the one in Appendix A of its manual.
+// TestErrorCodes checks the error codes that a cluster returns to clients. Errors that also exist
+// in PostgreSQL must use the SQLSTATE from Appendix A of its manual.
 func TestErrorCodes(t *testing.T) {
 	s := startServer(t)
 	pg, err := pgconn.Connect(t.Context(), "postgres://me@"+s.HTTP()+"/db?sslmode=disable")
@@ -137,11 +137,11 @@ func TestErrorCodes(t *testing.T) {
 	}
 }
 
-// TestCommandErrors checks that mistakes in a request to /cluster/ are not blamed on the cluster.
+// TestCommandErrors checks that invalid requests to /cluster/ are reported as client errors.
 func TestCommandErrors(t *testing.T) {
 	s := startServer(t)
 	for path, want := range map[string]string{
-		"logs?grep=%28":             "a group is not closed",
+		"logs?grep=%28":             "unclosed group",
 		"grep?arg=%5B":              "[",
 		"logs?node=nobody":          "no server",
 		"logs?since=soon":           "give a duration",

@@ -24,21 +24,22 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// LocalConfig configures a server for the files of the user who runs it.
+// LocalConfig configures a server for the current user's local files.
 type LocalConfig struct {
 	Store  sdfs.Config
-	Memory int64 // the limit of the process, in bytes
-	// Token admits other users of the machine; "" admits none, where the system can identify them.
+	Memory int64 // process memory limit in bytes
+	// Token lets other local users connect. If it is empty, other users are rejected, provided that
+	// the operating system can identify them.
 	Token   string
 	Version string
 	// OnReady is called once clients can connect.
 	OnReady func(admitsEveryone bool)
 }
 
-// maxPendingConnections is lower than a server's, since a request here may have a megabyte of URL.
+// maxPendingConnections is lower than on a cluster server, since a request URL here can be 1 MB.
 const maxPendingConnections = 64
 
-// ServeLocal serves a listener with the loopback address at until ctx ends, and closes it.
+// ServeLocal serves clients on l, whose loopback address is at, until ctx is done. It closes l.
 func ServeLocal(ctx context.Context, l net.Listener, at netip.AddrPort, cfg LocalConfig) error {
 	gov := governor.Start(cfg.Memory)
 	defer gov.Close()
@@ -58,7 +59,7 @@ func ServeLocal(ctx context.Context, l net.Listener, at netip.AddrPort, cfg Loca
 		BaseContext: func(net.Listener) context.Context { return requests },
 	}
 	defer context.AfterFunc(ctx, func() {
-		endRequests() // or Shutdown would wait for queries that never end
+		endRequests() // otherwise Shutdown would wait for unbounded queries
 		p.cancel()
 		_ = web.Shutdown(context.WithoutCancel(ctx))
 	})()
@@ -71,7 +72,7 @@ func ServeLocal(ctx context.Context, l net.Listener, at netip.AddrPort, cfg Loca
 	return errors.Join(err, p.stop(), access.Engine.Close(), p.port.Close())
 }
 
-// ownerCheck returns session.LocalAccess.IsOwner for the server at an address.
+// ownerCheck returns the session.LocalAccess.IsOwner function for a server listening on at.
 func ownerCheck(at netip.AddrPort, token string) func(session.Credentials) bool {
 	switch {
 	case peeruser.Check(at) == nil:
@@ -85,14 +86,15 @@ func ownerCheck(at netip.AddrPort, token string) func(session.Credentials) bool 
 	return nil
 }
 
-// A query takes about startBytes within startTime for the buffers of its scans, which no account
-// covers. A server's slots limit how many start at once; here a semaphore does.
+// A query allocates about startBytes of untracked scan buffers during its first startTime. On a
+// cluster, slots limit how many queries start concurrently. Here a semaphore does.
 const (
 	startBytes = 128 << 20
 	startTime  = 500 * time.Millisecond
 )
 
-// governedRunner runs graphs in this process, when the governor has room for them.
+// governedRunner returns a runner that executes each graph in this process once the governor admits
+// it.
 func governedRunner(gov *governor.Governor, memory int64) engine.GraphRunner {
 	starting := semaphore.NewWeighted(max(2, memory/startBytes))
 	return func(ctx context.Context, g *dag.Graph, rt *task.Runtime, stats *task.Stats) (*task.Report, error) {
@@ -117,7 +119,8 @@ func governedRunner(gov *governor.Governor, memory int64) engine.GraphRunner {
 	}
 }
 
-// allocatedBytes returns what a query has taken from its buffer pool, accounted for or not.
+// allocatedBytes returns the bytes that a query has taken from its buffer pool, including untracked
+// ones.
 func allocatedBytes(rt *task.Runtime) int64 {
 	if limited, ok := rt.Env.Alloc.(*vec.Limited); ok {
 		if pool, ok := limited.Allocator.(*recycle.Pool); ok {

@@ -15,7 +15,8 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// protocols serves all client protocols on one port. The caller serves api on port.HTTP, and closes port.
+// protocols serves all client protocols on one port. The caller must serve api on port.HTTP and
+// close port.
 type protocols struct {
 	port    *mux.Port
 	api     *httpapi.API
@@ -46,7 +47,7 @@ func startProtocols(l net.Listener, encryption *session.TLS, access session.Acce
 	return p
 }
 
-// stop ends the PostgreSQL and Flight SQL connections, and waits for them.
+// stop closes the PostgreSQL and Flight SQL connections and waits for their handlers to return.
 func (p *protocols) stop() error {
 	p.cancel()
 	return p.serving.Wait()

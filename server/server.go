@@ -1,6 +1,6 @@
-// Package server assembles a running server from a cluster node, an engine, the client protocols and
-// the loops of continuous jobs. Start runs a member of a cluster, and ServeLocal serves the files of
-// one user.
+// Package server assembles a running server from a cluster node, an engine, the client protocols
+// and the continuous job runner. Start runs a cluster member, and ServeLocal serves one user's
+// local files.
 package server
 
 import (
@@ -27,7 +27,7 @@ type Config struct {
 	Node node.Config
 	// AllowPrograms lets queries run external programs.
 	AllowPrograms bool
-	// External reaches URLs with the operator's rules and secrets.
+	// External accesses remote storage using the operator's access rules and credentials.
 	External *places.ExternalClients
 }
 
@@ -54,7 +54,8 @@ type Server struct {
 	protocols *protocols
 }
 
-// Start starts a server. It returns before the node has joined its cluster. Stop must follow.
+// Start starts a server. It returns before the node has joined its cluster. The caller must call
+// Stop.
 func Start(cfg Config) (*Server, error) {
 	s, nodeCfg := &Server{}, cfg.NodeConfig()
 	nodeCfg.ServeClients = func(n *node.Node, l net.Listener, conf *tls.Config, tlsOptional bool) (http.Handler, net.Listener) {
@@ -74,7 +75,8 @@ func Start(cfg Config) (*Server, error) {
 	return s, nil
 }
 
-// Access returns what the protocols use to authenticate clients and open their sessions.
+// Access returns the session.Access that the protocols use to authenticate clients and open
+// sessions.
 func (s *Server) Access() session.Access { return s.access }
 
 // HTTPRoutes returns the patterns of all HTTP routes.
@@ -82,7 +84,8 @@ func (s *Server) HTTPRoutes() []string {
 	return append(s.Node.HTTPRoutes(), s.protocols.api.Routes()...)
 }
 
-// Stop stops the node, which lets running queries finish until ctx ends, and then disconnects the clients.
+// Stop stops the node and then disconnects the clients. Running queries may continue until ctx is
+// done.
 func (s *Server) Stop(ctx context.Context) error {
 	err := s.Node.Stop(ctx)
 	return errors.Join(err, s.closeProtocols())
@@ -92,6 +95,6 @@ func (s *Server) closeProtocols() error {
 	if s.protocols == nil {
 		return nil
 	}
-	_ = s.protocols.stop() // they fail once the node has closed the listener
+	_ = s.protocols.stop() // errors are expected after the node closes the listener
 	return errors.Join(s.protocols.port.Close(), s.access.close())
 }

@@ -1,6 +1,7 @@
-// Package commands defines the commands that inspect and change a cluster: their arguments, flags,
-// help and required roles. The command line and the HTTP route /cluster/COMMAND are both built from
-// this table, so they accept the same input. Package admin does the work.
+// Package commands defines the commands that inspect and change a cluster, including their
+// arguments, flags, help and required roles. The command line and the HTTP route /cluster/COMMAND
+// are both built from these definitions, so they accept the same input. Package admin implements
+// the commands.
 package commands
 
 import (
@@ -17,35 +18,35 @@ import (
 	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
-// DefaultWait is the default of --wait.
+// DefaultWait is the default value of --wait.
 const DefaultWait = 10 * time.Second
 
-// Action runs a command with its arguments, whose number has been checked.
+// An Action runs a command. The number of arguments has already been checked.
 type Action func(ctx context.Context, a *admin.Admin, args []string) error
 
-// Command describes a command.
+// A Command describes a cluster command.
 type Command struct {
-	Name        string // with its group, as in "job show"
-	Args        string // for the usage line
+	Name        string // full name, such as "job show"
+	Args        string // argument synopsis for the usage line
 	Short, Long string
 	MinArgs     int
 	MaxArgs     int
-	// Role is what an HTTP request needs; with None the command is not served over HTTP. A command
-	// that needs more than Read changes something, and must be sent with POST.
+	// Role is the minimum role for an HTTP request. If it is None, the command is not served over
+	// HTTP. A command that requires more than Read modifies the cluster and must be sent with POST.
 	Role identity.Role
-	// HasFormat is set if the command prints a table, and so takes --format.
+	// HasFormat is set if the command prints a table and therefore accepts --format.
 	HasFormat bool
 	// IsStreamed is set if --wait does not limit how long the command runs.
 	IsStreamed bool
-	// Wait replaces DefaultWait.
+	// Wait overrides DefaultWait if it is nonzero.
 	Wait time.Duration
 
-	// A command has run if it has no flags of its own, and bind otherwise.
+	// A command sets bind if it defines flags, and run otherwise.
 	run  Action
 	bind func(*pflag.FlagSet) Action
 }
 
-// Bind registers the command's flags, and returns the action that uses their values.
+// Bind registers the command's flags and returns an action that uses their values.
 func (c Command) Bind(fl *pflag.FlagSet) Action {
 	run := c.run
 	if c.bind != nil {
@@ -54,7 +55,7 @@ func (c Command) Bind(fl *pflag.FlagSet) Action {
 	if !c.HasFormat {
 		return run
 	}
-	format := fl.String("format", "", "table, csv, json, … as for queries")
+	format := fl.String("format", "", "output format, such as table, csv or json")
 	return func(ctx context.Context, a *admin.Admin, args []string) error {
 		if err := stdio.CheckFormat(*format); err != nil {
 			return err
@@ -68,32 +69,32 @@ func noArgs(run func(*admin.Admin, context.Context) error) Action {
 	return func(ctx context.Context, a *admin.Admin, _ []string) error { return run(a, ctx) }
 }
 
-// oneArg adapts a method with one argument, which is "" if it is optional and missing.
+// oneArg adapts a method that takes one argument. An omitted optional argument is passed as "".
 func oneArg(run func(*admin.Admin, context.Context, string) error) Action {
 	return func(ctx context.Context, a *admin.Admin, args []string) error {
 		if slices.Contains(args, "") {
-			return errkind.Usage.New("the argument is empty")
+			return errkind.Usage.New("the argument must not be empty")
 		}
 		return run(a, ctx, strings.Join(args, ""))
 	}
 }
 
-// All returns the commands.
+// All returns all cluster commands.
 func All() []Command { return slices.Concat(nodeCommands(), jobCommands(), otherCommands()) }
 
 func nodeCommands() []Command {
 	return []Command{
 		{
 			Name: "status", Role: identity.Read, HasFormat: true, run: noArgs((*admin.Admin).Status),
-			Short: "Show whether a cluster is well, and what helps if not", Long: statusText,
+			Short: "Show cluster health and suggested fixes", Long: statusText,
 		},
 		{
 			Name: "nodes", Role: identity.Read, HasFormat: true, run: noArgs((*admin.Admin).Nodes),
-			Short: "List the nodes with their state in the log and in gossip",
+			Short: "List the nodes with their Raft and gossip states",
 		},
 		{
 			Name: "suspects", Role: identity.Read, HasFormat: true, run: noArgs((*admin.Admin).Suspects),
-			Short: "List nodes that are dead in gossip but not in the log",
+			Short: "List nodes that are dead in gossip but not yet marked down",
 		},
 		{
 			Name: "ring", Role: identity.Read, HasFormat: true, run: noArgs((*admin.Admin).Ring),
@@ -101,24 +102,24 @@ func nodeCommands() []Command {
 		},
 		{
 			Name: "leave", Args: "[NODE]", MaxArgs: 1, Role: identity.Admin, run: oneArg((*admin.Admin).Leave),
-			Short: "Remove a node for good (default: that of --connect)", Long: leaveText,
+			Short: "Permanently remove a node from the cluster", Long: leaveText,
 		},
 		{
 			Name: "lead", Args: "NODE", MinArgs: 1, MaxArgs: 1, Role: identity.Admin, run: oneArg((*admin.Admin).Lead),
-			Short: "Have a node lead the cluster", Long: leadText,
+			Short: "Transfer cluster leadership to a node", Long: leadText,
 		},
 		{
 			Name: "cordon", Args: "NODE", MinArgs: 1, MaxArgs: 1, Role: identity.Admin, run: oneArg((*admin.Admin).Cordon),
-			Short: "Give a node no new work", Long: cordonText,
+			Short: "Stop scheduling new work on a node", Long: cordonText,
 		},
 		{
 			Name: "uncordon", Args: "NODE", MinArgs: 1, MaxArgs: 1, Role: identity.Admin, run: oneArg((*admin.Admin).Uncordon),
-			Short: "Give a node work again, after cordon or drain",
+			Short: "Resume scheduling work on a cordoned or drained node",
 		},
 		{
 			Name: "drain", Args: "NODE", MinArgs: 1, MaxArgs: 1, Role: identity.Admin, run: oneArg((*admin.Admin).Drain),
 			Wait:  5 * time.Minute,
-			Short: "Take all work from a node, and wait until it has none", Long: drainText,
+			Short: "Move all work off a node and wait until it is idle", Long: drainText,
 		},
 	}
 }
@@ -127,7 +128,7 @@ func jobCommands() []Command {
 	return []Command{
 		{
 			Name: "jobs", Role: identity.Read, HasFormat: true, bind: bindJobs,
-			Short: "List the continuous jobs and queries of a cluster", Long: jobsText,
+			Short: "List a cluster's continuous jobs and queries", Long: jobsText,
 		},
 		{
 			Name: "job show", Args: "NAME|ID", MinArgs: 1, MaxArgs: 1, Role: identity.Read, HasFormat: true, bind: bindJobShow,
@@ -135,7 +136,7 @@ func jobCommands() []Command {
 		},
 		{
 			Name: "job cancel", Args: "ID", MinArgs: 1, MaxArgs: 1, Role: identity.Write, run: oneArg((*admin.Admin).CancelJob),
-			Short: "Cancel a query by its id", Long: cancelText,
+			Short: "Cancel a query by ID", Long: cancelText,
 		},
 		{
 			Name: "job pause", Args: "NAME", MinArgs: 1, MaxArgs: 1, Role: identity.Write, run: oneArg((*admin.Admin).PauseJob),
@@ -151,11 +152,11 @@ func jobCommands() []Command {
 		},
 		{
 			Name: "tasks", Args: "[JOB]", MaxArgs: 1, Role: identity.Read, HasFormat: true, run: oneArg((*admin.Admin).Tasks),
-			Short: "List the running tasks of queries", Long: tasksText,
+			Short: "List running query tasks", Long: tasksText,
 		},
 		{
 			Name: "task kill", Args: "ID", MinArgs: 1, MaxArgs: 1, Role: identity.Admin, run: oneArg((*admin.Admin).KillTask),
-			Short: "Make a task fail as if its node had died", Long: killText,
+			Short: "Kill a task as if its node had failed", Long: killText,
 		},
 	}
 }
@@ -168,15 +169,15 @@ func otherCommands() []Command {
 		},
 		{
 			Name: "logs", Args: "[FILE…]", MaxArgs: 1024, Role: identity.Read, IsStreamed: true, bind: bindLogs,
-			Short: "Show the logs of all servers, by time", Long: logsText,
+			Short: "Show the logs of all servers, merged by timestamp", Long: logsText,
 		},
 		{
 			Name: "set", Args: "[NAME VALUE]", MaxArgs: 2, Role: identity.Admin, HasFormat: true, run: set,
-			Short: "Change a setting of the cluster, or list them", Long: setText,
+			Short: "Change or list cluster settings", Long: setText,
 		},
 		{
 			Name: "token add", Args: "NAME", MinArgs: 1, MaxArgs: 1, Role: identity.None, bind: bindTokenAdd,
-			Short: "Create a token and print it; it is shown only once",
+			Short: "Create a token and print its secret, which is shown only once",
 		},
 		{
 			Name: "token ls", Role: identity.None, HasFormat: true, run: noArgs((*admin.Admin).Tokens),
@@ -190,19 +191,19 @@ func otherCommands() []Command {
 }
 
 func bindJobs(fl *pflag.FlagSet) Action {
-	epochsOf := fl.String("epochs", "", "list only the last epochs of the continuous job `NAME`")
+	epochsOf := fl.String("epochs", "", "list only the most recent epochs of the continuous job `NAME`")
 	return func(ctx context.Context, a *admin.Admin, _ []string) error { return a.Jobs(ctx, *epochsOf) }
 }
 
 func bindJobShow(fl *pflag.FlagSet) Action {
 	var detail admin.JobDetail
 	fl.BoolVar(&detail.Tasks, "tasks", false, "list tasks instead of stages")
-	fl.BoolVar(&detail.Stages, "stages", false, "of a continuous job, list the stages of its last epoch")
+	fl.BoolVar(&detail.Stages, "stages", false, "for a continuous job, list the stages of its last epoch")
 	return func(ctx context.Context, a *admin.Admin, args []string) error { return a.ShowJob(ctx, args[0], detail) }
 }
 
 func bindJobDrop(fl *pflag.FlagSet) Action {
-	drain := fl.Bool("drain", false, "write its pending results first, and wait")
+	drain := fl.Bool("drain", false, "write the job's pending results first, and wait for that to finish")
 	return func(ctx context.Context, a *admin.Admin, args []string) error { return a.DropJob(ctx, args[0], *drain) }
 }
 
@@ -216,7 +217,7 @@ func set(ctx context.Context, a *admin.Admin, args []string) error {
 	case 0:
 		return a.Settings(ctx)
 	case 1:
-		return errkind.Usage.Errorf("write rainsql set %s VALUE; 'rainsql set' lists the values", args[0])
+		return errkind.Usage.Errorf("usage: rainsql set %s VALUE; run 'rainsql set' to list the current values", args[0])
 	}
 	return a.Set(ctx, args[0], args[1])
 }

@@ -1,107 +1,121 @@
 package commands
 
-const statusText = `Shows whether a cluster is well. If it is not, each problem is listed with what
-helps, and the exit status is 1. Faults that a cluster mends by itself are
-listed until they are mended. Standard error has what is worth knowing, but is
-no problem: cordoned nodes, versions that differ, nodes that alone have no
-zone, damaged copies that were replaced, queries and jobs that wait, and jobs
-with rows dated after the clock.`
+const statusText = `Show whether the cluster is healthy. If it is not, each problem is listed with
+a suggested fix, and the exit status is 1. Problems that the cluster repairs
+automatically are listed until the repair is complete.
 
-const jobsText = `Lists the continuous jobs of a cluster and below them its queries: those that
-wait for slots (queued), those that run, and the last thousand that have ended
-(done, failed, cancelled), in the order in which they were submitted, the
-newest last.
+Notices that do not affect health go to standard error: cordoned nodes,
+mismatched versions, nodes that have no zone when others do, damaged replicas
+that were replaced, waiting queries and jobs, and jobs that have read rows
+with future timestamps.`
 
-seconds: from submission to the end, or to now; attempts: times it was
-started; slots: tasks of a stage that may run at once; gateway: the node that
-runs it for its client; rows: returned or written; reason: why the job, or the
-last attempt of a running one, failed or was cancelled.
+const jobsText = `List the cluster's continuous jobs, followed by its queries: queued queries
+(waiting for slots), running queries, and the last 1,000 finished queries
+(done, failed or cancelled). Queries are listed in submission order, newest
+last, with these columns:
 
-A continuous job has a name. It is running, waiting ('rainsql job show' says
-for what), failing (and retried), draining or paused. gateway: the node that
-drives it; rows: input rows used; epoch: times it has written results; lag:
-seconds it is behind. Each of its epochs is a query, too; --epochs lists those
-that ended last.`
+  seconds   time from submission to completion, or until now
+  attempts  number of times the query was started
+  slots     number of tasks per stage that can run concurrently
+  gateway   node that coordinates the query for its client
+  rows      rows returned or written
+  reason    why the query or its last attempt failed or was canceled
 
-const cancelText = `Cancels a running or queued query. None of its output files appear. Its client
-is told who cancelled it.`
+A continuous job has a name. Its status is running, waiting ('rainsql job
+show' explains why), failing (and being retried), draining or paused. For a
+continuous job, the columns are:
 
-const showText = `Shows a job and, if it is running or its gateway still remembers it, the
-progress of each stage of its last attempt:
+  gateway   node that drives the job
+  rows      input rows used
+  epoch     number of times the job has written results
+  lag       seconds by which the job trails its input
 
-  tasks     number of tasks, and their nodes; ended: how many are finished
-  rows_in   rows that they read, made or received
-  bytes     of files that they read
-  rows_out  rows that they passed on, wrote or gave to the client
-  seconds   how long the longest of them took, or has taken
-  waiting   share of their time spent waiting for other tasks
-  skew      largest rows_in of a task, divided by the mean
+Each epoch also runs as a query. Use --epochs to list the most recent ones.`
 
---tasks lists tasks, not stages. --format prints only the list.
+const cancelText = `Cancel a running or queued query. None of its output files are created, and
+its client receives an error that says who canceled it.`
 
-For a continuous job: its progress, the size of its state, counts of the rows
-read, and its last error. --stages has what each stage did in its last epoch.`
+const showText = `Show a job. If the job is running or is still in its gateway's history, also
+show the progress of each stage of its last attempt:
 
-const tasksText = `Lists the running tasks of one job or of all, each with the rows read or
-received (rows_in), the rows passed on (rows_out), the file bytes read, and
-the time spent waiting for other tasks. 'rainsql job show' tells of tasks that
-have ended.`
+  tasks     number of tasks; nodes shows where they run
+  ended     number of tasks that have finished
+  rows_in   rows read, generated or received
+  bytes     bytes read from files
+  rows_out  rows passed on, written or returned to the client
+  seconds   running time of the slowest task so far
+  waiting   fraction of time spent waiting for other tasks
+  skew      largest rows_in of any task, divided by the mean
 
-const killText = `Makes a task fail as if its node had died, to test recovery: the job's current
-attempt ends on all nodes and a new one starts, on other nodes if they have
-slots. A job that has already returned rows fails. ID is the id of a task in
-'rainsql tasks'.`
+--tasks lists tasks instead of stages. With --format, only the list is shown.
 
-const setText = `Changes a setting of the cluster while it runs. All nodes follow it at once,
-and after a restart too. The value 'default' stands for the setting's default.
-Without NAME and VALUE it lists the settings.`
+For a continuous job, show its progress, state size, input row counts and last
+error. --stages shows the statistics of each stage in its last epoch.`
 
-const leadText = `Moves the leadership to a node, by its name or id prefix. It must be a voter,
-as 'rainsql nodes' shows. Requests wait for a moment meanwhile, and none fails.`
+const tasksText = `List the running tasks of one job or of all jobs. For each task, show the rows
+read or received (rows_in), the rows passed on (rows_out), the bytes read from
+files, and the time spent waiting for other tasks. Use 'rainsql job show' to
+see finished tasks.`
 
-const cordonText = `Keeps new work from a node, by its name or id prefix: tasks of queries,
-continuous jobs, and clients that would ask it. The queries and jobs that run
-there go on, and its blocks of files stay and are served. The node stays
-cordoned, through restarts too, until 'rainsql uncordon'.`
+const killText = `Kill a task as if its node had failed, to test recovery. The job's current
+attempt is aborted on all nodes and a new attempt starts, on other nodes if
+they have free slots. If the job has already returned rows, it fails instead.
+ID is a task ID from 'rainsql tasks'.`
 
-const drainText = `Cordons a node ('rainsql cordon'), has the others take its continuous jobs and
-the leadership, and waits until its queries have ended. If --wait is over
-first, what still runs there is listed, and the exit status is 1. Its server
-can be stopped even then: the others do that work anew, and nothing is lost.
-'rainsql uncordon' gives the node work again.`
+const setText = `Change a setting on a running cluster. The change takes effect immediately on
+all nodes and persists across restarts. Use the value 'default' to reset a
+setting. Without NAME and VALUE, list all settings.`
+
+const leadText = `Transfer cluster leadership to NODE, which is a node name or ID prefix. The
+node must be a voter (see 'rainsql nodes'). Requests are delayed briefly
+during the transfer but do not fail.`
+
+const cordonText = `Stop sending new query tasks, continuous jobs and clients to NODE, which is a
+node name or ID prefix. Queries and jobs that are already running on the node
+continue, and it still stores and serves its blocks. The node stays cordoned,
+even across restarts, until you run 'rainsql uncordon'.`
+
+const drainText = `Cordon a node (see 'rainsql cordon'), move its continuous jobs and leadership
+to other nodes, and wait for its queries to finish. If --wait expires first,
+the remaining work is listed and the exit status is 1. It is still safe to
+stop the server: other nodes rerun that work, and no data is lost. Run
+'rainsql uncordon' to return the node to service.`
 
 const (
-	pauseText = `Pauses a continuous job. It keeps its position and its output; 'rainsql job
-resume' continues from there.`
-	resumeText = `Resumes a continuous job that is paused or draining. A failing one is retried
-at once.`
-	dropText = `Deletes a continuous job and its state. Its output files stay.
+	pauseText = `Pause a continuous job. The job keeps its position and its output, and
+'rainsql job resume' continues from that position.`
+	resumeText = `Resume a paused or draining continuous job. A failing job is retried
+immediately.`
+	dropText = `Delete a continuous job and its state. Its output files are kept.
 
-With --drain it first writes its pending results, such as open windows. The
-command waits at most --wait for that; the job finishes even if that is too
-short.`
+With --drain, the job first writes its pending results, such as open windows.
+The command waits up to --wait for this. The job finishes draining even if the
+command times out.`
 )
 
-const grepText = `Each server searches its own files, those of --watch-logs or else its own log,
-rotated and compressed ones too, and only what matches travels. Lines are shown
-as NODE:FILE:LINE. FILE is a pattern for names of files, such as 'app.log*'.
+const grepText = `Search the log files on all servers. Each server searches its --watch-logs
+files (by default, its own log), including rotated and compressed files, and
+sends back only the matches. Lines are printed as NODE:FILE:LINE. FILE is a
+glob that selects files by name, such as 'app.log*'.
 
-PATTERN and the options are GNU grep's; there are no back-references. --since
-and --until take a duration, such as 10m, or a time, such as 14:30 or
-'2026-12-22 14:30 UTC'. They go by the time in a line, or else in those above.
+PATTERN and the options follow GNU grep, but backreferences are not supported.
+--since and --until accept a duration, such as 10m, or a time, such as 14:30
+or '2026-12-22 14:30 UTC'. A line without a timestamp uses the timestamp of
+the preceding lines.
 
-The exit status is 0 if lines were selected, 1 if there were none or if a
-server did not answer, and 2 if a FILE fits no file. Standard error names what
-is missing.`
+The exit status is 0 if any lines were selected, 1 if none were or a server
+did not respond, and 2 if a FILE matched no files. Anything that could not be
+searched is reported on standard error.`
 
-const logsText = `The lines of all servers' own logs and of the files that they watch, by time.
-FILE is a pattern for names of files, such as 'nginx*', of which lines are then
-shown. A line without a time, as in a stack trace, is shown with the one above.
---since and --until take a duration, such as 10m, or a time, such as 14:30 or
-'2026-12-22 14:30 UTC'. 'rainsql grep' shows lines by file.
+const logsText = `Show the logs of all servers and the files that they watch, merged by
+timestamp. FILE is a glob that selects files by name, such as 'nginx*'. A line
+without a timestamp, as in a stack trace, stays with the preceding line.
+--since and --until accept a duration, such as 10m, or a time, such as 14:30
+or '2026-12-22 14:30 UTC'. To group lines by file, use 'rainsql grep'.
 
-The exit status is 1 if a server did not answer, and 2 if a FILE fits no file.
-Standard error names what is missing.`
+The exit status is 1 if a server did not respond, and 2 if a FILE matched no
+files. Anything that could not be read is reported on standard error.`
 
-const leaveText = `Remove a node for good, by its name or id prefix. Its folder can never be
-used again. Without NODE it is that of --connect, which must be one.`
+const leaveText = `Permanently remove NODE, which is a node name or ID prefix, from the cluster.
+Its data directory cannot be used again. If NODE is omitted, the node given by
+--connect is removed, and --connect must specify exactly one node.`

@@ -24,10 +24,10 @@ import (
 // Route is the pattern that Handler serves.
 const Route = "/cluster/{command...}"
 
-// maxNoticeBytes bounds the notices that an error response includes.
+// maxNoticeBytes limits the size of the notices included in an error response.
 const maxNoticeBytes = 64 << 10
 
-// ByPath returns the commands that are served over HTTP, by their path below /cluster/.
+// ByPath returns the commands that are served over HTTP, keyed by their path under /cluster/.
 func ByPath() map[string]Command {
 	served := map[string]Command{}
 	for _, c := range All() {
@@ -35,14 +35,15 @@ func ByPath() map[string]Command {
 			served[strings.ReplaceAll(c.Name, " ", "/")] = c
 		}
 	}
-	settings := served["set"] // which only lists, if it has no arguments
+	settings := served["set"] // without arguments, set only lists the settings
 	settings.Role = identity.Read
 	served["settings"] = settings
 	return served
 }
 
-// Handler runs the command of an authenticated request and sends what it prints. The query parameters
-// are the command's flags, and arg for each argument. connect returns a new client with a token.
+// Handler returns a handler that runs the command named by an authenticated request and responds
+// with its output. Query parameters are the command's flags, and each parameter named arg is an
+// argument. connect must return a new client that uses the given token.
 func Handler(connect func(token string) *admin.Admin) func(http.ResponseWriter, *http.Request) error {
 	served := ByPath()
 	return func(w http.ResponseWriter, r *http.Request) error {
@@ -52,15 +53,15 @@ func Handler(connect func(token string) *admin.Admin) func(http.ResponseWriter, 
 		}
 		c, known := served[name]
 		caller := session.CallerOf(r.Context())
-		role, _ := identity.ParseRole(caller.Role) // None allows nothing
+		role, _ := identity.ParseRole(caller.Role) // on error, the role is None, which allows nothing
 		switch {
 		case !known:
-			return httpapi.Refuse(http.StatusNotFound, "no command %q: there are status, nodes, jobs, job/show, tasks, grep, logs and others of 'rainsql --help'", name)
+			return httpapi.Refuse(http.StatusNotFound, "unknown command %q: use status, nodes, jobs, job/show, tasks, grep, logs or another cluster command from 'rainsql --help'", name)
 		case c.Role > identity.Read && r.Method != http.MethodPost:
 			w.Header().Set("Allow", http.MethodPost)
-			return httpapi.Refuse(http.StatusMethodNotAllowed, "%s changes the cluster: send it with POST", name)
+			return httpapi.Refuse(http.StatusMethodNotAllowed, "%s modifies the cluster; use POST", name)
 		case !role.Allows(c.Role):
-			return fmt.Errorf("%w: this needs the role %s, and %s has %s", session.ErrDenied, c.Role, caller.Name, role)
+			return fmt.Errorf("%w: this command requires the %s role, but %s has the %s role", session.ErrDenied, c.Role, caller.Name, role)
 		}
 		run, err := c.bindParams(params)
 		if err != nil {
@@ -80,7 +81,7 @@ func Handler(connect func(token string) *admin.Admin) func(http.ResponseWriter, 
 		body, notices := &responseBody{w: w}, &noticeBuffer{}
 		a.Out = stdio.Printer{Out: body, Err: notices}
 		switch err := run(ctx, a, params["arg"]); {
-		case err == nil, errors.Is(err, admin.ErrNoMatch), errors.Is(err, admin.ErrProblems): // the body says it all
+		case err == nil, errors.Is(err, admin.ErrNoMatch), errors.Is(err, admin.ErrProblems): // the body already describes the outcome
 			return nil
 		case body.isStarted:
 			panic(http.ErrAbortHandler)
@@ -92,7 +93,7 @@ func Handler(connect func(token string) *admin.Admin) func(http.ResponseWriter, 
 	}
 }
 
-// bindParams checks the parameters of a request, and sets the command's flags from them.
+// bindParams validates a request's parameters and sets the command's flags from them.
 func (c Command) bindParams(params url.Values) (Action, error) {
 	fl := pflag.NewFlagSet(c.Name, pflag.ContinueOnError)
 	run := c.Bind(fl)
@@ -102,7 +103,7 @@ func (c Command) bindParams(params url.Values) (Action, error) {
 			case name == "arg":
 				continue
 			case slices.Contains([]string{"connect", "certs", "token", "data", "wait", "progress", "help"}, name):
-				return nil, errkind.Usage.Errorf("%q is not for requests", name)
+				return nil, errkind.Usage.Errorf("%q is not allowed in HTTP requests", name)
 			case fl.Lookup(name) == nil:
 				return nil, errkind.Usage.Errorf("unknown flag: --%s", name)
 			}
@@ -112,12 +113,12 @@ func (c Command) bindParams(params url.Values) (Action, error) {
 		}
 	}
 	if n := len(params["arg"]); n < c.MinArgs || n > c.MaxArgs {
-		return nil, errkind.Usage.Errorf("%s takes %s; each argument is a parameter named arg", c.Name, cmp.Or(c.Args, "no arguments"))
+		return nil, errkind.Usage.Errorf("%s takes %s; pass each argument as a parameter named arg", c.Name, cmp.Or(c.Args, "no arguments"))
 	}
 	return run, nil
 }
 
-// responseBody sends each write at once, so that a followed log arrives line by line.
+// responseBody flushes after each write so that logs --follow is delivered line by line.
 type responseBody struct {
 	w         http.ResponseWriter
 	isStarted bool
@@ -134,7 +135,7 @@ func (b *responseBody) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// noticeBuffer keeps the first maxNoticeBytes.
+// noticeBuffer keeps the first maxNoticeBytes bytes written to it.
 type noticeBuffer struct{ text []byte }
 
 func (b *noticeBuffer) Write(p []byte) (int, error) {

@@ -9,9 +9,10 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// timeFlag is a flag for a time: so long ago, as 10m, or by the clock, as 14:30. It implements pflag.Value.
+// timeFlag is a pflag.Value that accepts a duration before now, such as 10m, or a clock time, such
+// as 14:30.
 type timeFlag struct {
-	at   time.Time // zero: none was given
+	at   time.Time // zero if the flag is not set
 	text string
 }
 
@@ -25,25 +26,25 @@ func (m *timeFlag) Type() string { return "time" }
 func (m *timeFlag) Set(text string) error {
 	ago, err := time.ParseDuration(text)
 	if err != nil {
-		ago, err = setting.ParseDuration(text) // 7d, too
+		ago, err = setting.ParseDuration(text) // also accepts days, such as 7d
 	}
 	at, ok := time.Now().Add(-ago), true
 	switch {
 	case err == nil && ago < 0:
-		return errors.New("it is not negative")
+		return errors.New("the duration must not be negative")
 	case err == nil && ago == 0:
 		at = time.Time{}
 	case err != nil:
 		at, ok = logline.ParseUserTime(text, time.Now())
 	}
 	if !ok {
-		return errors.New("give a duration, such as 10m, or a time, such as 14:30 or '2026-12-22 14:30 UTC'")
+		return errors.New("expected a duration, such as 10m, or a time, such as 14:30 or '2026-12-22 14:30 UTC'")
 	}
 	m.at, m.text = at, text
 	return nil
 }
 
-// micros is the time as requests have it; 0: none was given.
+// micros returns the time in Unix microseconds, or 0 if the flag is not set.
 func (m *timeFlag) micros() int64 {
 	if m.at.IsZero() {
 		return 0
@@ -51,7 +52,7 @@ func (m *timeFlag) micros() int64 {
 	return m.at.UnixMicro()
 }
 
-// checkSpan refuses a span that ends before it begins.
+// checkSpan returns an error if until is before since.
 func checkSpan(since, until *timeFlag) error {
 	if !until.at.IsZero() && until.at.Before(since.at) {
 		return errkind.Usage.Errorf("--until %s is before --since %s", until, since)

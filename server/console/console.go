@@ -1,4 +1,5 @@
-// Package console serves the page by which people look at a server in their browser. The page asks the HTTP API, and has no powers of its own.
+// Package console serves the web console. The console is a client of the HTTP API and has no
+// privileges beyond those of its user.
 package console
 
 import (
@@ -16,11 +17,11 @@ import (
 )
 
 //go:embed assets
-var assets embed.FS // made by make console from the folder console
+var assets embed.FS // built from the web directory by `make console`
 
-// Handler returns what serves the page at / and its parts below /assets/.
+// Handler returns a handler that serves the page at / and its assets under /assets/.
 func Handler() http.Handler {
-	h := &handler{packed: map[string][]byte{}}
+	h := &handler{compressed: map[string][]byte{}}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /{$}", h.servePage)
 	mux.HandleFunc("GET /assets/{name}", h.serveAsset)
@@ -28,11 +29,12 @@ func Handler() http.Handler {
 }
 
 type handler struct {
-	mu     sync.Mutex
-	packed map[string][]byte // by name, packed when they are first asked for
+	mu         sync.Mutex
+	compressed map[string][]byte // gzipped assets by name, filled on first request
 }
 
-// policy lets the page run its own script, and ask its own server. No text becomes HTML. The nonce is for the styles that the editor adds.
+// policy is the Content Security Policy. It allows scripts and requests only from the same origin,
+// and forbids converting strings to HTML. The nonce is for the styles that the editor injects.
 const policy = "default-src 'none'; script-src 'self'; style-src 'self' 'nonce-%s'; img-src 'self'; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
 
@@ -48,13 +50,13 @@ func (*handler) servePage(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Security-Policy", fmt.Sprintf(policy, nonce))
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Cache-Control", "no-store")
-	_, _ = w.Write(bytes.Replace(page, []byte("NONCE"), []byte(nonce), 1)) // a browser that is gone needs no page
+	_, _ = w.Write(bytes.Replace(page, []byte("NONCE"), []byte(nonce), 1)) // an error means that the browser disconnected
 }
 
-// mediaTypes are those of the parts; the system's may differ.
+// mediaTypes maps asset extensions to media types, because the system's MIME table may differ.
 var mediaTypes = map[string]string{".js": "text/javascript; charset=utf-8", ".css": "text/css; charset=utf-8", ".svg": "image/svg+xml", ".txt": "text/plain; charset=utf-8"}
 
-// serveAsset sends a part of the page. Browsers keep it, and ask whether it is still the same.
+// serveAsset serves an asset. Browsers cache it and revalidate it by ETag.
 func (h *handler) serveAsset(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
 	mediaType := mediaTypes[path.Ext(name)]
@@ -69,7 +71,7 @@ func (h *handler) serveAsset(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Vary", "Accept-Encoding")
 	tag := fmt.Sprintf("%08x", crc32.ChecksumIEEE(data))
 	if strings.Contains(r.Header.Get("Accept-Encoding"), "gzip") {
-		if data, err = h.pack(name, data); err != nil {
+		if data, err = h.compress(name, data); err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 			return
 		}
@@ -80,11 +82,11 @@ func (h *handler) serveAsset(w http.ResponseWriter, r *http.Request) {
 	http.ServeContent(w, r, name, time.Time{}, bytes.NewReader(data))
 }
 
-// pack compresses a part once.
-func (h *handler) pack(name string, data []byte) ([]byte, error) {
+// compress returns the gzipped asset, caching the result.
+func (h *handler) compress(name string, data []byte) ([]byte, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if packed, ok := h.packed[name]; ok {
+	if packed, ok := h.compressed[name]; ok {
 		return packed, nil
 	}
 	var to bytes.Buffer
@@ -95,7 +97,7 @@ func (h *handler) pack(name string, data []byte) ([]byte, error) {
 	if err := z.Close(); err != nil {
 		return nil, err
 	}
-	h.packed[name] = to.Bytes()
+	h.compressed[name] = to.Bytes()
 	return to.Bytes(), nil
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/server/console"
 )
 
-// get returns the answer to a request, whose header is given as names and values.
+// get returns the response to a GET request. header holds alternating names and values.
 func get(t *testing.T, h http.Handler, path string, header ...string) *httptest.ResponseRecorder {
 	t.Helper()
 	r := httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, http.NoBody)
@@ -22,7 +22,8 @@ func get(t *testing.T, h http.Handler, path string, header ...string) *httptest.
 	return w
 }
 
-// TestPolicy checks that the page runs no scripts but its own, and that each answer has its own nonce.
+// TestPolicy checks that the page can run only its own scripts and that each response has a unique
+// nonce.
 func TestPolicy(t *testing.T) {
 	h := console.Handler()
 	nonces := map[string]bool{}
@@ -40,7 +41,7 @@ func TestPolicy(t *testing.T) {
 	}
 }
 
-// TestParts checks that all parts that the page names are there, packed for browsers, and kept by them.
+// TestParts checks that every asset referenced by the page exists, is compressed and is cacheable.
 func TestParts(t *testing.T) {
 	h := console.Handler()
 	page := get(t, h, "/").Body.String()

@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/server/flightsql/messages"
 )
 
-// actionNames are the calls of DoAction.
+// actionNames lists the actions that DoAction supports.
 var actionNames = [...]string{
 	"CreatePreparedStatement", "ClosePreparedStatement", "BeginTransaction", "EndTransaction", "CancelFlightInfo", "CancelQuery", "SetSessionOptions",
 	"GetSessionOptions", "CloseSession",
@@ -29,9 +29,9 @@ func (s *server) act(ctx context.Context, c caller, a *messages.Action) (*messag
 	switch a.Type {
 	case "CreatePreparedStatement":
 		body, err = s.prepare(ctx, c, a.Body)
-	case "BeginTransaction": // statements take effect at once all the same: many clients begin one for each query
+	case "BeginTransaction": // a no-op, accepted because many clients start one per query
 		body = pack("ActionBeginTransactionResult", &messages.Handle{Handle: []byte(rand.Text())})
-	case "EndTransaction", "ClosePreparedStatement": // the server keeps neither
+	case "EndTransaction", "ClosePreparedStatement": // the server keeps no state for either
 	case "CancelFlightInfo":
 		body, err = s.cancel(c, a.Body)
 	case "CancelQuery":
@@ -44,7 +44,7 @@ func (s *server) act(ctx context.Context, c caller, a *messages.Action) (*messag
 		c.reset()
 		body = messages.Marshal(&messages.CloseSessionResult{Status: messages.SessionClosed})
 	default:
-		err = status.Errorf(codes.Unimplemented, "there is no action %q", a.Type)
+		err = status.Errorf(codes.Unimplemented, "unknown action %q", a.Type)
 	}
 	if err != nil {
 		return nil, err
@@ -52,7 +52,7 @@ func (s *server) act(ctx context.Context, c caller, a *messages.Action) (*messag
 	return &messages.Result{Body: body}, nil
 }
 
-// prepare plans a text, and tells its columns and parameters.
+// prepare plans a query and returns its result and parameter schemas.
 func (s *server) prepare(ctx context.Context, c caller, body []byte) ([]byte, error) {
 	cmd, err := parseCommand(body)
 	if err != nil {
@@ -63,7 +63,7 @@ func (s *server) prepare(ctx context.Context, c caller, body []byte) ([]byte, er
 		return nil, err
 	}
 	if strings.TrimSpace(q.Query) == "" {
-		return nil, invalid("there is no query")
+		return nil, invalid("the query is empty")
 	}
 	t, err := parseTemplate(q.Query)
 	if err != nil {
@@ -88,14 +88,14 @@ func (s *server) prepare(ctx context.Context, c caller, body []byte) ([]byte, er
 	}), nil
 }
 
-// cancel ends a query, of which the client has the ticket.
+// cancel cancels the query identified by the ticket in the request.
 func (s *server) cancel(c caller, body []byte) ([]byte, error) {
 	var request messages.CancelFlightInfoRequest
 	if err := messages.Unmarshal(body, &request); err != nil {
-		return nil, invalid("the request is damaged: %v", err)
+		return nil, invalid("malformed request: %v", err)
 	}
 	if len(request.Info.Endpoint) != 1 {
-		return nil, invalid("a result of this server has one endpoint")
+		return nil, invalid("the FlightInfo must have exactly one endpoint")
 	}
 	cmd, err := parseCommand(request.Info.Endpoint[0].Ticket.Ticket)
 	if err != nil {
@@ -109,15 +109,15 @@ func (s *server) cancel(c caller, body []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.forget.Stop() {
+	if r.expiry.Stop() {
 		s.remove(r, errCancelled)
 	} else {
-		s.cancelResult(r, errCancelled) // the call that fetches it closes it
+		s.cancelResult(r, errCancelled) // the call that is fetching the result will close it
 	}
 	return messages.Marshal(&messages.CancelResult{Status: messages.Cancelled}), nil
 }
 
-// cancelQuery is cancel in the form that Flight SQL had before.
+// cancelQuery implements CancelQuery, the deprecated predecessor of CancelFlightInfo.
 func (s *server) cancelQuery(c caller, body []byte) ([]byte, error) {
 	cmd, err := parseCommand(body)
 	if err != nil {
@@ -129,7 +129,7 @@ func (s *server) cancelQuery(c caller, body []byte) ([]byte, error) {
 	}
 	var info messages.FlightInfo
 	if err := messages.Unmarshal(request.Info, &info); err != nil {
-		return nil, invalid("the request is damaged: %v", err)
+		return nil, invalid("malformed request: %v", err)
 	}
 	if _, err := s.cancel(c, messages.Marshal(&messages.CancelFlightInfoRequest{Info: info})); err != nil {
 		return nil, err
@@ -137,11 +137,12 @@ func (s *server) cancelQuery(c caller, body []byte) ([]byte, error) {
 	return pack("ActionCancelQueryResult", &messages.CancelResult{Status: messages.Cancelled}), nil
 }
 
-// setOptions sets options of the connection: the catalog and the schema, of which there is one each, and what SET sets.
+// setOptions sets session options. It accepts any setting that SET does, as well as catalog and
+// schema, each of which has only one valid value.
 func (s *server) setOptions(ctx context.Context, c caller, body []byte) ([]byte, error) {
 	var request messages.SessionOptions
 	if err := messages.Unmarshal(body, &request); err != nil {
-		return nil, invalid("the request is damaged: %v", err)
+		return nil, invalid("malformed request: %v", err)
 	}
 	session, done, err := s.open(ctx, c)
 	if err != nil {
@@ -173,7 +174,7 @@ func (s *server) setOptions(ctx context.Context, c caller, body []byte) ([]byte,
 	return messages.Marshal(&answer), done(nil)
 }
 
-// textOf returns the value of an option as SET has it.
+// textOf formats an option value as an argument to SET.
 func textOf(v messages.OptionValue) string {
 	switch {
 	case v.String != nil:
@@ -188,7 +189,7 @@ func textOf(v messages.OptionValue) string {
 	return ""
 }
 
-// encodeOptions tells the options that setOptions has set.
+// encodeOptions returns the encoded options that setOptions has set.
 func (s *clientSession) encodeOptions() []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()

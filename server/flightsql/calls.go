@@ -12,13 +12,13 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// service is that of Arrow Flight, in which Flight SQL is.
+// service is the method prefix of the Arrow Flight service, which carries Flight SQL.
 const service = "/arrow.flight.protocol.FlightService/"
 
-// answer answers a call. It implements grpc.StreamHandler: calls with one message each way are streams, too.
-func (s *server) answer(_ any, raw grpc.ServerStream) (err error) {
+// handleCall is the grpc.StreamHandler for all calls. Unary calls are also handled as streams.
+func (s *server) handleCall(_ any, raw grpc.ServerStream) (err error) {
 	method, _ := grpc.MethodFromServerStream(raw)
-	p, _ := peer.FromContext(raw.Context()) // authenticate has checked it
+	p, _ := peer.FromContext(raw.Context()) // already checked by authenticate
 	conn, who := p.Addr.(*client), session.CallerOf(raw.Context())
 	c := caller{clientSession: conn.sessionOf(who), identity: who, call: raw.Context(), connected: conn.connected}
 	stream := &callStream{ServerStream: raw, inbound: conn.inbound, message: conn.budget.Reserve("request")}
@@ -27,15 +27,15 @@ func (s *server) answer(_ any, raw grpc.ServerStream) (err error) {
 	case service + "Handshake":
 		err = s.handshake(c, stream)
 	case service + "GetFlightInfo":
-		err = answerOne(stream, func(d *messages.FlightDescriptor) (any, error) { return s.flightInfo(stream.Context(), c, d) })
+		err = handleUnary(stream, func(d *messages.FlightDescriptor) (any, error) { return s.flightInfo(stream.Context(), c, d) })
 	case service + "GetSchema":
-		err = answerOne(stream, func(d *messages.FlightDescriptor) (any, error) { return s.schema(stream.Context(), c, d) })
+		err = handleUnary(stream, func(d *messages.FlightDescriptor) (any, error) { return s.schema(stream.Context(), c, d) })
 	case service + "DoGet":
 		err = s.get(c, stream)
 	case service + "DoPut":
 		err = s.put(c, stream)
 	case service + "DoAction":
-		err = answerOne(stream, func(a *messages.Action) (any, error) { return s.act(stream.Context(), c, a) })
+		err = handleUnary(stream, func(a *messages.Action) (any, error) { return s.act(stream.Context(), c, a) })
 	case service + "ListActions":
 		for _, name := range actionNames {
 			if err == nil {
@@ -43,13 +43,13 @@ func (s *server) answer(_ any, raw grpc.ServerStream) (err error) {
 			}
 		}
 	default:
-		err = status.Errorf(codes.Unimplemented, "there is no %s here: this port answers Arrow Flight SQL, and HTTP", method)
+		err = status.Errorf(codes.Unimplemented, "unknown method %s: this port serves Arrow Flight SQL and HTTP", method)
 	}
 	return statusOf(err)
 }
 
-// answerOne answers a call that has one message each way.
-func answerOne[Request any](stream grpc.ServerStream, f func(*Request) (any, error)) error {
+// handleUnary handles a call with one request and one response.
+func handleUnary[Request any](stream grpc.ServerStream, f func(*Request) (any, error)) error {
 	request := new(Request)
 	if err := stream.RecvMsg(request); err != nil {
 		return err
@@ -61,7 +61,7 @@ func answerOne[Request any](stream grpc.ServerStream, f func(*Request) (any, err
 	return stream.SendMsg(answer)
 }
 
-// command is a request of Flight SQL.
+// A command is a Flight SQL request.
 type command struct {
 	name string // such as CommandStatementQuery
 	body []byte
@@ -70,24 +70,24 @@ type command struct {
 func parseCommand(b []byte) (command, error) {
 	var a messages.Any
 	if err := messages.Unmarshal(b, &a); err != nil || a.TypeURL == "" {
-		return command{}, invalid("this is no command of Flight SQL, which is all that is answered here")
+		return command{}, invalid("not a Flight SQL command; only Flight SQL is supported")
 	}
-	name := path.Ext(a.TypeURL) // behind the last dot
+	name := path.Ext(a.TypeURL) // the part from the last dot
 	if name == "" {
-		return command{}, invalid("%q is no command of Flight SQL", a.TypeURL)
+		return command{}, invalid("%q is not a Flight SQL command", a.TypeURL)
 	}
 	return command{name[1:], a.Value}, nil
 }
 
-// decode reads the fields of a command.
+// decode unmarshals the command's body into to.
 func (c command) decode(to any) error {
 	if err := messages.Unmarshal(c.body, to); err != nil {
-		return invalid("%s is damaged: %v", c.name, err)
+		return invalid("malformed %s: %v", c.name, err)
 	}
 	return nil
 }
 
-// pack returns a message of Flight SQL as an Any.
+// pack encodes a Flight SQL message as a protobuf Any.
 func pack(name string, m any) []byte {
 	return messages.Marshal(&messages.Any{TypeURL: "type.googleapis.com/arrow.flight.protocol.sql." + name, Value: messages.Marshal(m)})
 }

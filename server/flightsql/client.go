@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// client is a connection. gRPC gives it to each call, as the address of its peer.
+// client holds the state of one connection. gRPC passes it to each call as the peer address.
 type client struct {
 	net.Addr
 	connected context.Context
@@ -19,17 +19,17 @@ type client struct {
 	inbound   *inboundMeter
 
 	mu sync.Mutex
-	// A proxy may send the calls of several identities over one connection, and one must not be able
-	// to define the names that another uses.
+	// A proxy may multiplex several users over one connection. Each user has a separate session so
+	// that they cannot define names for each other.
 	sessions map[session.Caller]*clientSession
 }
 
-// clientSession is what the calls of one identity on one connection leave for later ones.
+// clientSession holds the state that persists between calls by one user on one connection.
 type clientSession struct {
 	mu          sync.Mutex
-	state       engine.SessionState             // after the last text without a result, such as SET or LET
-	options     map[string]messages.OptionValue // that SetSessionOptions has set
-	definitions []*op.Reservation               // for the names in state
+	state       engine.SessionState             // saved after each query without a result, such as SET or LET
+	options     map[string]messages.OptionValue // set by SetSessionOptions
+	definitions []*op.Reservation               // memory reserved for the definitions in state
 }
 
 func (c *client) sessionOf(who session.Caller) *clientSession {
@@ -44,12 +44,12 @@ func (c *client) sessionOf(who session.Caller) *clientSession {
 	return s
 }
 
-// keepState saves the session state for later calls, with the memory that was reserved for its new
-// definitions. It cannot fail for lack of memory, since the script has already taken effect.
+// keepState saves the session state for later calls, along with the memory reserved for its new
+// definitions. It must not fail for lack of memory, since the script has already taken effect.
 func (c caller) keepState(state engine.SessionState, definitions *op.Reservation) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.connected.Err() != nil { // the session has been reset for the last time
+	if c.connected.Err() != nil { // the connection is closed, so reset will not run again
 		definitions.Release()
 		return
 	}
@@ -59,7 +59,7 @@ func (c caller) keepState(state engine.SessionState, definitions *op.Reservation
 	}
 }
 
-// reset forgets what earlier calls have left.
+// reset discards the session state and releases its memory.
 func (s *clientSession) reset() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -70,7 +70,7 @@ func (s *clientSession) reset() {
 	s.definitions = nil
 }
 
-// listener yields connections with a client as their address.
+// listener returns connections whose remote address is a *client.
 type listener struct {
 	net.Listener
 	served context.Context
@@ -91,7 +91,7 @@ func (l *listener) Accept() (net.Conn, error) {
 	return &clientConn{conn, c, end}, nil
 }
 
-// clientConn meters what its client sends, and ends the client's queries when it is closed.
+// clientConn meters incoming bytes and cancels the client's queries when it is closed.
 type clientConn struct {
 	net.Conn
 	client *client

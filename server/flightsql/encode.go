@@ -17,21 +17,22 @@ import (
 	"github.com/rainsql/rainsql/server/flightsql/messages"
 )
 
-// maxBatchBytes is the size from which a batch leaves in parts: clients take messages of up to 4 MB unless they are told otherwise.
+// maxBatchBytes is the size above which a batch is split into several messages. By default, clients
+// reject messages larger than 4 MB.
 const maxBatchBytes = 2 << 20
 
-// encoder makes messages of batches.
+// An encoder converts batches to Flight messages.
 type encoder struct {
 	types  types.Schema
-	schema *arrow.Schema    // as clients get it
-	memory memory.Allocator // for batches in the layout of clients
+	schema *arrow.Schema    // the schema sent to clients
+	memory memory.Allocator // allocates batches converted to that schema
 }
 
 func newEncoder(columns types.Schema) encoder {
 	return encoder{types: columns, schema: arrowipc.PlainSchema(columns)}
 }
 
-// encode gives rows to emit, as one message or several. It borrows the columns.
+// encode passes the rows to emit as one or more messages. It does not retain cols.
 func (e *encoder) encode(cols []arrow.Array, rows int, emit func(mem.BufferSlice) error) error {
 	plain, err := arrowipc.PlainRows(e.memory, cols, e.types, rows)
 	if err != nil && rows > 1 {
@@ -44,7 +45,7 @@ func (e *encoder) encode(cols []arrow.Array, rows int, emit func(mem.BufferSlice
 	return e.encodePlain(plain, rows, emit)
 }
 
-// encodePlain is encode for columns in the layout of the schema.
+// encodePlain is like encode, but the columns must already match e.schema.
 func (e *encoder) encodePlain(cols []arrow.Array, rows int, emit func(mem.BufferSlice) error) error {
 	batch := array.NewRecordBatch(e.schema, cols, int64(rows))
 	defer batch.Release()
@@ -67,7 +68,7 @@ func (e *encoder) encodePlain(cols []arrow.Array, rows int, emit func(mem.Buffer
 	return emit(m)
 }
 
-// inHalves calls f for each half of some rows.
+// inHalves splits the rows in two and calls f on each half.
 func inHalves(cols []arrow.Array, rows int, f func([]arrow.Array, int) error) error {
 	for _, part := range [][2]int{{0, rows / 2}, {rows / 2, rows}} {
 		half := make([]arrow.Array, len(cols))
@@ -83,7 +84,7 @@ func inHalves(cols []arrow.Array, rows int, f func([]arrow.Array, int) error) er
 	return nil
 }
 
-// byteCount counts what is written to it.
+// byteCount is a writer that counts the bytes written to it.
 type byteCount int
 
 // Write implements io.Writer.
@@ -92,13 +93,13 @@ func (c *byteCount) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// The fields of a messages.FlightData that have a message of Arrow's stream format.
+// Field numbers of the Arrow IPC header and body in messages.FlightData.
 const (
 	headerField = 2
 	bodyField   = 1000
 )
 
-// encodePayload makes a FlightData, whose body takes size bytes, without copying that twice.
+// encodePayload encodes p as a FlightData message, copying its body of size bytes only once.
 func encodePayload(p *ipc.Payload, size int) (mem.BufferSlice, error) {
 	meta := p.Meta()
 	defer meta.Release()
@@ -113,7 +114,8 @@ func encodePayload(p *ipc.Payload, size int) (mem.BufferSlice, error) {
 	return mem.BufferSlice{mem.SliceBuffer(head), mem.NewBuffer(body, &bodies)}, nil
 }
 
-// bodyPool keeps the memory of messages that have left for others. That of gRPC would clear it, which takes as long as to fill it. It implements mem.BufferPool.
+// bodyPool is a mem.BufferPool that reuses the buffers of sent messages. gRPC's default pool zeroes
+// each buffer, which takes as long as filling it.
 type bodyPool struct{ idle sync.Pool }
 
 var bodies bodyPool
@@ -131,7 +133,7 @@ func (p *bodyPool) Get(size int) *[]byte {
 // Put implements mem.BufferPool.
 func (p *bodyPool) Put(b *[]byte) { p.idle.Put(b) }
 
-// encodeSchema makes the first message of a stream.
+// encodeSchema returns the schema message that starts a stream.
 func encodeSchema(schema *arrow.Schema) mem.BufferSlice {
 	p := ipc.GetSchemaPayload(schema, memory.DefaultAllocator)
 	defer p.Release()
@@ -140,11 +142,11 @@ func encodeSchema(schema *arrow.Schema) mem.BufferSlice {
 	return mem.BufferSlice{mem.SliceBuffer(messages.Marshal(&messages.FlightData{DataHeader: meta.Bytes()}))}
 }
 
-// schemaBytes returns a schema as messages have it: a stream without batches.
+// schemaBytes serializes a schema as an IPC stream with no batches.
 func schemaBytes(schema *arrow.Schema) []byte {
 	var b bytes.Buffer
 	if err := ipc.NewWriter(&b, ipc.WithSchema(schema)).Close(); err != nil {
-		panic(err) // the buffer takes all
+		panic(err) // writes to a bytes.Buffer cannot fail
 	}
 	return b.Bytes()
 }

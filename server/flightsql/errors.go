@@ -10,18 +10,19 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// Why a call ends early.
+// Errors that end a call early.
 var (
-	errCancelled = status.Error(codes.Canceled, "the query was cancelled")
-	errPause     = status.Error(codes.DeadlineExceeded, "the client has taken nothing for a minute")
-	errSilent    = status.Error(codes.DeadlineExceeded, "the client has sent nothing for a minute")
-	errGone      = status.Error(codes.Canceled, "the client has gone")
+	errCancelled = status.Error(codes.Canceled, "the query was canceled")
+	errPause     = status.Error(codes.DeadlineExceeded, "the client has not read any data for a minute")
+	errSilent    = status.Error(codes.DeadlineExceeded, "the client has not sent any data for a minute")
+	errGone      = status.Error(codes.Canceled, "the client disconnected")
 )
 
-// maxErrorBytes bounds the text of an error: it travels in a header, and Java takes 8 KB of those.
+// maxErrorBytes limits the length of an error message. The message is sent in a header, and Java
+// clients accept only 8 KB of headers.
 const maxErrorBytes = 2000
 
-// statusOf returns an error as clients get it.
+// statusOf converts err to a gRPC status error.
 func statusOf(err error) error {
 	if err == nil {
 		return nil
@@ -37,12 +38,12 @@ func statusOf(err error) error {
 		text = strings.ToValidUTF8(text[:maxErrorBytes], "") + " …"
 	}
 	if errors.Is(err, session.ErrLogin) {
-		text += ": send the header authorization: Bearer TOKEN, or log in with the token as the password"
+		text += "; send the header authorization: Bearer TOKEN, or log in with the token as the password"
 	}
 	return status.Error(session.CodesOf(err).GRPC, text)
 }
 
-// invalid returns the error of a request that the client has to change.
+// invalid returns an InvalidArgument error.
 func invalid(format string, args ...any) error {
 	return status.Errorf(codes.InvalidArgument, format, args...)
 }

@@ -19,15 +19,15 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// ingest writes the batches that a client sends into a table, and returns how many rows they have. They go into a file of the store, from which the engine
-// takes them at once.
+// ingest writes the batches that a client sends to a table and returns the row count. The batches
+// are staged in a file in the store and then inserted by a single statement.
 func (s *server) ingest(c caller, stream grpc.ServerStream, cmd command, first *messages.FlightData) (rows int64, err error) {
 	var q messages.Ingest
 	if err := cmd.decode(&q); err != nil {
 		return 0, err
 	}
 	if !isCatalog(q.Catalog) || !matches(q.Schema, schemaName) || q.Temporary || q.Table == "" {
-		return 0, invalid("a table has a name, is in the schema %s of the catalog %s, and is not temporary", schemaName, catalogName)
+		return 0, invalid("the table must have a name, be in schema %s of catalog %s, and not be temporary", schemaName, catalogName)
 	}
 	ctx := stream.Context()
 	if err := session.RequireWriter(ctx); err != nil {
@@ -62,7 +62,8 @@ func (s *server) ingest(c caller, stream grpc.ServerStream, cmd command, first *
 	return rows, errors.Join(err, session.RemoveStored(context.WithoutCancel(ctx), name))
 }
 
-// beginInsert returns the statement that takes the rows, up to their query.
+// beginInsert returns the part of the CREATE TABLE or INSERT statement that precedes the source
+// query.
 func beginInsert(ctx context.Context, session *engine.Session, q messages.Ingest) (string, error) {
 	tables, err := session.UserTables(ctx, false)
 	if err != nil {
@@ -72,7 +73,7 @@ func beginInsert(ctx context.Context, session *engine.Session, q messages.Ingest
 	name := `"` + strings.ReplaceAll(q.Table, `"`, `""`) + `"`
 	switch {
 	case !exists && q.Definition.IfNotExist == messages.FailIfMissing:
-		return "", status.Errorf(codes.NotFound, "there is no table %s", name)
+		return "", status.Errorf(codes.NotFound, "table %s does not exist", name)
 	case !exists:
 		return "CREATE TABLE " + name + " AS", nil
 	case q.Definition.IfExists == messages.AppendToTable:
@@ -80,10 +81,10 @@ func beginInsert(ctx context.Context, session *engine.Session, q messages.Ingest
 	case q.Definition.IfExists == messages.ReplaceTable:
 		return "CREATE OR REPLACE TABLE " + name + " AS", nil
 	}
-	return "", status.Errorf(codes.AlreadyExists, "there is a table %s already", name)
+	return "", status.Errorf(codes.AlreadyExists, "table %s already exists", name)
 }
 
-// copyStream writes the messages of a client as a file in Arrow's stream format.
+// copyStream writes m and the client's remaining messages in the Arrow IPC stream format.
 func copyStream(to io.Writer, stream grpc.ServerStream, m *messages.FlightData) error {
 	for {
 		if len(m.DataHeader) > 0 {
@@ -97,7 +98,7 @@ func copyStream(to io.Writer, stream grpc.ServerStream, m *messages.FlightData) 
 		}
 		m = &messages.FlightData{}
 		if err := stream.RecvMsg(m); errors.Is(err, io.EOF) {
-			_, err := to.Write([]byte{0xff, 0xff, 0xff, 0xff, 0, 0, 0, 0}) // the end of the stream
+			_, err := to.Write([]byte{0xff, 0xff, 0xff, 0xff, 0, 0, 0, 0}) // end-of-stream marker
 			return err
 		} else if err != nil {
 			return err

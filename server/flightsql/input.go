@@ -12,15 +12,15 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// inboundMeter charges the bytes of incomplete messages on one connection to the memory budget. gRPC
-// reveals the size of a message only after it has buffered all of it, so the bytes are counted as
-// they are read from the connection. While no call is receiving, flow control bounds them.
+// inboundMeter charges the bytes of a connection's partially received messages to the memory
+// budget. gRPC reveals a message's size only after buffering all of it, so bytes are counted as
+// they are read from the connection. When no call is receiving, flow control limits them instead.
 type inboundMeter struct {
 	memory *op.Reservation
 
 	mu        sync.Mutex
 	receivers int
-	overflow  context.Context // ends, with the error as its cause, when the budget refuses more
+	overflow  context.Context // canceled with the error when the budget is exceeded
 	fail      context.CancelCauseFunc
 }
 
@@ -40,8 +40,8 @@ func (m *inboundMeter) add(n int) {
 	}
 }
 
-// begin notes that a call waits for a message, and returns the context that ends if it must give up.
-// end must follow.
+// begin records that a call is waiting for a message. The returned context is canceled if the
+// memory budget is exceeded. The caller must call end.
 func (m *inboundMeter) begin() context.Context {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -51,7 +51,7 @@ func (m *inboundMeter) begin() context.Context {
 	return m.overflow
 }
 
-// end notes that a call has received a message of n bytes, or has given up.
+// end records that a call has received a message of n bytes or has stopped waiting.
 func (m *inboundMeter) end(n int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -65,11 +65,11 @@ func (m *inboundMeter) end(n int) {
 type callStream struct {
 	grpc.ServerStream
 	inbound *inboundMeter
-	message *op.Reservation // for the last message received
+	message *op.Reservation // memory for the last message received
 }
 
-// RecvMsg implements grpc.ServerStream. It fails if the client takes more than a minute, or if there
-// is no memory for the message. The call must end then.
+// RecvMsg implements grpc.ServerStream. It fails if the client takes more than a minute or if there
+// is not enough memory for the message. After such an error, the call must end.
 func (s *callStream) RecvMsg(m any) error {
 	s.message.Release()
 	overflow := s.inbound.begin()

@@ -25,10 +25,11 @@ import (
 	"github.com/rainsql/rainsql/test/pipes"
 )
 
-// access is a session.Access that knows some tokens, and tells how queries end.
+// access is a session.Access that accepts a fixed set of tokens and reports each query's outcome on
+// ended.
 type access struct {
 	session.Access
-	tokens []string // none: there is no login
+	tokens []string // if empty, authentication is disabled
 	ended  chan error
 }
 
@@ -52,7 +53,7 @@ func (a access) Open(ctx context.Context) (*engine.Session, func(error) error, e
 	}, err
 }
 
-// followed is a query without end, which has one row so far.
+// followed is an unbounded query that initially returns one row.
 const followed = "FROM './a.csv' FOLLOW"
 
 func newFollowed(t *testing.T) access {
@@ -125,7 +126,8 @@ func TestVanishedClients(t *testing.T) {
 	}
 }
 
-// A query that waits for its client to fetch ends with the connection, and not with the ticket's timeout.
+// A query that is waiting to be fetched must end when the connection closes, without waiting for
+// the ticket to expire.
 func TestDisconnectEndsBlockedQuery(t *testing.T) {
 	a := newFollowed(t)
 	c, err := client.NewClient(listen(t, a), nil, nil, grpc.WithTransportCredentials(insecure.NewCredentials()))
@@ -146,7 +148,7 @@ func TestDisconnectEndsBlockedQuery(t *testing.T) {
 	}
 }
 
-// A query ends a minute after its client has lost interest, whether it has begun to take rows or not.
+// An abandoned query ends after a minute, whether or not the client has started fetching rows.
 func TestForgottenResults(t *testing.T) {
 	a := newFollowed(t)
 	if err := os.WriteFile("a.csv", []byte("n\n"+strings.Repeat("1234567890\n", 1_000_000)), 0o600); err != nil {
@@ -168,7 +170,7 @@ func TestForgottenResults(t *testing.T) {
 				t.Fatal(err)
 			}
 			if fetches {
-				if _, err := c.Client.DoGet(ctx, info.Endpoint[0].Ticket); err != nil { // and nothing is received
+				if _, err := c.Client.DoGet(ctx, info.Endpoint[0].Ticket); err != nil { // never read from the stream
 					t.Fatal(err)
 				}
 			}
@@ -192,7 +194,7 @@ func TestForgottenResults(t *testing.T) {
 	}
 }
 
-// A call whose client sends nothing ends after a minute.
+// A call times out after a minute if the client sends nothing.
 func TestSilentClients(t *testing.T) {
 	a := newFollowed(t)
 	synctest.Test(t, func(t *testing.T) {
@@ -246,7 +248,7 @@ func TestLogin(t *testing.T) {
 	}
 }
 
-// Without logins a server answers programs of its own machine only.
+// Without authentication, the server accepts only local clients.
 func TestOtherMachines(t *testing.T) {
 	for peer, want := range map[string]codes.Code{"127.0.0.1": codes.OK, "::1": codes.OK, "192.0.2.1": codes.PermissionDenied} {
 		l, a := pipes.New(peer), newFollowed(t)
@@ -319,7 +321,8 @@ func TestSessionOptions(t *testing.T) {
 	}
 }
 
-// Two identities that share a connection, as behind a proxy, share neither results nor names.
+// Two users who share a connection, as they might through a proxy, must not share results or
+// definitions.
 func TestIdentitiesAreSeparate(t *testing.T) {
 	a := newFollowed(t)
 	a.ended, a.tokens = nil, []string{"ann", "bob"}
@@ -349,7 +352,7 @@ func TestIdentitiesAreSeparate(t *testing.T) {
 	r.Release()
 }
 
-// A request that the memory budget has no room for fails, and leaves the connection and the budget intact.
+// A request that exceeds the memory budget fails without breaking the connection or leaking memory.
 func TestRequestBeyondMemory(t *testing.T) {
 	budget := op.NewMemory(4 << 20)
 	a := newFollowed(t)

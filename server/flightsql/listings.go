@@ -24,19 +24,19 @@ const (
 	schemaName  = "public"
 )
 
-// The types of tables.
+// Table types.
 const (
 	tableType = "BASE TABLE"
 	viewType  = "VIEW"
 )
 
-// listing answers a command that asks about the server or its tables.
+// A listing is the result of a metadata command.
 type listing struct {
 	schema *arrow.Schema
-	fill   func(ctx context.Context, s *engine.Session, b *array.RecordBuilder) error // nil: there are no rows
+	fill   func(ctx context.Context, s *engine.Session, b *array.RecordBuilder) error // nil if there are no rows
 }
 
-// listing returns the answer to a command.
+// listing returns the result of the metadata command c.
 func (c command) listing() (listing, error) {
 	text, optional := arrow.BinaryTypes.String, true
 	switch c.name {
@@ -79,7 +79,7 @@ func (c command) listing() (listing, error) {
 	case "CommandGetXdbcTypeInfo":
 		return c.typeInfo()
 	}
-	return listing{}, status.Errorf(codes.Unimplemented, "%s is not answered here", c.name)
+	return listing{}, status.Errorf(codes.Unimplemented, "%s is not supported", c.name)
 }
 
 func newSchema(fields ...arrow.Field) *arrow.Schema { return arrow.NewSchema(fields, nil) }
@@ -88,7 +88,7 @@ func column(name string, t arrow.DataType, optional ...bool) arrow.Field {
 	return arrow.Field{Name: name, Type: t, Nullable: len(optional) > 0}
 }
 
-// tables lists the tables that a query finds by name, with their columns if the client asks for them.
+// tables lists the tables that queries can refer to by name, including their schemas if requested.
 func (c command) tables() (listing, error) {
 	var q messages.GetTables
 	if err := c.decode(&q); err != nil {
@@ -125,7 +125,7 @@ func (c command) tables() (listing, error) {
 	}}, nil
 }
 
-// appendTexts appends a row, or the first columns of one.
+// appendTexts appends strings to the leading columns of a row.
 func appendTexts(b *array.RecordBuilder, row ...string) {
 	for i, v := range row {
 		b.Field(i).(*array.StringBuilder).Append(v)
@@ -134,7 +134,7 @@ func appendTexts(b *array.RecordBuilder, row ...string) {
 
 func isCatalog(name *string) bool { return name == nil || *name == catalogName || *name == "" }
 
-// matches tells whether a name matches a pattern of LIKE; nil matches all.
+// matches reports whether name matches a LIKE pattern. A nil or empty pattern matches everything.
 func matches(pattern *string, name string) bool {
 	if pattern == nil || *pattern == "" {
 		return true
@@ -143,7 +143,7 @@ func matches(pattern *string, name string) bool {
 }
 
 func matchesRunes(pattern, name []rune) bool {
-	resumeAt, from := -1, 0 // behind the last %, and where its text ends
+	resumeAt, from := -1, 0 // positions in pattern and name after the last %
 	p, n := 0, 0
 	for n < len(name) {
 		switch {
@@ -166,7 +166,7 @@ func matchesRunes(pattern, name []rune) bool {
 	return p == len(pattern)
 }
 
-// sendListing sends the answer to a command.
+// sendListing sends the result of a metadata command.
 func (s *server) sendListing(c caller, stream grpc.ServerStream, cmd command) error {
 	l, err := cmd.listing()
 	if err != nil {

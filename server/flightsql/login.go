@@ -16,15 +16,15 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// authorization is the header in which clients log in.
+// authorization is the header that carries a client's credentials.
 const authorization = "authorization"
 
 // caller is the authenticated sender of a call.
 type caller struct {
 	*clientSession
 	identity  session.Caller
-	call      context.Context // carries the identity, and ends with the call
-	connected context.Context // ends with the connection
+	call      context.Context // carries the identity; canceled when the call ends
+	connected context.Context // canceled when the connection closes
 }
 
 // authenticate is a tap handler, which gRPC runs on the headers of each call before it accepts any of
@@ -40,7 +40,7 @@ func (s *server) authenticate(ctx context.Context, _ *tap.Info) (context.Context
 	return ctx, statusOf(err)
 }
 
-// tokenOf returns the token of a call: that of Bearer, or the password of Basic.
+// tokenOf returns a call's bearer token or basic authentication password.
 func tokenOf(ctx context.Context) string {
 	header := strings.Join(metadata.ValueFromIncomingContext(ctx, authorization), "")
 	scheme, value, _ := strings.Cut(strings.TrimSpace(header), " ")
@@ -58,22 +58,22 @@ func tokenOf(ctx context.Context) string {
 	return ""
 }
 
-// handshake returns the header that the client must send with its calls.
+// handshake responds with the authorization header that the client must send with later calls.
 func (*server) handshake(c caller, stream grpc.ServerStream) error {
 	token := c.identity.Token
 	if token == "" {
-		token = "none" // clients expect one
+		token = "none" // clients expect a nonempty token
 	}
 	return stream.SendHeader(metadata.Pairs(authorization, "Bearer "+token))
 }
 
-// open opens a session in the state that the client's earlier calls have left.
+// open opens a session with the state saved by the client's earlier calls.
 func (s *server) open(ctx context.Context, c caller) (*engine.Session, func(error) error, error) {
 	session, done, err := s.access.Open(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
-	session.ReserveStdin() // it is that of the server
+	session.ReserveStdin() // clients must not read the server's standard input
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	session.SetState(c.state)

@@ -7,13 +7,14 @@ import (
 	"google.golang.org/grpc/mem"
 )
 
-// output sends messages to a client, one behind the other. A client that takes none of them for a minute is given up: the end of its call ends the sending.
+// output sends messages to a client in order. It fails if the client reads nothing for a minute.
+// The pending send is then aborted when the call ends.
 type output struct {
 	stream  grpc.ServerStream
-	sending chan error // yields the end of the message on its way; nil: there is none
+	sending chan error // receives the result of the pending send; nil if none
 }
 
-// send begins to send a message when the one before has left.
+// send waits for the previous message to be sent and then sends m in the background.
 func (o *output) send(m mem.BufferSlice) error {
 	if err := o.wait(); err != nil {
 		m.Free()
@@ -25,7 +26,7 @@ func (o *output) send(m mem.BufferSlice) error {
 	return nil
 }
 
-// wait waits until all messages have left.
+// wait blocks until all messages have been sent.
 func (o *output) wait() error {
 	if o.sending == nil {
 		return nil

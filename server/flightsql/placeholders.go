@@ -12,29 +12,30 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// template is a text with places for values: ?, $1 or $name.
+// A template is a query with placeholders: ?, $1 or $name.
 type template struct {
-	parts  []string // of the text, between the places
-	places []place
-	values int // how many a client gives
+	parts        []string // query text between the placeholders
+	placeholders []placeholder
+	values       int // number of values that the client must supply
 }
 
-// place is where a value goes.
-type place struct {
-	index int    // of the value
-	name  string // "": it has none
+// A placeholder is one occurrence of a parameter in a template.
+type placeholder struct {
+	index int    // index of the parameter value
+	name  string // "" if unnamed
 }
 
-// maxPlaces bounds the number in $1.
-const maxPlaces = 10_000
+// maxParameterNumber is the largest n allowed in $n.
+const maxParameterNumber = 10_000
 
-// maxPlaceholders bounds how often placeholders occur in a statement.
+// maxPlaceholders limits the number of placeholders in a statement.
 const maxPlaceholders = 200_000
 
-// maxBoundBytes bounds a statement with its values. A long value can fill many placeholders.
+// maxBoundBytes limits the size of a statement after substitution, since one long value can fill
+// many placeholders.
 const maxBoundBytes = 4 * maxRequestBytes
 
-// parseTemplate finds the places for values in a text.
+// parseTemplate finds the placeholders in a query.
 func parseTemplate(text string) (template, error) {
 	var t template
 	named := map[string]int{}
@@ -44,10 +45,10 @@ func parseTemplate(text string) (template, error) {
 		if token.Type != lex.Param || text[at] != '?' && text[at] != '$' {
 			continue
 		}
-		if len(t.places) == maxPlaceholders {
+		if len(t.placeholders) == maxPlaceholders {
 			return t, invalid("a statement can have at most %d placeholders", maxPlaceholders)
 		}
-		p := place{index: t.values}
+		p := placeholder{index: t.values}
 		end := at + 1
 		if text[at] == '$' {
 			for end < len(text) && (text[end] == '_' || text[end]|0x20 >= 'a' && text[end]|0x20 <= 'z' || text[end] >= '0' && text[end] <= '9') {
@@ -55,8 +56,8 @@ func parseTemplate(text string) (template, error) {
 			}
 			p.name = text[at+1 : end]
 			if n, err := strconv.Atoi(p.name); err == nil {
-				if n < 1 || n > maxPlaces {
-					return t, invalid("a parameter has a number from 1 to %d, and there is $%s", maxPlaces, p.name)
+				if n < 1 || n > maxParameterNumber {
+					return t, invalid("parameter numbers must be between 1 and %d, found $%s", maxParameterNumber, p.name)
 				}
 				p.index, p.name = n-1, ""
 			} else if known, ok := named[p.name]; ok {
@@ -67,7 +68,7 @@ func parseTemplate(text string) (template, error) {
 		}
 		t.values = max(t.values, p.index+1)
 		t.parts = append(t.parts, text[from:at])
-		t.places = append(t.places, p)
+		t.placeholders = append(t.placeholders, p)
 		from = end
 	}
 	t.parts = append(t.parts, text[from:])
@@ -79,24 +80,25 @@ func (t template) boundSize(literals []string) (n int64) {
 	for _, part := range t.parts {
 		n += int64(len(part))
 	}
-	for _, p := range t.places {
+	for _, p := range t.placeholders {
 		n += int64(len(literals[p.index]))
 	}
 	return n
 }
 
-// withLiterals returns the text with values in their places.
+// withLiterals returns the query with each placeholder replaced by its literal.
 func (t template) withLiterals(literals []string) string {
 	var b strings.Builder
-	for i, p := range t.places {
+	for i, p := range t.placeholders {
 		b.WriteString(t.parts[i])
 		b.WriteString(literals[p.index])
 	}
-	b.WriteString(t.parts[len(t.places)])
+	b.WriteString(t.parts[len(t.placeholders)])
 	return b.String()
 }
 
-// withParameters returns the text as it is planned before there are values, and the names that its parameters have there.
+// withParameters returns the query with its placeholders replaced by named parameters, along with
+// their names. This form is planned before any values are bound.
 func (t template) withParameters() (text string, names []string) {
 	literals := make([]string, t.values)
 	for i := range literals {
@@ -106,13 +108,13 @@ func (t template) withParameters() (text string, names []string) {
 	return t.withLiterals(literals), names
 }
 
-// names returns the names of the values, which are their numbers where they have none.
+// names returns the parameter names. An unnamed parameter is named by its number.
 func (t template) names() []string {
 	names := make([]string, t.values)
 	for i := range names {
 		names[i] = strconv.Itoa(i + 1)
 	}
-	for _, p := range t.places {
+	for _, p := range t.placeholders {
 		if p.name != "" {
 			names[p.index] = p.name
 		}
@@ -120,7 +122,7 @@ func (t template) names() []string {
 	return names
 }
 
-// literal returns a value as a query has it.
+// literal formats a value as a SQL literal.
 func literal(a arrow.Array, row int) (string, error) {
 	if a.IsNull(row) {
 		return "NULL", nil
@@ -135,7 +137,7 @@ func literal(a arrow.Array, row int) (string, error) {
 		if text := a.ValueStr(row); text[0] != '-' {
 			return text, nil
 		}
-		return cast("INT") // a minus behind another would begin a comment
+		return cast("INT") // a minus sign after another would start a comment
 	case *array.Float32, *array.Float64, *array.Float16:
 		return cast("DOUBLE")
 	case *array.String:
@@ -163,7 +165,7 @@ func literal(a arrow.Array, row int) (string, error) {
 		dt := a.DataType().(arrow.DecimalType)
 		return cast("DECIMAL(" + strconv.Itoa(int(dt.GetPrecision())) + "," + strconv.Itoa(int(dt.GetScale())) + ")")
 	}
-	return "", invalid("a parameter cannot be of type %s: give it as a text", a.DataType())
+	return "", invalid("parameters of type %s are not supported; pass the value as a string", a.DataType())
 }
 
 func quote(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }

@@ -11,25 +11,26 @@ import (
 	"github.com/rainsql/rainsql/server/flightsql/messages"
 )
 
-// statement is a prepared statement. It lies in its handle, so that the server keeps nothing.
+// A statement is a prepared statement. It is encoded in its handle, so the server keeps no state
+// for it.
 type statement struct {
-	Text  string `pb:"1"` // as it was prepared
-	Bound string `pb:"2"` // with the values of its parameters; "": there were none
+	Text  string `pb:"1"` // the query as prepared
+	Bound string `pb:"2"` // the query with values substituted; "" if unbound
 }
 
-// text returns what is to run.
+// text returns the query to run.
 func (s statement) text() (string, error) {
 	if s.Bound != "" {
 		return s.Bound, nil
 	}
 	t, err := parseTemplate(s.Text)
 	if err == nil && t.values > 0 {
-		err = invalid("the statement has %d parameters without values", t.values)
+		err = invalid("the statement has %d unbound parameters", t.values)
 	}
 	return s.Text, err
 }
 
-// queryText returns the text of a command that asks for rows. ok is false for commands without one.
+// queryText returns the query in c. ok is false if c is not a query command.
 func (c command) queryText() (text string, ok bool, err error) {
 	switch c.name {
 	case "CommandStatementQuery":
@@ -47,7 +48,7 @@ func (c command) queryText() (text string, ok bool, err error) {
 	return "", false, nil
 }
 
-// statement reads the handle of a prepared statement.
+// statement decodes the prepared statement handle in c.
 func (c command) statement() (statement, error) {
 	var h messages.Handle
 	var st statement
@@ -55,12 +56,13 @@ func (c command) statement() (statement, error) {
 		return st, err
 	}
 	if err := messages.Unmarshal(h.Handle, &st); err != nil || st.Text == "" {
-		return st, invalid("this is no statement that was prepared here")
+		return st, invalid("invalid prepared statement handle")
 	}
 	return st, nil
 }
 
-// flightInfo describes a result: its columns, and the ticket for its rows. A query begins to run.
+// flightInfo returns a result's schema and the ticket for fetching its rows. For a query, it also
+// starts execution.
 func (s *server) flightInfo(ctx context.Context, c caller, d *messages.FlightDescriptor) (*messages.FlightInfo, error) {
 	cmd, err := parseCommand(d.Cmd)
 	if err != nil {
@@ -86,7 +88,7 @@ func (s *server) flightInfo(ctx context.Context, c caller, d *messages.FlightDes
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	r.forget = time.AfterFunc(maxPause, func() { s.remove(r, errPause) })
+	r.expiry = time.AfterFunc(maxPause, func() { s.remove(r, errPause) })
 	return newInfo(r.schema, d, pack("TicketStatementQuery", &messages.Handle{Handle: []byte(r.handle)})), nil
 }
 
@@ -97,7 +99,7 @@ func newInfo(schema *arrow.Schema, d *messages.FlightDescriptor, ticket []byte) 
 	}
 }
 
-// schema tells the columns of a result, and runs nothing.
+// schema returns a result's schema without running the query.
 func (s *server) schema(ctx context.Context, c caller, d *messages.FlightDescriptor) (*messages.SchemaResult, error) {
 	cmd, err := parseCommand(d.Cmd)
 	if err != nil {
@@ -121,7 +123,8 @@ func (s *server) schema(ctx context.Context, c caller, d *messages.FlightDescrip
 	return &messages.SchemaResult{Schema: schemaBytes(schema)}, nil
 }
 
-// plan returns the columns that a text gives. They have no fields if it gives no rows.
+// plan returns the result schema of a query. The schema has no fields if the query returns no
+// result.
 func (s *server) plan(ctx context.Context, c caller, text string) (*arrow.Schema, error) {
 	session, done, err := s.open(ctx, c)
 	if err != nil {
@@ -134,7 +137,7 @@ func (s *server) plan(ctx context.Context, c caller, text string) (*arrow.Schema
 	return arrowipc.PlainSchema(schema), nil
 }
 
-// get sends the rows of a ticket.
+// get sends the rows for a ticket.
 func (s *server) get(c caller, stream grpc.ServerStream) error {
 	var t messages.Ticket
 	if err := stream.RecvMsg(&t); err != nil {

@@ -18,23 +18,24 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// result is a running request. The call that started it owns the cursor, and then whoever stops forget.
+// A result is a running query. Its cursor is owned first by the call that started it, and then by
+// the goroutine that successfully stops the expiry timer.
 type result struct {
 	*session.Cursor
 	handle  string
 	owner   session.Caller // the only identity that may fetch or cancel it
-	schema  *arrow.Schema  // set by awaitSchema; without fields if the request returns no rows
+	schema  *arrow.Schema  // set by awaitSchema; empty if the query returns no result
 	encoder encoder
-	forget  *time.Timer // ends a result that no client fetches
+	expiry  *time.Timer // removes the result if no client fetches it
 }
 
-// maxResults is how many results may be under way at a time.
+// maxResults is the maximum number of open results.
 const maxResults = 1000
 
-// start begins to run a text for a client.
+// start starts running a query for a client.
 func (s *server) start(c caller, text string) (*result, error) {
 	r := &result{handle: rand.Text(), owner: c.identity}
-	memory := s.access.Memory().Reserve("request") // the text outlives the call
+	memory := s.access.Memory().Reserve("request") // the query text outlives the call
 	if err := memory.Grow(int64(len(text))); err != nil {
 		return nil, err
 	}
@@ -42,7 +43,7 @@ func (s *server) start(c caller, text string) (*result, error) {
 	defer s.mu.Unlock()
 	if len(s.results) == maxResults {
 		memory.Release()
-		return nil, status.Errorf(codes.ResourceExhausted, "%d results are under way: take those that were asked for, or cancel them", maxResults)
+		return nil, status.Errorf(codes.ResourceExhausted, "too many open results (%d); fetch or cancel existing results first", maxResults)
 	}
 	s.results[r.handle] = r
 	s.queries.Add(1)
@@ -57,7 +58,8 @@ func (s *server) start(c caller, text string) (*result, error) {
 	return r, nil
 }
 
-// run runs a text. If it gives no rows, its names and settings stay for later calls of the client.
+// run runs a query. If it returns no result, its definitions and settings are kept for the client's
+// later calls.
 func (s *server) run(ctx context.Context, c caller, text string, h engine.Handler) error {
 	var definitions *op.Reservation
 	defer func() { definitions.Release() }()
@@ -84,22 +86,22 @@ func (s *server) run(ctx context.Context, c caller, text string, h engine.Handle
 	return nil
 }
 
-// find returns a result of the caller by its handle. taken means that the caller starts to fetch it,
-// which it can do once.
+// find returns the caller's result with the given handle. If taken is set, it also claims the
+// result for fetching, which can happen only once.
 func (s *server) find(c caller, handle string, taken bool) (*result, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.results[handle]
-	if r == nil || r.owner != c.identity || taken && !r.forget.Stop() {
-		return nil, status.Error(codes.NotFound, "there is no such result: it was taken or cancelled, or has waited for a minute; run the query again")
+	if r == nil || r.owner != c.identity || taken && !r.expiry.Stop() {
+		return nil, status.Error(codes.NotFound, "result not found: it was already fetched, was canceled, or expired after a minute; run the query again")
 	}
 	return r, nil
 }
 
-// remove ends a result whose cursor the caller owns.
+// remove cancels and closes a result. The caller must own its cursor.
 func (s *server) remove(r *result, why error) {
 	s.cancelResult(r, why)
-	go r.Close(why) // the call need not wait for the query
+	go r.Close(why) // do not block the call while the query shuts down
 }
 
 func (s *server) cancelResult(r *result, why error) {
@@ -109,7 +111,7 @@ func (s *server) cancelResult(r *result, why error) {
 	delete(s.results, r.handle)
 }
 
-// awaitSchema waits until the columns are known. If it fails, it has removed the result.
+// awaitSchema waits until the result's schema is known. On error, it removes the result.
 func (s *server) awaitSchema(ctx context.Context, r *result) error {
 	defer r.CancelWith(ctx)()
 	schema, hasRows, err := r.Schema()
@@ -124,7 +126,8 @@ func (s *server) awaitSchema(ctx context.Context, r *result) error {
 	return nil
 }
 
-// send sends the result to its client, and ends it. While a batch is on its way the next one is encoded, and the query finds others.
+// send streams the result to the client and then removes it. Sending, encoding and query execution
+// overlap.
 func (s *server) send(stream grpc.ServerStream, r *result) error {
 	defer s.remove(r, errGone)
 	pool := recycle.NewCleared(memory.DefaultAllocator, 4*maxBatchBytes)

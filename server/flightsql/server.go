@@ -1,5 +1,6 @@
-// Package flightsql answers queries by Arrow Flight SQL, which ADBC and JDBC speak: batches of rows leave in Arrow's layout. A query runs while its client
-// takes the rows, and ends with it.
+// Package flightsql implements Arrow Flight SQL, the protocol used by ADBC and Flight SQL JDBC
+// drivers. Results are sent as Arrow record batches. A query runs while its client reads the rows
+// and is canceled if the client disconnects.
 package flightsql
 
 import (
@@ -17,26 +18,28 @@ import (
 )
 
 const (
-	// maxRequestBytes bounds a message of a client, which may have the text of a query or some parameters.
+	// maxRequestBytes limits the size of a client message, such as a query or its parameters.
 	maxRequestBytes = 16 << 20
-	// maxPause is how long a client may take nothing of a result, and how long a result waits for its client.
+	// maxPause is how long a client may stall while reading a result, and how long an unfetched
+	// result is kept.
 	maxPause = time.Minute
-	// maxCalls is how many calls a connection may have at a time.
+	// maxCalls is the maximum number of concurrent calls per connection.
 	maxCalls = 100
-	// maxHeaderBytes bounds the headers of a call, which are read before it is authenticated.
+	// maxHeaderBytes limits the size of a call's headers, which are read before authentication.
 	maxHeaderBytes = 64 << 10
-	// streamWindow is how much of a call gRPC buffers before it is asked for a message. The window
-	// grows to the size of a message while that is being received.
+	// streamWindow is how much data gRPC buffers for a call before RecvMsg is called. While a
+	// message is being received, the window grows to the message's size.
 	streamWindow = 256 << 10
 )
 
-// Serve answers the connections of l, which have no TLS any more, until ctx ends or l is closed. It returns when no query runs.
+// Serve serves connections from l until ctx is done or l is closed. TLS, if any, must already be
+// terminated. Serve returns after all queries have stopped.
 func Serve(ctx context.Context, l net.Listener, access session.Access) error {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
 	s := &server{access: access, results: map[string]*result{}}
 	g := grpc.NewServer(
-		grpc.ForceServerCodecV2(messages.Codec{}), grpc.UnknownServiceHandler(s.answer), grpc.WaitForHandlers(true),
+		grpc.ForceServerCodecV2(messages.Codec{}), grpc.UnknownServiceHandler(s.handleCall), grpc.WaitForHandlers(true),
 		grpc.MaxRecvMsgSize(maxRequestBytes), grpc.MaxConcurrentStreams(maxCalls),
 		grpc.InTapHandle(s.authenticate), grpc.MaxHeaderListSize(maxHeaderBytes), grpc.ConnectionTimeout(maxPause),
 		grpc.StaticStreamWindowSize(streamWindow), grpc.StaticConnWindowSize(maxRequestBytes),
@@ -54,11 +57,11 @@ func Serve(ctx context.Context, l net.Listener, access session.Access) error {
 	return err
 }
 
-// server has what the calls of all clients share.
+// server holds the state shared by all clients.
 type server struct {
 	access  session.Access
 	queries sync.WaitGroup
 
 	mu      sync.Mutex
-	results map[string]*result // by the handle in their ticket
+	results map[string]*result // keyed by the handle in the ticket
 }

@@ -12,61 +12,62 @@ import (
 	"github.com/rainsql/rainsql/server/flightsql/messages"
 )
 
-// fact is an answer to GetSqlInfo: a text, a bool, a number, a set of bits, texts or an empty map. Its ID is that of SqlInfo in FlightSql.proto.
-type fact struct {
+// A sqlInfo is one entry in a GetSqlInfo response. The id is a SqlInfo value from FlightSql.proto.
+// The value is a string, bool, integer, bitmask, string list or empty map.
+type sqlInfo struct {
 	id    uint32
 	value any
 }
 
-// facts tells clients what the server can do.
-func facts() []fact {
+// sqlInfos returns the server's capabilities.
+func sqlInfos() []sqlInfo {
 	version := "unknown"
 	if b, ok := debug.ReadBuildInfo(); ok && b.Main.Version != "" {
 		version = b.Main.Version
 	}
-	list := []fact{
+	list := []sqlInfo{
 		{0, "rainsql"}, {1, version}, {2, arrow.PkgVersion},
-		{3, false},    // it is for reading only
-		{4, true},     // SQL
-		{5, false},    // Substrait
+		{3, false},    // read-only server
+		{4, true},     // SQL support
+		{5, false},    // Substrait support
 		{8, int32(1)}, // transactions are accepted
-		{9, true},     // queries can be cancelled
-		{10, true},    // CommandStatementIngest
+		{9, true},     // queries can be canceled
+		{10, true},    // bulk ingestion (CommandStatementIngest)
 		{11, false},
-		{100, int32(0)}, {101, int32(0)}, // timeouts of statements and transactions
-		{500, false}, {501, false}, {502, true}, // catalogs, schemas and tables can be made
-		{503, int64(1)}, {504, `"`}, {505, int64(1)}, // names are found in any case
-		{506, true},     // all tables can be read
-		{507, int64(3)}, // NULLs come last
+		{100, int32(0)}, {101, int32(0)}, // statement and transaction timeouts
+		{500, false}, {501, false}, {502, true}, // DDL for catalogs, schemas and tables
+		{503, int64(1)}, {504, `"`}, {505, int64(1)}, // identifiers are case-insensitive
+		{506, true},     // all tables are selectable
+		{507, int64(3)}, // NULLs sort last
 		{508, []string{}}, {509, functionsOf("number")}, {510, functionsOf("text")}, {511, []string{}}, {512, functionsOf("date")},
-		{513, `\`}, {514, ""}, // the escape of patterns, and letters in names
-		{515, true}, {516, true}, // aliases, and NULL + NULL is NULL
-		{517, map[int32][]int32{}}, // conversions by the function CONVERT
-		{518, true}, {519, false},  // aliases of tables
-		{520, true}, {521, true}, // ORDER BY takes expressions, and columns that are not selected
-		{522, int32(0b11)},        // GROUP BY takes columns that are not selected
-		{523, true}, {524, false}, // LIKE has ESCAPE, and no column is without NULL
-		{525, int32(0b11)}, {526, int32(0b1)}, {527, false}, // the core grammar, and the entry level of SQL 92
+		{513, `\`}, {514, ""}, // pattern escape character; extra identifier characters
+		{515, true}, {516, true}, // column aliases; NULL + NULL is NULL
+		{517, map[int32][]int32{}}, // conversions supported by CONVERT
+		{518, true}, {519, false},  // table aliases
+		{520, true}, {521, true}, // ORDER BY accepts expressions and unselected columns
+		{522, int32(0b11)},        // GROUP BY accepts unselected columns
+		{523, true}, {524, false}, // LIKE supports ESCAPE; no NOT NULL columns
+		{525, int32(0b11)}, {526, int32(0b1)}, {527, false}, // core SQL grammar; SQL-92 entry level
 		{528, int32(0b110)}, // all outer joins
 		{529, "schema"}, {530, "procedure"}, {531, "catalog"}, {532, true},
-		{533, int32(0)}, {534, int32(0)}, {535, int32(0)}, // where statements may name schemas and catalogs, and cursors
-		{536, false}, {537, false}, // SELECT FOR UPDATE, and procedures
-		{538, int32(0b1111)}, {539, true}, // all subqueries
+		{533, int32(0)}, {534, int32(0)}, {535, int32(0)}, // schema and catalog qualifiers; positioned commands
+		{536, false}, {537, false}, // SELECT FOR UPDATE; stored procedures
+		{538, int32(0b1111)}, {539, true}, // all kinds of subqueries
 		{540, int32(0b11)}, // UNION and UNION ALL
 		{556, true},
 		{562, int64(0)}, {563, true}, {564, int32(0b1)}, {565, false}, {566, false}, // transactions without isolation
-		{567, int32(0b10)}, {568, int32(0)}, {569, int32(0b10)}, {570, int32(0)}, {571, int32(0)}, // results are read forward
+		{567, int32(0b10)}, {568, int32(0)}, {569, int32(0b10)}, {570, int32(0)}, {571, int32(0)}, // forward-only result sets
 		{572, true}, {573, false}, {574, false}, {575, false}, {576, false},
 	}
-	for id := uint32(541); id <= 561; id++ { // the most of something in a statement: 0 is without limit
+	for id := uint32(541); id <= 561; id++ { // size limits; 0 means unlimited
 		if id != 556 {
-			list = append(list, fact{id, int64(0)})
+			list = append(list, sqlInfo{id, int64(0)})
 		}
 	}
 	return list
 }
 
-// functionsOf lists the functions of a category.
+// functionsOf returns the names of the functions in a category.
 func functionsOf(category string) (names []string) {
 	for _, f := range expr.Functions() {
 		if f.Category == category {
@@ -76,7 +77,7 @@ func functionsOf(category string) (names []string) {
 	return names
 }
 
-// serverInfo answers GetSqlInfo. It leaves out the numbers that it does not know.
+// serverInfo handles GetSqlInfo. Unknown IDs are omitted from the result.
 func (c command) serverInfo() (listing, error) {
 	var q messages.GetSQLInfo
 	err := c.decode(&q)
@@ -91,7 +92,7 @@ func (c command) serverInfo() (listing, error) {
 			wanted[id] = true
 		}
 		union := b.Field(1).(*array.DenseUnionBuilder)
-		for _, f := range facts() {
+		for _, f := range sqlInfos() {
 			if len(wanted) > 0 && !wanted[f.id] {
 				continue
 			}

@@ -25,7 +25,7 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// serve starts a server over the files of a new working folder, and returns a client of it.
+// serve starts a server in a temporary working directory and returns a client.
 func serve(t *testing.T) *client.Client {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -42,7 +42,7 @@ func serve(t *testing.T) *client.Client {
 	return connect(t, at)
 }
 
-// listen starts a server, which ends before what its caller cleans up.
+// listen starts a server that runs until the end of the test and returns its address.
 func listen(t *testing.T, access session.Access) string {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -75,17 +75,17 @@ func connect(t *testing.T, at string) *client.Client {
 	return c
 }
 
-// rowsOf returns a result as text: its columns, and its rows.
+// rowsOf formats a result's columns and rows as a string.
 func rowsOf(c *client.Client, info *flight.FlightInfo, err error) string {
 	if err != nil {
-		return told(err)
+		return errorText(err)
 	}
 	if len(info.Endpoint) != 1 {
 		return fmt.Sprintf("%d endpoints", len(info.Endpoint))
 	}
 	r, err := c.DoGet(context.Background(), info.Endpoint[0].Ticket)
 	if err != nil {
-		return told(err)
+		return errorText(err)
 	}
 	defer r.Release()
 	promised, err := flight.DeserializeSchema(info.Schema, memory.DefaultAllocator)
@@ -107,7 +107,7 @@ func rowsOf(c *client.Client, info *flight.FlightInfo, err error) string {
 		}
 	}
 	if r.Err() != nil {
-		lines = append(lines, told(r.Err()))
+		lines = append(lines, errorText(r.Err()))
 	}
 	return strings.Join(lines, "\n")
 }
@@ -125,8 +125,10 @@ func valueOf(col arrow.Array, row int) string {
 	return col.ValueStr(row)
 }
 
-// told returns an error with its code.
-func told(err error) string { return status.Code(err).String() + ": " + status.Convert(err).Message() }
+// errorText formats err with its gRPC code.
+func errorText(err error) string {
+	return status.Code(err).String() + ": " + status.Convert(err).Message()
+}
 
 func TestQueries(t *testing.T) {
 	c := serve(t)
@@ -136,7 +138,7 @@ func TestQueries(t *testing.T) {
 		{"SELECT n FROM a WHERE false", "n int64"},
 		{"CREATE TABLE b AS SELECT 7 AS x", ""},
 		{"FROM b", "x int64\n7"},
-		{"SET row_limit = 1", ""}, // it holds for what comes later on the same connection
+		{"SET row_limit = 1", ""}, // applies to later calls on the same connection
 		{"FROM a", "InvalidArgument: the query gives more than row_limit = 1 rows"},
 		{"SET row_limit = 0", ""},
 		{"LET one = (FROM a FILTER n = 1)", ""},
@@ -280,7 +282,7 @@ func TestIngest(t *testing.T) {
 	}
 }
 
-// The calls of one connection run side by side, and see the settings that others leave.
+// Calls on one connection run concurrently and see each other's settings.
 func TestConcurrentQueries(t *testing.T) {
 	c := serve(t)
 	var all sync.WaitGroup

@@ -10,16 +10,16 @@ import (
 	"github.com/rainsql/rainsql/server/flightsql/messages"
 )
 
-// sqlType is a type of columns by its number in JDBC.
+// A sqlType describes a column type and its JDBC type number.
 type sqlType struct {
 	name   string
 	number int32
-	size   int32  // digits, or characters
-	quote  string // around its literals
-	radix  int32  // 0: it is no number
+	size   int32  // maximum digits or characters
+	quote  string // prefix and suffix of literals
+	radix  int32  // 0 for nonnumeric types
 }
 
-// sqlTypes are the types that a table can have, in the order of their numbers.
+// sqlTypes returns the supported column types, sorted by JDBC type number.
 func sqlTypes() []sqlType {
 	return []sqlType{
 		{"BOOL", -7, 1, "", 0}, {"INT8", -6, 3, "", 10}, {"INT", -5, 19, "", 10}, {"BYTES", -3, 0, "'", 0}, {"DECIMAL", 3, 38, "", 10}, {"INT32", 4, 10, "", 10},
@@ -27,7 +27,7 @@ func sqlTypes() []sqlType {
 	}
 }
 
-// typeInfo answers GetXdbcTypeInfo.
+// typeInfo handles GetXdbcTypeInfo.
 func (c command) typeInfo() (listing, error) {
 	var q messages.GetXdbcTypeInfo
 	err := c.decode(&q)

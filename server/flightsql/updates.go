@@ -16,7 +16,7 @@ import (
 	"github.com/rainsql/rainsql/server/flightsql/messages"
 )
 
-// put answers a DoPut: a text that gives no rows, or the values of parameters.
+// put handles DoPut, which runs an update, binds parameter values or ingests rows.
 func (s *server) put(c caller, stream grpc.ServerStream) error {
 	first := &messages.FlightData{}
 	if err := stream.RecvMsg(first); err != nil {
@@ -66,7 +66,7 @@ func (s *server) put(c caller, stream grpc.ServerStream) error {
 		given := 0
 		err = in.bind(st, func(text string) error {
 			if given++; given > 1 {
-				return invalid("a query takes one row of parameters")
+				return invalid("a query accepts only one row of parameters")
 			}
 			st.Bound = text
 			return nil
@@ -82,12 +82,12 @@ func (s *server) put(c caller, stream grpc.ServerStream) error {
 		}
 		answer = &messages.UpdateResult{RecordCount: rows}
 	default:
-		return status.Errorf(codes.Unimplemented, "%s is not answered here", cmd.name)
+		return status.Errorf(codes.Unimplemented, "%s is not supported", cmd.name)
 	}
 	return stream.SendMsg(&messages.PutResult{AppMetadata: messages.Marshal(answer)})
 }
 
-// update runs a text for what it writes, and returns how many rows that is.
+// update runs a statement that returns no result, and returns the number of rows written.
 func (s *server) update(c caller, stream grpc.ServerStream, text string) (int64, error) {
 	r, err := s.start(c, text)
 	if err != nil {
@@ -98,16 +98,16 @@ func (s *server) update(c caller, stream grpc.ServerStream, text string) (int64,
 	}
 	defer s.remove(r, errGone)
 	if len(r.schema.Fields()) > 0 {
-		return 0, invalid("the text gives rows: run it as a query")
+		return 0, invalid("the statement returns rows; run it as a query")
 	}
 	return r.RowsWritten(), nil
 }
 
-// sentMessages reads the messages of a DoPut as a stream of Arrow. It implements ipc.MessageReader.
+// sentMessages is an ipc.MessageReader that reads the messages of a DoPut call.
 type sentMessages struct {
 	stream grpc.ServerStream
-	next   messages.FlightData // which was received already
-	memory *op.Reservation     // for the statement with its values
+	next   messages.FlightData // received but not yet returned
+	memory *op.Reservation     // memory for the bound statement
 }
 
 // Message implements ipc.MessageReader.
@@ -130,7 +130,8 @@ func (*sentMessages) Retain() {}
 // Release implements ipc.MessageReader.
 func (*sentMessages) Release() {}
 
-// bind calls run with the text for each row of values. A statement without parameters is run once.
+// bind calls run with the bound statement for each row of parameter values. A statement without
+// parameters is run once.
 func (m *sentMessages) bind(st statement, run func(text string) error) error {
 	t, err := parseTemplate(st.Text)
 	if err != nil {
@@ -141,10 +142,10 @@ func (m *sentMessages) bind(st statement, run func(text string) error) error {
 	}
 	rows, err := ipc.NewReaderFromMessageReader(m, ipc.WithAllocator(&boundedAllocator{left: maxBoundBytes}))
 	if errors.Is(err, io.EOF) {
-		return invalid("the statement has %d parameters without values", t.values)
+		return invalid("the statement has %d unbound parameters", t.values)
 	}
 	if err != nil {
-		return invalid("the values of parameters cannot be read: %v", err)
+		return invalid("cannot read the parameter values: %v", err)
 	}
 	defer rows.Release()
 	for rows.Next() {
@@ -160,7 +161,7 @@ func (m *sentMessages) bind(st statement, run func(text string) error) error {
 			}
 			size := t.boundSize(literals)
 			if size > maxBoundBytes {
-				return invalid("with the values of its parameters, a statement can have at most %d MB", maxBoundBytes>>20)
+				return invalid("the statement exceeds %d MB after its parameters are substituted", maxBoundBytes>>20)
 			}
 			m.memory.Release()
 			if err := m.memory.Grow(2 * size); err != nil {
@@ -172,13 +173,14 @@ func (m *sentMessages) bind(st statement, run func(text string) error) error {
 		}
 	}
 	if err := rows.Err(); err != nil && !errors.Is(err, io.EOF) {
-		return invalid("the values of parameters cannot be read: %v", err)
+		return invalid("cannot read the parameter values: %v", err)
 	}
 	return nil
 }
 
-// boundedAllocator limits what Arrow's reader allocates for compressed parameters, whose size the
-// client merely claims. The reader turns the panic into an error.
+// boundedAllocator limits how much Arrow's reader allocates for compressed parameters, since the
+// uncompressed size comes from the client and cannot be trusted. It panics at the limit, and the
+// reader converts the panic to an error.
 type boundedAllocator struct{ left int }
 
 // Allocate implements memory.Allocator.
@@ -187,7 +189,7 @@ func (a *boundedAllocator) Allocate(size int) []byte { return a.Reallocate(size,
 // Reallocate implements memory.Allocator.
 func (a *boundedAllocator) Reallocate(size int, b []byte) []byte {
 	if a.left -= size - len(b); a.left < 0 {
-		panic(fmt.Errorf("they take more than %d MB when decompressed", maxBoundBytes>>20))
+		panic(fmt.Errorf("decompressed size exceeds %d MB", maxBoundBytes>>20))
 	}
 	return memory.DefaultAllocator.Reallocate(size, b)
 }
@@ -195,11 +197,12 @@ func (a *boundedAllocator) Reallocate(size int, b []byte) []byte {
 // Free implements memory.Allocator.
 func (a *boundedAllocator) Free(b []byte) { a.left += len(b) }
 
-// literalsOf returns the values of a row, whose columns come in another order. Arrow's reader does not check all of what a client has sent.
+// literalsOf returns a row's values as literals, taking the columns in the given order. It recovers
+// from panics because Arrow's reader does not fully validate its input.
 func literalsOf(batch arrow.RecordBatch, order []int, row int) (literals []string, err error) {
 	defer func() {
 		if fault := recover(); fault != nil {
-			err = invalid("the values of parameters are damaged: %v", fault)
+			err = invalid("malformed parameter values: %v", fault)
 		}
 	}()
 	literals = make([]string, len(order))
@@ -211,10 +214,11 @@ func literalsOf(batch arrow.RecordBatch, order []int, row int) (literals []strin
 	return literals, nil
 }
 
-// columnsOf returns the column with each value: by name if all places have one that a column has, else by order.
+// columnsOf returns the column index for each parameter. Columns are matched by name if every
+// parameter has a matching column, and by position otherwise.
 func (t template) columnsOf(schema *arrow.Schema) ([]int, error) {
 	if n := schema.NumFields(); n != t.values {
-		return nil, invalid("the statement has %d parameters, and %d values came", t.values, n)
+		return nil, invalid("the statement has %d parameters, but %d values were supplied", t.values, n)
 	}
 	order, byName := make([]int, t.values), make([]int, t.values)
 	named := true

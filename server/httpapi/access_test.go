@@ -34,7 +34,8 @@ func serveAccess(t *testing.T, access *session.LocalAccess) *httptest.Server {
 	return s
 }
 
-// respond sends a request with headers given as names and values in turn.
+// respond sends a request and returns its status and body. headers holds alternating names and
+// values.
 func respond(t *testing.T, method, at, body string, headers ...string) (int, string) {
 	t.Helper()
 	r, err := http.NewRequest(method, at, strings.NewReader(body))
@@ -81,7 +82,7 @@ func TestRequestsOfBrowsers(t *testing.T) {
 		{"GET", "CREATE VIEW v AS SELECT 1", []string{"User-Agent", "Slackbot-LinkExpanding 1.0"}, 403},
 		{"GET", "FROM range(1) TEE INTO './out.csv'", []string{"Accept", "image/*"}, 403},
 	} {
-		_ = os.Remove("out.csv") // it may not exist
+		_ = os.Remove("out.csv") // the file may not exist
 		status, text := respond(t, tt.method, at+"/query?q="+url.QueryEscape(tt.query), tt.query, tt.headers...)
 		_, err := os.Stat("out.csv")
 		if status != tt.want || (err == nil) != (tt.want == 200 && tt.query == write) {
@@ -101,7 +102,7 @@ func TestOtherUsers(t *testing.T) {
 	}{
 		{private, "", "SELECT 1", 401, "--token-file"},
 		{private, "secret", "SELECT 1", 401, "--token-file"},
-		{shared, "", "SELECT 1", 401, "a token is needed"},
+		{shared, "", "SELECT 1", 401, "a token is required"},
 		{shared, "wrong", "SELECT 1", 403, "unknown"},
 		{shared, "secret", "SELECT 1 AS a INTO 'a.csv'", 200, "wrote 1 row"},
 		{shared, "secret", "FROM range(1) TRANSFORM USING EXEC 'cat'", 403, "only the user who started the server"},
@@ -113,7 +114,7 @@ func TestOtherUsers(t *testing.T) {
 	}
 }
 
-// The refusal arrives although the announced body never does.
+// A request is rejected without waiting for its declared body.
 func TestRefusalPrecedesBody(t *testing.T) {
 	s := serveAccess(t, &session.LocalAccess{IsOwner: func(session.Credentials) bool { return false }})
 	for _, route := range []string{"POST /query", "POST /format", "POST /describe", "POST /complete?cursor=0", "PUT /files/a"} {

@@ -20,21 +20,21 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// answer writes the result of a query into the answer of a request. It implements engine.StreamHandler.
-type answer struct {
+// queryResponse writes a query's result to an HTTP response. It implements engine.StreamHandler.
+type queryResponse struct {
 	w       http.ResponseWriter
 	format  string
-	tables  bool // whole ones, one after the other, of a query that keeps one up to date
+	tables  bool // send an updating result as a series of complete tables
 	results int
-	sent    bool // bytes, and with them the status
+	sent    bool // the status and part of the body have been sent
 	notices []string
-	done    bool // a statement has run
+	done    bool // at least one statement has completed
 
-	watch func(*engine.Progress) // nil: nothing asks how far the query has come
+	watch func(*engine.Progress) // nil if progress is not tracked
 }
 
 // Watch implements engine.ProgressWatcher.
-func (a *answer) Watch(p *engine.Progress) (done func()) {
+func (a *queryResponse) Watch(p *engine.Progress) (done func()) {
 	if a.watch != nil {
 		a.watch(p)
 	}
@@ -42,16 +42,16 @@ func (a *answer) Watch(p *engine.Progress) (done func()) {
 }
 
 // Write implements io.Writer.
-func (a *answer) Write(p []byte) (int, error) {
+func (a *queryResponse) Write(p []byte) (int, error) {
 	a.sent = true
-	_ = http.NewResponseController(a.w).SetWriteDeadline(time.Now().Add(maxClientPause)) // a test's recorder has none
+	_ = http.NewResponseController(a.w).SetWriteDeadline(time.Now().Add(maxClientPause)) // httptest recorders do not support deadlines
 	return a.w.Write(p)
 }
 
 // Rows implements engine.Handler.
-func (a *answer) Rows(schema types.Schema) (connect.Sink, error) {
+func (a *queryResponse) Rows(schema types.Schema) (connect.Sink, error) {
 	if a.results++; a.results > 1 {
-		return nil, &requestError{http.StatusBadRequest, "the text gives several results, and an answer has one: end each pipeline but the last with INTO"}
+		return nil, &requestError{http.StatusBadRequest, "only one statement in a request may return rows; end the other pipelines with INTO"}
 	}
 	a.setHeader(typeOf(a.format))
 	to, err := formats.NewWriter(a, a.format, schema, connect.Options{})
@@ -62,13 +62,14 @@ func (a *answer) Rows(schema types.Schema) (connect.Sink, error) {
 }
 
 // Stream implements engine.StreamHandler.
-func (a *answer) Stream(schema types.Schema) (connect.Sink, error) {
-	a.w.Header().Set("Rainsql-Live", "true") // a client keeps the last rows, and not all
+func (a *queryResponse) Stream(schema types.Schema) (connect.Sink, error) {
+	a.w.Header().Set("Rainsql-Live", "true") // lets the client keep only the most recent rows
 	return a.Rows(schema)
 }
 
-// Table implements engine.StreamHandler. Clients that have not asked for whole tables get the rows that have changed, by Stream.
-func (a *answer) Table(schema types.Schema) (connect.Sink, error) {
+// Table implements engine.StreamHandler. Unless the client requested complete tables, it returns
+// nil so that changed rows are sent through Stream.
+func (a *queryResponse) Table(schema types.Schema) (connect.Sink, error) {
 	if !a.tables {
 		return nil, nil
 	}
@@ -83,20 +84,20 @@ func (a *answer) Table(schema types.Schema) (connect.Sink, error) {
 	return t, err
 }
 
-// maxTableBytes bounds a table that is sent anew for each change.
+// maxTableBytes limits the size of a table that is resent after each change.
 const maxTableBytes = 16 << 20
 
-// wholeTable is sent when it is complete.
+// wholeTable buffers a table and sends it on Commit.
 type wholeTable struct {
 	connect.Sink
-	answer *answer
+	answer *queryResponse
 	bytes  bytes.Buffer
 }
 
 // Write implements connect.Sink.
 func (t *wholeTable) Write(cols []arrow.Array, rows int) error {
 	if t.bytes.Len() > maxTableBytes {
-		return &requestError{http.StatusBadRequest, "the table is too large to be sent for each change: end the query with LIMIT 1000, or write it INTO a file"}
+		return &requestError{http.StatusBadRequest, "the table is too large to resend after each change; end the query with LIMIT 1000, or write it to a file with INTO"}
 	}
 	return t.Sink.Write(cols, rows)
 }
@@ -113,26 +114,26 @@ func (t *wholeTable) Commit() error {
 }
 
 // Text implements engine.Handler.
-func (a *answer) Text(text string) error {
+func (a *queryResponse) Text(text string) error {
 	a.results++
 	a.setHeader("text/plain; charset=utf-8")
 	_, err := io.WriteString(a, text)
 	return err
 }
 
-// Notice implements engine.Handler. Notices that come before the first row are headers.
-func (a *answer) Notice(text string) { a.notices = append(a.notices, text) }
+// Notice implements engine.Handler. Notices that precede the first row are sent as headers.
+func (a *queryResponse) Notice(text string) { a.notices = append(a.notices, text) }
 
 // Done implements engine.Handler.
-func (a *answer) Done(engine.Summary) { a.done = true }
+func (a *queryResponse) Done(engine.Summary) { a.done = true }
 
-// maxNotices is how many notices an answer has.
+// maxNotices is the maximum number of notice headers in a response.
 const maxNotices = 20
 
-func (a *answer) setHeader(mediaType string) {
+func (a *queryResponse) setHeader(mediaType string) {
 	header := a.w.Header()
 	header.Set("Content-Type", mediaType)
-	header.Set("X-Content-Type-Options", "nosniff") // or text of a file could become a page
+	header.Set("X-Content-Type-Options", "nosniff") // keeps browsers from rendering file contents as HTML
 	header.Set("Cache-Control", "no-store")
 	header.Del("Rainsql-Notice")
 	for _, n := range a.notices[:min(len(a.notices), maxNotices)] {
@@ -140,8 +141,8 @@ func (a *answer) setHeader(mediaType string) {
 	}
 }
 
-// end sends the notices of a query without rows.
-func (a *answer) end() error {
+// end sends the notices as JSON if the query returned no result.
+func (a *queryResponse) end() error {
 	if a.results > 0 || !a.done {
 		return nil
 	}
@@ -151,21 +152,22 @@ func (a *answer) end() error {
 	return json.NewEncoder(a).Encode(map[string][]string{"notices": append([]string{}, notices...)})
 }
 
-// problem is an error as clients get it.
+// A problem is the JSON representation of an error.
 type problem struct {
 	status  int
 	Message string `json:"error"`
-	Line    int    `json:"line,omitempty"`   // of the text, from 1
-	Column  int    `json:"column,omitempty"` // from 1, in characters
+	Line    int    `json:"line,omitempty"`   // 1-based line in the query
+	Column  int    `json:"column,omitempty"` // 1-based column, in characters
 	Hint    string `json:"hint,omitempty"`
-	Text    string `json:"text"` // as the prompt shows it
+	Text    string `json:"text"` // the full message, as the prompt prints it
 }
 
 // Error returns the message.
 func (p *problem) Error() string { return p.Message }
 
-// fail answers with an error. If rows were sent already, the answer breaks off, which clients tell from its end.
-func (a *answer) fail(err error) {
+// fail sends an error response. If rows have already been sent, it aborts the connection so that
+// the client sees a truncated response.
+func (a *queryResponse) fail(err error) {
 	if a.sent {
 		panic(http.ErrAbortHandler)
 	}
@@ -179,10 +181,10 @@ func (a *answer) fail(err error) {
 	a.notices = nil
 	a.setHeader("application/json")
 	a.w.WriteHeader(p.status)
-	_ = json.NewEncoder(a.w).Encode(p) // a client that is gone needs no answer
+	_ = json.NewEncoder(a.w).Encode(p) // an error means that the client disconnected
 }
 
-// describeError returns an error as clients get it, with its status.
+// describeError converts err to a problem with an HTTP status.
 func describeError(err error) *problem {
 	p := &problem{status: session.CodesOf(err).HTTP, Message: err.Error(), Text: err.Error()}
 	var known *problem
@@ -208,7 +210,7 @@ func describeError(err error) *problem {
 	return p
 }
 
-// sink sends rows as they come.
+// sink flushes rows to the client after each write.
 type sink struct {
 	connect.Sink
 	flusher *http.ResponseController
@@ -222,7 +224,7 @@ func (s *sink) Write(cols []arrow.Array, rows int) error {
 	return s.Flush()
 }
 
-// Flush sends what has come.
+// Flush sends any buffered rows.
 func (s *sink) Flush() error {
 	if f, ok := s.Sink.(interface{ Flush() error }); ok {
 		if err := f.Flush(); err != nil {

@@ -1,5 +1,5 @@
-// Package httpapi serves queries, files of the store and editor support over HTTP, for programs and
-// for the console.
+// Package httpapi implements the HTTP API used by clients and the web console: queries, access to
+// the file store, and editor support.
 package httpapi
 
 import (
@@ -21,7 +21,7 @@ type API struct {
 	running runningQueries
 }
 
-// New returns the API for an access.
+// New returns an API that authenticates clients and opens sessions through access.
 func New(access session.Access) *API {
 	a := &API{access: access, mux: http.NewServeMux()}
 	a.Handle("/query", a.query)
@@ -38,8 +38,8 @@ func New(access session.Access) *API {
 // ServeHTTP implements http.Handler.
 func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.ContentLength != 0 {
-		// Before it responds, net/http reads what is left of a body unless the connection is to be
-		// closed. Handle withdraws this once the client is authenticated.
+		// Before responding, net/http reads the rest of the body unless the connection will be
+		// closed. Handle removes this header once the client is authenticated.
 		w.Header().Set("Connection", "close")
 	}
 	a.mux.ServeHTTP(w, r)
@@ -48,8 +48,8 @@ func (a *API) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // Routes returns the patterns of all routes.
 func (a *API) Routes() []string { return slices.Clone(a.routes) }
 
-// HandlePage adds the console's page at / and /assets/. It needs no token: it is the same for
-// everyone, holds no data, and contains the login form.
+// HandlePage serves the console at / and /assets/. These routes need no token, because the page is
+// static, holds no data and contains the login form.
 func (a *API) HandlePage(page http.Handler) {
 	for _, pattern := range []string{"GET /{$}", "GET /assets/"} {
 		a.routes = append(a.routes, pattern)
@@ -57,12 +57,13 @@ func (a *API) HandlePage(page http.Handler) {
 	}
 }
 
-// SessionRoute is where the console finds out who it is. Only there does an unknown token get status
-// 401, which shows the login form, instead of 403.
+// SessionRoute is the route from which the console gets the current user. On this route only, an
+// unknown token results in status 401 instead of 403, so that the login form is shown.
 const SessionRoute = "GET /session"
 
-// Handle adds a route. serve gets only authenticated requests that no foreign web page has caused;
-// session.CallerOf finds the caller in their context. Its errors are sent as JSON.
+// Handle adds a route. serve is called only for authenticated requests that did not come from
+// another site, and can get the caller with session.CallerOf. Errors returned by serve are sent as
+// JSON.
 func (a *API) Handle(pattern string, serve func(w http.ResponseWriter, r *http.Request) error) {
 	a.routes = append(a.routes, pattern)
 	a.mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
@@ -76,7 +77,7 @@ func (a *API) Handle(pattern string, serve func(w http.ResponseWriter, r *http.R
 			err = serve(w, r)
 		}
 		if err != nil {
-			(&answer{w: w}).fail(err)
+			(&queryResponse{w: w}).fail(err)
 		}
 	})
 }

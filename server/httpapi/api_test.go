@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// call sends a request, and returns the status and the body.
+// call sends a request and returns the response status and body.
 func call(t *testing.T, method, url, body string) (int, string) {
 	t.Helper()
 	r, err := http.NewRequest(method, url, strings.NewReader(body))
@@ -32,7 +32,7 @@ func TestPaths(t *testing.T) {
 	for _, tt := range []struct {
 		method, path, body string
 		status             int
-		want               string // how the answer begins
+		want               string // expected prefix of the response
 	}{
 		{"POST", "/complete?cursor=28", "FROM './a.csv' |> FILTER n >", 200, `{"from":28,`},
 		{"POST", "/complete?cursor=24", "FROM './a.csv' |> WHERE ", 200, `{"from":24,"items":[{"text":"n","kind":"column","detail":"INT"},`},
@@ -71,7 +71,7 @@ func TestPaths(t *testing.T) {
 	}
 }
 
-// A query that brings an id tells how far it has come, and can be stopped by it.
+// A query submitted with an ID reports its progress and can be canceled by that ID.
 func TestControl(t *testing.T) {
 	at := serve(t)
 	ended := make(chan string, 1)

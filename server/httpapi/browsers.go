@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// checkSite refuses requests that a page of another site made a browser send. Browsers omit
-// Sec-Fetch-Site for some hosts and Origin for images, so every available hint is checked.
+// checkSite rejects cross-site browser requests. Browsers omit Sec-Fetch-Site for some hosts and
+// Origin for images, so every available header is checked.
 func checkSite(r *http.Request, localOnly bool) error {
 	isForeign := func(header string) bool {
 		value := r.Header.Get(header)
@@ -17,16 +17,17 @@ func checkSite(r *http.Request, localOnly bool) error {
 		return value != "" && (err != nil || !strings.EqualFold(from.Host, r.Host))
 	}
 	site := r.Header.Get("Sec-Fetch-Site")
-	// Where a token is needed, a foreign page has none, and proxies need not rewrite Referer.
+	// Referer is not checked when tokens are required, because another site has no token and a
+	// proxy may not rewrite the header.
 	if site != "" && site != "none" && site != "same-origin" || isForeign("Origin") || localOnly && isForeign("Referer") {
-		return Refuse(http.StatusForbidden, "requests from a page of another site are not allowed")
+		return Refuse(http.StatusForbidden, "cross-site requests are not allowed")
 	}
 	host := r.Host
 	if name, _, err := net.SplitHostPort(host); err == nil {
 		host = name
 	}
 	if localOnly && !isLoopbackName(host) {
-		return Refuse(http.StatusForbidden, "the host %q is not a loopback name: use localhost or 127.0.0.1", host)
+		return Refuse(http.StatusForbidden, "host %q is not a loopback name; use localhost or 127.0.0.1", host)
 	}
 	return nil
 }
@@ -36,8 +37,8 @@ func isLoopbackName(host string) bool {
 	return strings.EqualFold(host, "localhost") || err == nil && ip.Unmap().IsLoopback()
 }
 
-// mayBeUnintended reports whether a request is a GET that a browser, a link preview or a proxy may
-// have sent or repeated without the user's intent. Scripts do not send these headers.
+// mayBeUnintended reports whether r is a GET request that a browser, link preview or proxy may have
+// sent or repeated without the user's intent. Scripts do not send the headers that it checks.
 func mayBeUnintended(r *http.Request) bool {
 	if r.Method != http.MethodGet {
 		return false

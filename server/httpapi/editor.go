@@ -10,19 +10,19 @@ import (
 	"github.com/rainsql/rainsql/parser/format"
 )
 
-// completionItem is one of the texts that fit at the cursor.
+// A completionItem is one completion candidate.
 type completionItem struct {
 	Text   string `json:"text"`
 	Kind   string `json:"kind"`
 	Detail string `json:"detail,omitempty"`
-	Open   bool   `json:"open,omitempty"` // more belongs right behind it
+	Open   bool   `json:"open,omitempty"` // the text is incomplete, so no space should follow
 }
 
-// complete tells what fits at the cursor, which is a byte of the text.
+// complete returns the completions at the cursor, which is a byte offset in the query.
 func (a *API) complete(w http.ResponseWriter, r *http.Request) error {
 	cursor, err := strconv.Atoi(r.URL.Query().Get("cursor"))
 	if err != nil {
-		return &requestError{http.StatusBadRequest, "/complete?cursor=N needs the byte of the text at which the cursor stands"}
+		return &requestError{http.StatusBadRequest, "/complete requires cursor=N, where N is the cursor's byte offset in the query"}
 	}
 	memory := a.access.Memory().Reserve("request")
 	defer memory.Release()
@@ -46,7 +46,7 @@ func (a *API) complete(w http.ResponseWriter, r *http.Request) error {
 	return WriteJSON(w, map[string]any{"from": found.From, "to": found.To, "items": items})
 }
 
-// describe tells the columns of a text's result, or its errors, without running it.
+// describe returns a query's result columns, or its errors, without running it.
 func (a *API) describe(w http.ResponseWriter, r *http.Request) error {
 	memory := a.access.Memory().Reserve("request")
 	defer memory.Release()
@@ -69,7 +69,7 @@ func (a *API) describe(w http.ResponseWriter, r *http.Request) error {
 	return WriteJSON(w, map[string]any{"columns": columns})
 }
 
-// format returns a text in its canonical form.
+// format returns a query in canonical form.
 func (a *API) format(w http.ResponseWriter, r *http.Request) error {
 	memory := a.access.Memory().Reserve("request")
 	defer memory.Release()

@@ -12,7 +12,8 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// openStore returns the file store, for what the sender of a request may do. done takes the error of the work.
+// openStore opens the file store with the caller's permissions. The caller must call done with the
+// outcome of its work.
 func (a *API) openStore(r *http.Request) (store *sdfs.Store, done func(error) error, err error) {
 	s, done, err := a.access.Open(r.Context())
 	if err != nil {
@@ -24,13 +25,14 @@ func (a *API) openStore(r *http.Request) (store *sdfs.Store, done func(error) er
 	return store, done, nil
 }
 
-// transferBytes is about what a download buffers.
+// transferBytes is the approximate buffer size of a download.
 const transferBytes = 1 << 20
 
-// maxDrainedBytes is how much of a refused upload is read so that its client gets the error.
+// maxDrainedBytes is how much of a rejected upload is read and discarded so that the client
+// receives the error.
 const maxDrainedBytes = 256 << 20
 
-// getFile sends a file of the store as it is.
+// getFile sends a file from the store unchanged.
 func (a *API) getFile(w http.ResponseWriter, r *http.Request) error {
 	store, done, err := a.openStore(r)
 	if err != nil {
@@ -47,19 +49,19 @@ func (a *API) getFile(w http.ResponseWriter, r *http.Request) error {
 		return done(explainMissing(err))
 	}
 	header := w.Header()
-	header.Set("Content-Type", "application/octet-stream") // never a page: the text of a file would run as one of this site
+	header.Set("Content-Type", "application/octet-stream") // never HTML, which would run scripts with this origin
 	header.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": path.Base(name)}))
 	header.Set("Content-Length", strconv.FormatInt(f.Size(), 10))
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("Cache-Control", "no-store")
-	_, err = io.Copy(&answer{w: w}, io.NewSectionReader(f, 0, f.Size()))
+	_, err = io.Copy(&queryResponse{w: w}, io.NewSectionReader(f, 0, f.Size()))
 	if err = done(errors.Join(err, f.Close())); err != nil {
-		panic(http.ErrAbortHandler) // clients tell from the length that it is not whole
+		panic(http.ErrAbortHandler) // clients detect the truncation from Content-Length
 	}
 	return nil
 }
 
-// putFile writes the body into the store: all of it, or nothing.
+// putFile atomically writes the request body to the store.
 func (a *API) putFile(w http.ResponseWriter, r *http.Request) error {
 	if err := session.RequireWriter(r.Context()); err != nil {
 		return err
@@ -70,7 +72,7 @@ func (a *API) putFile(w http.ResponseWriter, r *http.Request) error {
 	}
 	release, err := a.access.Memory().ReserveQueued(r.Context(), "upload", session.UploadMemory(r.ContentLength))
 	if err != nil {
-		if r.Header.Get("Expect") == "" { // such a client reads the response only after it has sent everything
+		if r.Header.Get("Expect") == "" { // without Expect, the client sends the whole body before reading
 			_, _ = io.CopyN(io.Discard, r.Body, maxDrainedBytes)
 		}
 		return done(err)
@@ -94,7 +96,7 @@ func (a *API) putFile(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// deleteFile removes a file of the store.
+// deleteFile removes a file from the store.
 func (a *API) deleteFile(w http.ResponseWriter, r *http.Request) error {
 	store, done, err := a.openStore(r)
 	if err != nil {
@@ -107,13 +109,13 @@ func (a *API) deleteFile(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-// explainMissing gives the errors about names their status.
+// explainMissing maps not-found and already-exists errors to HTTP statuses.
 func explainMissing(err error) error {
 	switch {
 	case errors.Is(err, sdfs.ErrNotFound):
 		return &requestError{http.StatusNotFound, err.Error()}
 	case errors.Is(err, sdfs.ErrExists):
-		return &requestError{http.StatusConflict, err.Error() + ": ?mode=replace replaces it"}
+		return &requestError{http.StatusConflict, err.Error() + "; use ?mode=replace to overwrite it"}
 	}
 	return err
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// mediaTypes are the formats of answers, by the type that a client accepts.
+// mediaTypes maps media types in the Accept header to output formats.
 var mediaTypes = map[string]string{
 	"application/x-ndjson": "jsonl", "application/jsonl": "jsonl", "application/json": "json", "text/csv": "csv", "text/tab-separated-values": "tsv",
 	"application/vnd.apache.arrow.stream": "arrows", "application/vnd.apache.parquet": "parquet",
@@ -29,9 +29,9 @@ func typeOf(format string) string {
 	return "text/plain; charset=utf-8"
 }
 
-// query runs the text of a request.
+// query runs the query in a request.
 func (a *API) query(w http.ResponseWriter, r *http.Request) error {
-	out := &answer{w: w}
+	out := &queryResponse{w: w}
 	if err := a.run(out, r); err != nil {
 		if out.sent {
 			a.running.keepError(queryKey{session.CallerOf(r.Context()), r.URL.Query().Get("id")}, err)
@@ -41,7 +41,7 @@ func (a *API) query(w http.ResponseWriter, r *http.Request) error {
 	return nil
 }
 
-func (a *API) run(out *answer, r *http.Request) error {
+func (a *API) run(out *queryResponse, r *http.Request) error {
 	memory := a.access.Memory().Reserve("request")
 	defer memory.Release()
 	text, err := readQuery(out.w, r, memory)
@@ -60,9 +60,9 @@ func (a *API) run(out *answer, r *http.Request) error {
 	if err != nil {
 		return err
 	}
-	s.ReserveStdin() // it is that of the server
+	s.ReserveStdin() // clients must not read the server's standard input
 	if mayBeUnintended(r) {
-		s.ForbidChanges("a GET request from a browser or proxy can only read; send the query with POST")
+		s.ForbidChanges("GET requests from a browser or proxy are read-only; send the query with POST")
 	}
 	for name, values := range r.URL.Query() {
 		if name != "q" && name != "format" && name != "id" {
@@ -75,35 +75,36 @@ func (a *API) run(out *answer, r *http.Request) error {
 	return done(err)
 }
 
-// readQuery returns the text of a request.
+// readQuery returns the query in a request.
 func readQuery(w http.ResponseWriter, r *http.Request, memory *op.Reservation) (string, error) {
 	if r.Method == http.MethodGet {
 		text := r.URL.Query().Get("q")
 		if text == "" {
-			return "", &requestError{http.StatusBadRequest, "there is no query: write /query?q=…, or send it with POST"}
+			return "", &requestError{http.StatusBadRequest, "missing query: use /query?q=…, or send the query with POST"}
 		}
 		return text, nil
 	}
 	if r.Method != http.MethodPost {
 		w.Header().Set("Allow", "GET, POST")
-		return "", &requestError{http.StatusMethodNotAllowed, "queries are sent with POST or GET"}
+		return "", &requestError{http.StatusMethodNotAllowed, "queries must be sent with POST or GET"}
 	}
 	text, err := readText(w, r, memory)
 	if err == nil && strings.TrimSpace(text) == "" {
-		err = &requestError{http.StatusBadRequest, "there is no query in the request: curl --data-binary \"FROM 'orders.csv'\" …/query"}
+		err = &requestError{http.StatusBadRequest, `missing query in the request body; for example: curl --data-binary "FROM 'orders.csv'" …/query`}
 	}
 	return text, err
 }
 
-// chooseFormat returns the format of the answer: what format= says, else the first that the client accepts and that is known, else JSON lines. tables tells
-// whether a table that is kept up to date is sent whole.
+// chooseFormat returns the response format. It uses the format parameter if present, then the first
+// known type in the Accept header, and otherwise JSON Lines. tables reports whether an updating
+// result is sent as complete tables.
 func chooseFormat(r *http.Request) (format string, tables bool, err error) {
 	if format := r.URL.Query().Get("format"); format != "" {
 		if format == "arrow" || format == "arrow-tables" {
-			return "arrows", format == "arrow-tables", nil // rows are to be seen as they come
+			return "arrows", format == "arrow-tables", nil // use the streaming variant of Arrow
 		}
 		if !formats.CanWrite(format) {
-			return "", false, &requestError{http.StatusBadRequest, fmt.Sprintf("there is no format %q: use jsonl, json, csv, tsv, arrow, parquet or xlsx", secrets.Mask(format))}
+			return "", false, &requestError{http.StatusBadRequest, fmt.Sprintf("unknown format %q: use jsonl, json, csv, tsv, arrow, parquet or xlsx", secrets.Mask(format))}
 		}
 		return format, false, nil
 	}

@@ -20,7 +20,7 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// serve starts a server over the files of a new working folder.
+// serve starts a server in a temporary working directory and returns its URL.
 func serve(t *testing.T) string {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -52,7 +52,7 @@ func TestAnswers(t *testing.T) {
 		{"FROM './a.csv' INTO 'b.csv'", "", "", 200, "application/json", `{"notices":["wrote 2 rows to b.csv in the file store: 'rainsql fs get b.csv .' copies it here"]}` + "\n"},
 		{"FROM './a.csv'\nFILTER m > 1", "", "", 400, "application/json", `{"error":"no column \"m\" in a.csv","line":2,"column":8,"hint":"there are: n, s","text":`},
 		{"FROM './a.csv'", "?format=syslog", "", 400, "application/json", `{"error":"there is no format \"syslog\"`},
-		{"FROM './a.csv'; FROM './a.csv'", "", "", 0, "", ""}, // it breaks off
+		{"FROM './a.csv'; FROM './a.csv'", "", "", 0, "", ""}, // the response is aborted
 		{"FROM './a.csv' INTO 'c.csv'; SELECT zz FROM 'c.csv'", "", "", 400, "application/json", `{"error":"no column \"zz\"`},
 		{" ", "", "", 400, "application/json", `{"error":"there is no query in the request`},
 		{"FROM stdin", "", "", 400, "application/json", `{"error":"standard input`},
@@ -88,7 +88,7 @@ func TestAnswers(t *testing.T) {
 	}
 }
 
-// A page of another site cannot have a browser send queries, nor can a name that leads to this machine.
+// Cross-site requests and DNS rebinding must be rejected.
 func TestOtherSites(t *testing.T) {
 	at := serve(t)
 	for header, value := range map[string]string{"Origin": "https://evil.example", "Sec-Fetch-Site": "cross-site", "Host": "evil.example:80"} {
@@ -110,7 +110,7 @@ func TestOtherSites(t *testing.T) {
 	}
 }
 
-// Rows of a query that follows its source come as they are found, and the query ends with its client.
+// A streaming query sends rows as they arrive and ends when its client disconnects.
 func TestFollow(t *testing.T) {
 	at := serve(t)
 	answer, err := http.Post(at+"/query", "text/plain", strings.NewReader("FROM './a.csv' FOLLOW"))
@@ -118,7 +118,7 @@ func TestFollow(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer answer.Body.Close()
-	time.AfterFunc(time.Minute, func() { _ = answer.Body.Close() }) // a fault must not hang the test
+	time.AfterFunc(time.Minute, func() { _ = answer.Body.Close() }) // keep a bug from hanging the test
 	lines := bufio.NewScanner(answer.Body)
 	for i, want := range []string{`{"n":1,"s":"x"}`, `{"n":2,"s":"<b>"}`, `{"n":3,"s":"new"}`} {
 		if i == 2 {
@@ -136,7 +136,8 @@ func TestFollow(t *testing.T) {
 	}
 }
 
-// TestLiveTables checks that a table that is kept up to date comes whole each time, where a client asks for it, and as changed rows elsewhere.
+// TestLiveTables checks that an updating result is sent as complete tables on request, and as
+// changed rows otherwise.
 func TestLiveTables(t *testing.T) {
 	at := serve(t)
 	const query = "FROM './a.csv' FOLLOW AGGREGATE count(*) AS rows, max(n) AS last"
@@ -150,7 +151,7 @@ func TestLiveTables(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer changes.Body.Close()
-	time.AfterFunc(time.Minute, func() { _, _ = tables.Body.Close(), changes.Body.Close() }) // as above
+	time.AfterFunc(time.Minute, func() { _, _ = tables.Body.Close(), changes.Body.Close() }) // keep a bug from hanging the test
 	if tables.Header.Get("Rainsql-Live") != "tables" || changes.Header.Get("Rainsql-Live") != "true" {
 		t.Fatalf("the answers are live in the ways %q and %q", tables.Header.Get("Rainsql-Live"), changes.Header.Get("Rainsql-Live"))
 	}
@@ -186,7 +187,7 @@ func TestLiveTables(t *testing.T) {
 	}
 }
 
-// TestLateErrors checks that a client learns why an answer broke off.
+// TestLateErrors checks that a client can retrieve the error that aborted a response.
 func TestLateErrors(t *testing.T) {
 	at := serve(t)
 	answer, err := http.Post(at+"/query?id=late", "", strings.NewReader("FROM range(300000) TRANSFORM CAST(CASE WHEN value = 290000 THEN 'no' ELSE '1' END AS INT) AS x"))

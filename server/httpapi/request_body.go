@@ -10,13 +10,13 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// maxQueryBytes bounds the text of a query.
+// maxQueryBytes limits the size of a query.
 const maxQueryBytes = 16 << 20
 
-var errLongQuery = Refuse(http.StatusRequestEntityTooLarge, "a query can have at most %d MB", maxQueryBytes>>20)
+var errLongQuery = Refuse(http.StatusRequestEntityTooLarge, "the query exceeds the limit of %d MB", maxQueryBytes>>20)
 
-// readText reads a request's body, and charges it to memory as it arrives. A client that announces
-// a large body and sends nothing therefore holds nothing.
+// readText reads a request body and charges it to memory as it arrives, so a client cannot reserve
+// memory by declaring a large body that it never sends.
 func readText(w http.ResponseWriter, r *http.Request, memory *op.Reservation) (string, error) {
 	body := http.MaxBytesReader(w, r.Body, maxQueryBytes)
 	var text strings.Builder
@@ -24,7 +24,7 @@ func readText(w http.ResponseWriter, r *http.Request, memory *op.Reservation) (s
 	if errors.As(err, new(*op.ExhaustedError)) {
 		text.Reset()
 		memory.Release()
-		_, _ = io.Copy(io.Discard, body) // most clients read the response only after they have sent everything
+		_, _ = io.Copy(io.Discard, body) // most clients send the whole body before reading the response
 	}
 	if errors.As(err, new(*http.MaxBytesError)) {
 		return "", errLongQuery

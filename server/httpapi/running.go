@@ -12,27 +12,28 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// runningQueries has the queries whose requests bring an id, by which other requests of the same caller find them.
+// runningQueries tracks queries that were submitted with an id parameter, so that the same caller
+// can refer to them in other requests.
 type runningQueries struct {
 	mu   sync.Mutex
 	byID map[queryKey]*runningQuery
 
-	failed []failedQuery // the last ones whose answers broke off
+	failed []failedQuery // most recent queries whose responses were aborted
 }
 
-// failedQuery has the error that the answer of a query had no place for.
+// failedQuery holds an error that occurred after the response had started.
 type failedQuery struct {
 	queryKey
 	problem *problem
 }
 
-// Errors are kept of so many queries, and each up to so many bytes.
+// Limits on the number and size of saved errors.
 const (
 	maxKeptErrors     = 100
 	maxKeptErrorBytes = 64 << 10
 )
 
-// keepError keeps the error of a query that had an id, for control.
+// keepError saves the error of a query that has an ID, so that control can report it.
 func (q *runningQueries) keepError(key queryKey, err error) {
 	p := describeError(err)
 	if key.id == "" || len(p.Message)+len(p.Hint)+len(p.Text) > maxKeptErrorBytes {
@@ -43,7 +44,7 @@ func (q *runningQueries) keepError(key queryKey, err error) {
 	q.failed = append(q.failed[max(0, len(q.failed)-maxKeptErrors+1):], failedQuery{key, p})
 }
 
-// findError returns the error of a query whose answer broke off; nil: none is known.
+// findError returns the saved error of a query whose response was aborted, or nil.
 func (q *runningQueries) findError(key queryKey) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -62,13 +63,13 @@ type queryKey struct {
 
 type runningQuery struct {
 	stop     context.CancelCauseFunc
-	progress *engine.Progress // nil: it is planned
+	progress *engine.Progress // nil while the query is being planned
 }
 
 var errStopped = errkind.Canceled.New("the query was stopped")
 
-// begin notes a query until end is called. Without an id there is nothing to note.
-func (q *runningQueries) begin(ctx context.Context, id string, out *answer) (_ context.Context, end func(), err error) {
+// begin registers a query until end is called. It does nothing if id is empty.
+func (q *runningQueries) begin(ctx context.Context, id string, out *queryResponse) (_ context.Context, end func(), err error) {
 	if id == "" {
 		return ctx, func() {}, nil
 	}
@@ -81,7 +82,7 @@ func (q *runningQueries) begin(ctx context.Context, id string, out *answer) (_ c
 	}
 	if q.byID[key] != nil {
 		stop(nil)
-		return ctx, nil, &requestError{http.StatusConflict, "a query with this id is running"}
+		return ctx, nil, &requestError{http.StatusConflict, "a query with this id is already running"}
 	}
 	q.byID[key] = one
 	out.watch = func(p *engine.Progress) {
@@ -97,10 +98,11 @@ func (q *runningQueries) begin(ctx context.Context, id string, out *answer) (_ c
 	}, nil
 }
 
-// progressOfQuery is how far a query has come. Bytes are those of its files: done of total, which is -1 where it is not known.
+// progressOfQuery is the JSON representation of a query's progress. Done and Total are bytes of
+// input files, and Total is -1 if unknown.
 type progressOfQuery struct {
 	Milliseconds int64 `json:"ms"`
-	Waiting      bool  `json:"waiting"` // for slots of a cluster
+	Waiting      bool  `json:"waiting"` // waiting for cluster slots
 	Rows         int64 `json:"rows"`
 	Done         int64 `json:"done"`
 	Total        int64 `json:"total"`
@@ -108,7 +110,8 @@ type progressOfQuery struct {
 	Spilled      int64 `json:"spilled"`
 }
 
-// control tells how far a query has come, or why its answer broke off, or stops it.
+// control handles /query/{id}. GET returns the query's progress or the error that aborted its
+// response, and DELETE cancels the query.
 func (a *API) control(w http.ResponseWriter, r *http.Request) error {
 	key := queryKey{session.CallerOf(r.Context()), r.PathValue("id")}
 	failure := a.running.findError(key)
@@ -130,7 +133,7 @@ func (a *API) control(w http.ResponseWriter, r *http.Request) error {
 		return nil
 	case r.Method != http.MethodGet:
 		w.Header().Set("Allow", "GET, DELETE")
-		return &requestError{http.StatusMethodNotAllowed, "GET tells how far a query has come, DELETE stops it"}
+		return &requestError{http.StatusMethodNotAllowed, "use GET to get a query's progress or DELETE to stop it"}
 	}
 	var now progressOfQuery
 	if progress != nil {
@@ -140,7 +143,7 @@ func (a *API) control(w http.ResponseWriter, r *http.Request) error {
 	return WriteJSON(w, now)
 }
 
-// WriteJSON answers with a value.
+// WriteJSON sends v as a JSON response.
 func WriteJSON(w http.ResponseWriter, v any) error {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("X-Content-Type-Options", "nosniff")

@@ -8,27 +8,28 @@ import (
 	"time"
 )
 
-// maxClientPause is how long a client may take nothing of an answer, and send nothing of a request that it has begun.
+// maxClientPause is how long a client may stall while sending a request or reading a response.
 const maxClientPause = time.Minute
 
-// SendPart writes a part of an answer, and sends it at once. A client that takes nothing for a minute is an error.
+// SendPart writes and flushes part of a response. It fails if the client stalls for a minute.
 func SendPart(w http.ResponseWriter, part []byte) error {
 	c := http.NewResponseController(w)
-	_ = c.SetWriteDeadline(time.Now().Add(maxClientPause)) // a test's recorder has none
+	_ = c.SetWriteDeadline(time.Now().Add(maxClientPause)) // httptest recorders do not support deadlines
 	if _, err := w.Write(part); err != nil {
 		return err
 	}
 	return c.Flush()
 }
 
-// requestBody bounds the pauses of a client that sends. The bound holds until the end of the body: the server reads what
-// a handler left of it before it answers. Behind the end the server waits for the client to hang up, which has no bound.
+// requestBody sets a read deadline before each read of a request body. The deadline stays in effect
+// until EOF, because net/http reads any unread part of the body before responding. At EOF it is
+// cleared, since the server then waits indefinitely for the client to disconnect.
 type requestBody struct {
 	io.ReadCloser
 	conn *http.ResponseController
 }
 
-// boundPauses has a request's body drop a client that pauses for a minute.
+// boundPauses makes reads of the request body fail if the client stalls for a minute.
 func boundPauses(w http.ResponseWriter, r *http.Request) {
 	if r.Body == nil || r.Body == http.NoBody {
 		return
@@ -39,7 +40,7 @@ func boundPauses(w http.ResponseWriter, r *http.Request) {
 }
 
 func (b *requestBody) expectMore() {
-	_ = b.conn.SetReadDeadline(time.Now().Add(maxClientPause)) // as above
+	_ = b.conn.SetReadDeadline(time.Now().Add(maxClientPause)) // httptest recorders do not support deadlines
 }
 
 // Read implements io.Reader.
@@ -50,7 +51,7 @@ func (b *requestBody) Read(p []byte) (int, error) {
 	case errors.Is(err, io.EOF):
 		_ = b.conn.SetReadDeadline(time.Time{})
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		err = Refuse(http.StatusRequestTimeout, "the request stopped before its end: nothing came for %v", maxClientPause)
+		err = Refuse(http.StatusRequestTimeout, "incomplete request: no data received for %v", maxClientPause)
 	}
 	return n, err
 }

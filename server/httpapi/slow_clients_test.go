@@ -14,15 +14,16 @@ import (
 	"github.com/rainsql/rainsql/test/pipes"
 )
 
-// TestSlowClients: a client that stops within its request, or takes nothing of its answer, is dropped after a minute. One that pauses for less is not.
+// TestSlowClients checks that a client is disconnected if it stalls for a minute while sending or
+// reading, but not if it stalls for less.
 func TestSlowClients(t *testing.T) {
 	head := "POST /query HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n"
 	for _, tt := range []struct {
 		name    string
-		request []string // with a pause behind each part
+		request []string // sent with a pause after each part
 		pause   time.Duration
-		reads   bool // the answer, at once
-		whole   bool // is it
+		reads   bool // read the response immediately
+		whole   bool // expect a complete response
 		want    string
 	}{
 		{"stops within the request", []string{head + "Content-Length: 100\r\n\r\nFROM"}, 0, true, false, "HTTP/1.1 408 Request Timeout"},

@@ -14,16 +14,18 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// maxSilence is how long a new connection may send nothing.
+// maxSilence is how long a new connection may wait before sending its first bytes.
 const maxSilence = 10 * time.Second
 
-// Port has a listener for each protocol. Connections of a protocol that nothing accepts wait until Close.
+// A Port provides one listener per protocol. If nothing accepts from a listener, its connections
+// wait until Close.
 type Port struct {
-	// HTTP yields connections of HTTP/1, by TLS if the port has it.
+	// HTTP accepts HTTP/1 connections, over TLS if the port is configured for it.
 	HTTP net.Listener
-	// GRPC yields those of HTTP/2, which only gRPC speaks here: browsers are given HTTP/1.
+	// GRPC accepts HTTP/2 connections. Only gRPC uses HTTP/2 here; browsers negotiate HTTP/1.
 	GRPC net.Listener
-	// Postgres yields those of PostgreSQL. Most of its clients ask for TLS themselves.
+	// Postgres accepts PostgreSQL connections. Most PostgreSQL clients negotiate TLS within the
+	// protocol.
 	Postgres net.Listener
 
 	from        net.Listener
@@ -34,14 +36,15 @@ type Port struct {
 	open        sync.WaitGroup
 }
 
-// Split begins to accept the connections of a listener. encryption is nil for a port without TLS. The
-// first error of Accept closes the port, so l should retry temporary errors, as connlimit.Wrap does.
+// Split starts accepting connections from l and routes them by protocol. encryption is nil for a
+// port without TLS. The first Accept error closes the port, so l should retry temporary errors, as
+// connlimit.Wrap does.
 func Split(l net.Listener, encryption *session.TLS) *Port {
 	p := &Port{from: l, allowsPlain: encryption == nil || encryption.Optional}
 	p.closed, p.end = context.WithCancelCause(context.Background())
 	if encryption != nil {
 		p.tls = encryption.Config.Clone()
-		p.tls.NextProtos = []string{"http/1.1", "h2", "postgresql"} // the first that the client has, too
+		p.tls.NextProtos = []string{"http/1.1", "h2", "postgresql"} // in order of preference
 	}
 	web, grpc, postgres := p.newListener(), p.newListener(), p.newListener()
 	p.HTTP, p.GRPC, p.Postgres = web, grpc, postgres
@@ -53,9 +56,9 @@ func Split(l net.Listener, encryption *session.TLS) *Port {
 				return
 			}
 			p.open.Go(func() {
-				to, conn, err := p.sort(conn, web, grpc, postgres)
+				to, conn, err := p.route(conn, web, grpc, postgres)
 				if err != nil || !to.offer(conn) {
-					_ = conn.Close() // it was of no use to its client
+					_ = conn.Close() // the connection was never served
 				}
 			})
 		}
@@ -63,7 +66,7 @@ func Split(l net.Listener, encryption *session.TLS) *Port {
 	return p
 }
 
-// Close ends the port. Connections that were accepted go on.
+// Close closes the port. Connections that were already accepted stay open.
 func (p *Port) Close() error {
 	p.end(net.ErrClosed)
 	err := p.from.Close()
@@ -74,8 +77,8 @@ func (p *Port) Close() error {
 	return err
 }
 
-// sort finds the listener that a connection is for.
-func (p *Port) sort(raw net.Conn, web, grpc, postgres *listener) (*listener, net.Conn, error) {
+// route detects a connection's protocol and returns the matching listener.
+func (p *Port) route(raw net.Conn, web, grpc, postgres *listener) (*listener, net.Conn, error) {
 	defer context.AfterFunc(p.closed, func() { _ = raw.SetDeadline(time.Now()) })()
 	_ = raw.SetDeadline(time.Now().Add(maxSilence))
 	conn := &peekedConn{Conn: raw, ahead: bufio.NewReaderSize(raw, 512)}
@@ -83,7 +86,7 @@ func (p *Port) sort(raw net.Conn, web, grpc, postgres *listener) (*listener, net
 	switch {
 	case err != nil:
 		return nil, conn, err
-	case first[0] == 0: // the length of a startup message, which is short
+	case first[0] == 0: // high byte of a startup message's length
 		return postgres, conn, raw.SetDeadline(time.Time{})
 	case p.allowsPlain && first[0] == 'P':
 		preface, err := conn.ahead.Peek(3)
@@ -93,7 +96,7 @@ func (p *Port) sort(raw net.Conn, web, grpc, postgres *listener) (*listener, net
 		return web, conn, errors.Join(err, raw.SetDeadline(time.Time{}))
 	case p.tls == nil, p.allowsPlain && first[0] != tlsHandshake:
 		return web, conn, raw.SetDeadline(time.Time{})
-	case first[0] != tlsHandshake: // the HTTP server tells the client that it needs TLS
+	case first[0] != tlsHandshake: // let the HTTP server report that TLS is required
 		return web, tls.Server(conn, p.tls), raw.SetDeadline(time.Time{})
 	}
 	secure := tls.Server(conn, p.tls)
@@ -104,19 +107,19 @@ func (p *Port) sort(raw net.Conn, web, grpc, postgres *listener) (*listener, net
 	switch secure.ConnectionState().NegotiatedProtocol {
 	case "h2":
 		to = grpc
-	case "postgresql": // its clients may begin with TLS, too
+	case "postgresql": // PostgreSQL clients can also use direct TLS
 		to = postgres
 	}
 	return to, secure, raw.SetDeadline(time.Time{})
 }
 
-// tlsHandshake is the first byte of a client that begins with TLS.
+// tlsHandshake is the first byte of a TLS handshake.
 const tlsHandshake = 22
 
-// peekedConn is a connection whose first bytes were looked at.
+// peekedConn is a connection whose first bytes have been buffered.
 type peekedConn struct {
 	net.Conn
-	ahead *bufio.Reader // nil: all that it had is read
+	ahead *bufio.Reader // nil once the buffered bytes are consumed
 }
 
 // Read implements net.Conn.
@@ -128,11 +131,11 @@ func (c *peekedConn) Read(p []byte) (int, error) {
 	return c.Conn.Read(p)
 }
 
-// listener yields the connections of one protocol.
+// listener accepts the connections of one protocol.
 type listener struct {
 	port  *Port
 	conns chan net.Conn
-	done  context.Context // of this listener alone
+	done  context.Context // canceled when this listener is closed
 	end   context.CancelFunc
 }
 
@@ -142,7 +145,7 @@ func (p *Port) newListener() *listener {
 	return l
 }
 
-// offer hands a connection to the next Accept. It returns false after Close.
+// offer passes c to the next Accept call. It returns false if the listener is closed.
 func (l *listener) offer(c net.Conn) bool {
 	select {
 	case l.conns <- c:
@@ -165,7 +168,8 @@ func (l *listener) Accept() (net.Conn, error) {
 	}
 }
 
-// Close implements net.Listener: new connections of its protocol are closed.
+// Close implements net.Listener. New connections for the listener's protocol are closed from then
+// on.
 func (l *listener) Close() error {
 	l.end()
 	return nil

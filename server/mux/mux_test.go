@@ -15,7 +15,7 @@ import (
 )
 
 func TestSplit(t *testing.T) {
-	lend := httptest.NewTLSServer(nil) // for its certificate
+	lend := httptest.NewTLSServer(nil) // borrow its certificate
 	lend.Close()
 	for _, conf := range []*tls.Config{nil, lend.TLS} {
 		l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -74,7 +74,7 @@ func TestSplit(t *testing.T) {
 			_, _ = conn.Close(), got.Close()
 		}
 
-		waits, err := net.Dial("tcp", l.Addr().String()) // it sends nothing, and is not waited for
+		waits, err := net.Dial("tcp", l.Addr().String()) // a silent client must not delay Close
 		if err != nil {
 			t.Fatal(err)
 		}

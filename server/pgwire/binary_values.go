@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// Times are counted from the year 2000.
+// PostgreSQL's epoch is 2000-01-01. These are its offsets from the Unix epoch.
 const (
 	epochDays   = 10_957
 	epochMicros = epochDays * microsPerDay
@@ -19,7 +19,7 @@ const (
 
 var network = binary.BigEndian
 
-// binaryEncoder writes the values of a column in PostgreSQL's binary format.
+// binaryEncoder returns an encoder for a column in PostgreSQL's binary format.
 func binaryEncoder(column arrow.Array, t types.Type) encoder {
 	switch a := column.(type) {
 	case *array.Dictionary:
@@ -39,7 +39,7 @@ func binaryEncoder(column arrow.Array, t types.Type) encoder {
 	case *array.Int32:
 		return func(dst []byte, i int) []byte { return network.AppendUint32(dst, uint32(a.Value(i))) }
 	case *array.Int64:
-		if t.Catalog != "" { // an oid has four bytes
+		if t.Catalog != "" { // an OID is 4 bytes
 			return func(dst []byte, i int) []byte { return network.AppendUint32(dst, uint32(a.Value(i))) }
 		}
 		return func(dst []byte, i int) []byte { return network.AppendUint64(dst, uint64(a.Value(i))) }
@@ -77,7 +77,7 @@ func binaryEncoder(column arrow.Array, t types.Type) encoder {
 	return textEncoder(column, t, nil) // text and JSON are the same in both formats
 }
 
-// The NaNs that PostgreSQL sends: those of Go have one more bit.
+// The NaN bit patterns that PostgreSQL sends. Go's NaN has an extra bit set.
 var (
 	plainNaN   = math.Float64frombits(0x7ff8 << 48)
 	plainNaN32 = math.Float32frombits(0x7fc0 << 16)
@@ -90,7 +90,9 @@ func withPlainNaN[T float32 | float64](v, plain T) T {
 	return v
 }
 
-// appendNumeric writes a number that is printed with its point: groups of four digits, from the point to both sides, without zeros at the ends.
+// appendNumeric appends the decimal string printed in PostgreSQL's binary numeric format. Digits
+// are grouped in fours, aligned at the decimal point, and leading and trailing zero groups are
+// omitted.
 func appendNumeric(dst, printed []byte, scale int) []byte {
 	negative := printed[0] == '-'
 	if negative {
@@ -100,7 +102,7 @@ func appendNumeric(dst, printed []byte, scale int) []byte {
 	if scale > 0 {
 		whole -= scale + 1
 	}
-	digit := func(i int) uint16 { // counted from the point
+	digit := func(i int) uint16 { // i is relative to the decimal point
 		if i += whole; i >= whole {
 			i++
 		}
@@ -144,12 +146,12 @@ func listBinaryEncoder(a array.ListLike, elem types.Type) encoder {
 			dst = network.AppendUint64(dst, 0)
 			return network.AppendUint32(dst, typeOf(elem).oid)
 		}
-		dst = network.AppendUint32(dst, 1) // dimensions
+		dst = network.AppendUint32(dst, 1) // number of dimensions
 		nulls := len(dst)
 		dst = network.AppendUint32(dst, 0)
 		dst = network.AppendUint32(dst, typeOf(elem).oid)
 		dst = network.AppendUint32(dst, uint32(to-from))
-		dst = network.AppendUint32(dst, 1) // the number of the first element
+		dst = network.AppendUint32(dst, 1) // lower bound
 		for j := from; j < to; j++ {
 			if isNull(values, int(j)) {
 				dst[nulls+3] = 1

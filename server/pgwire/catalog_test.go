@@ -2,7 +2,8 @@ package pgwire_test
 
 import "testing"
 
-// TestCatalogOfUser: the files of the folder, and the tables and views of a user, are in the catalogs where clients look for them.
+// TestCatalogOfUser checks that the catalogs list the files in the working directory and the user's
+// tables and views.
 func TestCatalogOfUser(t *testing.T) {
 	c := connect(t, serve(t), "")
 	for _, tt := range []struct{ query, want string }{

@@ -17,48 +17,49 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// client is the conversation with one client. Its goroutine alone uses it, but for interrupt.
+// client holds the state of one client's session. Except for interrupt, its methods are called only
+// from the client's goroutine.
 type client struct {
-	*connection // its context is that of all that runs for the client
+	*connection // its context is the parent of all work for this client
 	server      *server
-	id          uint32 // with the key, by which another connection cancels a statement
+	id          uint32 // id and key authorize cancel requests from other connections
 	key         []byte
-	database    string // as the client calls it: there is one, by any name
+	database    string // name given by the client; all names mean the same database
 
-	state      engine.SessionState // settings and names that later statements see
-	settings   settings
-	initial    settings           // those of the startup message, to which RESET returns
-	local      map[string]*string // values before SET LOCAL, which the end of the transaction restores; nil: the default
-	tx         transaction
-	skipping   bool // until Sync, as a message has failed
-	several    bool // the text that runs has several statements, which are a transaction of their own
-	statements map[string]*prepared
-	portals    map[string]*portal
-	surprises  map[string]types.Schema // by query: the columns that it had when it ran, where planning has guessed others
+	state          engine.SessionState // settings and definitions visible to later statements
+	settings       settings
+	initial        settings           // settings from the startup message, restored by RESET
+	local          map[string]*string // values before SET LOCAL, restored at transaction end; nil is the default
+	tx             transaction
+	skipping       bool // a message failed, so ignore messages until Sync
+	multiStatement bool // running a multi-statement query, which is an implicit transaction
+	statements     map[string]*prepared
+	portals        map[string]*portal
+	actualColumns  map[string]types.Schema // actual columns, keyed by query, when they differed from the plan
 
-	budget      *op.Memory      // of the process; may be nil
-	retained    *op.Reservation // for statements and portals
-	definitions *op.Reservation // for the names in state
+	budget      *op.Memory      // process-wide memory budget; may be nil
+	retained    *op.Reservation // memory for prepared statements and portals
+	definitions *op.Reservation // memory for the definitions in state
 
-	stopWatch func() // ends watch, so that messages can be read
+	stopWatch func() // stops watch so that messages can be read again
 
 	mu      sync.Mutex
-	running context.CancelCauseFunc // ends the statement that runs; nil: there is none
+	running context.CancelCauseFunc // cancels the running statement; nil if idle
 }
 
-// serve has a conversation from its beginning to its end.
+// serve handles one connection until it ends.
 func (s *server) serve(ctx context.Context, conn net.Conn) {
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	c := &client{
-		connection: newConnection(ctx, conn), server: s, statements: map[string]*prepared{}, portals: map[string]*portal{}, surprises: map[string]types.Schema{},
+		connection: newConnection(ctx, conn), server: s, statements: map[string]*prepared{}, portals: map[string]*portal{}, actualColumns: map[string]types.Schema{},
 		tx: transaction{status: 'I'}, budget: s.access.Memory(),
 	}
 	c.retained, c.definitions = c.budget.Reserve("prepared statement or cursor"), c.budget.Reserve("session")
 	defer c.releaseMemory()
-	defer context.AfterFunc(ctx, func() { _ = c.SetReadDeadline(time.Unix(1, 0)) })() // it wakes a client's goroutine that waits for messages
+	defer context.AfterFunc(ctx, func() { _ = c.SetReadDeadline(time.Unix(1, 0)) })() // interrupt a blocked read
 	defer c.closePortals(func(*portal) bool { return true })
-	err := c.converse()
+	err := c.messageLoop()
 	switch {
 	case ctx.Err() != nil:
 		err = errShutdown
@@ -67,14 +68,15 @@ func (s *server) serve(ctx context.Context, conn net.Conn) {
 	}
 	var known *sqlError
 	if !errors.As(err, &known) {
-		return // the client has hung up
+		return // the client disconnected
 	}
 	c.send(known.response("FATAL"))
-	_ = c.flush() // it may be gone
+	_ = c.flush() // the client may already have disconnected
 }
 
-// converse returns nil when the client says good-bye, and an *sqlError that is to be its last message.
-func (c *client) converse() (err error) {
+// messageLoop performs startup and then handles messages. It returns nil if the client terminates
+// normally. A returned *sqlError is sent to the client as a fatal error.
+func (c *client) messageLoop() (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = &sqlError{code: internalError, message: fmt.Sprint("internal error: ", p), detail: string(debug.Stack())}
@@ -104,7 +106,8 @@ func (c *client) converse() (err error) {
 	}
 }
 
-// handle answers a message. An error ends the conversation; errors of statements are sent.
+// handle processes one message. Statement errors are sent to the client, and a returned error ends
+// the session.
 func (c *client) handle(m pgproto3.FrontendMessage) error {
 	switch m := m.(type) {
 	case *pgproto3.Query:
@@ -116,18 +119,18 @@ func (c *client) handle(m pgproto3.FrontendMessage) error {
 		}
 		return c.ready()
 	case *droppedMessage:
-		return c.refuseDropped(m)
+		return c.rejectDropped(m)
 	case *pgproto3.Sync:
 		c.skipping = false
 		return c.ready()
 	case *pgproto3.Flush:
 		return c.flush()
-	case *pgproto3.CopyData, *pgproto3.CopyDone, *pgproto3.CopyFail: // of a COPY that was refused
+	case *pgproto3.CopyData, *pgproto3.CopyDone, *pgproto3.CopyFail: // left over from a rejected COPY
 		return nil
 	case *pgproto3.PasswordMessage:
-		return refuse(protocolViolation, "", "a password is not expected here")
+		return newError(protocolViolation, "", "unexpected password message")
 	case *pgproto3.FunctionCall:
-		if err := c.fail(refuse(featureNotSupported, "write SELECT f(x)", "function calls by the protocol are not supported")); err != nil {
+		if err := c.fail(newError(featureNotSupported, "use SELECT f(x)", "fast-path function calls are not supported")); err != nil {
 			return err
 		}
 		return c.ready()
@@ -142,7 +145,8 @@ func (c *client) handle(m pgproto3.FrontendMessage) error {
 	return nil
 }
 
-// ready tells the client that it may go on. Outside of a transaction, portals last until then.
+// ready sends ReadyForQuery. Outside a transaction, it also closes all portals except WITH HOLD
+// cursors.
 func (c *client) ready() error {
 	if c.tx.status == 'I' {
 		c.closePortals(func(p *portal) bool { return !p.holds })
@@ -151,7 +155,8 @@ func (c *client) ready() error {
 	return c.flush()
 }
 
-// fail sends the error of a statement. It returns those that end the conversation.
+// fail sends a statement's error to the client. If the error must end the session, fail returns it
+// instead.
 func (c *client) fail(err error) error {
 	if errors.As(err, new(*lostError)) || c.ctx.Err() != nil {
 		return err
@@ -163,7 +168,8 @@ func (c *client) fail(err error) error {
 	return nil
 }
 
-// work begins something that may take long. Its context ends when the client cancels it, hangs up, or statement_timeout has passed.
+// work starts a cancelable operation. The context is canceled on a cancel request, on disconnect,
+// or when statement_timeout expires.
 func (c *client) work() (ctx context.Context, done func()) {
 	ctx, end := context.WithCancelCause(c.ctx)
 	c.mu.Lock()
@@ -187,13 +193,13 @@ func (c *client) work() (ctx context.Context, done func()) {
 	}
 }
 
-// watchAgain sees the client's end once more after stopWatch, until stop is called.
+// watchAgain resumes watching for a disconnect after stopWatch, until stop is called.
 func (c *client) watchAgain() (stop func()) {
 	c.stopWatch = sync.OnceFunc(c.watch(c.interrupt))
 	return c.stopWatch
 }
 
-// interrupt ends the statement that runs, if one does. Any goroutine may call it.
+// interrupt cancels the running statement, if any. It is safe to call from any goroutine.
 func (c *client) interrupt(why error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -18,36 +18,37 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// Limits of a client's messages and pauses.
+// Limits on message sizes and client delays.
 const (
-	maxStartupBytes  = 10_000   // of the first message, as in PostgreSQL
-	maxPasswordBytes = 10_000   // before a client has logged in
-	maxMessageBytes  = 16 << 20 // after that: a statement, or its parameters
+	maxStartupBytes  = 10_000   // startup message; same limit as in PostgreSQL
+	maxPasswordBytes = 10_000   // other messages before authentication
+	maxMessageBytes  = 16 << 20 // messages after authentication
 	maxPause         = time.Minute
 	maxLoginTime     = time.Minute
 )
 
-// flushBytes is how much is sent at once.
+// flushBytes is the maximum size of a single write.
 const flushBytes = 64 << 10
 
 // connection reads and writes messages.
 type connection struct {
 	net.Conn
-	ctx context.Context // when it ends, no more is read
+	ctx context.Context // reads fail once ctx is done
 	in  *bufio.Reader
-	out []byte // messages that are to be sent
-	err error  // of the first message that could not be made, or sent
+	out []byte // encoded messages waiting to be sent
+	err error  // first encoding or write error
 
-	// These are set at login.
-	recheck func() error    // fails once the client's token has been revoked
-	message *op.Reservation // for the last message received, and what was parsed from it
+	// The remaining fields are set during authentication.
+	recheck func() error    // returns an error if the client's token has been revoked
+	message *op.Reservation // memory for the last message received and its parsed form
 }
 
 func newConnection(ctx context.Context, conn net.Conn) *connection {
 	return &connection{Conn: conn, ctx: ctx, in: bufio.NewReaderSize(conn, 16<<10)}
 }
 
-// waitUntil sets the read deadline. The end of the context interrupts a read, by an earlier deadline.
+// waitUntil sets the read deadline and then checks the context. Cancellation interrupts reads by
+// setting a past deadline, which this call may have overwritten.
 func (c *connection) waitUntil(t time.Time) error {
 	if err := c.SetReadDeadline(t); err != nil {
 		return err
@@ -55,7 +56,7 @@ func (c *connection) waitUntil(t time.Time) error {
 	return context.Cause(c.ctx)
 }
 
-// send adds a message to those that flush sends.
+// send buffers a message until the next flush.
 func (c *connection) send(m pgproto3.BackendMessage) {
 	out, err := m.Encode(c.out)
 	if err != nil {
@@ -65,7 +66,7 @@ func (c *connection) send(m pgproto3.BackendMessage) {
 	c.out = out
 }
 
-// flush sends the messages in out. The connection breaks if the client takes nothing for a minute.
+// flush writes the buffered messages. It fails if the client reads nothing for a minute.
 func (c *connection) flush() error {
 	for rest := c.out; len(rest) > 0 && c.err == nil; {
 		n := min(len(rest), flushBytes)
@@ -75,7 +76,7 @@ func (c *connection) flush() error {
 		rest = rest[n:]
 	}
 	if c.out = c.out[:0]; cap(c.out) > 4*flushBytes {
-		c.out = nil // a long row has made it grow
+		c.out = nil // release a buffer that grew for a long row
 	}
 	if c.err != nil {
 		return &lostError{c.err}
@@ -83,16 +84,15 @@ func (c *connection) flush() error {
 	return nil
 }
 
-// lostError is the end of a connection.
+// A lostError reports that the connection is no longer usable.
 type lostError struct{ cause error }
 
-// Error tells the reason.
-func (e *lostError) Error() string { return "the connection to the client broke: " + e.cause.Error() }
+func (e *lostError) Error() string { return "connection to client lost: " + e.cause.Error() }
 
-// Unwrap returns the reason.
 func (e *lostError) Unwrap() error { return e.cause }
 
-// receive reads a message of up to so many bytes. The client may be silent before it, but not within.
+// receive reads a message of at most limit bytes. It waits indefinitely for the first byte, but
+// times out if the client stalls within the message.
 func (c *connection) receive(limit int) (pgproto3.FrontendMessage, error) {
 	if err := c.waitUntil(time.Time{}); err != nil {
 		return nil, err
@@ -114,10 +114,10 @@ func (c *connection) receive(limit int) (pgproto3.FrontendMessage, error) {
 	}
 	m := newMessage(kind)
 	if m == nil {
-		return nil, refuse(protocolViolation, "", "invalid frontend message type %d", kind)
+		return nil, newError(protocolViolation, "", "invalid frontend message type %d", kind)
 	}
 	if err := m.Decode(body); err != nil {
-		return nil, refuse(protocolViolation, "", "invalid message of type %q: %v", string(kind), err)
+		return nil, newError(protocolViolation, "", "invalid message of type %q: %v", string(kind), err)
 	}
 	return m, nil
 }
@@ -156,8 +156,8 @@ func newMessage(kind byte) pgproto3.FrontendMessage {
 	return nil
 }
 
-// receiveBody reads the length and the body of a message. Memory grows with the bytes received. If
-// there is not enough, it skips the rest of the message and returns an *op.ExhaustedError.
+// receiveBody reads a message's length and body, reserving memory as the bytes arrive. If memory
+// runs out, it skips the rest of the message and returns an *op.ExhaustedError.
 func (c *connection) receiveBody(limit int) ([]byte, error) {
 	var size [4]byte
 	if err := c.readAll(size[:]); err != nil {
@@ -165,7 +165,7 @@ func (c *connection) receiveBody(limit int) ([]byte, error) {
 	}
 	n := int(binary.BigEndian.Uint32(size[:])) - len(size)
 	if n < 0 || n > limit {
-		return nil, refuse(protocolViolation, fmt.Sprintf("a message has up to %d bytes", limit), "invalid message length")
+		return nil, newError(protocolViolation, fmt.Sprintf("the maximum message size is %d bytes", limit), "invalid message length")
 	}
 	body := make([]byte, 0, min(n, flushBytes))
 	for len(body) < n {
@@ -185,7 +185,7 @@ func (c *connection) receiveBody(limit int) ([]byte, error) {
 	return body, nil
 }
 
-// readAll fills p. The client may pause for a minute before each part.
+// readAll fills p. Each read times out after a minute.
 func (c *connection) readAll(p []byte) error {
 	for len(p) > 0 {
 		if err := c.waitUntil(time.Now().Add(maxPause)); err != nil {
@@ -199,7 +199,8 @@ func (c *connection) readAll(p []byte) error {
 	return nil
 }
 
-// watch ends a statement when its client hangs up. The caller reads no message until it has called stop.
+// watch calls end if the client disconnects. The caller must call stop before reading another
+// message.
 func (c *connection) watch(end context.CancelCauseFunc) (stop func()) {
 	if c.waitUntil(time.Time{}) != nil {
 		return func() {}
@@ -217,12 +218,12 @@ func (c *connection) watch(end context.CancelCauseFunc) (stop func()) {
 		}
 	}()
 	return func() {
-		_ = c.SetReadDeadline(time.Unix(1, 0)) // it interrupts Peek; a connection without deadlines has ended
+		_ = c.SetReadDeadline(time.Unix(1, 0)) // interrupt Peek; this fails only on a closed connection
 		<-done
 	}
 }
 
-// receiveStartup reads a message of the beginning, which has no type.
+// receiveStartup reads a startup message, which has no type byte.
 func (c *connection) receiveStartup() (code uint32, body []byte, err error) {
 	if body, err = c.receiveBody(maxStartupBytes); err == nil && len(body) < 4 {
 		err = io.ErrUnexpectedEOF

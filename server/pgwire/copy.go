@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// copyOptions are those of COPY.
+// copyOptions holds the options of a COPY statement.
 type copyOptions struct {
 	format                         string // text, csv or binary
 	delimiter, null, quote, escape string
@@ -20,20 +20,21 @@ type copyOptions struct {
 	force                          map[string]bool
 }
 
-// copySource is the source or target of COPY: a query, which lies between two tokens, or a table.
+// copySource is the source or target of a COPY: either a table, or a query in the token range
+// [from, to).
 type copySource struct {
 	from, to       int
-	table, columns string // as they are written; columns may be *
-	sent           string // all that the client has sent
-	at             int    // where the table's name begins in it
+	table, columns string // as written; columns may be *
+	sent           string // the full text sent by the client
+	at             int    // offset of the table name in sent
 }
 
-// selection is the query for the rows of a table.
+// selection returns a query that selects the table's rows.
 func (s *copySource) selection() *engineText {
 	return &engineText{sql: "SELECT " + s.columns + " FROM " + s.table, sent: s.sent, from: s.at, replaced: true}
 }
 
-// planCopy plans COPY … TO STDOUT and FROM STDIN; from files and into them the engine copies.
+// planCopy plans COPY … TO STDOUT and COPY … FROM STDIN. The engine handles COPY to and from files.
 func (c *client) planCopy(w *words) (*plan, error) {
 	if !w.accept("COPY") {
 		return nil, nil
@@ -57,7 +58,7 @@ func (c *client) planCopy(w *words) (*plan, error) {
 		}
 	}
 	if !p.kind.rows {
-		return nil, refuse(syntaxError, "", "COPY is for a query that gives rows")
+		return nil, newError(syntaxError, "", "COPY requires a query that returns rows")
 	}
 	k := p.kind
 	p.kind = kind{}
@@ -67,7 +68,7 @@ func (c *client) planCopy(w *words) (*plan, error) {
 	return p, nil
 }
 
-// copySource reads the query or table behind COPY.
+// copySource parses the query or table after COPY.
 func (w *words) copySource() copySource {
 	s := copySource{from: w.at, columns: "*", sent: w.text, at: w.tokens[w.at].Pos.Offset}
 	if !w.is("(") {
@@ -104,7 +105,7 @@ func (w *words) textOf(from, to int) string {
 	return strings.TrimSpace(w.text[w.tokens[from].Pos.Offset:w.tokens[to].Pos.Offset])
 }
 
-// copyOptions reads both spellings: WITH (FORMAT csv, HEADER) and WITH CSV HEADER.
+// copyOptions parses both forms of the options: WITH (FORMAT csv, HEADER) and WITH CSV HEADER.
 func (w *words) copyOptions() (*copyOptions, error) {
 	w.accept("WITH")
 	o := &copyOptions{format: "text", force: map[string]bool{}}
@@ -146,7 +147,7 @@ func (w *words) copyOption(o *copyOptions, name string) error {
 		if err := text(&o.null); err != nil {
 			return err
 		}
-		o.null = "=" + o.null // it was said, though it may be empty
+		o.null = "=" + o.null // the prefix distinguishes an empty value from an unset one
 	case "QUOTE":
 		return text(&o.quote)
 	case "ESCAPE":
@@ -186,33 +187,33 @@ func (w *words) copyOption(o *copyOptions, name string) error {
 		}
 	default:
 		w.at--
-		return w.fail("there are FORMAT, HEADER, DELIMITER, NULL, QUOTE, ESCAPE, FORCE_QUOTE and ENCODING")
+		return w.fail("the supported options are FORMAT, HEADER, DELIMITER, NULL, QUOTE, ESCAPE, FORCE_QUOTE and ENCODING")
 	}
 	return nil
 }
 
-// complete puts defaults where nothing was said, and checks the rest.
+// complete fills in defaults and validates the options.
 func (o *copyOptions) complete(w *words) error {
 	o.format = strings.ToLower(o.format)
 	delimiter, null := "\t", `\N`
 	switch o.format {
 	case "text":
 		if o.quote != "" || o.escape != "" || o.forceAll || len(o.force) > 0 {
-			return refuse(featureNotSupported, "", "COPY quote and escape are available only in CSV mode")
+			return newError(featureNotSupported, "", "COPY quote and escape are available only in CSV mode")
 		}
 	case "csv":
 		delimiter, null = ",", ""
 	case "binary":
 		if o.header || o.delimiter != "" || o.null != "" {
-			return refuse(syntaxError, "", "cannot specify HEADER, DELIMITER or NULL in BINARY mode")
+			return newError(syntaxError, "", "cannot specify HEADER, DELIMITER or NULL in BINARY mode")
 		}
 	default:
-		return refuse(invalidParameterValue, "there are text, csv and binary", "COPY format %q not recognized", o.format)
+		return newError(invalidParameterValue, "use text, csv or binary", "COPY format %q not recognized", o.format)
 	}
 	if o.delimiter == "" {
 		o.delimiter = delimiter
 	}
-	if v, said := strings.CutPrefix(o.null, "="); said {
+	if v, isSet := strings.CutPrefix(o.null, "="); isSet {
 		null = v
 	}
 	o.null = null
@@ -223,22 +224,23 @@ func (o *copyOptions) complete(w *words) error {
 		o.escape = o.quote
 	}
 	if len(o.delimiter) != 1 || len(o.quote) != 1 || len(o.escape) != 1 || strings.ContainsAny(o.delimiter, "\r\n") {
-		return refuse(featureNotSupported, "", "COPY delimiter, quote and escape must be a single one-byte character each")
+		return newError(featureNotSupported, "", "COPY delimiter, quote and escape must each be a single one-byte character")
 	}
 	return nil
 }
 
-// copyOut is COPY … TO STDOUT.
+// copyOut is the action for COPY … TO STDOUT.
 type copyOut struct {
 	query
 	options copyOptions
 }
 
-// describe implements action: the rows are no result.
+// describe implements action. COPY data is not a result set.
 func (*copyOut) describe(context.Context) (types.Schema, bool, error) { return nil, false, nil }
 
-// binaryHeader begins a binary copy: its signature, flags, and the length of nothing more. It comes with the first row, or with the end, in one message:
-// clients count on it.
+// binaryHeader starts binary COPY data. It holds the signature, the flags and a zero extension
+// length. Clients expect it in the same message as the first row or, if there are no rows, the
+// trailer.
 const binaryHeader = "PGCOPY\n\xff\r\n\x00\x00\x00\x00\x00\x00\x00\x00\x00"
 
 // execute implements action.
@@ -278,7 +280,8 @@ func (q *copyOut) execute(ctx context.Context, _ delivery) (string, bool, error)
 	return fmt.Sprint("COPY ", n), false, nil
 }
 
-// writer returns the function that appends a row as a message CopyData. It sets begun with the first row.
+// writer returns a function that appends a row as a CopyData message. In binary format, the
+// function writes the header and sets *begun on the first row.
 func (o *copyOptions) writer(columns types.Schema, begun *bool) writer {
 	var scratch []byte
 	forced := make([]bool, len(columns))
@@ -327,7 +330,7 @@ func (o *copyOptions) appendHeader(dst []byte, columns types.Schema) []byte {
 	return append(dst, '\n')
 }
 
-// appendField appends a field of csv, in quotes where it would be read as something else.
+// appendField appends a CSV field, quoting it if necessary.
 func (o *copyOptions) appendField(dst, v []byte, force, alone bool) []byte {
 	if !force && string(v) != o.null && !bytes.ContainsAny(v, o.delimiter+o.quote+"\r\n") && !(alone && string(v) == `\.`) {
 		return append(dst, v...)
@@ -342,7 +345,7 @@ func (o *copyOptions) appendField(dst, v []byte, force, alone bool) []byte {
 	return append(dst, o.quote...)
 }
 
-// escapeOf returns the letter that stands behind a backslash for a character; 0: it is written as it is.
+// escapeOf returns the letter of the backslash escape for c, or 0 if c needs no escape.
 func escapeOf(c byte) byte {
 	switch c {
 	case '\b':
@@ -363,7 +366,7 @@ func escapeOf(c byte) byte {
 	return 0
 }
 
-// appendEscaped appends a field of the format text.
+// appendEscaped appends a field in COPY's text format.
 func (o *copyOptions) appendEscaped(dst, v []byte) []byte {
 	done := 0
 	for i, c := range v {

@@ -13,16 +13,17 @@ import (
 	"github.com/rainsql/rainsql/expr/vec"
 )
 
-// copyColumn gathers the values of a column that a client sends.
+// copyColumn accumulates one column of the rows that a client sends.
 type copyColumn struct {
 	types.Field
 	isBinary bool
-	texts    *array.StringViewBuilder // nil: values are read one by one
-	cast     *expr.Evaluator          // of the texts to the type; nil: they are the values
+	texts    *array.StringViewBuilder // nil if values are parsed individually
+	cast     *expr.Evaluator          // casts texts to the column type; nil for STRING
 	values   []any
 }
 
-// newCopyColumn returns an empty column. Texts that the engine reads as PostgreSQL does are read all at once.
+// newCopyColumn returns an empty column. If the engine's cast parses the type the same way as
+// PostgreSQL, values are collected as strings and cast in bulk.
 func newCopyColumn(f types.Field, isBinary bool, zone string) (*copyColumn, error) {
 	c := &copyColumn{Field: f, isBinary: isBinary}
 	switch f.Type.Kind {
@@ -46,7 +47,7 @@ func newCopyColumn(f types.Field, isBinary bool, zone string) (*copyColumn, erro
 	return c, err
 }
 
-// add appends a value; nil is NULL.
+// add appends a value, or NULL if data is nil.
 func (c *copyColumn) add(data []byte) error {
 	switch {
 	case c.texts != nil && data == nil:
@@ -83,10 +84,11 @@ func (c *copyColumn) read(data []byte) (*expr.Literal, error) {
 	if fitting, ok := x.(*expr.Literal); ok {
 		return fitting, err
 	}
-	return nil, errors.Join(err, refuse(numericOutOfRange, "", "a value does not fit %s", c.Type))
+	return nil, errors.Join(err, newError(numericOutOfRange, "", "value out of range for type %s", c.Type))
 }
 
-// take returns the values, and begins anew. A row in the error counts from the first of them.
+// take returns the accumulated values and resets the column. Row numbers in errors are relative to
+// these values.
 func (c *copyColumn) take() (arrow.Array, error) {
 	if c.texts == nil {
 		list, err := vec.FromLiteral(memory.DefaultAllocator, c.values, types.ListOf(c.Type), 1)

@@ -18,7 +18,8 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// copyIn is COPY table FROM STDIN. The rows go into a file of the store, from which the engine inserts them at once.
+// copyIn is the action for COPY table FROM STDIN. Rows are staged in a file in the store and then
+// inserted by a single statement.
 type copyIn struct {
 	client  *client
 	source  copySource
@@ -62,7 +63,7 @@ func (q *copyIn) execute(ctx context.Context, _ delivery) (string, bool, error) 
 	return fmt.Sprint("COPY ", n), false, nil
 }
 
-// insert has the engine insert the rows of a file.
+// insert inserts the rows of the staged file into the table.
 func (q *copyIn) insert(ctx context.Context, name string) error {
 	defer q.client.watchAgain()()
 	into := "INSERT INTO " + q.source.table
@@ -75,14 +76,15 @@ func (q *copyIn) insert(ctx context.Context, name string) error {
 	return r.explain(r.Wait())
 }
 
-// maxCopyBatchBytes ends a batch of long rows. Parsed lists take up to twelve times their text.
+// maxCopyBatchBytes limits the size of a batch of long rows. A parsed list can be 12 times as large
+// as its text.
 const maxCopyBatchBytes = 512 << 10
 
-// copiesOfRow is how often a row is in memory on its way into a file: as fields, as an Arrow array, and
-// as a page before and after compression.
+// copiesOfRow is the number of in-memory copies of a row that is being written, including its
+// fields, its Arrow arrays, and its page before and after compression.
 const copiesOfRow = 5
 
-// receive asks the client for its rows, and writes them.
+// receive requests the rows from the client and writes them to the sink that open returns.
 func (q *copyIn) receive(ctx context.Context, columns types.Schema, open func() (connect.Sink, error)) (n int64, err error) {
 	c := q.client
 	hello := &pgproto3.CopyInResponse{ColumnFormatCodes: make([]uint16, len(columns))}
@@ -105,7 +107,7 @@ func (q *copyIn) receive(ctx context.Context, columns types.Schema, open func() 
 		}
 		batch = append(batch, column)
 	}
-	c.stopWatch() // the messages to come are read here
+	c.stopWatch() // this goroutine reads the following messages
 	c.send(hello)
 	if err := c.flush(); err != nil {
 		return 0, err
@@ -166,7 +168,7 @@ func (q *copyIn) receive(ctx context.Context, columns types.Schema, open func() 
 	}
 }
 
-// inCopy adds the row to an error of the data.
+// inCopy adds the row number to an error in the COPY data.
 func inCopy(err error, row int64) error {
 	var known *sqlError
 	if errors.As(err, new(*lostError)) || errors.As(err, &known) && known.code == queryCanceled {
@@ -180,7 +182,7 @@ func inCopy(err error, row int64) error {
 	}
 	located := *known
 	located.message = err.Error()
-	located.detail = fmt.Sprintf("It is row %d that was sent.", row)
+	located.detail = fmt.Sprintf("The error is in row %d of the COPY data.", row)
 	return &located
 }
 
@@ -196,7 +198,7 @@ func addRow(batch []*copyColumn, fields [][]byte) error {
 	return nil
 }
 
-// writeRows writes the rows that the columns hold, and empties them.
+// writeRows writes the accumulated rows and resets the columns.
 func writeRows(to connect.Sink, batch []*copyColumn, rows int) error {
 	columns := make([]arrow.Array, 0, len(batch))
 	defer func() { vec.ReleaseAll(columns) }()

@@ -11,11 +11,11 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 )
 
-// copyData reads the bytes of the messages CopyData after COPY … FROM STDIN. It implements io.Reader.
+// copyData is an io.Reader over the CopyData messages that follow COPY … FROM STDIN.
 type copyData struct {
-	ctx    context.Context // its end is seen when the next message comes
+	ctx    context.Context // checked after each message arrives
 	client *client
-	rest   []byte // of the last message
+	rest   []byte // unread part of the last message
 	ended  bool
 }
 
@@ -40,10 +40,10 @@ func (d *copyData) Read(p []byte) (int, error) {
 		case *pgproto3.CopyDone:
 			d.ended = true
 		case *pgproto3.CopyFail:
-			return 0, refuse(queryCanceled, "", "COPY from stdin failed: %s", m.Message)
+			return 0, newError(queryCanceled, "", "COPY from stdin failed: %s", m.Message)
 		case *pgproto3.Flush, *pgproto3.Sync:
 		default:
-			return 0, &lostError{refuse(protocolViolation, "", "unexpected message %T during COPY from stdin", m)}
+			return 0, &lostError{newError(protocolViolation, "", "unexpected message %T during COPY from stdin", m)}
 		}
 	}
 	n := copy(p, d.rest)
@@ -51,10 +51,11 @@ func (d *copyData) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// rowReader returns the fields of the next row, nil for NULL, until io.EOF. They are valid until the next call.
+// A rowReader returns the fields of the next row, with nil for NULL, or io.EOF at the end. The
+// fields are valid until the next call.
 type rowReader func() ([][]byte, error)
 
-// reader returns the function that reads rows of the format.
+// reader returns a rowReader for the configured format.
 func (o *copyOptions) reader(from io.Reader) rowReader {
 	in := &copyFields{copyOptions: o, in: bufio.NewReaderSize(from, 64<<10)}
 	switch o.format {
@@ -66,13 +67,13 @@ func (o *copyOptions) reader(from io.Reader) rowReader {
 	return in.readText
 }
 
-// copyFields reads the fields of rows, which lie one behind the other in a buffer.
+// copyFields parses rows. The fields of the current row are stored consecutively in buffer.
 type copyFields struct {
 	*copyOptions
 	in     *bufio.Reader
 	buffer []byte
-	ends   []int  // of the fields in the buffer
-	nulls  []bool // which of them are NULL
+	ends   []int  // end offset of each field in buffer
+	nulls  []bool // whether each field is NULL
 	begun  bool
 }
 
@@ -93,9 +94,9 @@ func (f *copyFields) fields() [][]byte {
 	return list
 }
 
-var errLongRow = refuse("54000", "", "a row of COPY has more than %d MB", maxMessageBytes>>20)
+var errLongRow = newError("54000", "", "COPY row exceeds the limit of %d MB", maxMessageBytes>>20)
 
-// readByte reads a byte of a row. ended is the end of all rows.
+// readByte reads the next byte of a row. ended is true at the end of the data.
 func (f *copyFields) readByte() (c byte, ended bool, err error) {
 	if len(f.buffer) > maxMessageBytes {
 		return 0, false, errLongRow
@@ -107,7 +108,7 @@ func (f *copyFields) readByte() (c byte, ended bool, err error) {
 	return c, false, err
 }
 
-// escaped returns the character that a letter behind a backslash means.
+// escaped returns the character that a backslash followed by letter represents.
 func escaped(letter byte) byte {
 	for c := byte('\b'); c <= '\r'; c++ {
 		if escapeOf(c) == letter {
@@ -117,10 +118,10 @@ func escaped(letter byte) byte {
 	return letter
 }
 
-// readText reads a row of the format text. A line of \. ends them, as in scripts.
+// readText reads a row in text format. A line containing only \. ends the data, as in psql scripts.
 func (f *copyFields) readText() ([][]byte, error) {
 	f.reset()
-	var written []byte // the field as it stands there
+	var written []byte // the field before unescaping
 	start := 0
 	endField := func() {
 		isNull := string(written) == f.null
@@ -150,7 +151,7 @@ func (f *copyFields) readText() ([][]byte, error) {
 		case c == '\\':
 			written = append(written, c)
 			if c, ended, err = f.readByte(); err != nil || ended {
-				return nil, errors.Join(err, refuse("22P04", "", "COPY data ends behind a backslash"))
+				return nil, errors.Join(err, newError("22P04", "", "unexpected end of COPY data after a backslash"))
 			}
 			written = append(written, c)
 			f.buffer = append(f.buffer, escaped(c))
@@ -160,7 +161,7 @@ func (f *copyFields) readText() ([][]byte, error) {
 	}
 }
 
-// readCSV reads a row of csv.
+// readCSV reads a row in CSV format.
 func (f *copyFields) readCSV() ([][]byte, error) {
 	f.reset()
 	start, quoted, inQuotes := 0, false, false
@@ -174,14 +175,14 @@ func (f *copyFields) readCSV() ([][]byte, error) {
 		case err != nil:
 			return nil, err
 		case ended && inQuotes:
-			return nil, refuse("22P04", "", "unterminated CSV quoted field")
+			return nil, newError("22P04", "", "unterminated CSV quoted field")
 		case ended && !any:
 			return nil, io.EOF
 		case inQuotes && c == f.escape[0]:
 			next, err := f.in.Peek(1)
 			if err == nil && (next[0] == f.quote[0] || next[0] == f.escape[0]) {
 				f.buffer = append(f.buffer, next[0])
-				_, _ = f.in.Discard(1) // it was peeked
+				_, _ = f.in.Discard(1) // cannot fail after Peek
 				continue
 			}
 			if inQuotes = c != f.quote[0]; inQuotes {
@@ -203,7 +204,7 @@ func (f *copyFields) readCSV() ([][]byte, error) {
 	}
 }
 
-// skipHeader returns the row that was read, or the next if it is the header.
+// skipHeader returns the current row, or the next row if the current one is the header.
 func (f *copyFields) skipHeader(next rowReader) ([][]byte, error) {
 	if f.header && !f.begun {
 		f.begun = true
@@ -213,11 +214,11 @@ func (f *copyFields) skipHeader(next rowReader) ([][]byte, error) {
 	return f.fields(), nil
 }
 
-// readBinary reads a row of PostgreSQL's binary format.
+// readBinary reads a row in PostgreSQL's binary format.
 func (f *copyFields) readBinary() ([][]byte, error) {
 	wrong := func(err error) error {
 		if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-			return refuse("22P04", "", "unexpected end of binary COPY data")
+			return newError("22P04", "", "unexpected end of binary COPY data")
 		}
 		return err
 	}
@@ -231,7 +232,7 @@ func (f *copyFields) readBinary() ([][]byte, error) {
 		const signature = 11
 		more := int64(network.Uint32(head[signature+4:]))
 		if !bytes.Equal(head[:signature], []byte(binaryHeader[:signature])) || more > maxMessageBytes {
-			return nil, refuse("22P04", "", "COPY file signature not recognized")
+			return nil, newError("22P04", "", "COPY file signature not recognized")
 		}
 		if _, err := io.CopyN(io.Discard, f.in, more); err != nil {
 			return nil, wrong(err)
@@ -239,7 +240,7 @@ func (f *copyFields) readBinary() ([][]byte, error) {
 	}
 	var number [4]byte
 	if _, err := io.ReadFull(f.in, number[:2]); err != nil {
-		if errors.Is(err, io.EOF) { // ADBC sends no other end
+		if errors.Is(err, io.EOF) { // ADBC does not send the trailer
 			return nil, io.EOF
 		}
 		return nil, wrong(err)
@@ -267,11 +268,11 @@ func (f *copyFields) readBinary() ([][]byte, error) {
 	return f.fields(), nil
 }
 
-// checkCount refuses a row that has not the columns of the table.
+// checkCount returns an error if a row has the wrong number of fields.
 func checkCount(fields [][]byte, columns int) error {
 	switch n := len(fields); {
 	case n > columns:
-		return fmt.Errorf("extra data after last expected column: there are %d, and the row has %d", columns, n)
+		return fmt.Errorf("extra data after last expected column: expected %d columns, found %d", columns, n)
 	case n < columns:
 		return fmt.Errorf("missing data: the row has %d of %d columns", n, columns)
 	}

@@ -75,7 +75,7 @@ func TestCopyIn(t *testing.T) {
 	}
 }
 
-// binaryCopy puts rows between the beginning and the end of a binary copy.
+// binaryCopy wraps rows in the binary COPY header and trailer.
 func binaryCopy(rows string) string {
 	return "PGCOPY\n\xff\r\n\x00" + strings.Repeat("\x00", 8) + rows + "\xff\xff"
 }

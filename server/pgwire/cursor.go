@@ -42,14 +42,14 @@ func (c *client) planCursor(w *words) (*plan, error) {
 		return nil, err
 	}
 	if !rows.kind.rows {
-		return nil, refuse(syntaxError, "", "a cursor is for a query that gives rows")
+		return nil, newError(syntaxError, "", "a cursor requires a query that returns rows")
 	}
 	declared := *rows
 	declared.kind = kind{}
 	declared.begin = func(params []parameter) (action, error) {
 		return commandAction(func() (string, error) {
-			if c.tx.status == 'I' && !c.several && !p.holds {
-				return "", refuse(noActiveTransaction, "BEGIN one, or declare it WITH HOLD", "DECLARE CURSOR can only be used in transaction blocks")
+			if c.tx.status == 'I' && !c.multiStatement && !p.holds {
+				return "", newError(noActiveTransaction, "start a transaction with BEGIN, or declare the cursor WITH HOLD", "DECLARE CURSOR can only be used in transaction blocks")
 			}
 			a, err := rows.begin(params)
 			if err != nil {
@@ -66,29 +66,29 @@ func (c *client) planCursor(w *words) (*plan, error) {
 	return &declared, nil
 }
 
-// findCursor returns a portal from which rows can be fetched.
+// findCursor returns the portal with the given name.
 func (c *client) findCursor(name string) (*portal, error) {
 	if p := c.portals[name]; p != nil {
 		return p, nil
 	}
-	return nil, refuse(invalidCursorName, "", "cursor %q does not exist", name)
+	return nil, newError(invalidCursorName, "", "cursor %q does not exist", name)
 }
 
-// fetch is FETCH or MOVE.
+// fetch is the action for FETCH and MOVE.
 type fetch struct {
 	client *client
 	cursor string
 	moves  bool
-	left   int64 // rows that are still to come
+	left   int64 // rows remaining
 }
 
-// planFetch plans FETCH and MOVE, which go forward only.
+// planFetch plans FETCH and MOVE. Only the forward direction is supported.
 func (c *client) planFetch(w *words) (*plan, error) {
 	if !w.accept("FETCH", "MOVE") {
 		return nil, nil
 	}
 	f := fetch{client: c, moves: strings.EqualFold(w.tokens[w.at-1].Value, "MOVE"), left: 1}
-	isLast := func() bool { return w.at >= len(w.tokens)-2 } // a word that is the last is the cursor's name
+	isLast := func() bool { return w.at >= len(w.tokens)-2 } // the last word is always the cursor name
 	if !isLast() {
 		forward := w.accept("FORWARD")
 		switch {
@@ -96,7 +96,7 @@ func (c *client) planFetch(w *words) (*plan, error) {
 			f.left = math.MaxInt64
 		case !forward && w.accept("NEXT"):
 		case !forward && w.is("PRIOR", "FIRST", "LAST", "ABSOLUTE", "RELATIVE", "BACKWARD"), w.is("-"):
-			return nil, refuse(objectNotInPrerequisite, "FETCH n, FETCH NEXT and FETCH ALL go forward", "cursor can only scan forward")
+			return nil, newError(objectNotInPrerequisite, "use FETCH n, FETCH NEXT or FETCH ALL", "cursor can only scan forward")
 		default:
 			if n, err := strconv.ParseInt(w.tokens[w.at].Value, 10, 64); err == nil {
 				f.left = n
@@ -109,7 +109,7 @@ func (c *client) planFetch(w *words) (*plan, error) {
 	if f.cursor, ok = w.value(); !ok {
 		return nil, w.fail("")
 	}
-	return &plan{tells: !f.moves, begin: func([]parameter) (action, error) {
+	return &plan{describesLate: !f.moves, begin: func([]parameter) (action, error) {
 		one := f
 		return &one, nil
 	}}, w.expectEnd()
@@ -122,7 +122,7 @@ func (f *fetch) find() (*portal, *query, error) {
 	}
 	q, ok := p.action.(*query)
 	if !ok || !q.kind.rows {
-		return nil, nil, refuse(invalidCursorName, "", "portal %q gives no rows", f.cursor)
+		return nil, nil, newError(invalidCursorName, "", "portal %q does not return rows", f.cursor)
 	}
 	return p, q, nil
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// The SQLSTATEs that this package reports itself, by their names in PostgreSQL.
+// SQLSTATE codes that this package reports directly, named as in PostgreSQL.
 const (
 	protocolViolation        = "08P01"
 	featureNotSupported      = "0A000"
@@ -41,34 +41,34 @@ const (
 	successfulCompletionCode = "00000"
 )
 
-// sqlError is an error as clients of PostgreSQL get it.
+// An sqlError is an error in the form that is sent to PostgreSQL clients.
 type sqlError struct {
 	code, message, detail, hint string
-	position                    int // in the text that the client has sent, in characters from 1; 0: none
+	position                    int // 1-based character position in the client's query; 0 if none
 }
 
 // Error returns the message.
 func (e *sqlError) Error() string { return e.message }
 
-// refuse makes an error of the protocol itself.
-func refuse(code, hint, format string, args ...any) *sqlError {
+// newError returns an sqlError with a formatted message.
+func newError(code, hint, format string, args ...any) *sqlError {
 	return &sqlError{code: code, message: fmt.Sprintf(format, args...), hint: hint}
 }
 
 var (
-	errCanceled = refuse(queryCanceled, "", "canceling statement due to user request")
-	errTimeout  = refuse(queryCanceled, "", "canceling statement due to statement timeout")
-	errShutdown = refuse(adminShutdown, "", "terminating connection because the server stops")
+	errCanceled = newError(queryCanceled, "", "canceling statement due to user request")
+	errTimeout  = newError(queryCanceled, "", "canceling statement due to statement timeout")
+	errShutdown = newError(adminShutdown, "", "terminating connection because the server is shutting down")
 )
 
-// response makes the message of an error.
+// response converts e to an ErrorResponse message.
 func (e *sqlError) response(severity string) *pgproto3.ErrorResponse {
 	return &pgproto3.ErrorResponse{
 		Severity: severity, SeverityUnlocalized: severity, Code: e.code, Message: e.message, Detail: e.detail, Hint: e.hint, Position: int32(e.position),
 	}
 }
 
-// explain converts any error to one with an SQLSTATE. from is the text that the engine has run.
+// explain converts err to an sqlError. from is the query that the engine ran, and may be nil.
 func explain(err error, from *engineText) *sqlError {
 	var known *sqlError
 	var diags *parser.Diagnostics
@@ -87,7 +87,7 @@ func explain(err error, from *engineText) *sqlError {
 	return &sqlError{code: code, message: err.Error()}
 }
 
-// explainDiagnostics gives the first fault of a text, and the others as its detail.
+// explainDiagnostics returns an error for the first diagnostic, with the others as its detail.
 func explainDiagnostics(code string, diags *parser.Diagnostics, from *engineText) *sqlError {
 	first := diags.List[0]
 	e := &sqlError{code: code, message: from.restoreNames(first.Msg), hint: from.restoreNames(first.Hint), position: from.position(first.Start.Offset)}

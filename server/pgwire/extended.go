@@ -10,36 +10,36 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// prepared is a statement that a client has named, or the last one without a name.
+// prepared is a named or unnamed prepared statement.
 type prepared struct {
-	plan    *plan // nil: the text was empty
-	oids    []uint32
-	columns types.Schema // that the client was told; nil: none
-	asked   bool         // oids have no 0 any more
-	bytes   int          // of its text
+	plan          *plan // nil if the query is empty
+	oids          []uint32
+	columns       types.Schema // columns described to the client; nil if none
+	typesResolved bool         // all parameter types in oids are resolved
+	bytes         int          // length of the query
 
-	reserved int64 // in client.retained
+	reserved int64 // bytes reserved in client.retained
 }
 
-// portal is a statement with values for its parameters, or a cursor.
+// A portal is a statement with bound parameters, or a cursor.
 type portal struct {
-	action  action // nil: the text was empty
+	action  action // nil if the query is empty
 	plan    *plan
 	formats []int16
-	holds   bool // it outlasts its transaction
-	isNew   bool // its transaction is still open
+	holds   bool // declared WITH HOLD, so it outlives its transaction
+	isNew   bool // the transaction that created it is still open
 
-	reserved int64 // in client.retained
+	reserved int64 // bytes reserved in client.retained
 }
 
-// The most statements and portals that a client has at a time.
+// Per-connection limits on prepared statements and portals.
 const (
 	maxStatements     = 1000
-	maxStatementBytes = 64 << 20 // of all their texts
+	maxStatementBytes = 64 << 20 // total length of all prepared queries
 	maxPortals        = 1000
 )
 
-// closePortals closes the portals that a function chooses.
+// closePortals closes the portals for which the function returns true.
 func (c *client) closePortals(which func(*portal) bool) {
 	for name, p := range c.portals {
 		if which(p) {
@@ -60,7 +60,7 @@ func (c *client) closePortal(name string) {
 	delete(c.portals, name)
 }
 
-// extended answers a message of the extended protocol.
+// extended handles a message of the extended query protocol.
 func (c *client) extended(m pgproto3.FrontendMessage) error {
 	switch m := m.(type) {
 	case *pgproto3.Parse:
@@ -83,7 +83,7 @@ func (c *client) extended(m pgproto3.FrontendMessage) error {
 		c.send(&pgproto3.CloseComplete{})
 		return nil
 	}
-	return refuse(protocolViolation, "", "%T is not expected here", m)
+	return newError(protocolViolation, "", "unexpected message %T", m)
 }
 
 func (c *client) parse(m *pgproto3.Parse) error {
@@ -92,7 +92,7 @@ func (c *client) parse(m *pgproto3.Parse) error {
 		return err
 	}
 	if len(list) > 1 {
-		return refuse(syntaxError, "send them one by one", "cannot insert multiple commands into a prepared statement")
+		return newError(syntaxError, "send each statement separately", "cannot insert multiple commands into a prepared statement")
 	}
 	p := &prepared{oids: m.ParameterOIDs, bytes: len(m.Query)}
 	if len(list) == 1 {
@@ -110,21 +110,21 @@ func (c *client) parse(m *pgproto3.Parse) error {
 func (c *client) addStatement(name string, p *prepared) error {
 	switch {
 	case name != "" && c.statements[name] != nil:
-		return refuse(duplicateStatement, "DEALLOCATE it first", "prepared statement %q already exists", name)
+		return newError(duplicateStatement, "remove it first with DEALLOCATE", "prepared statement %q already exists", name)
 	case len(c.statements) >= maxStatements:
-		return refuse("54000", "DEALLOCATE ALL", "there are %d prepared statements", maxStatements)
+		return newError("54000", "run DEALLOCATE ALL", "too many prepared statements (the limit is %d)", maxStatements)
 	}
 	bytes := 0
 	for _, other := range c.statements {
 		bytes += other.bytes
 	}
 	if bytes+p.bytes > maxStatementBytes {
-		return refuse("54000", "DEALLOCATE ALL", "prepared statements have more than %d MB", maxStatementBytes>>20)
+		return newError("54000", "run DEALLOCATE ALL", "prepared statements exceed the limit of %d MB", maxStatementBytes>>20)
 	}
 	if p.plan != nil && p.plan.text != nil {
 		for n := range p.plan.text.numbers {
 			if n > maxParameters {
-				return refuse(undefinedParameter, "", "there is no parameter $%d", n)
+				return newError(undefinedParameter, "", "there is no parameter $%d", n)
 			}
 			p.oids = append(p.oids, make([]uint32, max(n-len(p.oids), 0))...)
 		}
@@ -138,13 +138,13 @@ func (c *client) addStatement(name string, p *prepared) error {
 	return nil
 }
 
-// maxParameters is the protocol's limit.
+// maxParameters is the most parameters that the protocol allows in a statement.
 const maxParameters = 65_535
 
 func (c *client) findStatement(name string) (*prepared, error) {
 	p := c.statements[name]
 	if p == nil {
-		return nil, refuse(invalidStatementName, "", "prepared statement %q does not exist", name)
+		return nil, newError(invalidStatementName, "", "prepared statement %q does not exist", name)
 	}
 	return p, nil
 }
@@ -152,23 +152,23 @@ func (c *client) findStatement(name string) (*prepared, error) {
 func (c *client) findPortal(name string) (*portal, error) {
 	p := c.portals[name]
 	if p == nil {
-		return nil, refuse(invalidCursorName, "", "portal %q does not exist", name)
+		return nil, newError(invalidCursorName, "", "portal %q does not exist", name)
 	}
 	return p, nil
 }
 
-// addPortal gives a portal its name. The one without a name takes the place of the last.
+// addPortal registers a portal under name. An unnamed portal replaces the previous unnamed portal.
 func (c *client) addPortal(name string, p *portal) error {
 	switch {
 	case name == "":
 		c.closePortal("")
 	case c.portals[name] != nil:
-		return refuse(duplicateCursor, "CLOSE it first", "cursor %q already exists", name)
+		return newError(duplicateCursor, "close it first with CLOSE", "cursor %q already exists", name)
 	case len(c.portals) >= maxPortals:
-		return refuse("54000", "CLOSE ALL", "there are %d cursors", maxPortals)
+		return newError("54000", "run CLOSE ALL", "too many cursors (the limit is %d)", maxPortals)
 	}
 	if q, ok := p.action.(*query); ok {
-		p.reserved += 2 * int64(len(q.text.sent)) // it outlives its prepared statement
+		p.reserved += 2 * int64(len(q.text.sent)) // the portal can outlive its prepared statement
 	}
 	p.reserved += portalBytes
 	if err := c.retained.Grow(p.reserved); err != nil {
@@ -199,7 +199,7 @@ func (c *client) bind(m *pgproto3.Bind) error {
 			return err
 		}
 		if q, ok := p.action.(*query); ok {
-			q.promise = st.columns
+			q.describedColumns = st.columns
 		}
 	}
 	if err := c.addPortal(m.DestinationPortal, p); err != nil {
@@ -209,18 +209,19 @@ func (c *client) bind(m *pgproto3.Bind) error {
 	return nil
 }
 
-// readParameters reads the values of a Bind. The types of those that the client has not declared are found out where their format depends on them.
+// readParameters decodes the values in a Bind message. It infers undeclared parameter types only if
+// they are needed to decode a value.
 func (c *client) readParameters(st *prepared, m *pgproto3.Bind) ([]parameter, error) {
 	if len(m.Parameters) != len(st.oids) {
-		return nil, refuse(protocolViolation, "", "bind message supplies %d parameters, but prepared statement %q requires %d", len(m.Parameters), m.PreparedStatement, len(st.oids))
+		return nil, newError(protocolViolation, "", "bind message supplies %d parameters, but prepared statement %q requires %d", len(m.Parameters), m.PreparedStatement, len(st.oids))
 	}
 	if n := len(m.ParameterFormatCodes); n > 1 && n != len(m.Parameters) {
-		return nil, refuse(protocolViolation, "", "bind message has %d parameter formats but %d parameters", n, len(m.Parameters))
+		return nil, newError(protocolViolation, "", "bind message has %d parameter formats but %d parameters", n, len(m.Parameters))
 	}
 	list := make([]parameter, len(m.Parameters))
 	for i, data := range m.Parameters {
 		format := formatOf(m.ParameterFormatCodes, i)
-		if st.oids[i] == 0 && !st.asked && data != nil && (format == 1 || dependsOnType(string(data))) {
+		if st.oids[i] == 0 && !st.typesResolved && data != nil && (format == 1 || dependsOnType(string(data))) {
 			if err := c.findTypes(st); err != nil {
 				return nil, err
 			}
@@ -233,25 +234,26 @@ func (c *client) readParameters(st *prepared, m *pgproto3.Bind) ([]parameter, er
 	return list, nil
 }
 
-// dependsOnType tells whether the engine would not read a text as PostgreSQL does: arrays, and days with a time zone, as JDBC sends them.
+// dependsOnType reports whether s needs a known type to be parsed as PostgreSQL would parse it.
+// This applies to arrays, and to dates with a time zone, which JDBC sends.
 func dependsOnType(s string) bool { return strings.HasPrefix(s, "{") || hasZonedDay(s) }
 
-// findTypes finds the types of the parameters that the client has not declared, and the columns.
+// findTypes infers the statement's result columns and the types of its undeclared parameters.
 func (c *client) findTypes(st *prepared) error {
-	if st.asked {
+	if st.typesResolved {
 		return nil
 	}
 	ctx, done := c.work()
 	defer done()
 	if st.plan == nil || st.plan.text == nil {
-		st.asked = true
+		st.typesResolved = true
 		return nil
 	}
 	columns, types, err := c.inspect(ctx, st.plan.text, nil, st.oids)
 	if err != nil {
 		return err
 	}
-	st.asked = true
+	st.typesResolved = true
 	for i, n := 0, 0; i < len(st.oids); i++ {
 		if st.oids[i] != 0 {
 			continue
@@ -268,7 +270,9 @@ func (c *client) findTypes(st *prepared) error {
 	return nil
 }
 
-// inspect returns the columns of a text, without running it, and the types that it asks of parameters that have none. Parameters without values get the types that are declared, or those that their places ask for.
+// inspect plans a query without running it. It returns the result columns and the inferred types of
+// the untyped parameters. A parameter without a value gets its declared type, or else a type
+// inferred from its context.
 func (c *client) inspect(ctx context.Context, text *engineText, params []parameter, oids []uint32) (types.Schema, []types.Type, error) {
 	s, done, err := c.server.access.Open(ctx)
 	if err != nil {
@@ -301,7 +305,7 @@ func (c *client) inspect(ctx context.Context, text *engineText, params []paramet
 		}
 		return nil, nil, explain(err, text)
 	}
-	if seen := c.surprises[text.sql]; seen != nil {
+	if seen := c.actualColumns[text.sql]; seen != nil {
 		columns = seen
 	}
 	return columns, asked, nil
@@ -321,7 +325,7 @@ func (c *client) describeStatement(name string) error {
 		return err
 	}
 	columns := st.columns
-	if columns == nil && st.plan != nil && st.plan.tells {
+	if columns == nil && st.plan != nil && st.plan.describesLate {
 		ctx, done := c.work()
 		defer done()
 		a, err := st.plan.begin(nil)

@@ -43,7 +43,8 @@ func TestParameters(t *testing.T) {
 	}
 }
 
-// A prepared statement tells its columns and the types of its parameters, and runs in either format, one after the other.
+// A prepared statement reports its columns and parameter types, and can be run repeatedly in either
+// format.
 func TestPrepared(t *testing.T) {
 	c := connect(t, serve(t), "")
 	st, err := c.Prepare(t.Context(), "p", "SELECT n, s FROM './a.csv' WHERE n > $1 AND s LIKE $2 LIMIT $3", nil)
@@ -69,7 +70,8 @@ func TestPrepared(t *testing.T) {
 	}
 }
 
-// Where the first rows of a file mislead planning, a client prepares its statement again, as it does when tables change.
+// If the types inferred from a file's first rows are wrong, the client is asked to prepare the
+// statement again, as it is in PostgreSQL when a table changes.
 func TestMisleadingRows(t *testing.T) {
 	c := connect(t, serve(t), "")
 	if err := os.WriteFile("late.csv", []byte("n\n"+strings.Repeat("12345678\n", 1_000_000)+"x\n"), 0o600); err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// FuzzParameter reads or refuses values of any type and format.
+// FuzzParameter checks that a value of any type and format is either decoded or rejected.
 func FuzzParameter(f *testing.F) {
 	f.Add(uint32(oidInt4), int16(1), []byte{0, 0, 0, 1})
 	f.Add(uint32(oidNumeric), int16(1), []byte("\x00\x02\x00\x00\x00\x00\x00\x02\x00\x01\x13\x88"))
@@ -24,7 +24,7 @@ func FuzzParameter(f *testing.F) {
 	})
 }
 
-// FuzzStatement plans or refuses any text.
+// FuzzStatement checks that any text is either planned or rejected.
 func FuzzStatement(f *testing.F) {
 	for _, text := range []string{
 		"SELECT $1, $2 /* $3 */; SELECT 'a;b'", "DECLARE \"c\" BINARY CURSOR WITH HOLD FOR SELECT $1::int", "FETCH FORWARD ALL IN c", "MOVE 5 c",
@@ -54,7 +54,7 @@ func FuzzStatement(f *testing.F) {
 	})
 }
 
-// FuzzCopyRows reads or refuses rows of COPY in any format.
+// FuzzCopyRows checks that COPY data in any format is either parsed or rejected.
 func FuzzCopyRows(f *testing.F) {
 	f.Add(0, "1\ta\\tb\t\\N\n\\.\n")
 	f.Add(1, "a,b\r\n\"x\"\"\",\n")
@@ -81,7 +81,7 @@ func FuzzCopyRows(f *testing.F) {
 			if len(fields) > len(text)+1 {
 				t.Fatalf("%q has %d fields", text, len(fields))
 			}
-			_ = addRow([]*copyColumn{column}, fields) // most are refused
+			_ = addRow([]*copyColumn{column}, fields) // most rows are invalid
 		}
 		if values, err := column.take(); err == nil {
 			values.Release()

@@ -36,8 +36,8 @@ func serveWithBudget(t *testing.T, budget *op.Memory) string {
 	return l.Addr().String()
 }
 
-// Whatever a connection buffers or keeps counts against the budget. Exceeding it fails the statement
-// and leaves the connection usable.
+// Everything that a connection buffers or retains is charged to the memory budget. Exceeding the
+// budget fails the statement but leaves the connection usable.
 func TestMemoryOfConnections(t *testing.T) {
 	c := connect(t, serveWithBudget(t, op.NewMemory(4<<20)), "")
 	isOutOfMemory := func(err error) bool {
@@ -77,7 +77,8 @@ func TestMemoryOfConnections(t *testing.T) {
 	}
 }
 
-// Under memory pressure an idle cursor moves to disk long before its minute is over, and loses no row.
+// Under memory pressure, an idle cursor spills to disk before the usual timeout without losing
+// rows.
 func TestIdleCursorUnderPressure(t *testing.T) {
 	budget := op.NewProcessMemory(64<<20, 64<<20)
 	budget.SetProcessUsage(60 << 20)
@@ -95,7 +96,7 @@ func TestIdleCursorUnderPressure(t *testing.T) {
 	}
 }
 
-// Tokens of a long statement are dropped, but its parameters are all found.
+// All parameters of a long statement are found even though most of its tokens are dropped.
 func TestParametersOfLongStatement(t *testing.T) {
 	c := connect(t, serve(t), "")
 	text := "SELECT $1::int" + strings.Repeat(" + 0", 100) + " + len([" + strings.Repeat("1, ", 2000) + "$2::int]) + $3::int AS n"

@@ -7,10 +7,10 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 )
 
-// droppedMessage replaces a message that was skipped because the server had no memory for it. The
-// statement fails, and the connection stays usable.
+// droppedMessage replaces a message that was skipped for lack of memory. The statement fails, but
+// the connection stays usable.
 type droppedMessage struct {
-	pgproto3.Flush      // only to implement pgproto3.FrontendMessage
+	pgproto3.Flush      // embedded only to implement pgproto3.FrontendMessage
 	kind           byte // the type byte of the message
 	err            error
 }
@@ -30,8 +30,8 @@ func (c *connection) discard(n int) error {
 	return nil
 }
 
-// refuseDropped reports a dropped message as the error of its statement.
-func (c *client) refuseDropped(m *droppedMessage) error {
+// rejectDropped reports a dropped message as the error of its statement.
+func (c *client) rejectDropped(m *droppedMessage) error {
 	switch {
 	case m.kind == 'Q':
 		c.skipping = false
@@ -39,19 +39,19 @@ func (c *client) refuseDropped(m *droppedMessage) error {
 			return err
 		}
 		return c.ready()
-	case c.skipping, m.kind == 'd': // the data of a COPY that has already failed
+	case c.skipping, m.kind == 'd': // data for a COPY that has already failed
 		return nil
 	}
 	c.skipping = true
 	return c.fail(m.err)
 }
 
-// Estimates of what a connection keeps besides the text of statements and the values of parameters.
+// Estimated memory overheads, excluding query text and parameter values.
 const (
 	preparedBytes  = 2 << 10
 	portalBytes    = 2 << 10
 	parameterBytes = 160
-	tokenBytes     = 160 // in a slice that grows
+	tokenBytes     = 160 // includes spare slice capacity
 	statementBytes = 64
 )
 
@@ -69,7 +69,7 @@ func (c *client) removeStatement(name string) {
 	}
 }
 
-// releaseMemory returns everything that the connection has reserved.
+// releaseMemory releases all memory reserved by the connection.
 func (c *client) releaseMemory() {
 	c.message.Release()
 	c.retained.Release()

@@ -10,15 +10,15 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 )
 
-// talk connects as user me, and returns the client's side of the protocol with its connection.
-func talk(t *testing.T, at string) (*pgproto3.Frontend, net.Conn) {
+// dialFrontend connects as user "me" and returns the protocol frontend and its connection.
+func dialFrontend(t *testing.T, at string) (*pgproto3.Frontend, net.Conn) {
 	t.Helper()
 	conn, err := net.Dial("tcp", at)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = conn.Close() })
-	if err := conn.SetDeadline(time.Now().Add(time.Minute)); err != nil { // a fault must not hang the test
+	if err := conn.SetDeadline(time.Now().Add(time.Minute)); err != nil { // keep a bug from hanging the test
 		t.Fatal(err)
 	}
 	f := pgproto3.NewFrontend(conn, conn)
@@ -26,14 +26,15 @@ func talk(t *testing.T, at string) (*pgproto3.Frontend, net.Conn) {
 	if err := f.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	if got := hear(t, f, "ReadyForQuery"); !strings.HasPrefix(got, "NegotiateProtocolVersion AuthenticationOk ParameterStatus") {
+	if got := receiveUntil(t, f, "ReadyForQuery"); !strings.HasPrefix(got, "NegotiateProtocolVersion AuthenticationOk ParameterStatus") {
 		t.Fatal(got)
 	}
 	return f, conn
 }
 
-// hear returns the names of the messages that come, up to one of a name. Rows have their first value, errors their code.
-func hear(t *testing.T, f *pgproto3.Frontend, last string) string {
+// receiveUntil returns the names of the messages received, up to and including last. A row is named
+// by its first value and an error by its code.
+func receiveUntil(t *testing.T, f *pgproto3.Frontend, last string) string {
 	t.Helper()
 	var list []string
 	for {
@@ -57,14 +58,14 @@ func hear(t *testing.T, f *pgproto3.Frontend, last string) string {
 	}
 }
 
-// ParseBind prepares a query, and binds it to a portal.
+// parseBind prepares a query and binds it to a portal.
 func parseBind(f *pgproto3.Frontend, query, portal string) {
 	f.Send(&pgproto3.Parse{Query: query})
 	f.Send(&pgproto3.Bind{DestinationPortal: portal})
 }
 
 func TestPortals(t *testing.T) {
-	f, _ := talk(t, serve(t))
+	f, _ := dialFrontend(t, serve(t))
 	f.Send(&pgproto3.Query{String: "BEGIN"})
 	parseBind(f, "SELECT n FROM './a.csv'", "p")
 	f.Send(&pgproto3.Describe{ObjectType: 'P', Name: "p"})
@@ -80,7 +81,7 @@ func TestPortals(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := "BEGIN ReadyForQuery ParseComplete BindComplete RowDescription 1 2 PortalSuspended 3 PortalSuspended SELECT 0 CloseComplete 34000 ReadyForQuery"
-	if got := hear(t, f, "ReadyForQuery") + " " + hear(t, f, "ReadyForQuery"); got != want {
+	if got := receiveUntil(t, f, "ReadyForQuery") + " " + receiveUntil(t, f, "ReadyForQuery"); got != want {
 		t.Errorf("%s\nwant %s", got, want)
 	}
 
@@ -90,18 +91,18 @@ func TestPortals(t *testing.T) {
 	parseBind(f, "SELECT count(*) FROM range(3000000)", "")
 	f.Send(&pgproto3.Execute{})
 	f.Send(&pgproto3.Flush{})
-	if err := f.Flush(); err != nil { // without Sync, too
+	if err := f.Flush(); err != nil { // results must arrive even without Sync
 		t.Fatal(err)
 	}
 	want = "ROLLBACK ReadyForQuery ParseComplete BindComplete EmptyQueryResponse ParseComplete BindComplete 3000000 SELECT 1"
-	if got := hear(t, f, "SELECT 1"); got != want {
+	if got := receiveUntil(t, f, "SELECT 1"); got != want {
 		t.Errorf("%s\nwant %s", got, want)
 	}
 }
 
-// A portal from which nothing is fetched holds its query back, and is gone with its client.
+// An idle portal blocks its query, and is closed when its client disconnects.
 func TestPausedPortal(t *testing.T) {
-	f, _ := talk(t, serve(t))
+	f, _ := dialFrontend(t, serve(t))
 	f.Send(&pgproto3.Query{String: "BEGIN; DECLARE c CURSOR FOR SELECT value FROM range(1000000000000); FETCH 1 FROM c"})
 	parseBind(f, "SELECT value FROM range(1000000000000)", "p")
 	f.Send(&pgproto3.Execute{Portal: "p", MaxRows: 1})
@@ -109,7 +110,7 @@ func TestPausedPortal(t *testing.T) {
 	if err := f.Flush(); err != nil {
 		t.Fatal(err)
 	}
-	if got := hear(t, f, "PortalSuspended"); !strings.HasSuffix(got, "ReadyForQuery ParseComplete BindComplete 0 PortalSuspended") {
+	if got := receiveUntil(t, f, "PortalSuspended"); !strings.HasSuffix(got, "ReadyForQuery ParseComplete BindComplete 0 PortalSuspended") {
 		t.Error(got)
 	}
 }
@@ -132,9 +133,10 @@ func TestCancel(t *testing.T) {
 	}
 }
 
-// The end of a connection ends its statement: the server's end, which each test waits for, would hang otherwise.
+// Closing a connection must cancel its statement. Otherwise, the server shutdown at the end of the
+// test hangs.
 func TestVanishedClient(t *testing.T) {
-	f, conn := talk(t, serve(t))
+	f, conn := dialFrontend(t, serve(t))
 	f.Send(&pgproto3.Query{String: "SELECT max(value) AS n FROM range(1000000000000)"})
 	if err := f.Flush(); err != nil {
 		t.Fatal(err)
@@ -154,11 +156,11 @@ func TestWrongMessages(t *testing.T) {
 		{"B\x00\x00\x00\x06\x00\x00", "08P01"},
 		{"F\x00\x00\x00\x0e\x00\x00\x00\x01\x00\x00\x00\x00\x00\x00", "0A000"},
 	} {
-		f, conn := talk(t, at)
+		f, conn := dialFrontend(t, at)
 		if _, err := conn.Write([]byte(tt.sent)); err != nil {
 			t.Fatal(err)
 		}
-		if got := hear(t, f, tt.want); got != tt.want {
+		if got := receiveUntil(t, f, tt.want); got != tt.want {
 			t.Errorf("%q: %s", tt.sent, got)
 		}
 	}

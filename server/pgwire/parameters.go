@@ -17,13 +17,13 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// parameter is the value of one such as $1.
+// A parameter is the value bound to a placeholder such as $1.
 type parameter struct {
-	text  string        // where a statement takes a number or a text itself, as behind LIMIT
-	value *expr.Literal // nil: the text reads as whatever its place asks for
+	text  string        // used where the grammar requires a literal, such as after LIMIT
+	value *expr.Literal // if nil, text is parsed as the type that its context requires
 }
 
-// set gives a session the parameters of a text.
+// set binds the query's parameters in session s.
 func (q *engineText) set(s *engine.Session, params []parameter) {
 	for n, name := range q.numbers {
 		if n > len(params) {
@@ -37,7 +37,7 @@ func (q *engineText) set(s *engine.Session, params []parameter) {
 	}
 }
 
-// newParameter reads a value in text (0) or binary (1) format; nil is NULL.
+// newParameter decodes a value in text (0) or binary (1) format. A nil data means NULL.
 func newParameter(oid uint32, format int16, data []byte) (parameter, error) {
 	t, known := valueType(oid)
 	if elem, ok := elementOf(oid); ok {
@@ -47,7 +47,7 @@ func newParameter(oid uint32, format int16, data []byte) (parameter, error) {
 	case data == nil && oid == oidNumeric:
 		return parameter{value: expr.Null(types.DecimalOf(18, 3))}, nil
 	case data == nil:
-		return parameter{value: &expr.Literal{T: t}}, nil // of the type NULL, if there is no other
+		return parameter{value: &expr.Literal{T: t}}, nil // t is the NULL type if the OID is unknown
 	case format == 1:
 		v, err := readBinary(oid, data)
 		if err != nil {
@@ -55,7 +55,7 @@ func newParameter(oid uint32, format int16, data []byte) (parameter, error) {
 		}
 		return parameter{constantText(v), v}, nil
 	case format != 0:
-		return parameter{}, refuse(invalidParameterValue, "", "unsupported format code: %d", format)
+		return parameter{}, newError(invalidParameterValue, "", "unsupported format code: %d", format)
 	}
 	p := parameter{text: string(data)}
 	var err error
@@ -68,7 +68,7 @@ func newParameter(oid uint32, format int16, data []byte) (parameter, error) {
 	return p, err
 }
 
-// elementOf returns the type of the elements of an array's type.
+// elementOf returns the element type of an array type.
 func elementOf(oid uint32) (types.Type, bool) {
 	if _, ok := valueType(oid); ok {
 		return types.Type{}, false
@@ -88,7 +88,7 @@ func elementOf(oid uint32) (types.Type, bool) {
 	return types.Type{}, false
 }
 
-// constantText returns a number or a text as it is written.
+// constantText formats a numeric, boolean or string literal. It returns "" for other types.
 func constantText(l *expr.Literal) string {
 	switch v := l.Value.(type) {
 	case int64, float64, bool, string:
@@ -99,10 +99,10 @@ func constantText(l *expr.Literal) string {
 	return ""
 }
 
-// readText reads a value as PostgreSQL prints it.
+// readText parses a value in PostgreSQL's text format.
 func readText(s string, t types.Type) (*expr.Literal, error) {
 	wrong := func() error {
-		return refuse(invalidTextRepresents, "", "invalid input syntax for type %s: %q", strings.ToLower(t.String()), s)
+		return newError(invalidTextRepresents, "", "invalid input syntax for type %s: %q", strings.ToLower(t.String()), s)
 	}
 	switch t.Kind {
 	case types.List:
@@ -146,13 +146,14 @@ func readText(s string, t types.Type) (*expr.Literal, error) {
 	return nil, wrong()
 }
 
-// hasZonedDay tells whether a text is a day with a time zone, such as 2026-01-31 +01.
+// hasZonedDay reports whether s is a date with a time zone, such as 2026-01-31 +01.
 func hasZonedDay(s string) bool {
 	day, zone, ok := strings.Cut(s, " ")
 	return ok && len(day) == len("2026-01-31") && strings.Count(day, "-") == 2 && len(zone) >= len("+01") && strings.Trim(zone, "+-:0123456789") == "" && zone[0] < '0'
 }
 
-// readNumber reads a number with all its digits; one with an exponent, or with more than fit, is a FLOAT.
+// readNumber parses s as an exact DECIMAL. It returns a FLOAT if s has an exponent or too many
+// digits.
 func readNumber(s string) (*expr.Literal, error) {
 	digits := strings.TrimSpace(s)
 	whole, fraction, _ := strings.Cut(digits, ".")
@@ -164,7 +165,7 @@ func readNumber(s string) (*expr.Literal, error) {
 	return &expr.Literal{Value: decimal128.FromBigInt(n), T: types.DecimalOf(max(precision, 1), len(fraction))}, nil
 }
 
-// readArray reads {1,NULL,"a b"}: an array of one dimension.
+// readArray parses a one-dimensional array, such as {1,NULL,"a b"}.
 func readArray(s string, elem types.Type) ([]any, error) {
 	release, err := expr.HoldForList(strings.Count(s, ",")+1, types.ListOf(elem))
 	if err != nil {
@@ -173,7 +174,7 @@ func readArray(s string, elem types.Type) ([]any, error) {
 	defer release()
 	elements, ok := text.ParseArray(s)
 	if !ok {
-		return nil, refuse(invalidTextRepresents, "arrays are written {1,2}, and have one dimension", "malformed array literal: %q", s)
+		return nil, newError(invalidTextRepresents, "write arrays as {1,2}; only one dimension is supported", "malformed array literal: %q", s)
 	}
 	list := make([]any, len(elements))
 	for i, element := range elements {
@@ -189,7 +190,7 @@ func readArray(s string, elem types.Type) ([]any, error) {
 	return list, nil
 }
 
-// readBinary reads a value in PostgreSQL's binary format.
+// readBinary decodes a value in PostgreSQL's binary format.
 func readBinary(oid uint32, data []byte) (*expr.Literal, error) {
 	if elem, ok := elementOf(oid); ok {
 		return readBinaryArray(data, elem)
@@ -218,7 +219,7 @@ func readBinary(oid uint32, data []byte) (*expr.Literal, error) {
 	case oidTimestamp, oidTimestamptz:
 		at := int64(network.Uint64(data))
 		if at == math.MaxInt64 || at == math.MinInt64 {
-			return nil, refuse(featureNotSupported, "use a date far away", "a parameter is an infinite time")
+			return nil, newError(featureNotSupported, "use a date in the distant past or future", "infinite timestamps are not supported as parameters")
 		}
 		return &expr.Literal{Value: arrow.Timestamp(at + epochMicros), T: t}, nil
 	case oidInterval:
@@ -239,10 +240,10 @@ func readBinary(oid uint32, data []byte) (*expr.Literal, error) {
 	case 0, oidText, oidVarchar, oidBPChar, oidName, oidChar, oidJSON, oidUnknown:
 		return expr.Constant(string(data)), nil
 	}
-	return nil, refuse(featureNotSupported, "send it as text", "parameters of type %d cannot be read in binary format", oid)
+	return nil, newError(featureNotSupported, "send the parameter in text format", "binary format is not supported for parameters of type %d", oid)
 }
 
-// binarySize returns the bytes of a type whose values all have the same; 0: they vary.
+// binarySize returns the size in bytes of a fixed-size type, or 0 for a variable-size type.
 func binarySize(oid uint32) int {
 	switch oid {
 	case oidBool:
@@ -259,7 +260,7 @@ func binarySize(oid uint32) int {
 	return 0
 }
 
-var errWrongBinary = refuse(invalidBinaryRepresents, "", "incorrect binary data format")
+var errWrongBinary = newError(invalidBinaryRepresents, "", "incorrect binary data format")
 
 func readBinaryArray(data []byte, elem types.Type) (*expr.Literal, error) {
 	if len(data) < 12 {
@@ -301,7 +302,7 @@ func readBinaryArray(data []byte, elem types.Type) (*expr.Literal, error) {
 			return nil, err
 		}
 		if x, ok := v.Value.(decimal128.Num); ok {
-			// ToFloat64 divides by a power of ten, which does not always give the nearest FLOAT.
+			// ToFloat64 divides by a power of ten, so its result is not always the nearest FLOAT.
 			if v.Value, err = strconv.ParseFloat(x.BigInt().String()+"e-"+strconv.Itoa(v.T.Scale), 64); err != nil {
 				return nil, err
 			}
@@ -312,7 +313,7 @@ func readBinaryArray(data []byte, elem types.Type) (*expr.Literal, error) {
 	return out, nil
 }
 
-// readBinaryNumeric reads a number that may not be finite.
+// readBinaryNumeric decodes a binary numeric, which may be NaN or infinite.
 func readBinaryNumeric(data []byte) (*expr.Literal, error) {
 	digits, err := numericText(data)
 	if err != nil {
@@ -321,7 +322,7 @@ func readBinaryNumeric(data []byte) (*expr.Literal, error) {
 	return readNumber(digits)
 }
 
-// numericText returns the digits of a binary number, which has groups of four.
+// numericText converts a binary numeric, which uses base-10000 digits, to a decimal string.
 func numericText(data []byte) (string, error) {
 	if len(data) < 8 || len(data) != 8+2*int(network.Uint16(data)) {
 		return "", errWrongBinary
@@ -335,7 +336,7 @@ func numericText(data []byte) (string, error) {
 	case 0xf000:
 		return "-Infinity", nil
 	}
-	const most = 1000 // digits before the point, and behind it
+	const most = 1000 // maximum digits on each side of the decimal point
 	if weight > most/4 || scale > most {
 		return "", errWrongBinary
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// Rows that a client lets wait are read from disk, in their order and with their types.
+// Rows spilled by an idle cursor are read back with their order and types intact.
 func TestPausedRows(t *testing.T) {
 	defer func(before time.Duration) { session.SpillAfter = before }(session.SpillAfter)
 	session.SpillAfter = 0
@@ -34,11 +34,11 @@ func TestPausedRows(t *testing.T) {
 	}
 }
 
-// A cursor that is closed before its last row writes no file, however small its result is.
+// A cursor that is closed before its last row must not write its file, even if the result is small.
 func TestAbandonedCursorWritesNothing(t *testing.T) {
 	c := connect(t, serve(t), "")
 	ask(t, c, "BEGIN; DECLARE c CURSOR FOR FROM range(5) TEE INTO './x.csv'; FETCH 1 FROM c")
-	ask(t, c, "SELECT count(*) FROM range(3000000)") // time for the statement to run ahead, if it would
+	ask(t, c, "SELECT count(*) FROM range(3000000)") // give the cursor's statement a chance to run ahead
 	if got := ask(t, c, "FETCH 1 FROM c; ROLLBACK"); got != "value\n1\nFETCH 1\nROLLBACK" {
 		t.Fatal(got)
 	}

@@ -10,18 +10,19 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// plan is a parsed statement whose parameters have no values yet.
+// A plan is a parsed statement whose parameters are not bound yet.
 type plan struct {
-	text  *engineText // the part that the engine runs; nil: none
-	kind  kind        // of that
-	begin func(params []parameter) (action, error)
-	exits bool // it may end a transaction that has failed
-	tells bool // it gives rows of the door, which it tells when it has begun
+	text          *engineText // the part that the engine runs; nil if none
+	kind          kind        // properties of text
+	begin         func(params []parameter) (action, error)
+	exits         bool // allowed in a failed transaction, which it ends
+	describesLate bool // returns rows that can be described only after begin
 
-	cursor bool // a portal with it was DECLAREd
+	cursor bool // the portal was created by DECLARE
 }
 
-// plan parses a statement. The door executes statements about the conversation itself, the engine all others.
+// plan parses a statement. This package executes session and transaction commands itself and passes
+// all other statements to the engine.
 func (c *client) plan(w *words) (*plan, error) {
 	start := w.at
 	exits := w.is("COMMIT", "END", "ROLLBACK", "ABORT")
@@ -42,7 +43,7 @@ func (c *client) plan(w *words) (*plan, error) {
 	return c.planQuery(w, len(w.tokens)-1)
 }
 
-// planQuery plans the tokens up to one as a statement of the engine.
+// planQuery plans the tokens before index end as a statement for the engine.
 func (c *client) planQuery(w *words, end int) (*plan, error) {
 	p := &plan{text: w.engineText(w.at, end)}
 	var err error
@@ -55,15 +56,15 @@ func (c *client) planQuery(w *words, end int) (*plan, error) {
 	return p, nil
 }
 
-// checkTransaction refuses all statements but ROLLBACK and COMMIT in a failed transaction.
+// checkTransaction rejects every statement except ROLLBACK and COMMIT in a failed transaction.
 func (c *client) checkTransaction(p *plan) error {
 	if c.tx.status == 'E' && !p.exits {
-		return refuse(inFailedTransaction, "ROLLBACK ends it", "current transaction is aborted, commands ignored until end of transaction block")
+		return newError(inFailedTransaction, "end the transaction with ROLLBACK", "current transaction is aborted, commands ignored until end of transaction block")
 	}
 	return nil
 }
 
-// runText runs the statements of a text one after the other, until one fails.
+// runText runs the statements of a simple query in order, stopping at the first error.
 func (c *client) runText(text string) error {
 	list, err := splitStatements(text, c.message)
 	if err != nil {
@@ -73,8 +74,8 @@ func (c *client) runText(text string) error {
 		c.send(&pgproto3.EmptyQueryResponse{})
 	}
 	c.closePortal("")
-	c.several = len(list) > 1
-	defer func() { c.several = false }()
+	c.multiStatement = len(list) > 1
+	defer func() { c.multiStatement = false }()
 	for _, st := range list {
 		if err := c.runStatement(st); err != nil {
 			return err
@@ -106,7 +107,7 @@ func (c *client) runStatement(st *statement) error {
 	return nil
 }
 
-// commandAction is a statement without rows that the door answers.
+// A commandAction is a statement that this package executes and that returns no rows.
 type commandAction func() (string, error)
 
 func command(do func() (string, error)) func([]parameter) (action, error) {
@@ -125,12 +126,12 @@ func (do commandAction) execute(context.Context, delivery) (string, bool, error)
 // close implements action.
 func (commandAction) close() {}
 
-// tableAction is a statement with a few rows that the door knows.
+// A tableAction is a statement whose small result is produced by this package.
 type tableAction struct {
 	client *client
 	tag    string
 	names  []string
-	read   func() [][]string // the rows
+	read   func() [][]string // returns the rows
 }
 
 // describe implements action.
@@ -142,7 +143,7 @@ func (t *tableAction) describe(context.Context) (types.Schema, bool, error) {
 	return schema, true, nil
 }
 
-// execute implements action. Texts are the same in both formats.
+// execute implements action. Strings have the same encoding in text and binary format.
 func (t *tableAction) execute(ctx context.Context, to delivery) (string, bool, error) {
 	if !to.described {
 		columns, _, _ := t.describe(ctx)
@@ -162,10 +163,10 @@ func (t *tableAction) execute(ctx context.Context, to delivery) (string, bool, e
 // close implements action.
 func (*tableAction) close() {}
 
-// engineListings are the tables of the engine's SHOW.
+// engineListings lists the SHOW targets that the engine handles.
 var engineListings = []string{"FILES", "NODES", "JOBS", "TASKS", "FUNCTIONS", "SETTINGS"}
 
-// planShow plans SHOW of a setting; the engine has other things to show.
+// planShow plans SHOW for a setting. Other forms of SHOW are left to the engine.
 func (c *client) planShow(w *words) (*plan, error) {
 	if !w.accept("SHOW") || w.is(engineListings...) && w.at == len(w.tokens)-2 {
 		return nil, nil
@@ -178,7 +179,7 @@ func (c *client) planShow(w *words) (*plan, error) {
 		return nil, err
 	}
 	if _, ok := c.setting(name); !ok {
-		return nil, refuse(undefinedObject, "SHOW ALL lists what there is", "unrecognized configuration parameter %q", name)
+		return nil, newError(undefinedObject, "run SHOW ALL to list the parameters", "unrecognized configuration parameter %q", name)
 	}
 	title := name
 	if i := slices.IndexFunc(reported, func(r string) bool { return strings.EqualFold(r, name) }); i >= 0 {
@@ -191,5 +192,5 @@ func (c *client) planShow(w *words) (*plan, error) {
 }
 
 func (c *client) planTable(tag string, names []string, read func() [][]string) *plan {
-	return &plan{tells: true, begin: func([]parameter) (action, error) { return &tableAction{c, tag, names, read}, nil }}
+	return &plan{describesLate: true, begin: func([]parameter) (action, error) { return &tableAction{c, tag, names, read}, nil }}
 }

@@ -17,7 +17,7 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// serve answers over the files of a new working folder, and returns the address.
+// serve starts a server in a temporary working directory and returns its address.
 func serve(t testing.TB) string {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -41,7 +41,7 @@ func serve(t testing.TB) string {
 	return l.Addr().String()
 }
 
-// connect returns a client of pgx for an address.
+// connect returns a pgx connection to the server at the given address.
 func connect(t testing.TB, at, options string) *pgconn.PgConn {
 	t.Helper()
 	conn, err := pgconn.Connect(t.Context(), "postgres://me@"+at+"/db?sslmode=disable&"+options)
@@ -52,7 +52,8 @@ func connect(t testing.TB, at, options string) *pgconn.PgConn {
 	return conn
 }
 
-// ask runs a text by the simple protocol, and returns its results on a line each: rows, the end of the statement, and an error with its code.
+// ask runs text with the simple query protocol. It returns one line for each header, row, command
+// tag and error.
 func ask(t *testing.T, c *pgconn.PgConn, text string) string {
 	t.Helper()
 	results := c.Exec(t.Context(), text)
@@ -71,7 +72,7 @@ func ask(t *testing.T, c *pgconn.PgConn, text string) string {
 	return strings.Join(lines, "\n")
 }
 
-// read returns the names of a result's columns, its rows, and the end of the statement.
+// read returns a result's column names, rows and command tag.
 func read(r *pgconn.ResultReader) (lines []string) {
 	var names []string
 	for _, f := range r.FieldDescriptions() {
@@ -130,7 +131,7 @@ func TestSimpleQueries(t *testing.T) {
 	}
 }
 
-// Errors point at the characters that the client has typed, also behind parameters.
+// Error positions refer to the client's original text, even after parameters are rewritten.
 func TestErrorPosition(t *testing.T) {
 	c := connect(t, serve(t), "")
 	_, err := c.Exec(t.Context(), "SELECT 1; SELECT 'ä', nope FROM './a.csv'").ReadAll()

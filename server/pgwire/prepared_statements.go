@@ -27,7 +27,7 @@ func (c *client) planPrepare(w *words) (*plan, error) {
 		for !w.accept(")") {
 			begin := w.at
 			for !w.done() && !w.is(",", ")") {
-				if w.at++; w.accept("(") { // numeric(10, 2)
+				if w.at++; w.accept("(") { // type modifiers, as in numeric(10, 2)
 					for !w.done() && !w.accept(")") {
 						w.at++
 					}
@@ -55,7 +55,7 @@ func (c *client) planPrepare(w *words) (*plan, error) {
 	return &plan{begin: command(func() (string, error) { return "PREPARE", c.addStatement(name, st) })}, nil
 }
 
-// typeNames has the types by the names that PREPARE takes.
+// typeNames maps the type names that PREPARE accepts to OIDs.
 var typeNames = sync.OnceValue(func() map[string]uint32 {
 	return map[string]uint32{
 		"bool": oidBool, "boolean": oidBool, "int2": oidInt2, "smallint": oidInt2, "int": oidInt4, "int4": oidInt4, "integer": oidInt4, "int8": oidInt8, "bigint": oidInt8,
@@ -66,13 +66,14 @@ var typeNames = sync.OnceValue(func() map[string]uint32 {
 	}
 })
 
-// typeNumber returns PostgreSQL's number of the type that tokens name. Lengths and precisions do not matter.
+// typeNumber returns the OID of the type named by the tokens in [from, to). Length and precision
+// are ignored.
 func (w *words) typeNumber(from, to int) (uint32, error) {
 	name, isArray := strings.CutSuffix(w.textOf(from, to), "[]")
 	bare, _, _ := strings.Cut(name, "(")
 	oid, ok := typeNames()[strings.ToLower(strings.Join(strings.Fields(bare), " "))]
 	if !ok {
-		return 0, refuse(undefinedObject, "", "type %q does not exist", name)
+		return 0, newError(undefinedObject, "", "type %q does not exist", name)
 	}
 	if isArray {
 		oid = arrayOf(oid)
@@ -96,7 +97,7 @@ func (c *client) planExecute(w *words) (*plan, error) {
 			isNull := w.is("NULL")
 			text, ok := w.value()
 			if !ok || !w.is(",", ")") {
-				return nil, w.fail("the values are numbers, texts, TRUE, FALSE or NULL")
+				return nil, w.fail("each value must be a number, a string, TRUE, FALSE or NULL")
 			}
 			w.accept(",")
 			data := []byte(text)
@@ -114,12 +115,12 @@ func (c *client) planExecute(w *words) (*plan, error) {
 		}
 	}
 	if len(values) != len(st.oids) {
-		return nil, refuse(syntaxError, "", "wrong number of parameters for prepared statement %q: expected %d parameters", name, len(st.oids))
+		return nil, newError(syntaxError, "", "wrong number of parameters for prepared statement %q: expected %d parameters", name, len(st.oids))
 	}
 	if st.plan == nil {
-		return nil, refuse(featureNotSupported, "", "prepared statement %q is empty", name)
+		return nil, newError(featureNotSupported, "", "prepared statement %q is empty", name)
 	}
 	return &plan{
-		begin: func([]parameter) (action, error) { return st.plan.begin(values) }, exits: st.plan.exits, tells: st.plan.tells || st.plan.kind.rows,
+		begin: func([]parameter) (action, error) { return st.plan.begin(values) }, exits: st.plan.exits, describesLate: st.plan.describesLate || st.plan.kind.rows,
 	}, w.expectEnd()
 }

@@ -18,43 +18,44 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// action executes a statement with the values of its parameters.
+// An action executes a statement with bound parameters.
 type action interface {
-	// describe returns the columns of the rows to come. rows is false if there are none.
+	// describe returns the result columns. rows is false if the statement returns no result.
 	describe(ctx context.Context) (columns types.Schema, rows bool, err error)
-	// execute does it, or goes on with it. more tells that the limit of rows was reached, though there may be none behind it.
+	// execute starts or resumes the statement. more reports whether the row limit was reached, even
+	// if no rows remain.
 	execute(ctx context.Context, to delivery) (tag string, more bool, err error)
-	// close ends it, if it has begun.
+	// close stops the statement if it has started.
 	close()
 }
 
-// delivery is how rows are sent.
+// delivery specifies how to send rows.
 type delivery struct {
-	formats   []int16 // of the columns
-	limit     int64   // 0: all
-	described bool    // the client has their description
+	formats   []int16 // format code of each column
+	limit     int64   // maximum number of rows; 0 means no limit
+	described bool    // the client already has the row description
 }
 
 // query is a statement that the engine runs.
 type query struct {
-	client  *client
-	text    *engineText
-	params  []parameter
-	kind    kind
-	promise types.Schema // the columns that the client was told for a prepared statement; nil: none
-	result  *result      // nil: it has not begun
+	client           *client
+	text             *engineText
+	params           []parameter
+	kind             kind
+	describedColumns types.Schema // columns described for the prepared statement; nil if none
+	result           *result      // nil until the query starts
 }
 
-// kind has the properties of an engine's statement that its syntax tells.
+// kind holds the properties of an engine statement that can be derived from its syntax.
 type kind struct {
-	tag     string // of its end
-	counted bool   // the tag has the number of rows
+	tag     string // tag for CommandComplete
+	counted bool   // the tag includes the row count
 	rows    bool
-	pure    bool // to run it changes nothing, so that it may begin before it is asked for
-	defines bool // later statements depend on it
+	pure    bool // has no side effects, so it can start before Execute
+	defines bool // changes session state that later statements use
 }
 
-// kindOf returns the kind of a statement of the engine, or its syntax errors.
+// kindOf parses an engine statement and returns its kind, or its syntax errors.
 func (c *client) kindOf(w *words, q *engineText) (kind, error) {
 	memory := c.budget.Reserve("parsing")
 	defer memory.Release()
@@ -87,7 +88,7 @@ func (c *client) kindOf(w *words, q *engineText) (kind, error) {
 		case k.rows:
 			k.tag = "SELECT"
 		case w.is("CREATE"):
-			k.tag = "SELECT" // as PostgreSQL calls CREATE TABLE AS
+			k.tag = "SELECT" // PostgreSQL's tag for CREATE TABLE AS
 		case !w.is("COPY"):
 			k.tag = "INSERT 0"
 		}
@@ -129,7 +130,7 @@ func (q *query) describe(ctx context.Context) (types.Schema, bool, error) {
 	return q.start(ctx)
 }
 
-// start begins the query, unless it has begun, and waits for its columns.
+// start starts the query if necessary and waits for its columns.
 func (q *query) start(ctx context.Context) (types.Schema, bool, error) {
 	if q.result == nil {
 		q.result = q.client.run(q.text, q.params)
@@ -151,12 +152,12 @@ func (q *query) execute(ctx context.Context, to delivery) (string, bool, error) 
 	if !rows {
 		return q.finish(0)
 	}
-	if q.promise != nil && !sameTypes(q.promise, columns) {
-		if len(q.client.surprises) >= maxStatements {
-			clear(q.client.surprises)
+	if q.describedColumns != nil && !sameTypes(q.describedColumns, columns) {
+		if len(q.client.actualColumns) >= maxStatements {
+			clear(q.client.actualColumns)
 		}
-		q.client.surprises[q.text.sql] = columns
-		return "", false, refuse(featureNotSupported, "prepare the statement again", "cached plan must not change result type")
+		q.client.actualColumns[q.text.sql] = columns
+		return "", false, newError(featureNotSupported, "prepare the statement again", "cached plan must not change result type")
 	}
 	if !to.described {
 		q.client.send(describeColumns(columns, to.formats))
@@ -168,7 +169,7 @@ func (q *query) execute(ctx context.Context, to delivery) (string, bool, error) 
 	return q.finish(n)
 }
 
-// finish sends the statement's notices, takes over its session state, and returns its tag.
+// finish sends the statement's notices, saves its session state, and returns its command tag.
 func (q *query) finish(rows int64) (string, bool, error) {
 	q.client.sendNotices(q.result)
 	if q.kind.defines {
@@ -205,17 +206,17 @@ func sameTypes(a, b types.Schema) bool {
 	return true
 }
 
-// writer appends a row to the messages for a client.
+// A writer appends the message for one row to dst.
 type writer func(dst []byte, columns []columnValues, row int) ([]byte, error)
 
-// columnValues are the values of a column, as they are sent.
+// columnValues pairs a column with its encoder.
 type columnValues struct {
 	arrow.Array
 	append  encoder
 	noNulls bool
 }
 
-// newColumnValues prepares a column of a batch.
+// newColumnValues prepares one column of a batch for encoding.
 func newColumnValues(a arrow.Array, t types.Type, format int16, zone *text.Zone) columnValues {
 	c := columnValues{Array: a, noNulls: a.DataType().ID() != arrow.NULL && a.NullN() == 0}
 	if format == 1 {
@@ -226,28 +227,27 @@ func newColumnValues(a arrow.Array, t types.Type, format int16, zone *text.Zone)
 	return c
 }
 
-// isNull tells whether a row has no value.
 func (c *columnValues) isNull(row int) bool { return !c.noNulls && isNull(c.Array, row) }
 
-// rowFormat has the formats of the columns, and the function that appends a row.
+// rowFormat holds the column format codes and the function that appends a row.
 type rowFormat struct {
 	formats []int16
 	write   writer
 }
 
-// maxRowBytes bounds a row, as the length of a message has 31 bits.
+// maxRowBytes limits the size of a row, since a message length must fit in 31 bits.
 const maxRowBytes = 1 << 30
 
 func rowWriter(formats []int16) rowFormat { return rowFormat{formats, appendDataRow} }
 
-// appendDataRow appends a row as a message DataRow.
+// appendDataRow appends a row as a DataRow message.
 func appendDataRow(dst []byte, columns []columnValues, row int) ([]byte, error) {
 	start := len(dst)
 	dst = append(dst, 'D', 0, 0, 0, 0)
 	return finishRow(appendValues(dst, columns, row), start)
 }
 
-// appendValues appends the number of values, and each behind its length.
+// appendValues appends the column count followed by each length-prefixed value.
 func appendValues(dst []byte, columns []columnValues, row int) []byte {
 	dst = network.AppendUint16(dst, uint16(len(columns)))
 	for i := range columns {
@@ -262,21 +262,22 @@ func appendValues(dst []byte, columns []columnValues, row int) []byte {
 	return dst
 }
 
-// finishRow puts the length into a message.
+// finishRow fills in the length of the message that starts at dst[start].
 func finishRow(dst []byte, start int) ([]byte, error) {
 	if len(dst)-start > maxRowBytes {
-		return dst[:start], refuse("54000", "", "a row has more than %d MB", maxRowBytes>>20)
+		return dst[:start], newError("54000", "", "row exceeds the limit of %d MB", maxRowBytes>>20)
 	}
 	network.PutUint32(dst[start+1:], uint32(len(dst)-start-1))
 	return dst, nil
 }
 
-// sendRows sends up to limit rows (0: all) of a result. more tells that the limit was reached.
+// sendRows sends up to limit rows of r, or all rows if limit is 0. more reports whether the limit
+// was reached.
 func (c *client) sendRows(ctx context.Context, r *result, limit int64, format rowFormat) (n int64, more bool, err error) {
 	defer r.CancelWith(ctx)()
 	r.Resume()
 	defer r.Pause()
-	schema, _, _ := r.Schema() // it is known
+	schema, _, _ := r.Schema() // the schema is already known
 	zone := c.zone()
 	for limit == 0 || n < limit {
 		ok, err := r.Next(func() error {
@@ -315,10 +316,10 @@ func (c *client) sendNotices(r *result) {
 	}
 }
 
-// zone returns the time zone in which moments are printed.
+// zone returns the time zone in which timestamps are printed.
 func (c *client) zone() *text.Zone { return text.ZoneOf(c.zoneName()) }
 
 func (c *client) zoneName() string {
-	name, _ := expr.ZoneName(cmp.Or(c.state.Setting("timezone"), "UTC")) // it was checked when it was set
+	name, _ := expr.ZoneName(cmp.Or(c.state.Setting("timezone"), "UTC")) // validated when it was set
 	return name
 }

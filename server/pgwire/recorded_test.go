@@ -14,10 +14,11 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// recordFrom is the address of a PostgreSQL 15 whose answers TestRecordedStatements is to write down: those that are the same here.
-var recordFrom = flag.String("record-answers", "", "HOST:PORT of a PostgreSQL 15 with an empty database db, and a superuser me")
+// recordFrom is the address of a PostgreSQL 15 server. If it is set, TestRecordedStatements records
+// those of the server's results that match rainsql's.
+var recordFrom = flag.String("record-answers", "", "HOST:PORT of a PostgreSQL 15 server with an empty database named db and a superuser named me")
 
-// The tables of the statements, here and in PostgreSQL.
+// Definitions of the test tables for rainsql and for PostgreSQL.
 const (
 	tablesHere = `
 CREATE TABLE customers AS SELECT 1::INT8 AS id, 'Ann' AS name, 'a@x' AS email, true AS active, DATE '2000-01-02' AS born, 1.5::FLOAT8 AS score, 10.25::NUMERIC(10,2) AS balance,
@@ -34,8 +35,9 @@ INSERT INTO customers VALUES (1, 'Ann', 'a@x', true, '2000-01-02', 1.5, 10.25, '
 INSERT INTO orders VALUES (1, 1, '2026-01-01 10:00Z', 2, 10.25, 'n', 't', '2026-01-01 10:00Z', 'x', '{"a":1}', ARRAY[1, 2], '1 day')`
 )
 
-// TestRecordedStatements sends what real programs send to PostgreSQL. testdata/answers.txt has what PostgreSQL 15 answers, where it is the same here: our
-// catalogs have fewer functions, types and databases.
+// TestRecordedStatements replays statements captured from real PostgreSQL clients.
+// testdata/answers.txt holds the PostgreSQL 15 results that rainsql must match. The others differ
+// because rainsql's catalogs have fewer functions, types and databases.
 func TestRecordedStatements(t *testing.T) {
 	const golden = "testdata/answers.txt"
 	files, _ := filepath.Glob("../../../shared/clients/*.sql")
@@ -105,13 +107,15 @@ func TestRecordedStatements(t *testing.T) {
 	}
 }
 
-// refused stands for the errors of a statement that PostgreSQL refuses, too: its words are others.
+// refused is the recorded result of a statement that PostgreSQL also rejects, with a different
+// message.
 const refused = "refused"
 
-// refusal is an error with its code.
+// refusal matches an error line that starts with an SQLSTATE.
 var refusal = regexp.MustCompile(`(?m)^[0-9A-Z]{5}: `)
 
-// answerAll sends the statements of each program on a connection of its own. The oids of tables are replaced by their names.
+// answerAll runs each client's statements on a separate connection and returns the results, with
+// table OIDs replaced by table names.
 func answerAll(t *testing.T, at string, sent map[string][]string) map[string]string {
 	t.Helper()
 	answers := map[string]string{}
@@ -141,7 +145,7 @@ func answerAll(t *testing.T, at string, sent map[string][]string) map[string]str
 	return answers
 }
 
-// askAll is ask for statements that may be a COPY.
+// askAll is like ask but also handles COPY.
 func askAll(t *testing.T, c *pgconn.PgConn, text string) string {
 	t.Helper()
 	if !strings.HasPrefix(strings.ToUpper(text), "COPY") {
@@ -160,7 +164,8 @@ func askAll(t *testing.T, c *pgconn.PgConn, text string) string {
 	return fmt.Sprintf("%q", out.String())
 }
 
-// parameterValues are the values that statements get for $1 and so on, by the text before it; the last is for all others.
+// parameterValues chooses a value for each parameter based on the text that precedes it. The last
+// entry is the default.
 var parameterValues = []struct{ before, value string }{
 	{`(relkind|contype)\s*=\s*any\s*\(\s*$`, `'{r,v,c,p,u}'`}, {`any\s*\(\s*$`, `'{1007}'`}, {`(typ|rel|pro)namespace\s*(=|in\s*\()\s*$`, "2200"},
 	{`(nspname|schema)\W[^$']{0,40}$`, "'public'"}, {`(relid|indrelid|attrelid|conrelid)\s*(=|in\s*\(|operator\(pg_catalog.=\))\s*$`, "{oid:orders}"},
@@ -168,10 +173,10 @@ var parameterValues = []struct{ before, value string }{
 	{`^select $`, "'int4'"}, {`limit\s*$`, "10"}, {`id\s*<\s*$`, "5"}, {`jit', $`, "'off'"}, {`upper\($`, "'a'"}, {``, `'orders'`},
 }
 
-// shortened takes the waiting out of statements, and an encoding that there is not here.
+// shortened removes sleeps from statements and replaces an unsupported encoding.
 var shortened = strings.NewReplacer("pg_sleep(5)", "pg_sleep(0)", "'LATIN1'", "'UTF8'")
 
-// readStatements returns the statements of a file, with values in place of their parameters.
+// readStatements returns the statements in a file, with values substituted for their parameters.
 func readStatements(t *testing.T, file string) (statements []string) {
 	t.Helper()
 	text, err := os.ReadFile(file)

@@ -8,11 +8,11 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// result is a statement that the engine runs.
+// A result is a statement that is running in the engine.
 type result struct {
 	*session.Cursor
 	text  *engineText
-	state engine.SessionState // once the statement has ended
+	state engine.SessionState // valid after the statement ends
 }
 
 // run starts a statement.
@@ -25,7 +25,7 @@ func (c *client) run(text *engineText, params []parameter) *result {
 			return err
 		}
 		defer func() { err = done(err) }()
-		s.ReserveStdin() // it is that of the server
+		s.ReserveStdin() // clients must not read the server's standard input
 		s.SetState(state)
 		s.SetPostgresClient(identity)
 		text.set(s, params)
@@ -36,7 +36,7 @@ func (c *client) run(text *engineText, params []parameter) *result {
 	return r
 }
 
-// explain gives an error of the statement its position in the client's text.
+// explain converts err to an sqlError with a position in the client's query.
 func (r *result) explain(err error) error {
 	if err == nil || errors.As(err, new(*lostError)) {
 		return err

@@ -14,10 +14,12 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// scramMechanism is the way to log in by which the client does not send its token (RFC 5802 and 7677).
+// scramMechanism is the SASL mechanism that authenticates a client without sending its token (RFC
+// 5802 and RFC 7677).
 const scramMechanism = "SCRAM-SHA-256"
 
-// checkByScram has the client prove that it knows the token. The library for it costs each start of the program a table of Unicode, and tokens are ASCII.
+// checkByScram verifies that the client knows the token. It does not use a SCRAM library, which
+// would initialize Unicode tables at every startup even though tokens are ASCII.
 func (c *client) checkByScram(keys session.ScramKeys) error {
 	c.send(&pgproto3.AuthenticationSASL{AuthMechanisms: []string{scramMechanism}})
 	first := &pgproto3.SASLInitialResponse{}
@@ -25,13 +27,14 @@ func (c *client) checkByScram(keys session.ScramKeys) error {
 		return err
 	}
 	if first.AuthMechanism != scramMechanism {
-		return refuse(protocolViolation, "", "client selected an invalid SASL authentication mechanism")
+		return newError(protocolViolation, "", "client selected an invalid SASL authentication mechanism")
 	}
-	// The first message is n,,n=name,r=nonce: before the name stands whether the client binds the login to its TLS, which is not offered.
+	// The first message has the form n,,n=name,r=nonce. The prefix indicates whether the client
+	// uses channel binding, which this server does not offer.
 	binding, name, ok := cutSecondComma(string(first.Data))
 	nonce := scramField(name, "r")
 	if !ok || nonce == "" || !strings.HasPrefix(binding, "n,") && !strings.HasPrefix(binding, "y,") {
-		return refuse(protocolViolation, "", "malformed SCRAM message")
+		return newError(protocolViolation, "", "malformed SCRAM message")
 	}
 	nonce += rand.Text()
 	challenge := fmt.Sprintf("r=%s,s=%s,i=%d", nonce, base64.StdEncoding.EncodeToString(keys.Salt), keys.Iterations)
@@ -43,7 +46,7 @@ func (c *client) checkByScram(keys session.ScramKeys) error {
 	withoutProof, _, _ := strings.Cut(string(last.Data), ",p=")
 	proof, err := base64.StdEncoding.DecodeString(scramField(string(last.Data), "p"))
 	if err != nil || scramField(withoutProof, "r") != nonce || scramField(withoutProof, "c") != base64.StdEncoding.EncodeToString([]byte(binding)) {
-		return refuse(protocolViolation, "", "malformed SCRAM message")
+		return newError(protocolViolation, "", "malformed SCRAM message")
 	}
 	signed := name + "," + challenge + "," + withoutProof
 	clientKey := sumHMAC(keys.StoredKey, signed)
@@ -58,11 +61,11 @@ func (c *client) checkByScram(keys session.ScramKeys) error {
 	return nil
 }
 
-const passwordHint = "the password is a token, and the user its name: rainsql token --help"
+const passwordHint = "use a token as the password and the token's name as the user; see rainsql token --help"
 
-var errWrongPassword = refuse(invalidPassword, passwordHint, "password authentication failed")
+var errWrongPassword = newError(invalidPassword, passwordHint, "password authentication failed")
 
-// cutSecondComma parts the first message of a client behind its second comma.
+// cutSecondComma splits the client's first message after its second comma.
 func cutSecondComma(text string) (before, after string, ok bool) {
 	head, rest, ok := strings.Cut(text, ",")
 	name, rest, found := strings.Cut(rest, ",")
@@ -85,7 +88,7 @@ func sumHMAC(key []byte, text string) []byte {
 	return mac.Sum(nil)
 }
 
-// receiveLogin reads an answer about the login.
+// receiveLogin reads an authentication response from the client.
 func (c *client) receiveLogin(to pgproto3.FrontendMessage) error {
 	if err := c.flush(); err != nil {
 		return err
@@ -99,7 +102,7 @@ func (c *client) receiveLogin(to pgproto3.FrontendMessage) error {
 		return err
 	}
 	if kind != 'p' || to.Decode(body) != nil {
-		return refuse(protocolViolation, "", "expected an answer about the login")
+		return newError(protocolViolation, "", "expected an authentication response")
 	}
 	return nil
 }

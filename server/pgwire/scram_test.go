@@ -14,7 +14,7 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// scramAccess knows one token, which is called reports.
+// scramAccess has a single token, named "reports".
 type scramAccess struct {
 	session.Access
 	engine *engine.Engine
@@ -37,7 +37,7 @@ func (a *scramAccess) ScramKeys(name string) (session.ScramKeys, string, bool) {
 	return session.ScramKeys{Salt: a.keys.Salt, StoredKey: a.keys.StoredKey, ServerKey: a.keys.ServerKey, Iterations: identity.ScramIterations}, "ticket", name == "reports"
 }
 
-// A client that knows the token logs in without sending it.
+// A client can authenticate with SCRAM without sending its token.
 func TestScram(t *testing.T) {
 	keys, err := identity.NewScramKeys("rs1_secret")
 	if err != nil {
@@ -72,7 +72,7 @@ func TestScram(t *testing.T) {
 		t.Error(err)
 	}
 	for _, token := range access.opened[:len(access.opened)-1] {
-		if token != "ticket" { // the last client had no keys, and sent its token
+		if token != "ticket" { // the last client is excluded because it could not use SCRAM
 			t.Errorf("a token was sent: %s", token)
 		}
 	}

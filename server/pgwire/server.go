@@ -1,10 +1,12 @@
-// Package pgwire answers the clients of PostgreSQL: psql, drivers, dashboards. It speaks version 3 of their protocol, and runs each statement in a session of
-// the engine that goes on from the one before.
+// Package pgwire implements version 3 of the PostgreSQL wire protocol, for clients such as psql,
+// drivers and dashboards. Each statement runs in a new engine session that inherits the state of
+// the previous one.
 //
-// One goroutine handles a client's messages. A statement that returns rows runs in a second one, which
-// waits while its rows are sent. So a slow client or an idle cursor holds the query back, along with
-// its buffers, until the remaining rows are moved to disk (paused_rows.go). A third goroutine watches
-// the connection while a statement runs, since a disconnect cancels the statement.
+// One goroutine handles a client's messages. A statement that returns rows runs in a second
+// goroutine, which blocks while its rows are sent. A slow client or an idle cursor therefore stalls
+// the query and holds its buffers until the remaining rows are spilled to disk (see
+// [session.Cursor]). While a statement runs, a third goroutine watches the connection so that a
+// disconnect cancels the statement.
 package pgwire
 
 import (
@@ -20,20 +22,20 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// maxClients is how many clients are served at once. One without a statement costs a few KB.
+// maxClients is the maximum number of concurrent clients. An idle client uses a few KB.
 const maxClients = 1000
 
 type server struct {
 	access   session.Access
-	tls      *tls.Config // nil: there is none
-	needsTLS bool        // for a login with a token
+	tls      *tls.Config // nil if TLS is not configured
+	needsTLS bool        // token authentication requires TLS
 
 	mu      sync.Mutex
-	clients map[uint32]*client // by the number that cancels their statements
+	clients map[uint32]*client // keyed by the process ID used in cancel requests
 }
 
-// Serve serves the clients of a listener until it is closed or ctx ends, which closes all
-// connections. encryption is nil where there are no certificates.
+// Serve serves clients on l until l is closed or ctx is done, and then closes all connections.
+// encryption is nil if the server has no certificates.
 func Serve(ctx context.Context, l net.Listener, access session.Access, encryption *session.TLS) error {
 	s := &server{access: access, clients: map[uint32]*client{}}
 	if encryption != nil {
@@ -60,10 +62,11 @@ func Serve(ctx context.Context, l net.Listener, access session.Access, encryptio
 	}
 }
 
-// add gives a client its number and its key; ok is false if there are too many.
+// add registers c and assigns its cancellation ID and key. It returns false if there are too many
+// clients.
 func (s *server) add(c *client) (ok bool) {
 	var random [8]byte
-	_, _ = rand.Read(random[:]) // it never fails
+	_, _ = rand.Read(random[:]) // rand.Read never fails
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.clients) >= maxClients {
@@ -85,7 +88,7 @@ func (s *server) remove(c *client) {
 	}
 }
 
-// cancel ends the statement that a client runs, if the key is its.
+// cancel cancels the running statement of the client with the given ID if key matches.
 func (s *server) cancel(id uint32, key []byte) {
 	s.mu.Lock()
 	c := s.clients[id]

@@ -9,7 +9,8 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// sessionCommand returns the function that executes SET, RESET, DISCARD, DEALLOCATE, CLOSE, LISTEN, UNLISTEN or NOTIFY; nil for other statements.
+// sessionCommand parses SET, RESET, DISCARD, DEALLOCATE, CLOSE, LISTEN, UNLISTEN or NOTIFY and
+// returns a function that executes it. It returns nil for other statements.
 func (c *client) sessionCommand(w *words) (func() (string, error), error) {
 	switch {
 	case w.accept("SET"):
@@ -39,7 +40,7 @@ func (c *client) sessionCommand(w *words) (func() (string, error), error) {
 			c.closePortal(name)
 			return err
 		}, func() { c.closePortals(func(p *portal) bool { return p.plan.cursor }) })
-	case w.accept("LISTEN", "UNLISTEN", "NOTIFY"): // no program here sends anything, so there is nothing to hear
+	case w.accept("LISTEN", "UNLISTEN", "NOTIFY"): // accepted but ignored; notifications are never sent
 		tag := strings.ToUpper(w.tokens[w.at-1].Value)
 		if !w.accept("*") {
 			if _, ok := w.value(); !ok {
@@ -54,7 +55,7 @@ func (c *client) sessionCommand(w *words) (func() (string, error), error) {
 	return nil, nil
 }
 
-// named reads a name, or ALL.
+// named parses a name or ALL, and returns a function that calls one or all accordingly.
 func (c *client) named(w *words, tag string, one func(string) error, all func()) (func() (string, error), error) {
 	if w.accept("ALL") {
 		return func() (string, error) {
@@ -76,7 +77,7 @@ func firstError(err error, next func() error) error {
 	return next()
 }
 
-// settingName reads the name of a setting, which may have points, or one of its old spellings.
+// settingName parses a setting name, which may contain dots, or a legacy form such as TIME ZONE.
 func (w *words) settingName() (string, error) {
 	switch {
 	case w.acceptAll("TIME", "ZONE"):
@@ -98,7 +99,7 @@ func (w *words) settingName() (string, error) {
 	return strings.ToLower(name), nil
 }
 
-// readSet reads SET behind its first word.
+// readSet parses the rest of a SET statement.
 func (c *client) readSet(w *words) (func() (string, error), error) {
 	local := w.accept("LOCAL")
 	if !local {
@@ -116,7 +117,7 @@ func (c *client) readSet(w *words) (func() (string, error), error) {
 		return func() (string, error) { return "SET CONSTRAINTS", nil }, nil
 	}
 	name, err := "", error(nil)
-	bare := w.is("NAMES", "ROLE", "SCHEMA") || w.is("TIME") || w.is("SESSION") // their values follow without a sign
+	bare := w.is("NAMES", "ROLE", "SCHEMA") || w.is("TIME") || w.is("SESSION") // these forms take a value without TO or =
 	switch {
 	case w.accept("NAMES"):
 		name = "client_encoding"
@@ -126,7 +127,7 @@ func (c *client) readSet(w *words) (func() (string, error), error) {
 		name, err = w.settingName()
 	}
 	if err == nil && !w.accept("TO", "=") && !bare {
-		err = w.fail("write SET name = value")
+		err = w.fail("use SET name = value")
 	}
 	if err != nil {
 		return nil, err
@@ -150,7 +151,8 @@ func (c *client) readSet(w *words) (func() (string, error), error) {
 	}, w.expectEnd()
 }
 
-// setModes reads the modes of the transaction at hand, or of all later ones.
+// setModes parses transaction modes for the current transaction or, if isDefault is set, for later
+// transactions.
 func (c *client) setModes(w *words, isDefault bool) (func() (string, error), error) {
 	modes, err := w.transactionModes()
 	return func() (string, error) {
@@ -169,7 +171,7 @@ func (c *client) setModes(w *words, isDefault bool) (func() (string, error), err
 	}, err
 }
 
-// settingValue reads a value, which may be a number with a unit, as settings of the engine have them.
+// settingValue parses the value of a setting. Engine settings may be a number with a unit.
 func (w *words) settingValue() (string, bool) {
 	if w.acceptAll("INTERVAL") { // SET TIME ZONE INTERVAL '+02:00' HOUR TO MINUTE
 		value, ok := w.value()
@@ -230,7 +232,7 @@ func (c *client) discard(what string) (string, error) {
 		return tag, nil
 	}
 	if c.tx.status != 'I' {
-		return "", refuse(activeTransaction, "", "DISCARD ALL cannot run inside a transaction block")
+		return "", newError(activeTransaction, "", "DISCARD ALL cannot run inside a transaction block")
 	}
 	c.closePortals(func(*portal) bool { return true })
 	c.removeAllStatements()
@@ -246,7 +248,7 @@ func (c *client) discard(what string) (string, error) {
 	return c.resetAll(tag)()
 }
 
-// allSettings returns the rows of SHOW ALL.
+// allSettings returns the rows for SHOW ALL.
 func (c *client) allSettings() [][]string {
 	names := slices.Collect(maps.Keys(defaults()))
 	about := map[string]string{}

@@ -18,11 +18,12 @@ import (
 	"github.com/rainsql/rainsql/planner/setting"
 )
 
-// Version is the version of PostgreSQL whose catalogs and behaviour clients may expect.
+// Version is the PostgreSQL version whose catalogs and behavior the server emulates.
 const Version = "15.18"
 
-// defaults has PostgreSQL's settings that clients ask for. A client may change all but the fixed ones; only those of rainsql, TimeZone and statement_timeout
-// have an effect.
+// defaults returns the default values of the PostgreSQL settings that clients query. Clients can
+// change any setting that is not in fixed, but only rainsql's own settings, TimeZone and
+// statement_timeout have an effect.
 var defaults = sync.OnceValue(func() map[string]string {
 	return map[string]string{
 		"application_name": "", "bytea_output": "hex", "client_encoding": "UTF8", "client_min_messages": "notice", "datestyle": "ISO, MDY",
@@ -39,27 +40,29 @@ var defaults = sync.OnceValue(func() map[string]string {
 	}
 })
 
-// fixed are the settings that no client changes.
+// fixed lists the read-only settings.
 var fixed = []string{
 	"server_version", "server_version_num", "server_encoding", "integer_datetimes", "max_identifier_length", "max_index_keys", "is_superuser", "ssl", "max_connections", "block_size", "in_hot_standby",
 	"lc_collate", "lc_ctype",
 }
 
-// reported are the settings whose values clients are told at the beginning, and after each change. The names are written as PostgreSQL writes them.
+// reported lists the settings that are sent to clients at startup and after each change, with
+// PostgreSQL's capitalization.
 var reported = []string{
 	"application_name", "client_encoding", "DateStyle", "default_transaction_read_only", "in_hot_standby", "integer_datetimes", "IntervalStyle", "is_superuser",
 	"server_encoding", "server_version", "session_authorization", "standard_conforming_strings", "TimeZone",
 }
 
-// settings has the values that a client has set, by names in lower case. A change makes a new map.
+// settings holds the values that a client has set, keyed by lowercase name. It is copied on write.
 type settings map[string]string
 
-// isEngineSetting tells whether a setting is one of the engine.
+// isEngineSetting reports whether name is one of rainsql's own settings.
 func isEngineSetting(name string) bool {
 	return slices.ContainsFunc(setting.All(), func(s setting.Info) bool { return s.Name == name })
 }
 
-// identity tells the catalogs who the client is, and its settings as they are now.
+// identity returns the client's user, database and a snapshot of its settings, for use by the
+// catalogs.
 func (c *client) identity() *pgcatalog.Client {
 	now := &client{state: c.state, settings: c.settings}
 	user, _ := c.setting("session_authorization")
@@ -78,7 +81,7 @@ func (c *client) identity() *pgcatalog.Client {
 	}}
 }
 
-// setting returns the value of a setting; ok is false if there is none of the name.
+// setting returns the value of a setting. ok is false if the setting does not exist.
 func (c *client) setting(name string) (value string, ok bool) {
 	if isEngineSetting(name) {
 		if value = c.state.Setting(name); value == "" {
@@ -107,7 +110,8 @@ func engineDefault(name string) string {
 	return ""
 }
 
-// change gives a setting a value; "" stands for the default if reset is said. Clients are told of those that they follow.
+// change sets a setting to value, or to its default if reset is true. If it is a reported setting,
+// the new value is sent to the client.
 func (c *client) change(name, value string, reset bool) error {
 	before, _ := c.setting(name)
 	state, changed, err := c.changed(name, value, reset)
@@ -131,16 +135,16 @@ func (c *client) changed(name, value string, reset bool) (engine.SessionState, s
 		}
 		state, err := c.state.WithSetting(name, value)
 		if err != nil {
-			return state, nil, refuse(invalidParameterValue, "", "%s", err)
+			return state, nil, newError(invalidParameterValue, "", "%s", err)
 		}
 		return state, c.settings, nil
 	}
 	_, known := defaults()[name]
 	switch {
-	case !known && !strings.Contains(name, "."): // with a point it is a client's own
-		return c.state, nil, refuse(undefinedObject, "SHOW ALL lists what there is", "unrecognized configuration parameter %q", name)
+	case !known && !strings.Contains(name, "."): // names with a dot are custom settings
+		return c.state, nil, newError(undefinedObject, "run SHOW ALL to list the parameters", "unrecognized configuration parameter %q", name)
 	case slices.Contains(fixed, name):
-		return c.state, nil, refuse("55P02", "", "parameter %q cannot be changed", name)
+		return c.state, nil, newError("55P02", "", "parameter %q cannot be changed", name)
 	}
 	next := maps.Clone(c.settings)
 	if reset {
@@ -158,13 +162,13 @@ func (c *client) changed(name, value string, reset bool) (engine.SessionState, s
 	return c.state, next, nil
 }
 
-// checkValue returns a value as SHOW prints it, or refuses one that the door does not support.
+// checkValue validates a setting's value and returns it in the form that SHOW prints.
 func checkValue(name, value string) (string, error) {
 	only := func(list ...string) (string, error) {
 		if slices.ContainsFunc(list, func(v string) bool { return strings.EqualFold(v, strings.Trim(value, "' ")) }) {
 			return list[0], nil
 		}
-		return "", refuse(invalidParameterValue, "this server has "+list[0], "invalid value for parameter %q: %q", name, value)
+		return "", newError(invalidParameterValue, "this server supports only "+list[0], "invalid value for parameter %q: %q", name, value)
 	}
 	switch name {
 	case "client_encoding":
@@ -175,7 +179,7 @@ func checkValue(name, value string) (string, error) {
 			style, order = "ISO", style
 		}
 		if style != "ISO" || !slices.Contains([]string{"", "MDY", "DMY", "YMD", "US", "EUROPEAN"}, order) {
-			return "", refuse(invalidParameterValue, "dates are written as ISO 8601 has them", "invalid value for parameter %q: %q", name, value)
+			return "", newError(invalidParameterValue, "only the ISO date style is supported", "invalid value for parameter %q: %q", name, value)
 		}
 		return "ISO, MDY", nil
 	case "standard_conforming_strings":
@@ -192,7 +196,7 @@ func checkValue(name, value string) (string, error) {
 	return value, nil
 }
 
-// parseTimeout reads milliseconds, or a number with a unit.
+// parseTimeout parses a number with an optional unit, which defaults to milliseconds.
 func parseTimeout(value string) (time.Duration, error) {
 	text := strings.TrimSpace(value)
 	n := strings.IndexFunc(text, func(r rune) bool { return (r < '0' || r > '9') && r != '.' })
@@ -204,12 +208,13 @@ func parseTimeout(value string) (time.Duration, error) {
 	}[strings.TrimSpace(text[n:])]
 	number, err := strconv.ParseFloat(text[:n], 64)
 	if !ok || err != nil || number*float64(unit) > math.MaxInt32*float64(time.Millisecond) {
-		return 0, refuse(invalidParameterValue, `valid units are "us", "ms", "s", "min", "h", and "d"`, "invalid value for parameter \"statement_timeout\": %q", value)
+		return 0, newError(invalidParameterValue, `valid units are "us", "ms", "s", "min", "h", and "d"`, "invalid value for parameter \"statement_timeout\": %q", value)
 	}
 	return time.Duration(number * float64(unit)), nil
 }
 
-// zoneName returns the name that the IANA database has for a zone that is given as hours ahead of UTC; others stay.
+// zoneName converts an offset in hours east of UTC to an IANA time zone name. Other values are
+// returned unchanged.
 func zoneName(value string) string {
 	hours, err := strconv.Atoi(strings.TrimPrefix(strings.TrimSpace(value), "+"))
 	switch {
@@ -218,10 +223,10 @@ func zoneName(value string) string {
 	case hours == 0:
 		return "UTC"
 	}
-	return fmt.Sprintf("Etc/GMT%+d", -hours) // its signs are the other way round
+	return fmt.Sprintf("Etc/GMT%+d", -hours) // Etc/GMT names use the opposite sign
 }
 
-// report tells the client a setting, if it is one that clients follow.
+// report sends a ParameterStatus message if name is a reported setting.
 func (c *client) report(name string) {
 	i := slices.IndexFunc(reported, func(r string) bool { return strings.EqualFold(r, name) })
 	if i < 0 {

@@ -17,8 +17,8 @@ import (
 	"github.com/rainsql/rainsql/test/pipes"
 )
 
-// TestSlowClients: a client that stops within a message, or takes nothing of a result, is dropped after a minute. One that pauses for less, or between
-// statements, is not.
+// TestSlowClients checks that a client is disconnected if it stalls for a minute within a message
+// or while reading a result. Shorter stalls and idle time between statements are allowed.
 func TestSlowClients(t *testing.T) {
 	query, err := (&pgproto3.Query{String: "FROM range(1000000)"}).Encode(nil)
 	if err != nil {
@@ -26,7 +26,7 @@ func TestSlowClients(t *testing.T) {
 	}
 	for _, tt := range []struct {
 		name    string
-		parts   [][]byte // of the query, with a pause before each and behind the last
+		parts   [][]byte // parts of the query, with pauses before, between and after
 		pause   time.Duration
 		dropped bool
 	}{
@@ -80,7 +80,7 @@ func logIn(t *testing.T, c net.Conn) {
 	}
 }
 
-// countRows reads messages until the server waits for the next statement.
+// countRows counts DataRow messages until ReadyForQuery.
 func countRows(c io.ReadWriter) (rows int, err error) {
 	messages := pgproto3.NewFrontend(c, c)
 	for {

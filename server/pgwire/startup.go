@@ -15,14 +15,15 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// Codes of the first message that begin no conversation.
+// Request codes that a client can send in place of a protocol version.
 const (
 	cancelRequest = 80877102
 	tlsRequest    = 80877103
 	gssRequest    = 80877104
 )
 
-// startUp greets the client: TLS, version, login, settings. ready is false if the client wanted something else than a conversation.
+// startUp negotiates TLS and the protocol version, authenticates the client and applies its
+// settings. ready is false if no session was started, as for a cancel request.
 func (c *client) startUp() (ready bool, err error) {
 	late := time.AfterFunc(maxLoginTime, func() { _ = c.Close() })
 	defer late.Stop()
@@ -47,17 +48,18 @@ func (c *client) startUp() (ready bool, err error) {
 				return false, err
 			}
 		case code>>16 != 3:
-			return false, refuse(featureNotSupported, "", "unsupported frontend protocol %d.%d: server supports 3.0", code>>16, code&0xffff)
+			return false, newError(featureNotSupported, "", "unsupported frontend protocol %d.%d: server supports 3.0", code>>16, code&0xffff)
 		default:
 			return true, c.greet(code, body)
 		}
 	}
 }
 
-// secure begins TLS. It refuses bytes that the client has sent before, as they would count as encrypted.
+// secure starts TLS. It fails if the client has already sent more bytes, since that plaintext would
+// be mistaken for encrypted data.
 func (c *client) secure() error {
 	if c.in.Buffered() > 0 {
-		return refuse(protocolViolation, "", "received unencrypted data after SSL request")
+		return newError(protocolViolation, "", "received unencrypted data after SSL request")
 	}
 	if _, err := c.Write([]byte{'S'}); err != nil {
 		return err
@@ -76,12 +78,12 @@ func (c *client) isSecure() bool {
 	return ok
 }
 
-// greet logs the client in, and sends the server's settings.
+// greet authenticates the client and sends the server's settings.
 func (c *client) greet(version uint32, body []byte) error {
-	copy(body, []byte{0, 3, 0, 0}) // later minor versions have the same form
+	copy(body, []byte{0, 3, 0, 0}) // later minor versions use the same format
 	var hello pgproto3.StartupMessage
 	if err := hello.Decode(body); err != nil {
-		return refuse(protocolViolation, "", "invalid startup packet: %v", err)
+		return newError(protocolViolation, "", "invalid startup packet: %v", err)
 	}
 	unknown := slices.Sorted(maps.Keys(hello.Parameters))
 	unknown = slices.DeleteFunc(unknown, func(name string) bool { return !strings.HasPrefix(name, "_pq_.") })
@@ -92,7 +94,7 @@ func (c *client) greet(version uint32, body []byte) error {
 		return err
 	}
 	if !c.server.add(c) {
-		return refuse(tooManyConnections, "close some", "there are %d connections already", maxClients)
+		return newError(tooManyConnections, "close unused connections", "too many connections (the limit is %d)", maxClients)
 	}
 	c.send(&pgproto3.AuthenticationOk{})
 	c.settings = settings{}
@@ -107,13 +109,14 @@ func (c *client) greet(version uint32, body []byte) error {
 	return c.flush()
 }
 
-// login authenticates the client. It asks for a password only if the connection alone is not enough.
+// login authenticates the client. It requests a password only if the connection alone does not
+// identify the client.
 func (c *client) login(user string) error {
 	credentials := session.Credentials{RemoteAddr: c.RemoteAddr().String(), LocalAddr: c.LocalAddr()}
 	ctx, err := session.Authenticate(c.ctx, c.server.access, credentials)
 	if errors.Is(err, session.ErrLogin) {
 		if c.server.needsTLS && !c.isSecure() {
-			return refuse(invalidAuthorization, "connect with sslmode=require, or better verify-full with the ca.pem of the cluster", "a token is accepted only over TLS")
+			return newError(invalidAuthorization, "connect with sslmode=require or, preferably, sslmode=verify-full and the cluster's ca.pem", "token authentication requires TLS")
 		}
 		if credentials.Token, err = c.askPassword(user); err != nil {
 			return err
@@ -122,16 +125,16 @@ func (c *client) login(user string) error {
 	}
 	switch {
 	case errors.Is(err, session.ErrRemote):
-		return refuse(invalidAuthorization, "create certificates, so that clients can log in: rainsql cert --help", "%v", err)
+		return newError(invalidAuthorization, "create certificates so that remote clients can log in; see rainsql cert --help", "%v", err)
 	case errors.Is(err, session.ErrLogin), errors.Is(err, session.ErrDenied):
-		return refuse(invalidPassword, passwordHint, "password authentication failed: %v", err)
+		return newError(invalidPassword, passwordHint, "password authentication failed: %v", err)
 	case err != nil:
 		return explain(err, nil)
 	}
 	c.ctx = ctx
 	c.recheck = func() error {
 		if err := c.server.access.Recheck(session.CallerOf(ctx)); err != nil {
-			return refuse(invalidAuthorization, "", "terminating connection: %v", err)
+			return newError(invalidAuthorization, "", "terminating connection: %v", err)
 		}
 		return nil
 	}
@@ -139,7 +142,8 @@ func (c *client) login(user string) error {
 	return nil
 }
 
-// askPassword has the client prove by SCRAM that it knows the token that its user has the name of. Others send it as clear text.
+// askPassword returns the client's token. It uses SCRAM if user is the name of a token that has
+// SCRAM keys, and requests a cleartext password otherwise.
 func (c *client) askPassword(user string) (string, error) {
 	if access, ok := c.server.access.(session.ScramAccess); ok {
 		if keys, token, ok := access.ScramKeys(user); ok {
@@ -156,12 +160,13 @@ func (c *client) askPassword(user string) (string, error) {
 	}
 	answer, ok := m.(*pgproto3.PasswordMessage)
 	if !ok {
-		return "", refuse(protocolViolation, "", "expected a password, got %T", m)
+		return "", newError(protocolViolation, "", "expected a password, got %T", m)
 	}
 	return answer.Password, nil
 }
 
-// applyStartup applies the settings of the startup message. An invalid one costs a warning, since many clients cannot change theirs.
+// applyStartup applies the settings in the startup message. An invalid setting causes only a
+// warning, since many clients send settings that the user cannot change.
 func (c *client) applyStartup(wanted map[string]string) error {
 	all := map[string]string{"session_authorization": wanted["user"]}
 	c.database = cmp.Or(wanted["database"], wanted["user"])
@@ -175,7 +180,7 @@ func (c *client) applyStartup(wanted map[string]string) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if err := c.change(name, all[name], false); err != nil {
-			c.warn(invalidParameterValue, fmt.Sprintf("%s = %s was left out: %v", name, all[name], err))
+			c.warn(invalidParameterValue, fmt.Sprintf("ignoring %s = %s: %v", name, all[name], err))
 		}
 	}
 	c.initial = maps.Clone(c.settings)
@@ -183,7 +188,8 @@ func (c *client) applyStartup(wanted map[string]string) error {
 	return nil
 }
 
-// readOptions reads settings as the command line of PostgreSQL has them: -c name=value --name=value. A backslash keeps a blank.
+// readOptions parses settings in PostgreSQL's command-line syntax: -c name=value or --name=value. A
+// backslash escapes a space.
 func readOptions(text string) map[string]string {
 	var list []string
 	var word strings.Builder

@@ -13,24 +13,25 @@ import (
 	"github.com/rainsql/rainsql/server/session"
 )
 
-// statement is one statement of a text that a client has sent. Its tokens exclude comments, and end
-// with the semicolon or end-of-file token after it.
+// A statement is one statement in the text that a client sent. Its tokens exclude comments and end
+// with the terminating semicolon or EOF token.
 type statement struct {
-	text   string // all that was sent
+	text   string // the full text sent by the client
 	tokens []lexer.Token
 }
 
-// keptTokens is how many tokens of a statement for the engine are kept in full. After them only
-// parameters matter here, and a bulk INSERT can have millions of tokens.
+// keptTokens is the number of leading tokens kept for an engine statement. After that, only
+// parameters are kept, because a bulk INSERT can have millions of tokens.
 const keptTokens = 1000
 
-// isForEngine reports whether a statement that starts with this token is passed on whole.
+// isForEngine reports whether a statement that starts with this token is passed to the engine in
+// full.
 func isForEngine(first lexer.Token) bool {
 	return slices.Contains([]string{"SELECT", "INSERT", "WITH", "VALUES", "FROM", "CREATE"}, strings.ToUpper(first.Value))
 }
 
-// splitStatements splits a text at its semicolons, and drops empty statements. It charges the tokens
-// of a long text to memory.
+// splitStatements splits text at semicolons and drops empty statements. It charges the tokens of a
+// long text to memory.
 func splitStatements(text string, memory *op.Reservation) ([]*statement, error) {
 	const chunkBytes = 64 << 10
 	var list []*statement
@@ -62,18 +63,19 @@ func splitStatements(text string, memory *op.Reservation) ([]*statement, error) 
 	return list, nil
 }
 
-// engineText is a statement, or a part of one, as the engine gets it. Parameters have names there: $_1 in place of $1.
+// engineText is a statement, or part of one, rewritten for the engine. Numbered parameters become
+// named parameters, so $1 becomes $_1.
 type engineText struct {
 	sql     string
-	sent    string // all that the client has sent
-	from    int    // where the text begins in it
-	added   []int  // where sql has a byte that sent has not
+	sent    string // the full text sent by the client
+	from    int    // offset of the statement in sent
+	added   []int  // offsets of the bytes that were inserted into sql
 	numbers map[int]string
 
-	replaced bool // the door has written sql: a fault in it is where the client's words begin
+	replaced bool // sql was generated, so errors are reported at offset from
 }
 
-// engineText returns the statement from a token to another.
+// engineText returns the text of the tokens in [from, to), rewritten for the engine.
 func (s *statement) engineText(from, to int) *engineText {
 	begin, end := s.tokens[from].Pos.Offset, s.tokens[to].Pos.Offset
 	q := &engineText{sent: s.text, from: begin, numbers: map[int]string{}}
@@ -100,7 +102,7 @@ func (s *statement) engineText(from, to int) *engineText {
 	return q
 }
 
-// position returns the place of a byte of sql in the client's text, in characters from 1.
+// position converts a byte offset in q.sql to a 1-based character position in the client's text.
 func (q *engineText) position(offset int) int {
 	if q == nil {
 		return 0
@@ -117,7 +119,7 @@ func (q *engineText) position(offset int) int {
 	return 1 + utf8.RuneCountInString(q.sent[:min(at, len(q.sent))])
 }
 
-// restoreNames writes parameters in a message as the client did.
+// restoreNames changes the parameter names in message back to the client's spelling.
 func (q *engineText) restoreNames(message string) string {
 	if q == nil || len(q.added) == 0 {
 		return message
@@ -125,13 +127,13 @@ func (q *engineText) restoreNames(message string) string {
 	return strings.ReplaceAll(message, "$_", "$")
 }
 
-// words reads a statement from its beginning, a token at a time.
+// words is a cursor over the tokens of a statement.
 type words struct {
 	*statement
 	at int
 }
 
-// is tells whether the next token is one of some words, which are in upper case, or a sign.
+// is reports whether the next token is one of the given keywords or operators, ignoring case.
 func (w *words) is(list ...string) bool {
 	t := w.tokens[w.at]
 	if w.done() || t.Type == lex.String || t.Type == lex.Quoted {
@@ -140,7 +142,7 @@ func (w *words) is(list ...string) bool {
 	return slices.ContainsFunc(list, func(word string) bool { return strings.EqualFold(word, t.Value) })
 }
 
-// accept steps over the next token if it is one of some words.
+// accept consumes the next token if it is in list.
 func (w *words) accept(list ...string) bool {
 	if !w.is(list...) {
 		return false
@@ -149,7 +151,7 @@ func (w *words) accept(list ...string) bool {
 	return true
 }
 
-// acceptAll steps over a phrase, if all of it is next.
+// acceptAll consumes phrase if the next tokens match all of it.
 func (w *words) acceptAll(phrase ...string) bool {
 	before := w.at
 	for _, word := range phrase {
@@ -161,10 +163,10 @@ func (w *words) acceptAll(phrase ...string) bool {
 	return true
 }
 
-// done tells whether the statement has ended.
+// done reports whether the end of the statement has been reached.
 func (w *words) done() bool { return w.at >= len(w.tokens)-1 }
 
-// value reads a name, a string or a number. A name without quotes is in lower case.
+// value consumes a name, string or number. Unquoted names are converted to lowercase.
 func (w *words) value() (string, bool) {
 	if w.done() {
 		return "", false
@@ -188,12 +190,12 @@ func (w *words) value() (string, bool) {
 	return strings.ToLower(t.Value), true
 }
 
-// fail returns the error of a syntax that the door does not know, at the next token.
+// fail returns a syntax error at the next token.
 func (w *words) fail(hint string) *sqlError {
 	at := min(w.at, len(w.tokens)-1)
-	e := refuse(syntaxError, hint, "syntax error at end of input")
+	e := newError(syntaxError, hint, "syntax error at end of input")
 	if !w.done() {
-		e = refuse(syntaxError, hint, "syntax error at or near %q", w.tokens[at].Value)
+		e = newError(syntaxError, hint, "syntax error at or near %q", w.tokens[at].Value)
 	}
 	e.position = 1 + utf8.RuneCountInString(w.text[:w.tokens[at].Pos.Offset])
 	return e

@@ -14,10 +14,11 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// encoder appends a value of a column, which is not NULL.
+// An encoder appends the non-NULL value at the given row of a column.
 type encoder func(dst []byte, row int) []byte
 
-// textEncoder prints the values of a column as PostgreSQL does, with dates as ISO 8601 has them and moments in a time zone.
+// textEncoder returns an encoder for a column in PostgreSQL's text format. It prints dates in ISO
+// 8601 format and timestamps in zone.
 func textEncoder(column arrow.Array, t types.Type, zone *text.Zone) encoder {
 	switch a := column.(type) {
 	case *array.Dictionary:
@@ -46,7 +47,7 @@ func textEncoder(column arrow.Array, t types.Type, zone *text.Zone) encoder {
 				return append(dst, before...)
 			}
 		}
-		return func(dst []byte, i int) []byte { return appendMoment(dst, a.Value(i), zone) }
+		return func(dst []byte, i int) []byte { return appendTimestamp(dst, a.Value(i), zone) }
 	case *array.MonthDayNanoInterval:
 		return func(dst []byte, i int) []byte { return appendInterval(dst, a.Value(i)) }
 	case *array.BinaryView:
@@ -67,7 +68,8 @@ func textEncoder(column arrow.Array, t types.Type, zone *text.Zone) encoder {
 	return func(dst []byte, i int) []byte { return text.AppendValue(dst, column, i) }
 }
 
-// appendFloat prints a number with as few digits as tell it from others. From a limit on, and below 0.0001, it has an exponent.
+// appendFloat appends the shortest representation of v that round-trips. It uses an exponent if the
+// magnitude is at least limit or less than 0.0001.
 func appendFloat(dst []byte, v float64, bits int, limit float64) []byte {
 	switch size := math.Abs(v); {
 	case math.IsNaN(v):
@@ -82,7 +84,8 @@ func appendFloat(dst []byte, v float64, bits int, limit float64) []byte {
 	return strconv.AppendFloat(dst, v, 'f', -1, bits)
 }
 
-// appendDate prints a day. It returns the suffix of dates before our era, which stands behind the time.
+// appendDate appends a date. It returns the BC suffix, if any, separately because the suffix must
+// follow the time.
 func appendDate(dst []byte, day arrow.Date32) (out []byte, before string) {
 	dst = text.AppendDate(dst, day)
 	if cut, ok := bytes.CutSuffix(dst, []byte(" (BC)")); ok {
@@ -102,7 +105,7 @@ func appendDateTime(dst []byte, at arrow.Timestamp) (out []byte, before string) 
 	return appendClock(append(dst, ' '), int64(at-day*microsPerDay)), before
 }
 
-// appendClock prints microseconds as hours, minutes and seconds, with a fraction if there is one.
+// appendClock appends microseconds as HH:MM:SS, with fractional seconds if they are nonzero.
 func appendClock(dst []byte, micros int64) []byte {
 	seconds := micros / 1e6
 	dst = append(appendTwo(dst, seconds/3600), ':')
@@ -127,7 +130,7 @@ func appendTwo(dst []byte, n int64) []byte {
 	return strconv.AppendInt(dst, n, 10)
 }
 
-func appendMoment(dst []byte, at arrow.Timestamp, zone *text.Zone) []byte {
+func appendTimestamp(dst []byte, at arrow.Timestamp, zone *text.Zone) []byte {
 	ahead := zone.Offset(at)
 	dst, before := appendDateTime(dst, at+arrow.Timestamp(ahead))
 	sign, seconds := byte('+'), ahead/1e6
@@ -144,7 +147,8 @@ func appendMoment(dst []byte, at arrow.Timestamp, zone *text.Zone) []byte {
 	return append(dst, before...)
 }
 
-// appendInterval prints 1 year 2 mons -3 days +04:05:06: a positive part behind a negative one has a sign.
+// appendInterval appends an interval such as 1 year 2 mons -3 days +04:05:06. A positive field that
+// follows a negative one has an explicit sign.
 func appendInterval(dst []byte, v arrow.MonthDayNanoInterval) []byte {
 	start, negative := len(dst), false
 	part := func(n int32, unit string) {
@@ -181,7 +185,7 @@ func appendInterval(dst []byte, v arrow.MonthDayNanoInterval) []byte {
 	return appendClock(dst, micros)
 }
 
-// listTextEncoder prints {1,NULL,"a b"}.
+// listTextEncoder returns an encoder for array literals such as {1,NULL,"a b"}.
 func listTextEncoder(a array.ListLike, elem types.Type, zone *text.Zone) encoder {
 	values := a.ListValues()
 	value := textEncoder(values, elem, zone)
@@ -204,7 +208,7 @@ func listTextEncoder(a array.ListLike, elem types.Type, zone *text.Zone) encoder
 	}
 }
 
-// vectorTextEncoder prints 1 2 3, as the catalogs have some lists of numbers.
+// vectorTextEncoder returns an encoder for the catalogs' space-separated vectors, such as 1 2 3.
 func vectorTextEncoder(a array.ListLike) encoder {
 	return func(dst []byte, i int) []byte {
 		from, to := a.ValueOffsets(i)
@@ -218,7 +222,7 @@ func vectorTextEncoder(a array.ListLike) encoder {
 	}
 }
 
-// appendElement puts an element of an array in quotes where it would be read as something else.
+// appendElement appends an array element, quoting it if necessary.
 func appendElement(dst, v []byte) []byte {
 	if len(v) > 0 && !bytes.ContainsAny(v, "\"\\{}, \t\n\r\v\f") && !strings.EqualFold(string(v), "NULL") {
 		return append(dst, v...)
@@ -233,5 +237,6 @@ func appendElement(dst, v []byte) []byte {
 	return append(dst, '"')
 }
 
-// isNull tells whether a value is NULL, also in a column of the type of NULL, which has no marks.
+// isNull reports whether a value is NULL. It also handles arrays of the NULL type, which have no
+// validity bitmap.
 func isNull(a arrow.Array, i int) bool { return a.DataType().ID() == arrow.NULL || a.IsNull(i) }

@@ -9,15 +9,16 @@ import (
 	"github.com/rainsql/rainsql/engine"
 )
 
-// transaction is the state of a transaction block. Each statement takes effect at once, so a rollback restores only settings and names.
+// transaction is the state of a transaction block. Statements take effect immediately, so a
+// rollback restores only settings and definitions.
 type transaction struct {
-	status byte     // I: there is none; T: it is open; E: a statement in it has failed
-	modes  settings // of BEGIN; they change nothing but SHOW
+	status byte     // 'I' if idle, 'T' if open, 'E' if failed
+	modes  settings // set by BEGIN; they affect only SHOW
 	before savepoint
 	saved  []savepoint
 }
 
-// savepoint has the settings and names of a moment.
+// A savepoint is a snapshot of the settings and definitions.
 type savepoint struct {
 	name     string
 	state    engine.SessionState
@@ -26,7 +27,7 @@ type savepoint struct {
 
 func (c *client) savepoint(name string) savepoint { return savepoint{name, c.state, c.settings} }
 
-// restore returns to a savepoint, and reports the settings that change.
+// restore rolls back to a savepoint and reports any changed settings to the client.
 func (c *client) restore(s savepoint) {
 	before := make([]string, len(reported))
 	for i, name := range reported {
@@ -40,7 +41,8 @@ func (c *client) restore(s savepoint) {
 	}
 }
 
-// transactionCommand returns the function that executes BEGIN, COMMIT, ROLLBACK, SAVEPOINT or RELEASE; nil for other statements.
+// transactionCommand parses BEGIN, COMMIT, ROLLBACK, SAVEPOINT or RELEASE and returns a function
+// that executes it. It returns nil for other statements.
 func (c *client) transactionCommand(w *words) (func() (string, error), error) {
 	switch {
 	case w.accept("BEGIN"):
@@ -52,7 +54,7 @@ func (c *client) transactionCommand(w *words) (func() (string, error), error) {
 		return c.begin("START TRANSACTION", modes), err
 	case w.accept("COMMIT", "END"):
 		if w.is("PREPARED") {
-			return nil, refuse(featureNotSupported, "", "there are no prepared transactions")
+			return nil, newError(featureNotSupported, "", "prepared transactions are not supported")
 		}
 		w.accept("WORK", "TRANSACTION")
 		return c.end(true, w.acceptChain()), w.expectEnd()
@@ -60,7 +62,7 @@ func (c *client) transactionCommand(w *words) (func() (string, error), error) {
 		name, _ := w.value()
 		return func() (string, error) {
 			if c.tx.status == 'I' {
-				return "", refuse(noActiveTransaction, "", "SAVEPOINT can only be used in transaction blocks")
+				return "", newError(noActiveTransaction, "", "SAVEPOINT can only be used in transaction blocks")
 			}
 			c.tx.saved = append(c.tx.saved, c.savepoint(name))
 			return "SAVEPOINT", nil
@@ -77,7 +79,7 @@ func (c *client) transactionCommand(w *words) (func() (string, error), error) {
 		}, w.expectEnd()
 	case w.accept("ROLLBACK", "ABORT"):
 		if w.is("PREPARED") {
-			return nil, refuse(featureNotSupported, "", "there are no prepared transactions")
+			return nil, newError(featureNotSupported, "", "prepared transactions are not supported")
 		}
 		w.accept("WORK", "TRANSACTION")
 		if !w.accept("TO") {
@@ -108,7 +110,8 @@ func (c *client) begin(tag string, modes settings) func() (string, error) {
 	}
 }
 
-// end executes COMMIT (keep) or ROLLBACK. A failed transaction is rolled back in any case.
+// end returns a function that executes COMMIT if keep is set, and ROLLBACK otherwise. A failed
+// transaction is always rolled back.
 func (c *client) end(keep, chain bool) func() (string, error) {
 	return func() (string, error) {
 		tag := "COMMIT"
@@ -145,17 +148,17 @@ func (c *client) end(keep, chain bool) func() (string, error) {
 
 func (c *client) findSavepoint(what, name string) (int, error) {
 	if c.tx.status == 'I' {
-		return 0, refuse(noActiveTransaction, "", "%s can only be used in transaction blocks", what)
+		return 0, newError(noActiveTransaction, "", "%s can only be used in transaction blocks", what)
 	}
 	for i, s := range slices.Backward(c.tx.saved) {
 		if s.name == name {
 			return i, nil
 		}
 	}
-	return 0, refuse(invalidSavepoint, "", "savepoint %q does not exist", name)
+	return 0, newError(invalidSavepoint, "", "savepoint %q does not exist", name)
 }
 
-// transactionModes reads the modes of a transaction, as settings have them.
+// transactionModes parses transaction modes and returns them as settings.
 func (w *words) transactionModes() (settings, error) {
 	modes := settings{}
 	for !w.done() {
@@ -182,7 +185,7 @@ func (w *words) transactionModes() (settings, error) {
 	return modes, nil
 }
 
-// acceptChain steps over AND [NO] CHAIN.
+// acceptChain consumes AND [NO] CHAIN and reports whether it was AND CHAIN.
 func (w *words) acceptChain() bool {
 	return !w.acceptAll("AND", "NO", "CHAIN") && w.acceptAll("AND", "CHAIN")
 }
@@ -194,7 +197,7 @@ func (w *words) expectEnd() error {
 	return nil
 }
 
-// warn tells the client of something that is odd, and no error.
+// warn sends a WARNING notice to the client.
 func (c *client) warn(code, message string) {
 	c.send((*pgproto3.NoticeResponse)((&sqlError{code: code, message: message}).response("WARNING")))
 }

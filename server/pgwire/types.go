@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// The types of PostgreSQL that results and parameters have, by their numbers in pg_type.
+// OIDs from pg_type of the types used in results and parameters.
 const (
 	oidBool        = 16
 	oidBytea       = 17
@@ -33,7 +33,7 @@ const (
 	oidJSONB       = 3802
 )
 
-// arrays has the types of elements and those of their arrays.
+// arrays pairs element type OIDs with their array type OIDs.
 var arrays = [...]struct{ element, array uint32 }{
 	{oidBool, 1000}, {oidBytea, 1001}, {oidInt8, 1016}, {oidInt2, 1005}, {oidInt4, 1007}, {oidText, 1009},
 	{oidOID, 1028}, {oidJSON, 199}, {oidFloat4, 1021}, {oidFloat8, 1022}, {oidVarchar, 1015},
@@ -41,7 +41,7 @@ var arrays = [...]struct{ element, array uint32 }{
 	{oidUUID, 2951}, {oidJSONB, 3807}, {oidName, 1003},
 }
 
-// arrayOf returns the type of arrays of a type; 0: there is none.
+// arrayOf returns the OID of the array type for oid, or 0 if it has none.
 func arrayOf(oid uint32) uint32 {
 	for _, a := range arrays {
 		if a.element == oid {
@@ -51,20 +51,22 @@ func arrayOf(oid uint32) uint32 {
 	return 0
 }
 
-// columnType is how a client sees a type: its number, the bytes of a value (-1: they vary), and its modifier (-1: none).
+// columnType describes a type to clients: its OID, its size in bytes (-1 if variable) and its
+// modifier (-1 if none).
 type columnType struct {
 	oid      uint32
 	size     int16
 	modifier int32
 }
 
-// typeOf returns the type of a column, as the catalogs have it.
+// typeOf returns the PostgreSQL type that the catalogs report for t.
 func typeOf(t types.Type) columnType {
 	oid, size, modifier := pgcatalog.TypeOID(t)
 	return columnType{uint32(oid), int16(size), int32(modifier)}
 }
 
-// valueType returns the type of a parameter that a client declares; ok is false where its text reads as its place asks for.
+// valueType returns the engine type for a parameter's declared OID. ok is false if the value should
+// instead be parsed as the type that its context requires.
 func valueType(oid uint32) (t types.Type, ok bool) {
 	switch oid {
 	case oidBool:
@@ -95,7 +97,7 @@ func valueType(oid uint32) (t types.Type, ok bool) {
 	return types.Type{}, false
 }
 
-// describeColumns makes the description of rows. The last format is that of all columns behind it.
+// describeColumns returns the RowDescription for columns, using formatOf for their formats.
 func describeColumns(columns types.Schema, formats []int16) *pgproto3.RowDescription {
 	m := &pgproto3.RowDescription{Fields: make([]pgproto3.FieldDescription, len(columns))}
 	for i, c := range columns {
@@ -105,7 +107,8 @@ func describeColumns(columns types.Schema, formats []int16) *pgproto3.RowDescrip
 	return m
 }
 
-// formatOf returns the format of a value: 0 is text, 1 is binary. One format is that of all, and none is text.
+// formatOf returns the format code of value i: 0 for text or 1 for binary. A single code applies to
+// all values, and the default is text.
 func formatOf(formats []int16, i int) int16 {
 	switch {
 	case len(formats) == 1:

@@ -12,10 +12,11 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// valuesFrom is the address of a PostgreSQL whose answers testdata/values.tsv then gets, such as postgres://me@localhost/postgres.
-var valuesFrom = flag.String("values", "", "address of a PostgreSQL that answers the expressions of testdata/values.tsv anew")
+// valuesFrom is the URL of a PostgreSQL server from which to regenerate testdata/values.tsv, such
+// as postgres://me@localhost/postgres.
+var valuesFrom = flag.String("values", "", "URL of a PostgreSQL server from which to regenerate testdata/values.tsv")
 
-// Values are those of PostgreSQL, in either format, and so is their type.
+// Values and their types must match PostgreSQL's in both text and binary format.
 func TestValues(t *testing.T) {
 	path, err := filepath.Abs("testdata/values.tsv")
 	if err != nil {
@@ -51,7 +52,7 @@ func TestValues(t *testing.T) {
 	}
 }
 
-// value returns the type of an expression, and its value in both formats.
+// value returns an expression's type and its value in both formats.
 func value(t *testing.T, c *pgconn.PgConn, expression string) string {
 	t.Helper()
 	expression = strings.ReplaceAll(expression, `\t`, "\t")

@@ -20,14 +20,14 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// Cursor runs a statement in the background, and lets a protocol fetch its rows at the pace of the
-// client. The statement waits until its last batch has been consumed, unless the cursor reads ahead or is
-// paused for long (see Pause).
+// A Cursor runs a statement in the background and lets a protocol fetch its rows at the client's
+// pace. The statement blocks until each batch is consumed, unless the cursor reads ahead or spills
+// to disk (see Pause).
 //
-// One goroutine at a time uses a cursor, except that any may call Cancel. Close must follow.
+// A Cursor is not safe for concurrent use, except for Cancel. The caller must call Close.
 type Cursor struct {
-	// Batch is the current batch, and Row the index of its first row that the client has not received.
-	// The protocol advances Row. Both are valid from Next to the following Next, Pause or Close.
+	// Batch is the current batch, and Row is the index of its first unsent row. The protocol
+	// advances Row. Both are valid after Next, until the next call to Next, Pause or Close.
 	Batch connect.Batch
 	Row   int
 
@@ -35,11 +35,11 @@ type Cursor struct {
 	ctx     context.Context
 	cancel  context.CancelCauseFunc
 
-	started chan struct{} // closed once schema and hasRows are set, or the statement has ended
+	started chan struct{} // closed once schema and hasRows are set or the statement ends
 	schema  types.Schema
 	hasRows bool
 
-	batches  chan connect.Batch // closed at the end, after ended
+	batches  chan connect.Batch // closed after ended is closed
 	consumed chan struct{}      // signals that the last batch is no longer needed
 	ended    chan struct{}      // closed once the fields below are set
 	err      error
@@ -51,18 +51,19 @@ type Cursor struct {
 	idle idleState
 }
 
-// CursorOptions adapt a cursor to a protocol.
+// CursorOptions configures a Cursor.
 type CursorOptions struct {
-	// Memory is the budget of the process, under whose pressure a paused cursor spills. It may be nil.
+	// Memory is the process's memory budget. A paused cursor spills early when the budget is under
+	// pressure. It may be nil.
 	Memory *op.Memory
-	// ReadAhead lets the statement continue while one batch waits to be fetched. A short statement then
-	// ends, and commits its files, even if the client never fetches its rows.
+	// ReadAhead lets the statement continue while one batch is waiting to be fetched. A short
+	// statement can then finish and commit its files even if the client never fetches its rows.
 	ReadAhead bool
-	// SplitText returns a text, such as a plan, as one row per line instead of a single row.
+	// SplitText returns a text result, such as a plan, as one row per line instead of a single row.
 	SplitText bool
 }
 
-// StartCursor calls run in a new goroutine, with the handler that takes its result.
+// StartCursor calls run in a new goroutine, passing it a handler that feeds the returned cursor.
 func StartCursor(ctx context.Context, options CursorOptions, run func(context.Context, engine.Handler) error) *Cursor {
 	c := &Cursor{
 		options: options, started: make(chan struct{}), ended: make(chan struct{}),
@@ -85,8 +86,8 @@ func StartCursor(ctx context.Context, options CursorOptions, run func(context.Co
 	return c
 }
 
-// Schema waits until the columns are known. If the statement returns no rows, it waits for its end,
-// and returns its error.
+// Schema waits until the result columns are known. If the statement has no result, Schema waits for
+// it to finish and returns its error.
 func (c *Cursor) Schema() (schema types.Schema, hasRows bool, err error) {
 	if <-c.started; c.hasRows {
 		return c.schema, true, nil
@@ -94,8 +95,9 @@ func (c *Cursor) Schema() (schema types.Schema, hasRows bool, err error) {
 	return nil, false, c.Wait()
 }
 
-// Wait waits for the end of a statement whose rows, if any, have been fetched. It returns the
-// statement's error or, if it failed after a cancellation, the cause of that.
+// Wait waits for the statement to finish. Its rows, if any, must already have been fetched. It
+// returns the statement's error, or the cancellation cause if the statement failed after being
+// canceled.
 func (c *Cursor) Wait() error {
 	if <-c.ended; c.err == nil {
 		return nil
@@ -103,19 +105,21 @@ func (c *Cursor) Wait() error {
 	return cmp.Or(context.Cause(c.ctx), c.err)
 }
 
-// RowsWritten returns how many rows the statement has written or returned. Call it after the end.
+// RowsWritten returns the number of rows written or returned. It is valid only after the statement
+// finishes.
 func (c *Cursor) RowsWritten() int64 { return c.written }
 
-// flushDelay is how long Next waits for rows before it lets the protocol flush the previous ones.
+// flushDelay is how long Next waits for more rows before it lets the protocol flush the previous
+// ones.
 const flushDelay = 5 * time.Millisecond
 
-// Next waits until Batch has a row at Row. At the end it returns false and the statement's error.
-// Unless flush is nil, it is called if the rows do not come at once.
+// Next waits until Batch has a row at index Row. At the end of the result, it returns false and the
+// statement's error. If flush is non-nil, it is called when rows are not immediately available.
 func (c *Cursor) Next(flush func() error) (bool, error) {
 	if c.Row < c.Batch.Rows {
 		return true, nil
 	}
-	if c.Batch.Rows > 0 { // else Row may refer to the first spilled batch
+	if c.Batch.Rows > 0 { // otherwise Row may refer to the first spilled batch
 		c.releaseBatch()
 		c.Row = 0
 	}
@@ -153,11 +157,11 @@ func (c *Cursor) release(b connect.Batch) {
 	b.Release()
 	select {
 	case c.consumed <- struct{}{}:
-	default: // the statement does not wait for it
+	default: // the statement is not waiting for the signal
 	}
 }
 
-// TakeNotices returns the notices that have come since the last call.
+// TakeNotices returns the notices received since the last call.
 func (c *Cursor) TakeNotices() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -166,18 +170,18 @@ func (c *Cursor) TakeNotices() []string {
 	return list
 }
 
-// Cancel ends the statement with a cause.
+// Cancel cancels the statement with the given cause.
 func (c *Cursor) Cancel(cause error) { c.cancel(cause) }
 
-// Canceled returns the cause of a cancellation, or nil.
+// Canceled returns the cancellation cause, or nil if the statement was not canceled.
 func (c *Cursor) Canceled() error { return context.Cause(c.ctx) }
 
-// CancelWith cancels the statement if ctx ends before stop is called.
+// CancelWith cancels the statement if ctx is done before stop is called.
 func (c *Cursor) CancelWith(ctx context.Context) (stop func() bool) {
 	return context.AfterFunc(ctx, func() { c.cancel(context.Cause(ctx)) })
 }
 
-// Close cancels the statement, waits for its end, and drops the rows that were not fetched.
+// Close cancels the statement, waits for it to finish, and discards any unfetched rows.
 func (c *Cursor) Close(cause error) {
 	c.Resume()
 	c.cancel(cause)
@@ -190,12 +194,13 @@ func (c *Cursor) Close(cause error) {
 	}
 }
 
-// cursorHandler is the engine's side of a Cursor: an engine.StreamHandler, and the connect.Sink of the rows.
+// cursorHandler is the engine's side of a Cursor. It implements engine.StreamHandler and
+// connect.Sink.
 type cursorHandler Cursor
 
 func (h *cursorHandler) Rows(schema types.Schema) (connect.Sink, error) {
 	if h.hasRows {
-		return nil, errkind.Usage.New("the text gives several results, and a client takes one: end each pipeline but the last with INTO")
+		return nil, errkind.Usage.New("only one statement in a request may return rows; end the other pipelines with INTO")
 	}
 	h.schema, h.hasRows = schema, true
 	close(h.started)
@@ -204,7 +209,7 @@ func (h *cursorHandler) Rows(schema types.Schema) (connect.Sink, error) {
 
 func (h *cursorHandler) Stream(schema types.Schema) (connect.Sink, error) { return h.Rows(schema) }
 
-// Table declines whole tables, so that the changed rows go to Stream.
+// Table returns nil so that the engine sends changed rows to Stream instead.
 func (*cursorHandler) Table(types.Schema) (connect.Sink, error) { return nil, nil }
 
 func (h *cursorHandler) Text(text string) error {
@@ -223,7 +228,7 @@ func (h *cursorHandler) Text(text string) error {
 	return h.Write([]arrow.Array{column}, len(rows))
 }
 
-// maxNotices is how many notices are kept for a client that has not taken them.
+// maxNotices is the maximum number of undelivered notices kept for a client.
 const maxNotices = 100
 
 func (h *cursorHandler) Notice(text string) {
@@ -262,5 +267,5 @@ func (*cursorHandler) Commit() error { return nil }
 func (*cursorHandler) Abort() error  { return nil }
 func (*cursorHandler) Bytes() int64  { return 0 }
 
-// HasResult reports whether the statements that ran with a cursor's handler have begun a result.
+// HasResult reports whether any statement run with the cursor handler h has started a result.
 func HasResult(h engine.Handler) bool { return h.(*cursorHandler).hasRows }

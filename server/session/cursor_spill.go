@@ -13,14 +13,15 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// SpillAfter is how long a paused cursor keeps its statement waiting. Only tests change it.
+// SpillAfter is how long a paused cursor blocks its statement before spilling. Only tests change
+// it.
 var SpillAfter = time.Minute
 
-// pressureCheckInterval is how often a paused cursor checks whether the server is short of memory, and
-// so spills early. A client that fetches steadily does not pause this long.
+// pressureCheckInterval is how often a paused cursor checks for memory pressure, which makes it
+// spill early. A client that is actively fetching does not pause for this long.
 const pressureCheckInterval = time.Second
 
-// Limits on spilled rows: of one cursor, and of all in the process.
+// Per-cursor and per-process limits on spilled rows.
 const (
 	maxSpilledBytes      = 4 << 30
 	maxTotalSpilledBytes = 16 << 30
@@ -28,25 +29,25 @@ const (
 
 var totalSpilledBytes atomic.Int64
 
-// SpilledBytes returns the size on disk of the rows of all paused cursors.
+// SpilledBytes returns the total disk space used by paused cursors.
 func SpilledBytes() int64 { return totalSpilledBytes.Load() }
 
 var errSpillLimit = errkind.SpillLimit.Wrap(&connect.Error{
-	Msg:  "the unfetched rows of a cursor take more than 4 GB on disk, or those of all cursors more than 16 GB",
-	Hint: "fetch the rows sooner, or select fewer",
+	Msg:  "unfetched cursor rows exceed the disk limit of 4 GB per cursor or 16 GB in total",
+	Hint: "fetch the rows sooner, or select fewer rows",
 })
 
-// idleState is what a cursor does while its client fetches nothing.
+// idleState is the state of a cursor whose client is not fetching.
 type idleState struct {
-	mu      sync.Mutex  // between Pause and Resume, it also guards the cursor's Batch
+	mu      sync.Mutex  // also guards the cursor's Batch between Pause and Resume
 	timer   *time.Timer // runs while the cursor is paused
 	since   time.Time
 	spilled *spilledRows // nil until the cursor spills
 }
 
-// Pause notes that the client may fetch nothing for a while. After SpillAfter, or sooner under memory
-// pressure, the remaining rows go to disk, so that the statement ends and frees its memory and slots.
-// Resume must come before the next call of Next.
+// Pause indicates that the client may not fetch for a while. After SpillAfter, or sooner under
+// memory pressure, the remaining rows are spilled to disk so that the statement can finish and
+// release its memory and slots. The caller must call Resume before calling Next.
 func (c *Cursor) Pause() {
 	c.idle.mu.Lock()
 	defer c.idle.mu.Unlock()
@@ -73,7 +74,7 @@ func (c *Cursor) Resume() {
 	}
 }
 
-// spillIfDue takes the statement's rows in place of the client, until there are no more.
+// spillIfDue writes the statement's remaining rows to disk if it is time to spill.
 func (c *Cursor) spillIfDue() {
 	s := c.beginSpill()
 	if s == nil {
@@ -91,11 +92,12 @@ func (c *Cursor) spillIfDue() {
 	s.changed.Broadcast()
 }
 
-// beginSpill moves the current batch to a new file. It returns nil if it is not time to spill.
+// beginSpill moves the current batch to a new spill file. It returns nil if it is not time to
+// spill.
 func (c *Cursor) beginSpill() *spilledRows {
 	c.idle.mu.Lock()
 	defer c.idle.mu.Unlock()
-	if c.idle.timer == nil || c.idle.spilled != nil { // the client is back
+	if c.idle.timer == nil || c.idle.spilled != nil { // the client resumed fetching
 		return nil
 	}
 	if left := SpillAfter - time.Since(c.idle.since); left > 0 && !c.options.Memory.IsUnderPressure() {
@@ -107,7 +109,7 @@ func (c *Cursor) beginSpill() *spilledRows {
 	s.file, s.err = spill.New()
 	c.idle.spilled = s
 	if c.Row < c.Batch.Rows {
-		_ = s.add(c.Batch) // the next read returns an error; Row now refers to the spilled copy
+		_ = s.add(c.Batch) // read reports any error; Row now indexes the spilled copy
 	} else {
 		c.Row = 0
 	}
@@ -125,14 +127,14 @@ func (c *Cursor) nextSpilled(flush func() error) (ok bool, err error) {
 	return false, c.Wait()
 }
 
-// spilledRows is a file of batches, which one goroutine reads while another appends to it.
+// spilledRows is a file of batches that one goroutine reads while another appends to it.
 type spilledRows struct {
 	mu         sync.Mutex
-	changed    *sync.Cond // the file has grown or is complete
+	changed    *sync.Cond // signaled when the file grows or is complete
 	file       *spill.File
 	next       int64 // offset of the next batch to read
 	isComplete bool
-	err        error // why rows are missing
+	err        error // the error that stopped the spill
 }
 
 func (s *spilledRows) add(b connect.Batch) error {
@@ -151,7 +153,7 @@ func (s *spilledRows) add(b connect.Batch) error {
 	return s.err
 }
 
-// read waits for the next batch, which has no rows at the end.
+// read waits for the next batch. At the end, it returns an empty batch.
 func (s *spilledRows) read() (connect.Batch, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -168,7 +170,7 @@ func (s *spilledRows) read() (connect.Batch, error) {
 	return connect.Batch{Columns: b.Cols, Rows: b.Rows}, nil
 }
 
-// close waits until the statement has ended, and removes the file.
+// close waits for the statement to finish and then removes the file.
 func (s *spilledRows) close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -177,7 +179,7 @@ func (s *spilledRows) close() {
 	}
 	if s.file != nil {
 		totalSpilledBytes.Add(-s.file.Size())
-		_ = s.file.Close() // its rows are not needed
+		_ = s.file.Close() // the rows are no longer needed
 		s.file = nil
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/rainsql/rainsql/internal/errkind"
 )
 
-// Codes are the codes of an error in each protocol.
+// Codes holds an error's code in each protocol.
 type Codes struct {
 	SQLState string
 	HTTP     int
@@ -18,7 +18,7 @@ type Codes struct {
 // statusClientClosedRequest is the HTTP status that nginx and gRPC gateways use for a cancellation.
 const statusClientClosedRequest = 499
 
-// CodesOf returns the codes for the kind of an error. docs/ERRORS.md has the same table.
+// CodesOf returns the codes for err's kind. docs/ERRORS.md lists the same mapping.
 func CodesOf(err error) Codes {
 	kind := errkind.Of(err)
 	for _, row := range codesByKind {
@@ -26,7 +26,7 @@ func CodesOf(err error) Codes {
 			return row.Codes
 		}
 	}
-	return Codes{"XX000", http.StatusInternalServerError, codes.Unknown} // a kind of a later release
+	return Codes{"XX000", http.StatusInternalServerError, codes.Unknown} // unknown kind from a newer release
 }
 
 var codesByKind = [...]struct {

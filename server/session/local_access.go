@@ -10,14 +10,15 @@ import (
 	"github.com/rainsql/rainsql/exec/op"
 )
 
-// LocalAccess gives clients on this machine access to an engine of this process.
+// LocalAccess is an Access for local clients of an in-process engine.
 type LocalAccess struct {
 	Engine *engine.Engine
 	Budget *op.Memory // may be nil
-	// IsOwner reports whether a connection belongs to the user who runs this process. The owner needs
-	// no token, and only the owner's queries may run programs. nil: every local client is the owner.
+	// IsOwner reports whether a connection belongs to the user who runs this process. The owner
+	// needs no token, and only the owner's queries may run programs. If IsOwner is nil, every local
+	// client is the owner.
 	IsOwner func(Credentials) bool
-	// Token admits other users; "": none are admitted.
+	// Token lets other users connect. If it is empty, they are rejected.
 	Token string
 }
 
@@ -27,7 +28,7 @@ var (
 	errOtherUser = fmt.Errorf("%w: this server belongs to another user, who can share it with 'rainsql serve --token-file FILE'", ErrLogin)
 )
 
-// Open returns an access for which every client on this machine is the owner.
+// Open returns an Access that treats every local client as the owner.
 func Open(e *engine.Engine) Access { return &LocalAccess{Engine: e} }
 
 // IsLocalOnly implements Access.
@@ -45,7 +46,7 @@ func (a *LocalAccess) Identify(c Credentials) (Caller, error) {
 	case c.Token == "":
 		return Caller{}, ErrLogin
 	}
-	given, wanted := sha256.Sum256([]byte(c.Token)), sha256.Sum256([]byte(a.Token)) // hides the length too
+	given, wanted := sha256.Sum256([]byte(c.Token)), sha256.Sum256([]byte(a.Token)) // hashing hides the token's length
 	if subtle.ConstantTimeCompare(given[:], wanted[:]) != 1 {
 		return Caller{}, ErrUnknownToken
 	}

@@ -10,13 +10,12 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// RequestMemory returns what to reserve for a request body of n bytes: the buffer, which grows while
-// it is read, and the string made from it.
+// RequestMemory returns the memory to reserve for a request body of n bytes. It covers the growing
+// read buffer and the string copied from it.
 func RequestMemory(n int) int64 { return 3 * int64(n) }
 
-// Tokens yields the tokens of a query without comments, up to and including the end-of-file token.
-// It skips characters that form no token, which the engine reports. Unlike lex.Tokens it takes
-// constant memory.
+// Tokens yields a query's tokens, excluding comments, up to and including the EOF token. It skips
+// invalid characters, which the engine reports later. Unlike lex.Tokens, it uses constant memory.
 func Tokens(text string) iter.Seq[lexer.Token] {
 	return func(yield func(lexer.Token) bool) {
 		scanner := lex.NewScanner(lexer.Position{Filename: "query", Line: 1, Column: 1}, text)
@@ -32,27 +31,28 @@ func Tokens(text string) iter.Seq[lexer.Token] {
 	}
 }
 
-// DefinitionMemory estimates what a session keeps after running a script: the syntax tree if the
-// script defines a name with LET or CREATE FUNCTION, and otherwise nothing.
+// DefinitionMemory estimates the memory that a session retains after running script. This is the
+// size of the syntax tree if the script defines a name with LET or CREATE FUNCTION, and 0
+// otherwise.
 func DefinitionMemory(script string) int64 {
-	var words []string // the first of the current statement
+	var words []string // leading words of the current statement
 	for t := range Tokens(script) {
 		switch word := strings.ToUpper(t.Value); {
 		case t.Type == lex.Op && word == ";":
 			words = words[:0]
 		case len(words) < maxDefinitionWords:
 			if words = append(words, word); isDefinition(words) {
-				return parser.MemoryEstimate(script) / 2 // the estimate includes tokens and formatting
+				return parser.MemoryEstimate(script) / 2 // the full estimate also covers tokens and formatting
 			}
 		}
 	}
 	return 0
 }
 
-// maxDefinitionWords is the length of CREATE OR REPLACE TEMP.
+// maxDefinitionWords is the number of words in CREATE OR REPLACE TEMP.
 const maxDefinitionWords = 4
 
-// isDefinition reports whether a statement that starts with these words defines a name of the session.
+// isDefinition reports whether a statement that starts with words defines a name in the session.
 func isDefinition(words []string) bool {
 	switch strings.Replace(strings.Join(words, " "), " OR REPLACE", "", 1) {
 	case "LET", "CREATE FUNCTION", "CREATE MACRO", "CREATE TEMP", "CREATE TEMPORARY":
@@ -61,8 +61,8 @@ func isDefinition(words []string) bool {
 	return false
 }
 
-// UploadMemory returns what to reserve while a client uploads size bytes to the store; -1 is an
-// unknown size. A cluster's client buffers a block, so that it can send it again.
+// UploadMemory returns the memory to reserve for an upload of size bytes, or of unknown size if
+// size is -1. The cluster client buffers a whole block so that it can retry sending it.
 func UploadMemory(size int64) int64 {
 	const blockBytes = 16 << 20
 	if size < 0 {

@@ -12,10 +12,12 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// maxElements bounds the values of a list: each takes more memory than bytes in its message.
+// maxElements limits the length of a repeated field, since a decoded element takes more memory than
+// its encoding.
 const maxElements = 100_000
 
-// Codec is the encoding of gRPC for pointers to the structs of this package, and for a mem.BufferSlice that has a message already. It implements encoding.CodecV2.
+// Codec is a gRPC encoding.CodecV2 for pointers to this package's structs. It also accepts a
+// mem.BufferSlice that holds an encoded message.
 type Codec struct{}
 
 // Name implements encoding.CodecV2.
@@ -37,7 +39,7 @@ func (Codec) Unmarshal(data mem.BufferSlice, m any) error {
 	return Unmarshal(data.Materialize(), m)
 }
 
-// Sized wraps a message to be received, so that Codec reports its encoded size.
+// Sized wraps a message that is being received so that Codec can record its encoded size.
 type Sized struct {
 	Message any
 	Bytes   int
@@ -46,7 +48,8 @@ type Sized struct {
 // Marshal encodes the message that m points to.
 func Marshal(m any) []byte { return appendMessage(nil, reflect.ValueOf(m).Elem()) }
 
-// Unmarshal decodes a message into the struct that m points to, which then shares the bytes of b. Fields that the struct lacks are left out.
+// Unmarshal decodes b into the struct that m points to. The result aliases b. Unknown fields are
+// ignored.
 func Unmarshal(b []byte, m any) error {
 	v := reflect.ValueOf(m).Elem()
 	fields := fieldsOf(v.Type())
@@ -69,13 +72,13 @@ func Unmarshal(b []byte, m any) error {
 	return nil
 }
 
-// fieldNumbers has the number of each field of a struct, from its tag.
+// fieldNumbers holds the protobuf field numbers from a struct's tags.
 type fieldNumbers struct {
 	numbers  []protowire.Number
 	byNumber map[protowire.Number]int
 }
 
-var knownFields sync.Map // *fieldNumbers by reflect.Type
+var knownFields sync.Map // maps reflect.Type to *fieldNumbers
 
 func fieldsOf(t reflect.Type) *fieldNumbers {
 	if known, ok := knownFields.Load(t); ok {
@@ -85,7 +88,7 @@ func fieldsOf(t reflect.Type) *fieldNumbers {
 	for i := range t.NumField() {
 		n, err := strconv.Atoi(t.Field(i).Tag.Get("pb"))
 		if err != nil {
-			panic(fmt.Sprintf("%s.%s has no number", t, t.Field(i).Name))
+			panic(fmt.Sprintf("%s.%s has no field number", t, t.Field(i).Name))
 		}
 		f.numbers = append(f.numbers, protowire.Number(n))
 		f.byNumber[protowire.Number(n)] = i
@@ -137,12 +140,12 @@ func appendValue(b []byte, number protowire.Number, v reflect.Value) []byte {
 	return protowire.AppendVarint(b, v.Uint())
 }
 
-// Fixed64 is an integer that takes eight bytes in a message.
+// Fixed64 is an integer that is encoded as a fixed 8-byte value.
 type Fixed64 int64
 
-var errWrongType = errors.New("has a value of another type")
+var errWrongType = errors.New("wrong wire type")
 
-// decodeValue sets v to the value at the beginning of b, and returns its length.
+// decodeValue decodes the value at the start of b into v and returns the number of bytes consumed.
 func decodeValue(b []byte, typ protowire.Type, v reflect.Value) (int, error) {
 	switch {
 	case v.Kind() == reflect.Pointer:
@@ -201,7 +204,7 @@ func decodeValue(b []byte, typ protowire.Type, v reflect.Value) (int, error) {
 	return 0, errWrongType
 }
 
-// decodeElements appends an element to a list, or several numbers that come together.
+// decodeElements appends one element, or a packed sequence of integers, to list.
 func decodeElements(b []byte, typ protowire.Type, list reflect.Value) (int, error) {
 	element := list.Type().Elem()
 	whole := 0
@@ -217,7 +220,7 @@ func decodeElements(b []byte, typ protowire.Type, list reflect.Value) (int, erro
 			return whole, nil
 		}
 		if list.Len() == maxElements {
-			return 0, fmt.Errorf("has more than %d values", maxElements)
+			return 0, fmt.Errorf("more than %d values", maxElements)
 		}
 		v := reflect.New(element).Elem()
 		n, err := decodeValue(b, typ, v)

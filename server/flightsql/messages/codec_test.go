@@ -11,7 +11,7 @@ import (
 	"github.com/rainsql/rainsql/server/flightsql/messages"
 )
 
-// samples has messages of this package beside the same ones of arrow-go.
+// samples maps messages of this package to their arrow-go equivalents.
 func samples() map[any]proto.Message {
 	text, yes, number, half, id := "it's", false, messages.Fixed64(-5), 0.5, int32(-5)
 	return map[any]proto.Message{
@@ -52,7 +52,8 @@ func TestSameBytes(t *testing.T) {
 	}
 }
 
-// FuzzUnmarshal decodes damaged messages: that gives an error, or a message that is encoded and decoded again.
+// FuzzUnmarshal checks that arbitrary input either fails to decode or decodes to a message that can
+// be encoded and decoded again.
 func FuzzUnmarshal(f *testing.F) {
 	var kinds []reflect.Type
 	for m := range samples() {

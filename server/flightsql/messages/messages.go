@@ -1,28 +1,30 @@
-// Package messages has the messages of Arrow Flight and Flight SQL as structs. The packages of arrow-go that have them register all when a process
-// starts, which would take a millisecond of every query. Names and numbers are those of Flight.proto and FlightSql.proto.
+// Package messages defines the Arrow Flight and Flight SQL messages as plain structs. The generated
+// arrow-go packages are not used because they register every message at startup, which would add a
+// millisecond to every run. Names and field numbers match Flight.proto and FlightSql.proto.
 package messages
 
-// FlightDescriptor says what a call is about: here always a command of Flight SQL, as an Any.
+// A FlightDescriptor identifies the subject of a call. Here it is always a Flight SQL command
+// wrapped in an Any.
 type FlightDescriptor struct {
 	Type int32  `pb:"1"`
 	Cmd  []byte `pb:"2"`
 }
 
-// CommandDescriptor is the type of a FlightDescriptor with a command.
+// CommandDescriptor is the Type of a FlightDescriptor that holds a command.
 const CommandDescriptor = 2
 
-// Any has a message and its type.
+// Any holds an encoded message and its type URL.
 type Any struct {
 	TypeURL string `pb:"1"`
 	Value   []byte `pb:"2"`
 }
 
-// Ticket names what DoGet is to send.
+// A Ticket identifies the result that DoGet should send.
 type Ticket struct {
 	Ticket []byte `pb:"1"`
 }
 
-// FlightEndpoint says where a result is.
+// A FlightEndpoint specifies how to fetch a result.
 type FlightEndpoint struct {
 	Ticket Ticket `pb:"1"`
 }
@@ -37,36 +39,36 @@ type FlightInfo struct {
 	Ordered          bool              `pb:"6"`
 }
 
-// SchemaResult has the columns of a result.
+// SchemaResult holds the schema of a result.
 type SchemaResult struct {
 	Schema []byte `pb:"1"`
 }
 
-// FlightData is a message of Arrow's stream format.
+// FlightData carries one Arrow IPC message.
 type FlightData struct {
 	FlightDescriptor *FlightDescriptor `pb:"1"`
 	DataHeader       []byte            `pb:"2"`
 	DataBody         []byte            `pb:"1000"`
 }
 
-// PutResult answers a DoPut.
+// PutResult is the response to DoPut.
 type PutResult struct {
 	AppMetadata []byte `pb:"1"`
 }
 
-// Action is a call of DoAction.
+// Action is the request for DoAction.
 type Action struct {
 	Type string `pb:"1"`
 	Body []byte `pb:"2"`
 }
 
-// ActionType tells of an action that there is.
+// ActionType describes a supported action.
 type ActionType struct {
 	Type        string `pb:"1"`
 	Description string `pb:"2"`
 }
 
-// Result answers an action.
+// Result is the response to an Action.
 type Result struct {
 	Body []byte `pb:"1"`
 }
@@ -74,20 +76,20 @@ type Result struct {
 // Empty is a message without fields.
 type Empty struct{}
 
-// CancelFlightInfoRequest asks to end a query.
+// CancelFlightInfoRequest is a request to cancel a query.
 type CancelFlightInfoRequest struct {
 	Info FlightInfo `pb:"1"`
 }
 
-// CancelResult answers a request to end a query, in both of its forms.
+// CancelResult is the response to CancelFlightInfo and CancelQuery.
 type CancelResult struct {
 	Status int32 `pb:"1"`
 }
 
-// Cancelled is the status of a query that was ended.
+// Cancelled is the CancelResult status of a query that was canceled.
 const Cancelled = 1
 
-// OptionValue is the value of a session's option: one of its fields is set.
+// OptionValue is the value of a session option. Exactly one field is set.
 type OptionValue struct {
 	String  *string  `pb:"1"`
 	Bool    *bool    `pb:"2"`
@@ -96,48 +98,48 @@ type OptionValue struct {
 	Strings *Strings `pb:"5"`
 }
 
-// Strings is a list of texts.
+// Strings is a list of strings.
 type Strings struct {
 	Values []string `pb:"1"`
 }
 
-// SessionOption is an option of a session.
+// SessionOption is a session option and its value.
 type SessionOption struct {
 	Name  string      `pb:"1"`
 	Value OptionValue `pb:"2"`
 }
 
-// SessionOptions sets options, or tells them.
+// SessionOptions is the SetSessionOptions request and the GetSessionOptions response.
 type SessionOptions struct {
 	Options []SessionOption `pb:"1"`
 }
 
-// OptionError says why an option was not set.
+// OptionError reports why an option could not be set.
 type OptionError struct {
 	Name  string      `pb:"1"`
 	Value OptionFault `pb:"2"`
 }
 
-// OptionFault is the reason of an OptionError.
+// OptionFault holds the reason for an OptionError.
 type OptionFault struct {
 	Value int32 `pb:"1"`
 }
 
-// The reasons of an OptionError.
+// Reasons for an OptionError.
 const (
 	InvalidName  = 1
 	InvalidValue = 2
 )
 
-// SetSessionOptionsResult has the options that were not set.
+// SetSessionOptionsResult lists the options that could not be set.
 type SetSessionOptionsResult struct {
 	Errors []OptionError `pb:"1"`
 }
 
-// CloseSessionResult answers the end of a session.
+// CloseSessionResult is the response to CloseSession.
 type CloseSessionResult struct {
 	Status int32 `pb:"1"`
 }
 
-// SessionClosed is the status of a session that has ended.
+// SessionClosed is the CloseSessionResult status of a closed session.
 const SessionClosed = 1

@@ -1,12 +1,15 @@
 package messages
 
-// StatementText is a text to run: a CommandStatementQuery, a CommandStatementUpdate or an ActionCreatePreparedStatementRequest.
+// StatementText holds a query. It represents CommandStatementQuery, CommandStatementUpdate and
+// ActionCreatePreparedStatementRequest.
 type StatementText struct {
 	Query string `pb:"1"`
 }
 
-// Handle names something that the server has made: a TicketStatementQuery, a CommandPreparedStatementQuery, a CommandPreparedStatementUpdate, an
-// ActionClosePreparedStatementRequest, a DoPutPreparedStatementResult or an ActionBeginTransactionResult.
+// Handle holds an opaque handle issued by the server. It represents TicketStatementQuery,
+// CommandPreparedStatementQuery, CommandPreparedStatementUpdate,
+// ActionClosePreparedStatementRequest, DoPutPreparedStatementResult and
+// ActionBeginTransactionResult.
 type Handle struct {
 	Handle []byte `pb:"1"`
 }
@@ -24,17 +27,18 @@ type UpdateResult struct {
 	RecordCount int64 `pb:"1"`
 }
 
-// CancelQuery is an ActionCancelQueryRequest, whose Info is a FlightInfo.
+// CancelQuery is an ActionCancelQueryRequest. Info is an encoded FlightInfo.
 type CancelQuery struct {
 	Info []byte `pb:"1"`
 }
 
-// GetSQLInfo asks for facts about the server; none: for all.
+// GetSQLInfo requests server capabilities by ID. An empty list requests all of them.
 type GetSQLInfo struct {
 	Info []uint32 `pb:"1"`
 }
 
-// GetTables asks for tables. GetDbSchemas has the first two of its fields. nil: any will do.
+// GetTables requests a list of tables. Its first two fields also represent GetDbSchemas. A nil
+// filter matches everything.
 type GetTables struct {
 	Catalog       *string  `pb:"1"`
 	SchemaPattern *string  `pb:"2"`
@@ -43,12 +47,13 @@ type GetTables struct {
 	IncludeSchema bool     `pb:"5"`
 }
 
-// GetXdbcTypeInfo asks for the types of columns; nil: for all.
+// GetXdbcTypeInfo requests information about a column type, or about all types if DataType is nil.
 type GetXdbcTypeInfo struct {
 	DataType *int32 `pb:"1"`
 }
 
-// Ingest asks to write the batches that follow into a table. It is a CommandStatementIngest.
+// Ingest is a CommandStatementIngest, which requests that the following batches be written to a
+// table.
 type Ingest struct {
 	Definition TableDefinition `pb:"1"`
 	Table      string          `pb:"2"`
@@ -57,15 +62,15 @@ type Ingest struct {
 	Temporary  bool            `pb:"5"`
 }
 
-// TableDefinition says what becomes of a table that is not there, and of one that is.
+// TableDefinition specifies what to do if the target table is missing or already exists.
 type TableDefinition struct {
 	IfNotExist int32 `pb:"1"`
 	IfExists   int32 `pb:"2"`
 }
 
-// The values of a TableDefinition.
+// Values for the fields of a TableDefinition.
 const (
-	FailIfMissing = 2 // of IfNotExist; otherwise it is created
-	AppendToTable = 2 // of IfExists
-	ReplaceTable  = 3 // of IfExists; otherwise the call fails
+	FailIfMissing = 2 // IfNotExist value; any other value creates the table
+	AppendToTable = 2 // IfExists value
+	ReplaceTable  = 3 // IfExists value; any other value fails the call
 )
