@@ -23,7 +23,7 @@ import (
 func (f *Ops) Backup(ctx context.Context, args []string) error {
 	dir := args[0]
 	return f.with(ctx, func(ctx context.Context, s *fileStore) error {
-		if err := f.refuseSameFolder(s, dir); err != nil {
+		if err := f.rejectSameDir(s, dir); err != nil {
 			return err
 		}
 		began := time.Now()
@@ -32,7 +32,7 @@ func (f *Ops) Backup(ctx context.Context, args []string) error {
 		line.Close()
 		if err == nil && s.client != nil {
 			err = f.finishClusterBackup(ctx, s, dir, began, len(report.Damaged) == 0)
-		} else if err == nil { // with -f the folder may have had the backup of a cluster
+		} else if err == nil { // with -f, the directory may have held a cluster backup
 			if err = os.Remove(filepath.Join(dir, clusterBackupName)); errors.Is(err, fs.ErrNotExist) {
 				err = nil
 			}
@@ -40,18 +40,19 @@ func (f *Ops) Backup(ctx context.Context, args []string) error {
 		if err != nil {
 			return err
 		}
-		f.Out.Noticef("%s, %s, of which %s were new", human.Count(int64(report.Files), "file"), human.Bytes(report.Bytes), human.Bytes(report.Copied))
+		f.Out.Noticef("backed up %s, %s (%s new)", human.Count(int64(report.Files), "file"), human.Bytes(report.Bytes), human.Bytes(report.Copied))
 		if len(report.Damaged) > 0 {
-			f.Out.Noticef("these cannot be read; the backup keeps the versions that it had of them:")
+			f.Out.Noticef("the following files cannot be read; the backup keeps any earlier versions of them:")
 		}
 		return f.showDamaged(report.Damaged)
 	})
 }
 
-// finishClusterBackup saves what a cluster has beside its files, and has the cluster note the time if all files were saved.
+// finishClusterBackup saves the cluster's settings, tokens and jobs. If all files were saved, it
+// also records the backup time in the cluster.
 func (f *Ops) finishClusterBackup(ctx context.Context, s *fileStore, dir string, began time.Time, complete bool) error {
 	if err := saveCluster(ctx, s.client, dir, began, func(text string) { f.Out.Noticef("%s", text) }); err != nil {
-		return fmt.Errorf("the files are saved, but not the settings of the cluster: %w", err)
+		return fmt.Errorf("the files were saved, but the cluster settings were not: %w", err)
 	}
 	if !complete {
 		return nil
@@ -60,7 +61,7 @@ func (f *Ops) finishClusterBackup(ctx context.Context, s *fileStore, dir string,
 	if err == nil {
 		err = admin.Propose(ctx, s.client, state.RecordBackup(at))
 	}
-	if errors.Is(err, client.ErrDenied) { // servers of earlier versions take such entries from admins only
+	if errors.Is(err, client.ErrDenied) { // older servers accept this entry only from admins
 		return nil
 	}
 	return err
@@ -70,20 +71,20 @@ func (f *Ops) finishClusterBackup(ctx context.Context, s *fileStore, dir string,
 func (f *Ops) Restore(ctx context.Context, args []string) error {
 	dir := args[0]
 	if !sdfs.Exists(dir) {
-		return fmt.Errorf("%s holds no backup", dir)
+		return fmt.Errorf("%s does not contain a backup", dir)
 	}
 	if f.WholeCluster && len(args) > 1 {
-		return errkind.Usage.Errorf("--cluster restores all files first: leave the pattern out")
+		return errkind.Usage.Errorf("--cluster restores all files and cannot be used with a pattern")
 	}
 	saved, err := readClusterBackup(dir)
 	if err != nil {
 		return err
 	}
 	if f.WholeCluster && saved == nil {
-		return fmt.Errorf("%s has no settings, tokens and jobs of a cluster", dir)
+		return fmt.Errorf("%s does not contain cluster settings, tokens or jobs", dir)
 	}
 	return f.with(ctx, func(ctx context.Context, s *fileStore) (err error) {
-		if err := f.refuseSameFolder(s, dir); err != nil {
+		if err := f.rejectSameDir(s, dir); err != nil {
 			return err
 		}
 		from, err := sdfs.Open(ctx, sdfs.Config{Dir: dir})
@@ -96,7 +97,7 @@ func (f *Ops) Restore(ctx context.Context, args []string) error {
 			o.Pattern = args[1]
 		}
 		if f.WholeCluster && s.client == nil {
-			return errkind.Usage.Errorf("--cluster is for a cluster, which --connect names")
+			return errkind.Usage.Errorf("--cluster requires a cluster; specify one with --connect")
 		}
 		if s.remote != nil {
 			o.Skip = func(name string) bool { return isClusterFile(name, o.Pattern) }
@@ -108,17 +109,17 @@ func (f *Ops) Restore(ctx context.Context, args []string) error {
 		if err != nil {
 			return err
 		}
-		f.Out.Noticef("%s restored, %s were there already", human.Count(int64(report.Files), "file"), human.Thousands(int64(report.Unchanged)))
+		f.Out.Noticef("%s restored, %s already present", human.Count(int64(report.Files), "file"), human.Thousands(int64(report.Unchanged)))
 		if f.Force && report.Files > 0 && s.client != nil {
 			if err := warnAboutExistingJobs(ctx, s.client, f.Out.Err); err != nil {
 				return err
 			}
 		}
 		if report.Files+report.Unchanged+len(report.Damaged) == 0 && o.Pattern != "" {
-			return fmt.Errorf("no file of the backup matches %q", o.Pattern)
+			return fmt.Errorf("no file in the backup matches %q", o.Pattern)
 		}
 		if f.WholeCluster && len(report.Damaged) > 0 {
-			f.Out.Noticef("settings, tokens and jobs are not restored, as these files cannot be read:")
+			f.Out.Noticef("settings, tokens and jobs were not restored because the following files cannot be read:")
 		} else if f.WholeCluster {
 			r := clusterRestorer{to: s, from: from.Store, saved: saved, report: f.Out.Noticef}
 			if err := r.restore(ctx); err != nil {
@@ -126,19 +127,20 @@ func (f *Ops) Restore(ctx context.Context, args []string) error {
 			}
 			f.Out.Noticef("%s restored", saved.describe())
 		} else if saved != nil && s.client != nil && o.Pattern == "" && len(saved.Tokens)+len(saved.Jobs) > 0 {
-			f.Out.Noticef("the backup also has %s: --cluster restores them", saved.describe())
+			f.Out.Noticef("the backup also contains %s; use --cluster to restore them", saved.describe())
 		}
 		return f.showDamaged(report.Damaged)
 	})
 }
 
-// isClusterFile reports a file that a cluster keeps for itself and that is not asked for: the logs that are shipped go on, and the progress of a
-// continuous job would pass for that of another.
+// isClusterFile reports whether name is a system file that restore should skip. Job state is always
+// skipped, since it could be mistaken for another job's state. Other system files, such as shipped
+// logs, are still being written and are skipped unless pattern starts with system/.
 func isClusterFile(name, pattern string) bool {
 	return strings.HasPrefix(name, "system/jobs/") || strings.HasPrefix(name, "system/") && !strings.HasPrefix(pattern, "system/")
 }
 
-// showDamaged lists files that cannot be read, and so neither saved nor restored.
+// showDamaged lists the unreadable files and returns admin.ErrProblems if there are any.
 func (f *Ops) showDamaged(list []*sdfs.CorruptError) error {
 	if len(list) == 0 {
 		return nil
@@ -153,8 +155,8 @@ func (f *Ops) showDamaged(list []*sdfs.CorruptError) error {
 	return admin.ErrProblems
 }
 
-// refuseSameFolder refuses to copy the embedded store into itself.
-func (f *Ops) refuseSameFolder(s *fileStore, dir string) error {
+// rejectSameDir returns an error if dir is the embedded store's own directory.
+func (f *Ops) rejectSameDir(s *fileStore, dir string) error {
 	if s.embedded == nil {
 		return nil
 	}
@@ -163,7 +165,7 @@ func (f *Ops) refuseSameFolder(s *fileStore, dir string) error {
 		return err
 	}
 	if other, err := os.Stat(dir); err == nil && os.SameFile(own, other) {
-		return errkind.Usage.Errorf("%s is the file store itself: name another folder", dir)
+		return errkind.Usage.Errorf("%s is the file store itself; specify a different directory", dir)
 	}
 	return nil
 }

@@ -25,15 +25,15 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// clusterBackupName is the file in the folder of a backup with what a cluster has beside its files.
+// clusterBackupName is the file in a backup that holds the cluster's settings, tokens and jobs.
 const clusterBackupName = "cluster.json"
 
 const clusterBackupFormat = 1
 
-// maxClusterBackup bounds that file: the texts of all jobs have 32 MB at most.
+// maxClusterBackup limits the size of cluster.json. The queries of all jobs total at most 32 MB.
 const maxClusterBackup = 128 << 20
 
-// clusterBackup is the content of that file.
+// clusterBackup is the content of cluster.json.
 type clusterBackup struct {
 	Format   int               `json:"format"`
 	Made     time.Time         `json:"made"`
@@ -45,7 +45,7 @@ type clusterBackup struct {
 type savedToken struct {
 	Name string `json:"name"`
 	Role string `json:"role"`
-	Hash []byte `json:"hash"` // of its secret, which no server knows
+	Hash []byte `json:"hash"` // hash of the secret; servers never store the secret itself
 }
 
 type savedJob struct {
@@ -55,11 +55,13 @@ type savedJob struct {
 	Params   map[string]string `json:"params,omitempty"`
 	Settings map[string]string `json:"settings,omitempty"`
 	Paused   bool              `json:"paused,omitempty"`
-	// WithoutAdmin keeps a writer's job from gaining the rights of the admin who restores it.
+	// WithoutAdmin prevents a job created by a writer from gaining the privileges of the admin who
+	// restores it.
 	WithoutAdmin bool `json:"without_admin,omitempty"`
 }
 
-// saveCluster writes settings, tokens and jobs of a cluster into the folder of a backup. Tokens are for admins only: without that role notice says that they are left out.
+// saveCluster writes the cluster's settings, tokens and jobs to the backup directory. Only admins
+// can read tokens. For other roles, it omits the tokens and calls notice.
 func saveCluster(ctx context.Context, c *client.Client, dir string, made time.Time, notice func(string)) error {
 	saved := clusterBackup{Format: clusterBackupFormat, Made: made.UTC(), Settings: map[string]string{}}
 	resp, err := c.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Settings{Settings: &api.Nothing{}}})
@@ -71,7 +73,7 @@ func saveCluster(ctx context.Context, c *client.Client, dir string, made time.Ti
 	}
 	resp, err = c.Read(ctx, &api.ReadRequest{What: &api.ReadRequest_Tokens{Tokens: &api.Nothing{}}})
 	if errors.Is(err, client.ErrDenied) {
-		notice("the tokens are not in the backup: reading them needs the role admin")
+		notice("tokens were not backed up: reading them requires the admin role")
 	} else if err != nil {
 		return err
 	}
@@ -86,7 +88,7 @@ func saveCluster(ctx context.Context, c *client.Client, dir string, made time.Ti
 	for _, j := range list.GetJobs() {
 		full, _, err := jobs.Find(ctx, j.GetName())
 		if errors.Is(err, state.ErrNoJob) {
-			continue // it was dropped meanwhile
+			continue // the job was dropped after it was listed
 		}
 		if err != nil {
 			return err
@@ -107,7 +109,8 @@ func saveCluster(ctx context.Context, c *client.Client, dir string, made time.Ti
 	return errors.Join(os.Chmod(filepath.Join(dir, clusterBackupName), 0o600), disk.SyncDir(""))
 }
 
-// readClusterBackup reads the file in a backup; nil: there is none, as in those of the embedded store and of earlier versions.
+// readClusterBackup reads cluster.json from a backup. It returns nil if the file does not exist, as
+// in backups of the embedded store and backups from older versions.
 func readClusterBackup(dir string) (*clusterBackup, error) {
 	text, err := vfs.ReadFile(vfs.OS(dir), clusterBackupName, maxClusterBackup)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -118,7 +121,7 @@ func readClusterBackup(dir string) (*clusterBackup, error) {
 		err = json.Unmarshal(text, saved)
 	}
 	if err == nil && saved.Format != clusterBackupFormat {
-		err = fmt.Errorf("it has format %d, and this program reads %d", saved.Format, clusterBackupFormat)
+		err = fmt.Errorf("format version %d is not supported; this version of rainsql reads version %d", saved.Format, clusterBackupFormat)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", filepath.Join(dir, clusterBackupName), err)
@@ -126,12 +129,12 @@ func readClusterBackup(dir string) (*clusterBackup, error) {
 	return saved, nil
 }
 
-// describe names what the file has beside files of the store.
+// describe returns a summary of the number of settings, tokens and jobs in b.
 func (b *clusterBackup) describe() string {
 	return fmt.Sprintf("%s, %s and %s", human.Count(int64(len(b.Settings)), "setting"), human.Count(int64(len(b.Tokens)), "token"), human.Count(int64(len(b.Jobs)), "continuous job"))
 }
 
-// warnAboutExistingJobs reports that replacing a job's output does not rewind the job.
+// warnAboutExistingJobs warns that replacing a job's output does not rewind the job.
 func warnAboutExistingJobs(ctx context.Context, c *client.Client, w io.Writer) error {
 	list, err := queryclient.ContinuousJobs{Client: c}.List(ctx)
 	if err != nil || len(list.GetJobs()) == 0 {
@@ -146,7 +149,7 @@ func warnAboutExistingJobs(ctx context.Context, c *client.Client, w io.Writer) e
 	return nil
 }
 
-// clusterRestorer gives a cluster the settings, tokens and jobs of a backup, after its files.
+// clusterRestorer restores settings, tokens and jobs after the files have been restored.
 type clusterRestorer struct {
 	to     *fileStore
 	from   *sdfs.Store
@@ -154,7 +157,7 @@ type clusterRestorer struct {
 	report func(format string, args ...any)
 }
 
-// restore leaves what is there with the same content, so it can be repeated after an error.
+// restore is idempotent, so it can be rerun after an error.
 func (r clusterRestorer) restore(ctx context.Context) error {
 	for name, value := range r.saved.Settings {
 		if value == "" {
@@ -165,16 +168,16 @@ func (r clusterRestorer) restore(ctx context.Context) error {
 			err = admin.Propose(ctx, r.to.client, e)
 		}
 		if err != nil {
-			return fmt.Errorf("the setting %s: %w", name, err)
+			return fmt.Errorf("setting %s: %w", name, err)
 		}
 	}
 	for _, t := range r.saved.Tokens {
 		if len(t.Hash) != 32 {
-			r.report("token %s is left out: the server that saved it runs an earlier rainsql", t.Name)
+			r.report("skipping token %s: it was backed up from an older version of rainsql", t.Name)
 			continue
 		}
 		if err := admin.Propose(ctx, r.to.client, state.Entry{Kind: state.TokenAdd, Name: t.Name, Value: t.Role, Hash: [32]byte(t.Hash)}); err != nil {
-			return fmt.Errorf("the token %s: %w", t.Name, err)
+			return fmt.Errorf("token %s: %w", t.Name, err)
 		}
 	}
 	if len(r.saved.Jobs) == 0 {
@@ -205,20 +208,21 @@ func fileInfos(ctx context.Context, s *sdfs.Store) (map[string]sdfs.FileInfo, er
 	return infos, err
 }
 
-// restoreJob copies the state of a job to where its first epoch looks for it, and creates the job.
+// restoreJob copies a job's state to the directory that its first epoch reads, and then creates the
+// job.
 func (r clusterRestorer) restoreJob(ctx context.Context, job savedJob, before, now map[string]sdfs.FileInfo) error {
 	jobs := queryclient.ContinuousJobs{Client: r.to.client}
 	if _, _, err := jobs.Find(ctx, job.Name); err == nil {
-		r.report("job %s is there already", job.Name)
+		r.report("job %s already exists", job.Name)
 		return nil
 	} else if !errors.Is(err, state.ErrNoJob) {
 		return err
 	}
 	var list []sdfs.InputFile
 	to := continuousjobs.RestoredFolder(job.Name)
-	folder := state.ContinuousJobFolder(job.ID)
+	stateDir := state.ContinuousJobFolder(job.ID)
 	for name, info := range before {
-		part, ok := strings.CutPrefix(name, folder)
+		part, ok := strings.CutPrefix(name, stateDir)
 		if !ok {
 			continue
 		}
@@ -230,7 +234,7 @@ func (r clusterRestorer) restoreJob(ctx context.Context, job savedJob, before, n
 			}
 			moved, err := engine.MoveJobProgress([]byte(text.String()), before, now)
 			if err != nil {
-				return fmt.Errorf("its progress cannot be read: %w", err)
+				return fmt.Errorf("cannot read its saved progress: %w", err)
 			}
 			in.Size, in.Copy = int64(len(moved)), func(_ context.Context, w io.Writer) error { _, err := w.Write(moved); return err }
 		}
@@ -246,7 +250,7 @@ func (r clusterRestorer) restoreJob(ctx context.Context, job savedJob, before, n
 	}
 	if err := create(ctx, job.Name, job.Text, job.Params, job.Settings); err != nil {
 		var refusal *state.Refusal
-		if errors.As(err, &refusal) && len(list) > 0 { // else a later job of this name would take the state
+		if errors.As(err, &refusal) && len(list) > 0 { // keep a later job with this name from adopting the state
 			names := make([]string, len(list))
 			for i, f := range list {
 				names[i] = f.Name

@@ -20,7 +20,7 @@ import (
 
 func formatRingPosition(at uint64) string { return fmt.Sprintf("%016x", at) }
 
-// copiesTable returns the table of fs locate.
+// copiesTable returns an empty result table for fs locate.
 func copiesTable() listing.Table {
 	var t listing.Table
 	t.Column("offset", types.INT)
@@ -61,20 +61,20 @@ func (f *Ops) Locate(ctx context.Context, args []string) error {
 	})
 }
 
-// eachBlock gives the blocks of a file.
+// eachBlock calls visit for each block of the named file.
 func (s *fileStore) eachBlock(ctx context.Context, name string, visit func(off int64, b namespace.Block)) error {
 	file, err := s.OpenFile(ctx, name)
 	if err != nil {
 		return err
 	}
-	defer file.Close() //nolint:errcheck // only read
+	defer file.Close() //nolint:errcheck // read-only
 	for off, b := range file.Blocks() {
 		visit(off, b)
 	}
 	return nil
 }
 
-// Storage lists the nodes' storage, or the blocks on one node.
+// Storage shows storage usage by node, or lists the blocks on one node.
 func (f *Ops) Storage(ctx context.Context, args []string) error {
 	return f.with(ctx, func(ctx context.Context, s *fileStore) error {
 		if len(args) > 0 {
@@ -166,7 +166,7 @@ func (f *Ops) listOwnBlocks(ctx context.Context, s *fileStore, t listing.Table) 
 	return f.show(t)
 }
 
-// DiskUsage shows the size of the store, or of the matches of a glob.
+// DiskUsage shows the disk usage of the store, or of the files and directories that match a glob.
 func (f *Ops) DiskUsage(ctx context.Context, args []string) error {
 	if len(args) > 0 {
 		return f.sizes(ctx, args[0])
@@ -193,20 +193,21 @@ func (f *Ops) DiskUsage(ctx context.Context, args []string) error {
 	})
 }
 
-// sizes shows the files and bytes of each file and folder that a pattern matches, in name order. The name of a folder ends with /.
+// sizes shows the file count and size of each file and directory that matches pattern, sorted by
+// name. Directory names end with /.
 func (f *Ops) sizes(ctx context.Context, pattern string) error {
 	pattern = strings.TrimSuffix(pattern, "/")
-	list, err := f.find(ctx, escapeBraces.Replace(pattern)+"/**") // which matches what the pattern does, too
+	list, err := f.find(ctx, escapeBraces.Replace(pattern)+"/**") // also matches everything that pattern matches
 	if len(list) > 0 {
 		pattern = escapeBraces.Replace(pattern)
-	} else if err == nil && strings.Contains(pattern, "{") { // these are no braces of a name
+	} else if err == nil && strings.Contains(pattern, "{") { // the braces are glob syntax, not part of a name
 		list, err = f.find(ctx, pattern+"/**")
 	}
 	if err != nil {
 		return err
 	}
 	if len(list) == 0 {
-		return fmt.Errorf("no file or folder matches %q", pattern)
+		return fmt.Errorf("no file or directory matches %q", pattern)
 	}
 	t := listing.NewTextTable("what")
 	t.Column("count", types.INT)
@@ -224,7 +225,8 @@ func (f *Ops) sizes(ctx context.Context, pattern string) error {
 	return f.show(t)
 }
 
-// matchedPart returns the highest folder above a file that a pattern matches, with a / at its end, or the name of the file.
+// matchedPart returns the topmost parent directory of name that matches pattern, with a trailing /.
+// If no parent matches, it returns name.
 func matchedPart(pattern, name string) string {
 	for i, c := range name {
 		if c == '/' && doublestar.MatchUnvalidated(pattern, name[:i]) {
@@ -247,7 +249,7 @@ func storeUsageRows(u sdfs.Usage) [][]any {
 	}
 }
 
-// clusterUsageRows returns the rows of fs du for a cluster: sums over the nodes that answer.
+// clusterUsageRows returns the rows of fs du for a cluster, summed over the nodes that responded.
 func clusterUsageRows(all *api.FilesUsageResponse) [][]any {
 	var sum api.UsageResponse
 	answer, silent := 0, 0

@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// faultTable returns the table of fs check.
+// faultTable returns an empty result table for fs check.
 func faultTable() listing.Table {
 	t := listing.NewTextTable("file", "block", "node", "disk_file")
 	t.Column("offset", types.INT)
@@ -22,18 +22,18 @@ func faultTable() listing.Table {
 	return t
 }
 
-// Check reads all stored data. It returns admin.ErrProblems if it has listed damage.
+// Check reads all stored data. It returns admin.ErrProblems if it found damage.
 func (f *Ops) Check(ctx context.Context, _ []string) error {
 	switch {
 	case f.Cluster != nil:
 		return f.withCluster(ctx, f.checkCluster)
 	case f.Repair:
-		return errkind.Usage.Errorf("--repair gets copies from other nodes, and the embedded store has none: name a cluster with --connect")
+		return errkind.Usage.Errorf("--repair copies replicas from other nodes, so it requires a cluster; specify one with --connect")
 	}
 	return f.checkEmbedded(ctx)
 }
 
-// checkEmbedded reads the whole store, even one too damaged to be opened.
+// checkEmbedded checks the embedded store, even if it is too damaged to open.
 func (f *Ops) checkEmbedded(ctx context.Context) error {
 	line := f.startTransferLine("check", -1)
 	report, err := sdfs.CheckDir(ctx, f.Embedded)
@@ -42,9 +42,9 @@ func (f *Ops) checkEmbedded(ctx context.Context) error {
 		return err
 	}
 	f.Out.Noticef("%s, %s, %s read; %s", human.Count(int64(report.Files), "file"), human.Count(report.Blocks, "block"),
-		human.Bytes(report.Bytes), human.Count(int64(len(report.Faults)), "fault"))
+		human.Bytes(report.Bytes), human.Count(int64(len(report.Faults)), "problem"))
 	if len(report.Orphans) > 0 {
-		f.Out.Noticef("%s that nothing names; the next use of the store removes them", human.Count(int64(len(report.Orphans)), "disk file"))
+		f.Out.Noticef("found %s not referenced by the store; unreferenced files are removed the next time the store is opened", human.Count(int64(len(report.Orphans)), "disk file"))
 	}
 	if len(report.Faults) == 0 {
 		return nil
@@ -59,7 +59,7 @@ func (f *Ops) checkEmbedded(ctx context.Context) error {
 	return admin.ErrProblems
 }
 
-// checkCluster has the nodes read all they hold.
+// checkCluster makes every node read all of its replicas.
 func (f *Ops) checkCluster(ctx context.Context, s *fileStore) error {
 	line := f.startTransferLine("check", -1)
 	faults, report, err := s.remote.Check(ctx, f.Repair, line.Set)
@@ -68,19 +68,19 @@ func (f *Ops) checkCluster(ctx context.Context, s *fileStore) error {
 		return err
 	}
 	f.Out.Noticef("%s, %s, %s on %s, %s read; %s", human.Count(report.GetFiles(), "file"), human.Count(report.GetBlocks(), "block"),
-		human.Count(report.GetCopies(), "whole copy"), human.Count(report.GetServers(), "node"), human.Bytes(report.GetBytes()),
-		human.Count(int64(len(faults)), "fault"))
+		human.Count(report.GetCopies(), "intact replica"), human.Count(report.GetServers(), "node"), human.Bytes(report.GetBytes()),
+		human.Count(int64(len(faults)), "problem"))
 	if down := report.GetDown(); len(down) > 0 {
-		f.Out.Noticef("not asked, because down: %s", strings.Join(down, ", "))
+		f.Out.Noticef("skipped nodes that are down: %s", strings.Join(down, ", "))
 	}
 	if full := report.GetFull(); len(full) > 0 {
-		f.Out.Noticef("no room for new blocks, so that others have them: %s; make room on the disk, or add a node", strings.Join(full, ", "))
+		f.Out.Noticef("nodes with no space for new blocks, which are stored on other nodes instead: %s; free up disk space or add a node", strings.Join(full, ", "))
 	}
 	if n := report.GetSurplus(); n > 0 {
-		f.Out.Noticef("%s where they do not belong, until their owners have them", human.Count(n, "copy"))
+		f.Out.Noticef("%s stored on other nodes until the owners have a replica", human.Count(n, "replica"))
 	}
 	if n := report.GetOrphans(); n > 0 {
-		f.Out.Noticef("%s of blocks that no file names, or did not when the check began; the nodes remove what nobody can want", human.Count(n, "copy"))
+		f.Out.Noticef("%s not referenced by any file when the check started; unreferenced replicas are removed automatically", human.Count(n, "replica"))
 	}
 	if len(faults) == 0 {
 		return nil

@@ -21,9 +21,9 @@ import (
 	"github.com/rainsql/rainsql/terminal/progress"
 )
 
-// putFolder copies the files of a local folder, those below it too, to names below a prefix, which ends with /.
-func (f *Ops) putFolder(ctx context.Context, s *fileStore, dir, prefix string) error {
-	list, left, err := folderInputs(dir, prefix)
+// putDir recursively copies a local directory into the store under prefix, which ends with /.
+func (f *Ops) putDir(ctx context.Context, s *fileStore, dir, prefix string) error {
+	list, left, err := dirInputs(dir, prefix)
 	if err != nil {
 		return err
 	}
@@ -37,7 +37,7 @@ func (f *Ops) putFolder(ctx context.Context, s *fileStore, dir, prefix string) e
 	}
 	for i, in := range list {
 		if taken[in.Name] && !f.Force {
-			return fmt.Errorf("%q: %w; nothing was copied, -f replaces files", in.Name, sdfs.ErrExists)
+			return fmt.Errorf("%q: %w; nothing was copied; use -f to overwrite files", in.Name, sdfs.ErrExists)
 		}
 		list[i].Replace = f.Force
 	}
@@ -45,22 +45,22 @@ func (f *Ops) putFolder(ctx context.Context, s *fileStore, dir, prefix string) e
 	n, err := s.WriteAll(ctx, list, sdfs.WriteOptions{Progress: line.Set})
 	line.Close()
 	if err != nil {
-		return fmt.Errorf("%d of %s were copied: %w", n, human.Count(int64(len(list)), "file"), err)
+		return fmt.Errorf("copied only %d of %s: %w", n, human.Count(int64(len(list)), "file"), err)
 	}
 	f.Out.Noticef("%s copied to %s", human.Count(int64(n), "file"), prefix)
 	if left > 0 {
-		f.Out.Noticef("%d left out: only files are copied, not links to folders, devices or pipes", left)
+		f.Out.Noticef("%d skipped: symbolic links to directories, devices and pipes are not copied", left)
 	}
 	return nil
 }
 
-// folderInputs lists the files below a folder, and counts what is none.
-func folderInputs(dir, prefix string) (list []sdfs.InputFile, left int, err error) {
+// dirInputs lists the regular files under dir and counts the entries that it skips.
+func dirInputs(dir, prefix string) (list []sdfs.InputFile, left int, err error) {
 	err = filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
 		if err != nil || d.IsDir() {
 			return err
 		}
-		info, err := os.Stat(name) // of what a link leads to
+		info, err := os.Stat(name) // follows symbolic links
 		if errors.Is(err, fs.ErrNotExist) {
 			info, err = nil, nil
 		}
@@ -84,13 +84,14 @@ func folderInputs(dir, prefix string) (list []sdfs.InputFile, left int, err erro
 	return list, left, err
 }
 
-// copyLocal copies as many bytes of a local file as it had when the copy began.
+// copyLocal copies the first size bytes of a local file, where size is the file's size when it was
+// listed.
 func copyLocal(name string, size int64, to io.Writer) error {
 	in, err := os.Open(name)
 	if err != nil {
 		return err
 	}
-	defer in.Close() //nolint:errcheck // only read
+	defer in.Close() //nolint:errcheck // read-only
 	n, err := io.CopyBuffer(struct{ io.Writer }{to}, io.LimitReader(in, size), make([]byte, min(size+1, transferBytes)))
 	if err != nil {
 		return err
@@ -98,25 +99,27 @@ func copyLocal(name string, size int64, to io.Writer) error {
 	return truncatedFileError(name, n, size)
 }
 
-// parallelDownloads is how many files of a folder are copied at once: each waits for a disk or a network.
+// parallelDownloads is the number of files downloaded concurrently, to hide disk and network
+// latency.
 const parallelDownloads = 8
 
-// localCopy is a stored file that getFolder copies.
+// A localCopy is a stored file and the local path that getDir copies it to.
 type localCopy struct {
 	sdfs.FileInfo
 	path    string
-	replace bool // the path has a file
+	replace bool // a file already exists at path
 }
 
-// getFolder copies the files of a stored folder, which are listed, to their paths below a local one. Files that cannot be read are listed, and left out.
-func (f *Ops) getFolder(ctx context.Context, s *sdfs.Store, name string, list []sdfs.FileInfo, dir string) error {
+// getDir copies the listed files of a stored directory into a local directory. Unreadable files are
+// skipped and reported.
+func (f *Ops) getDir(ctx context.Context, s *sdfs.Store, name string, list []sdfs.FileInfo, dir string) error {
 	if dir == "-" {
-		return fmt.Errorf("%q is a folder: name a local one for its %s", name, human.Count(int64(len(list)), "file"))
+		return fmt.Errorf("%q is a directory; specify a local directory for its %s", name, human.Count(int64(len(list)), "file"))
 	}
 	if info, err := os.Stat(dir); err == nil && info.IsDir() && !strings.HasSuffix(name, "/") {
 		dir = filepath.Join(dir, path.Base(name))
 	}
-	copies, err := f.localCopies(list, folderPrefix(name), dir)
+	copies, err := f.localCopies(list, dirPrefix(name), dir)
 	if err != nil {
 		return err
 	}
@@ -149,7 +152,7 @@ func (f *Ops) getFolder(ctx context.Context, s *sdfs.Store, name string, list []
 		err = ctx.Err()
 	}
 	if err != nil && copied.Load() > 0 {
-		return fmt.Errorf("%d of %s were copied to %s; -f copies all again: %w", copied.Load(), human.Count(int64(len(list)), "file"), dir, err)
+		return fmt.Errorf("copied only %d of %s to %s; use -f to copy all files again: %w", copied.Load(), human.Count(int64(len(list)), "file"), dir, err)
 	}
 	if err != nil {
 		return fmt.Errorf("nothing was copied: %w", err)
@@ -157,12 +160,13 @@ func (f *Ops) getFolder(ctx context.Context, s *sdfs.Store, name string, list []
 	f.Out.Noticef("%s copied to %s", human.Count(copied.Load(), "file"), dir)
 	damaged = slices.DeleteFunc(damaged, func(e *sdfs.CorruptError) bool { return e == nil })
 	if len(damaged) > 0 {
-		f.Out.Noticef("these cannot be read, and were left out:")
+		f.Out.Noticef("the following files cannot be read and were skipped:")
 	}
 	return f.showDamaged(damaged)
 }
 
-// localCopies returns where the files below a prefix go in a local folder. It refuses what a disk cannot have, and without -f files that are there.
+// localCopies maps the files under prefix to paths in the local directory dir. It rejects names
+// that the local file system cannot represent and, without -f, files that already exist.
 func (f *Ops) localCopies(list []sdfs.FileInfo, prefix, dir string) ([]localCopy, error) {
 	names := make(map[string]bool, len(list))
 	for _, info := range list {
@@ -170,22 +174,22 @@ func (f *Ops) localCopies(list []sdfs.FileInfo, prefix, dir string) ([]localCopy
 	}
 	copies := make([]localCopy, len(list))
 	for i, info := range list {
-		for folder := path.Dir(info.Name); len(folder) > len(prefix); folder = path.Dir(folder) {
-			if names[folder] {
-				return nil, fmt.Errorf("%q is a file and a folder, which a disk cannot have: copy the file first and rename it in the store; nothing was copied", folder)
+		for parent := path.Dir(info.Name); len(parent) > len(prefix); parent = path.Dir(parent) {
+			if names[parent] {
+				return nil, fmt.Errorf("%q is both a file and a directory, which a local file system does not allow; nothing was copied; copy the file first, then rename it in the store", parent)
 			}
 		}
 		below := filepath.FromSlash(strings.TrimPrefix(info.Name, prefix))
 		if !filepath.IsLocal(below) {
-			return nil, fmt.Errorf("%q: this machine cannot have a file of that name; nothing was copied", info.Name)
+			return nil, fmt.Errorf("%q is not a valid file name on this system; nothing was copied", info.Name)
 		}
 		c := localCopy{FileInfo: info, path: filepath.Join(dir, below)}
 		if there, err := os.Stat(c.path); err == nil {
 			if there.IsDir() {
-				return nil, fmt.Errorf("%s: is a folder, and %q a file; nothing was copied", c.path, info.Name)
+				return nil, fmt.Errorf("%s is a directory, but %q is a file; nothing was copied", c.path, info.Name)
 			}
 			if !f.Force {
-				return nil, fmt.Errorf("%s: exists already; nothing was copied, -f replaces files", c.path)
+				return nil, fmt.Errorf("%s already exists; nothing was copied; use -f to overwrite files", c.path)
 			}
 			c.replace = true
 		}
@@ -194,17 +198,17 @@ func (f *Ops) localCopies(list []sdfs.FileInfo, prefix, dir string) ([]localCopy
 	return copies, nil
 }
 
-// download copies the file, and makes the folders above it.
+// download copies the file, creating its parent directories.
 func (c localCopy) download(ctx context.Context, s *sdfs.Store, line *progress.Transfer) error {
 	in, err := s.OpenFile(ctx, c.Name)
 	if err != nil {
 		return err
 	}
-	defer in.Close() //nolint:errcheck // only read
+	defer in.Close() //nolint:errcheck // read-only
 	if err := os.MkdirAll(filepath.Dir(c.path), 0o777); err != nil {
 		return err
 	}
-	mode := connect.MustFail // also with -f: on a disk that ignores case two names may mean one file
+	mode := connect.MustFail // even with -f, since names can collide on a case-insensitive disk
 	if c.replace {
 		mode = connect.Replace
 	}

@@ -1,5 +1,5 @@
-// Package fsops implements the commands fs, backup and restore, for the embedded store and for a
-// cluster's store alike. Each command is a method of Ops that takes the command's arguments.
+// Package fsops implements the fs, backup and restore commands for both the embedded store and a
+// cluster's store. Each command is a method of Ops that takes the command's arguments.
 package fsops
 
 import (
@@ -15,21 +15,22 @@ import (
 	"github.com/rainsql/rainsql/terminal/stdio"
 )
 
-// Ops holds the store to use and the options of a command.
+// Ops holds a command's store configuration and options.
 type Ops struct {
 	// Embedded configures the store that is used if Cluster is nil.
 	Embedded sdfs.Config
-	// Cluster connects to a cluster. The command closes the store, and then the client.
+	// Cluster connects to a cluster. The command closes the store and then the client when it is
+	// done.
 	Cluster func(context.Context) (*client.Client, *files.ClusterStore, error)
 
-	In           io.Reader // the local file "-"
+	In           io.Reader // read when the local file is "-"
 	Out          stdio.Printer
 	ShowProgress bool
 
-	// These are the flags of the same names.
+	// These fields hold the command-line flags of the same names.
 	Format, From                   string
 	Force, Long, Repair, Recursive bool
-	// WholeCluster makes Restore bring back settings, tokens and jobs too.
+	// WholeCluster makes Restore also restore settings, tokens and jobs.
 	WholeCluster bool
 }
 
@@ -37,7 +38,7 @@ func (f *Ops) show(t listing.Table) error { return f.Out.Table(t, f.Format) }
 
 func (f *Ops) newEngine() *engine.Engine { return engine.New(engine.Config{Store: f.Embedded}) }
 
-// startTransferLine shows the progress of a transfer, if progress is shown.
+// startTransferLine starts a progress line for a transfer. It returns nil if progress is disabled.
 func (f *Ops) startTransferLine(what string, total int64) *progress.Transfer {
 	if !f.ShowProgress {
 		return nil

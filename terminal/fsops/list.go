@@ -19,8 +19,8 @@ func (f *Ops) List(ctx context.Context, args []string) error {
 		pattern = args[0]
 	}
 	files, err := f.find(ctx, pattern)
-	if folder := strings.TrimSuffix(pattern, "/"); err == nil && len(files) == 0 && folder != "" && !connect.HasPattern(folder) {
-		files, err = f.find(ctx, folder+"/**")
+	if dir := strings.TrimSuffix(pattern, "/"); err == nil && len(files) == 0 && dir != "" && !connect.HasPattern(dir) {
+		files, err = f.find(ctx, dir+"/**")
 	}
 	if err != nil {
 		return err
@@ -39,7 +39,7 @@ func (f *Ops) List(ctx context.Context, args []string) error {
 	return nil
 }
 
-// Stat describes a file.
+// Stat shows a file's metadata.
 func (f *Ops) Stat(ctx context.Context, args []string) error {
 	return f.with(ctx, func(ctx context.Context, s *fileStore) error {
 		info, err := s.Stat(ctx, args[0])
@@ -62,19 +62,20 @@ func (f *Ops) Stat(ctx context.Context, args []string) error {
 	})
 }
 
-// Merge merges the small blocks that appends leave in a file.
+// Merge merges the small blocks that appends create in a file.
 func (f *Ops) Merge(ctx context.Context, args []string) error {
 	return f.with(ctx, func(ctx context.Context, s *fileStore) error {
 		before, after, err := s.merge(ctx, args[0])
 		if err != nil {
 			return err
 		}
-		f.Out.Noticef("%s: %s before, %s now", args[0], human.Count(before, "block"), human.Count(after, "block"))
+		f.Out.Noticef("%s: %s before merging, %s after", args[0], human.Count(before, "block"), human.Count(after, "block"))
 		return nil
 	})
 }
 
-// merge merges a file, where its blocks are, and returns how many there were and are.
+// merge merges a file's blocks where they are stored, and returns the block counts before and
+// after.
 func (s *fileStore) merge(ctx context.Context, name string) (before, after int64, err error) {
 	if s.remote != nil {
 		return s.remote.Merge(ctx, name)

@@ -16,33 +16,34 @@ import (
 	"github.com/rainsql/rainsql/sdfs/namespace"
 )
 
-// folderPrefix returns how the names of the files below a stored folder begin. The folder may be named with a / at its end, or without.
-func folderPrefix(name string) string { return strings.TrimSuffix(name, "/") + "/" }
+// dirPrefix returns a directory name with a trailing /, which is the prefix of its files' names.
+func dirPrefix(name string) string { return strings.TrimSuffix(name, "/") + "/" }
 
-// escapeBraces writes the braces of a name, the only marks of patterns that a name may have, for a pattern.
+// escapeBraces escapes a name for use in a glob. Braces are the only glob metacharacters that a
+// name may contain.
 var escapeBraces = strings.NewReplacer("{", `\{`, "}", `\}`)
 
-// listFolder lists the files below a stored folder in name order; none if there is no such folder. Files that a cluster keeps for itself are left out
-// unless the name is that of their folder, as in patterns.
-func listFolder(ctx context.Context, s *sdfs.Store, name string) ([]sdfs.FileInfo, error) {
-	prefix := folderPrefix(name)
+// listDir returns the files under a stored directory, sorted by name, or nil if the directory does
+// not exist. As with globs, system files are omitted unless name refers to their directory.
+func listDir(ctx context.Context, s *sdfs.Store, name string) ([]sdfs.FileInfo, error) {
+	prefix := dirPrefix(name)
 	if sdfs.CheckName(strings.TrimSuffix(prefix, "/")) != nil {
-		return nil, nil //nolint:nilerr // no folder has such a name
+		return nil, nil //nolint:nilerr // an invalid name cannot be a directory
 	}
 	list, err := places.FindInStore(ctx, s, escapeBraces.Replace(prefix)+"**")
 	return slices.DeleteFunc(list, func(info sdfs.FileInfo) bool { return !strings.HasPrefix(info.Name, prefix) }), err
 }
 
-// noFolderError is the error of a name that ends with / where no file is below it.
-func noFolderError(name string) error {
-	return &namespace.Refusal{Reason: sdfs.ErrNotFound, Name: name, Detail: "the folder has no files"}
+// noDirError returns the error for a directory name that has no files under it.
+func noDirError(name string) error {
+	return &namespace.Refusal{Reason: sdfs.ErrNotFound, Name: name, Detail: "the directory has no files"}
 }
 
 // Move renames a file or directory.
 func (f *Ops) Move(ctx context.Context, args []string) error {
 	return f.with(ctx, func(ctx context.Context, s *fileStore) error {
 		from, to := args[0], args[1]
-		err := noFolderError(from)
+		err := noDirError(from)
 		if !strings.HasSuffix(from, "/") {
 			as := to
 			if strings.HasSuffix(to, "/") {
@@ -53,33 +54,33 @@ func (f *Ops) Move(ctx context.Context, args []string) error {
 		if !errors.Is(err, sdfs.ErrNotFound) {
 			return err
 		}
-		list, bad := listFolder(ctx, s.Store, from)
+		list, bad := listDir(ctx, s.Store, from)
 		if len(list) == 0 || bad != nil {
 			return cmp.Or(bad, err)
 		}
-		return f.moveFolder(ctx, s, from, to, list)
+		return f.moveDir(ctx, s, from, to, list)
 	})
 }
 
-// moveFolder renames the files of a stored folder, which are listed. At most MaxRename of them get their names in one step.
-func (f *Ops) moveFolder(ctx context.Context, s *fileStore, from, to string, list []sdfs.FileInfo) error {
+// moveDir renames the listed files of a stored directory, in atomic batches of at most MaxRename.
+func (f *Ops) moveDir(ctx context.Context, s *fileStore, from, to string, list []sdfs.FileInfo) error {
 	if _, err := s.Stat(ctx, strings.TrimSuffix(to, "/")); !errors.Is(err, sdfs.ErrNotFound) {
-		return cmp.Or(err, fmt.Errorf("%q is a file, and %q a folder; nothing was moved", to, from))
+		return cmp.Or(err, fmt.Errorf("%q is a file, but %q is a directory; nothing was moved", to, from))
 	}
-	there, err := listFolder(ctx, s.Store, to)
+	there, err := listDir(ctx, s.Store, to)
 	if err != nil {
 		return err
 	}
-	source, target := folderPrefix(from), folderPrefix(to)
+	source, target := dirPrefix(from), dirPrefix(to)
 	if len(there) > 0 && !strings.HasSuffix(from, "/") {
 		target += path.Base(from) + "/"
 	}
 	if strings.HasPrefix(target, source) {
-		return fmt.Errorf("%q cannot go into itself, %q", source, target)
+		return fmt.Errorf("cannot move %q into its own subdirectory %q", source, target)
 	}
 	taken := map[string]bool{}
 	for _, info := range there {
-		taken[info.Name] = !strings.HasPrefix(info.Name, source) // else it moves, too
+		taken[info.Name] = !strings.HasPrefix(info.Name, source) // files under source are being moved too
 	}
 	renamings := make([]sdfs.Renaming, len(list))
 	for i, info := range list {
@@ -89,12 +90,13 @@ func (f *Ops) moveFolder(ctx context.Context, s *fileStore, from, to string, lis
 		}
 		renamings[i] = r
 	}
-	// Of a/b/ in a/, a/b/x goes to a/x before a/b/b/x takes its name.
+	// Rename shorter names first. When a/b/ moves to a/, a/b/x must become a/x before a/b/b/x
+	// becomes a/b/x.
 	slices.SortStableFunc(renamings, func(a, b sdfs.Renaming) int { return cmp.Compare(len(a.From), len(b.From)) })
 	moved := 0
 	for some := range slices.Chunk(renamings, sdfs.MaxRename) {
 		if err := s.RenameAll(ctx, some); err != nil {
-			return fmt.Errorf("%d of %s were moved to %s; the same command with %s moves the others: %w",
+			return fmt.Errorf("moved only %d of %s to %s; rerun the command with %s to move the rest: %w",
 				moved, human.Count(int64(len(list)), "file"), target, places.ShellWord(source)+" "+places.ShellWord(target), err)
 		}
 		moved += len(some)
@@ -103,7 +105,7 @@ func (f *Ops) moveFolder(ctx context.Context, s *fileStore, from, to string, lis
 	return nil
 }
 
-// Remove removes files, directories and the matches of globs.
+// Remove removes files, directories and files that match globs.
 func (f *Ops) Remove(ctx context.Context, args []string) error {
 	return f.with(ctx, func(ctx context.Context, s *fileStore) error {
 		removed := 0
@@ -116,7 +118,7 @@ func (f *Ops) Remove(ctx context.Context, args []string) error {
 			}
 			if _, skipped := errors.AsType[skippedNameError](err); err != nil && !skipped {
 				if removed > 0 {
-					errs = append(errs, fmt.Errorf("%s removed before that; the others are still there", human.Count(int64(removed), "file")))
+					errs = append(errs, fmt.Errorf("%s removed before the error; the remaining files were not removed", human.Count(int64(removed), "file")))
 				}
 				break
 			}
@@ -125,12 +127,15 @@ func (f *Ops) Remove(ctx context.Context, args []string) error {
 	})
 }
 
-// skippedNameError says why nothing was removed for a name. The names after it are removed still.
+// A skippedNameError reports why nothing was removed for one argument. The remaining arguments are
+// still processed.
 type skippedNameError struct{ error }
 
-// removeNamed removes the file of a name; if there is none, with -r the folder, or what the name matches as a pattern. It returns how many files it removed.
+// removeNamed removes the named file. If it does not exist, removeNamed removes the directory with
+// that name (with -r) or the files that match name as a glob. It returns the number of files
+// removed.
 func (f *Ops) removeNamed(ctx context.Context, s *sdfs.Store, name string) (removed int, err error) {
-	missing := noFolderError(name)
+	missing := noDirError(name)
 	if !strings.HasSuffix(name, "/") {
 		missing = s.Remove(ctx, name)
 	}
@@ -158,16 +163,17 @@ func (f *Ops) removeNamed(ctx context.Context, s *sdfs.Store, name string) (remo
 	return removed, err
 }
 
-// listToRemove lists the files of a folder, or those that a pattern matches. Without -r a folder is an error.
+// listToRemove returns the files in the named directory, or the files that match name as a glob.
+// Without -r, a directory is an error.
 func (f *Ops) listToRemove(ctx context.Context, s *sdfs.Store, name string) ([]string, error) {
-	list, err := listFolder(ctx, s, name)
+	list, err := listDir(ctx, s, name)
 	if len(list) > 0 && !f.Recursive {
-		return nil, skippedNameError{fmt.Errorf("%q is a folder; -r removes it with its %s", name, human.Count(int64(len(list)), "file"))}
+		return nil, skippedNameError{fmt.Errorf("%q is a directory; use -r to remove it and its %s", name, human.Count(int64(len(list)), "file"))}
 	}
 	if len(list) == 0 && err == nil && connect.HasPattern(name) {
 		pattern := name
 		if f.Recursive {
-			pattern = folderPrefix(name) + "**" // matches all that name does, too
+			pattern = dirPrefix(name) + "**" // also matches everything that name matches
 		}
 		list, err = places.FindInStore(ctx, s, pattern)
 	}
@@ -178,7 +184,8 @@ func (f *Ops) listToRemove(ctx context.Context, s *sdfs.Store, name string) ([]s
 	return names, err
 }
 
-// removeListed removes files that were there a moment ago, all in one step unless some have gone meanwhile.
+// removeListed removes the files atomically. If some no longer exist, it removes the rest one at a
+// time.
 func removeListed(ctx context.Context, s *sdfs.Store, names []string) (int, error) {
 	err := s.Remove(ctx, names...)
 	if err == nil {

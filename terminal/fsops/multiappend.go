@@ -13,20 +13,20 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// appendSource is a file of a node that the node appends to a file of the store.
+// An appendSource is a file on a node's local disk to be appended to a stored file.
 type appendSource struct {
 	node, path string
-	id         state.ID // of the node, in a cluster
+	id         state.ID // node ID; set only on a cluster
 }
 
-// MultiAppend appends files from the nodes' own disks concurrently, each atomically.
+// MultiAppend concurrently appends files from the nodes' local disks. Each append is atomic.
 func (f *Ops) MultiAppend(ctx context.Context, args []string) error {
 	name := args[0]
 	var list []appendSource
 	for _, a := range args[1:] {
 		node, path, ok := strings.Cut(a, "=")
 		if !ok || node == "" || path == "" {
-			return errkind.Usage.Errorf("%q: write NODE=LOCAL", a)
+			return errkind.Usage.Errorf("%q: expected NODE=LOCAL", a)
 		}
 		list = append(list, appendSource{node: node, path: path})
 	}
@@ -51,17 +51,17 @@ func (f *Ops) MultiAppend(ctx context.Context, args []string) error {
 			}
 		}
 		errs := make([]error, len(list))
-		said := make([]string, len(list))
+		notices := make([]string, len(list))
 		var all sync.WaitGroup
 		for i, a := range list {
 			all.Go(func() {
-				if said[i], errs[i] = f.appendOne(ctx, s, a, name); errs[i] != nil {
-					errs[i] = fmt.Errorf("%s was not appended: %w", a.path, errs[i])
+				if notices[i], errs[i] = f.appendOne(ctx, s, a, name); errs[i] != nil {
+					errs[i] = fmt.Errorf("cannot append %s: %w", a.path, errs[i])
 				}
 			})
 		}
 		all.Wait()
-		for _, text := range said {
+		for _, text := range notices {
 			if text != "" {
 				f.Out.Noticef("%s", text)
 			}
@@ -70,7 +70,7 @@ func (f *Ops) MultiAppend(ctx context.Context, args []string) error {
 	})
 }
 
-// appendOne has one node append its file, and returns the message about it.
+// appendOne makes one node append its file, and returns a message that describes the result.
 func (f *Ops) appendOne(ctx context.Context, s *fileStore, a appendSource, name string) (string, error) {
 	if s.remote == nil {
 		return "", f.upload(ctx, s, a.path, name, sdfs.Append)
@@ -79,5 +79,5 @@ func (f *Ops) appendOne(ctx context.Context, s *fileStore, a appendSource, name 
 	if err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("%s: %s appended, %s", a.node, a.path, human.Bytes(n)), nil
+	return fmt.Sprintf("%s: appended %s (%s)", a.node, a.path, human.Bytes(n)), nil
 }

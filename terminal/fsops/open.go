@@ -17,18 +17,18 @@ import (
 	"github.com/rainsql/rainsql/sdfs"
 )
 
-// fileStore is the store of the commands of fs: the embedded one or a cluster's.
+// fileStore is the store that a command operates on: either the embedded store or a cluster's.
 type fileStore struct {
 	*sdfs.Store
-	embedded *sdfs.EmbeddedStore // nil: it is a cluster's
-	remote   *files.ClusterStore // nil: it is the embedded one
-	client   *client.Client      // of the cluster
+	embedded *sdfs.EmbeddedStore // nil for a cluster's store
+	remote   *files.ClusterStore // nil for the embedded store
+	client   *client.Client      // nil for the embedded store
 }
 
-// localNode is the name of the one node of the embedded store.
+// localNode is the name of the embedded store's only node.
 const localNode = "local"
 
-// with runs something on the store, and closes it.
+// with opens the store, calls run, and closes the store.
 func (f *Ops) with(ctx context.Context, run func(context.Context, *fileStore) error) (err error) {
 	if f.Cluster != nil {
 		return f.withCluster(ctx, run)
@@ -48,11 +48,12 @@ func (f *Ops) withCluster(ctx context.Context, run func(context.Context, *fileSt
 		return err
 	}
 	defer cl.Close()
-	defer r.Close() //nolint:errcheck // it is open
+	defer r.Close() //nolint:errcheck // nothing to do on error
 	return run(ctx, &fileStore{Store: r.Store, remote: r, client: cl})
 }
 
-// node finds the server that a name, or the beginning of an id, means. One that is down is none.
+// node returns the ID of the node with the given name or ID prefix. It returns an error if the node
+// is down.
 func (s *fileStore) node(ctx context.Context, text string) (state.ID, error) {
 	resp, err := s.client.Read(ctx, &api.ReadRequest{Local: true, What: &api.ReadRequest_Nodes{Nodes: &api.Nothing{}}})
 	if err != nil {
@@ -77,16 +78,16 @@ func (s *fileStore) node(ctx context.Context, text string) (state.ID, error) {
 	return id, nil
 }
 
-// embeddedNode refuses names that are not the embedded store's node.
+// embeddedNode returns an error unless text names the embedded store's node.
 func embeddedNode(text string) error {
 	if text != localNode {
-		return errkind.Usage.Errorf("no node %q: the embedded store has one, %s; --connect names a cluster", text, localNode)
+		return errkind.Usage.Errorf("unknown node %q: the embedded store's only node is %s; use --connect for a cluster", text, localNode)
 	}
 	return nil
 }
 
-// Complete returns the file names that start with word, for shell completion, which shows no errors.
-// withDirectories adds the directories that come next in those names.
+// Complete returns the file names that start with word, for shell completion. It returns nil on
+// error. If withDirectories is set, it also returns the next directory level of each name.
 func (f *Ops) Complete(ctx context.Context, word string, withDirectories bool) []string {
 	var list []sdfs.FileInfo
 	var err error
@@ -104,16 +105,16 @@ func (f *Ops) Complete(ctx context.Context, word string, withDirectories bool) [
 		return nil
 	}
 	var names []string
-	folder := ""
+	dir := ""
 	for _, info := range list {
 		below, ok := strings.CutPrefix(info.Name, word)
 		if !ok {
 			continue
 		}
 		if next, _, ok := strings.Cut(below, "/"); ok && withDirectories {
-			if was := folder; word+next+"/" != was {
-				folder = word + next + "/"
-				names = append(names, folder)
+			if was := dir; word+next+"/" != was {
+				dir = word + next + "/"
+				names = append(names, dir)
 			}
 		}
 		names = append(names, info.Name)
@@ -121,7 +122,8 @@ func (f *Ops) Complete(ctx context.Context, word string, withDirectories bool) [
 	return names
 }
 
-// find lists the files that a pattern means. Looking makes no embedded store where there is none.
+// find returns the files that match pattern. It does not create the embedded store if it does not
+// exist.
 func (f *Ops) find(ctx context.Context, pattern string) (list []sdfs.FileInfo, err error) {
 	if f.Cluster == nil {
 		if f.From != "" {

@@ -18,7 +18,7 @@ import (
 	"github.com/rainsql/rainsql/terminal/progress"
 )
 
-// transferBytes is how much is copied at once.
+// transferBytes is the size of the copy buffer.
 const transferBytes = 1 << 20
 
 // Put copies a local file or directory into the store.
@@ -29,45 +29,46 @@ func (f *Ops) Put(ctx context.Context, args []string) error {
 	}
 	from, name := args[0], args[1]
 	return f.with(ctx, func(ctx context.Context, s *fileStore) error {
-		folder := strings.HasSuffix(name, "/")
+		intoDir := strings.HasSuffix(name, "/")
 		if info, err := os.Stat(from); err == nil && info.IsDir() {
-			if !folder {
-				return fmt.Errorf("%s: is a directory; its files go to a name that ends with /: 'rainsql fs put %[1]s %s/'", from, name)
+			if !intoDir {
+				return fmt.Errorf("%s is a directory; end the destination with /, as in 'rainsql fs put %[1]s %s/'", from, name)
 			}
-			return f.putFolder(ctx, s, from, name)
+			return f.putDir(ctx, s, from, name)
 		}
-		if folder && from != "-" {
+		if intoDir && from != "-" {
 			name += filepath.Base(from)
 		}
 		return f.upload(ctx, s, from, name, mode)
 	})
 }
 
-// Append appends a local file to a stored one.
+// Append appends a local file to a stored file.
 func (f *Ops) Append(ctx context.Context, args []string) error {
 	return f.with(ctx, func(ctx context.Context, s *fileStore) error {
 		return f.upload(ctx, s, args[0], args[1], sdfs.Append)
 	})
 }
 
-// truncatedFileError is the error of a local file that gave fewer bytes than it had when the copy began; size is -1 for a pipe.
+// truncatedFileError returns an error if fewer than size bytes were read from a local file. size is
+// -1 for a pipe.
 func truncatedFileError(name string, got, size int64) error {
 	if got >= size {
 		return nil
 	}
-	return fmt.Errorf("%s was cut short while it was read: %d bytes of %d; it was not stored", name, got, size)
+	return fmt.Errorf("%s was truncated while it was being read (got %d of %d bytes) and was not stored", name, got, size)
 }
 
-// upload copies a local file into the store: all of it, or nothing.
+// upload atomically copies a local file into the store.
 func (f *Ops) upload(ctx context.Context, s *fileStore, from, name string, mode sdfs.Mode) error {
 	in, size, err := f.input(from)
 	if err != nil {
 		return err
 	}
-	defer in.Close() //nolint:errcheck // only read
+	defer in.Close() //nolint:errcheck // read-only
 	w, err := s.Create(ctx, name, mode)
 	if errors.Is(err, sdfs.ErrExists) {
-		return fmt.Errorf("%w; -f replaces it", err)
+		return fmt.Errorf("%w; use -f to overwrite it", err)
 	}
 	if err != nil {
 		return err
@@ -88,7 +89,7 @@ func (f *Ops) upload(ctx context.Context, s *fileStore, from, name string, mode 
 	return nil
 }
 
-// counter counts what is read.
+// counter is a reader that counts the bytes read.
 type counter struct {
 	in io.Reader
 	n  int64
@@ -100,8 +101,7 @@ func (c *counter) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// input opens a local file, or standard input for -. size is -1 where it is
-// not known.
+// input opens a local file, or standard input if path is "-". size is -1 if it is unknown.
 func (f *Ops) input(path string) (in io.ReadCloser, size int64, err error) {
 	if path == "-" {
 		return io.NopCloser(f.In), -1, nil
@@ -125,7 +125,7 @@ type sectionCloser struct {
 	io.Closer
 }
 
-// transfer copies until the end of in, or of ctx.
+// transfer copies in to out until EOF or until ctx is done.
 func transfer(ctx context.Context, out io.Writer, in io.Reader, line *progress.Transfer) error {
 	buf := make([]byte, transferBytes)
 	for {
@@ -157,20 +157,20 @@ func (f *Ops) Get(ctx context.Context, args []string) error {
 			return err
 		}
 		defer done()
-		in, err := openUnlessFolder(ctx, from, name)
+		in, err := openUnlessDir(ctx, from, name)
 		if errors.Is(err, sdfs.ErrNotFound) {
-			folder, bad := listFolder(ctx, from, name)
+			list, bad := listDir(ctx, from, name)
 			if bad != nil {
 				return bad
 			}
-			if len(folder) > 0 {
-				return f.getFolder(ctx, from, name, folder, to)
+			if len(list) > 0 {
+				return f.getDir(ctx, from, name, list, to)
 			}
 		}
 		if err != nil {
 			return err
 		}
-		defer in.Close() //nolint:errcheck // only read
+		defer in.Close() //nolint:errcheck // read-only
 		line := f.startTransferLine(name, in.Size())
 		defer line.Close()
 		if to == "-" {
@@ -185,21 +185,21 @@ func (f *Ops) Get(ctx context.Context, args []string) error {
 		}
 		err = downloadTo(ctx, in, to, mode, line)
 		if errors.Is(err, fs.ErrExist) {
-			return fmt.Errorf("%s: exists already; -f replaces it", to)
+			return fmt.Errorf("%s already exists; use -f to overwrite it", to)
 		}
 		return err
 	})
 }
 
-// openUnlessFolder opens a file of the store. There is none of a name that ends with /.
-func openUnlessFolder(ctx context.Context, s *sdfs.Store, name string) (*sdfs.File, error) {
+// openUnlessDir opens a stored file. It returns a not-found error if name ends with /.
+func openUnlessDir(ctx context.Context, s *sdfs.Store, name string) (*sdfs.File, error) {
 	if strings.HasSuffix(name, "/") {
-		return nil, noFolderError(name)
+		return nil, noDirError(name)
 	}
 	return s.OpenFile(ctx, name)
 }
 
-// downloadTo copies a file of the store to a local one, which appears whole or not at all.
+// downloadTo atomically copies a stored file to a local file.
 func downloadTo(ctx context.Context, in *sdfs.File, to string, mode connect.WriteMode, line *progress.Transfer) error {
 	out, err := local.Create(to, to, mode)
 	if err != nil {
@@ -211,7 +211,8 @@ func downloadTo(ctx context.Context, in *sdfs.File, to string, mode connect.Writ
 	return out.Commit()
 }
 
-// source is the store to read from: with --from, the copies of one node. done must be called.
+// source returns the store to read from. With --from, that store reads only one node's replicas.
+// The caller must call done.
 func (f *Ops) source(ctx context.Context, s *fileStore) (from *sdfs.Store, done func(), err error) {
 	switch {
 	case f.From == "":
@@ -224,9 +225,9 @@ func (f *Ops) source(ctx context.Context, s *fileStore) (from *sdfs.Store, done 
 		return nil, nil, err
 	}
 	from = s.remote.ReadingOnlyFrom(id, func(at time.Time) {
-		f.Out.Noticef("The cluster has no leader. The following answer is by the log of one node, which ends at %s, and may be old.", at.Format(time.DateTime))
+		f.Out.Noticef("the cluster has no leader; this result is based on one node's log, which ends at %s, and may be stale", at.Format(time.DateTime))
 	})
-	return from, func() { _ = from.Close() }, nil // it is open
+	return from, func() { _ = from.Close() }, nil // the store was only read from
 }
 
 // Cat writes files to the output.
@@ -246,13 +247,13 @@ func (f *Ops) catFile(ctx context.Context, s *sdfs.Store, name string) error {
 	if err != nil {
 		return err
 	}
-	defer in.Close() //nolint:errcheck // only read
+	defer in.Close() //nolint:errcheck // read-only
 	line := f.startTransferLine(name, in.Size())
 	defer line.Close()
 	return download(ctx, in, f.Out, line)
 }
 
-// download copies an open file of the store.
+// download copies an open stored file to out.
 func download(ctx context.Context, in *sdfs.File, out io.Writer, line *progress.Transfer) error {
 	return in.CopyTo(ctx, func(p []byte) error {
 		_, err := out.Write(p)

@@ -15,12 +15,12 @@ import (
 	"github.com/rainsql/rainsql/connect"
 )
 
-// ErrClosed is the reader's leaving the pager before the end, which ends a query
-// and is no fault.
-var ErrClosed = fmt.Errorf("the pager was left: %w", connect.ErrEnough)
+// ErrClosed is returned when the user quits the pager before the end of the output. It stops the
+// query but is not a failure.
+var ErrClosed = fmt.Errorf("the pager was closed: %w", connect.ErrEnough)
 
-// command is the pager's command: $RAINSQL_PAGER, $PAGER, or less, which cuts long lines
-// and lets its reader move sideways. "" is nothing.
+// command returns the pager command: $RAINSQL_PAGER, $PAGER or less. An empty string disables
+// paging.
 func command() string {
 	for _, name := range []string{"RAINSQL_PAGER", "PAGER"} {
 		if v, ok := os.LookupEnv(name); ok {
@@ -30,7 +30,7 @@ func command() string {
 	return "less"
 }
 
-// Pager is a running pager. It is written to by one goroutine.
+// A Pager is a running pager process. It is not safe for concurrent use.
 type Pager struct {
 	cmd    *exec.Cmd
 	in     io.WriteCloser
@@ -38,10 +38,11 @@ type Pager struct {
 	failed bool
 }
 
-// Start begins a pager on a terminal; nil if there is none. It is
-// asked to end when ctx ends. aside is called while the pager has the terminal, and the
-// function that it returns when it has not any more; aside may be nil. So many lines at the top stay if the pager can do that.
-func Start(ctx context.Context, screen *os.File, aside func() (done func()), headerLines int) *Pager {
+// Start starts a pager on screen. It returns nil if no pager is available. The pager is sent
+// SIGTERM when ctx is done. If suspend is non-nil, it is called when the pager takes over the
+// terminal, and the function that it returns is called when the pager exits. The first headerLines
+// lines stay visible while scrolling, if the pager supports that.
+func Start(ctx context.Context, screen *os.File, suspend func() (done func()), headerLines int) *Pager {
 	line := command()
 	words := strings.Fields(line)
 	if len(words) == 0 {
@@ -50,7 +51,7 @@ func Start(ctx context.Context, screen *os.File, aside func() (done func()), hea
 	if _, err := exec.LookPath(words[0]); err != nil {
 		return nil
 	}
-	cmd := exec.CommandContext(ctx, "sh", "-c", line) // a pager may be a pipeline
+	cmd := exec.CommandContext(ctx, "sh", "-c", line) // the pager command may be a pipeline
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.Env = os.Environ()
 	options := "-SR"
@@ -68,22 +69,23 @@ func Start(ctx context.Context, screen *os.File, aside func() (done func()), hea
 		return nil
 	}
 	p := &Pager{cmd: cmd, in: in, done: func() {}}
-	if aside != nil {
-		p.done = aside()
+	if suspend != nil {
+		p.done = suspend()
 	}
 	return p
 }
 
-// keepsHeader tells whether a pager is a less that knows the option --header: an older one would stop at it.
+// keepsHeader reports whether the pager is a version of less that supports --header. Older versions
+// fail on that option.
 func keepsHeader(ctx context.Context, name string) bool {
 	if filepath.Base(name) != "less" {
 		return false
 	}
-	help, _ := exec.CommandContext(ctx, name, "--help").Output() // without it there is no such option
+	help, _ := exec.CommandContext(ctx, name, "--help").Output() // treat an error as lack of support
 	return strings.Contains(string(help), "--header")
 }
 
-// Write implements io.Writer. Once the reader has left it returns ErrClosed.
+// Write implements io.Writer. It returns ErrClosed after the pager exits.
 func (p *Pager) Write(b []byte) (int, error) {
 	n, err := p.in.Write(b)
 	if err != nil {
@@ -92,21 +94,21 @@ func (p *Pager) Write(b []byte) (int, error) {
 	return n, nil
 }
 
-// Close waits until the reader has left.
+// Close closes the pager's input and waits for it to exit.
 func (p *Pager) Close() error {
 	defer p.done()
-	p.in.Close() //nolint:errcheck // the pager may be gone
+	p.in.Close() //nolint:errcheck // the pager may have exited
 	p.failed = p.cmd.Wait() != nil
 	return nil
 }
 
-// Show shows a text in a pager, and reports whether that could be done.
-func Show(ctx context.Context, screen *os.File, aside func() (done func()), text string) bool {
-	p := Start(ctx, screen, aside, 0)
+// Show displays text in a pager and reports whether it succeeded.
+func Show(ctx context.Context, screen *os.File, suspend func() (done func()), text string) bool {
+	p := Start(ctx, screen, suspend, 0)
 	if p == nil {
 		return false
 	}
 	_, err := io.WriteString(p, text)
-	p.Close() //nolint:errcheck // it gives none
+	p.Close() //nolint:errcheck // Close always returns nil
 	return err != nil || !p.failed
 }

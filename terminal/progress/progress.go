@@ -1,5 +1,5 @@
-// Package progress shows the progress of an operation on a terminal, in a line that
-// is redrawn, and removed at the end.
+// Package progress shows an operation's progress on a terminal, in a single line that is redrawn
+// periodically and erased at the end.
 package progress
 
 import (
@@ -10,7 +10,7 @@ import (
 	"github.com/clipperhouse/displaywidth"
 )
 
-// Line is text that is drawn over again on the last line of a terminal.
+// A Line is a status line that is redrawn in place on a terminal.
 type Line struct {
 	w     io.Writer
 	o     Options
@@ -20,21 +20,20 @@ type Line struct {
 	ended sync.WaitGroup
 }
 
-// Options of a line.
+// Options configures a Line.
 type Options struct {
-	After time.Duration // before it is first shown
-	Width func() int    // of the terminal, asked each time; nil or 0: not known
+	After time.Duration // delay before the line is first shown
+	Width func() int    // returns the terminal width; nil or 0 if unknown
 }
 
-// redrawInterval is how often the line is drawn.
 const redrawInterval = 200 * time.Millisecond
 
-// eraseLine takes the line away that the cursor is in.
+// eraseLine is the escape sequence that erases the current line.
 const eraseLine = "\r\x1b[K"
 
-// Show draws text on w until Close. Another goroutine than the caller's calls text, one call
-// at a time, with the columns that it has, 0 if that
-// is not known; a longer text is cut. w is not written to once Close has returned.
+// Show redraws the result of text on w until Close is called. A single background goroutine calls
+// text with the available width, or 0 if that is unknown, and truncates longer results. Nothing is
+// written to w after Close returns.
 func Show(w io.Writer, o Options, text func(maxWidth int) string) *Line {
 	l := &Line{w: w, o: o, text: text, stop: make(chan struct{})}
 	l.ended.Go(l.run)
@@ -65,8 +64,8 @@ func (l *Line) run() {
 func (l *Line) draw() {
 	room := 0
 	if l.o.Width != nil {
-		// In the last column a terminal would go to the next line, where erase does not reach back; and it writes ^C
-		// behind the line when that is pressed.
+		// Leave three columns free. Writing to the last column would wrap to a new line, which
+		// breaks erasing, and the terminal needs room to echo ^C.
 		room = max(0, l.o.Width()-3)
 	}
 	s := l.text(room)
@@ -76,11 +75,11 @@ func (l *Line) draw() {
 	l.write(eraseLine + s)
 }
 
-// write shows the line if it can: a terminal that is gone does not disturb the work.
+// write ignores errors so that a closed terminal does not interrupt the operation.
 func (l *Line) write(s string) { _, _ = io.WriteString(l.w, s) }
 
-// Close takes the line away and returns when it is gone. It is idempotent, safe
-// for concurrent use, and on nil.
+// Close erases the line and waits until it is gone. It is idempotent, safe for concurrent use, and
+// safe to call on a nil Line.
 func (l *Line) Close() {
 	if l != nil {
 		l.once.Do(func() { close(l.stop) })

@@ -29,7 +29,6 @@ func TestText(t *testing.T) {
 	}
 }
 
-// Whatever was drawn, the line is gone at the end.
 func TestCloseClears(t *testing.T) {
 	var b bytes.Buffer
 	l := Start(&b, "x", 4)
@@ -40,11 +39,11 @@ func TestCloseClears(t *testing.T) {
 	if got := b.String(); got != "" && !strings.HasSuffix(got, "\r\x1b[K") {
 		t.Errorf("%q", b.String())
 	}
-	(*Transfer)(nil).Add(1) // shows nothing
+	(*Transfer)(nil).Add(1) // a nil Transfer is a no-op
 	(*Transfer)(nil).Close()
 }
 
-// syncBuffer is a terminal that tells what it has got.
+// syncBuffer is a fake terminal that records its output.
 type syncBuffer struct {
 	mu    sync.Mutex
 	text  strings.Builder
@@ -66,7 +65,7 @@ func TestShow(t *testing.T) {
 	<-b.drawn
 	l.Close()
 	l.Close()
-	// Three columns stay free, for ^C and the last one, and half a character is not shown.
+	// Three columns are reserved for ^C and the last column, and a wide character is never split.
 	if got := b.text.String(); !strings.HasPrefix(got, "\r\x1b[K12345\r") || !strings.HasSuffix(got, "12345\r\x1b[K") {
 		t.Errorf("%q", got)
 	}

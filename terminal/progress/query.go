@@ -8,23 +8,23 @@ import (
 	"github.com/rainsql/rainsql/internal/human"
 )
 
-// Query has the figures of a query under way.
+// Query holds the statistics of a running query.
 type Query struct {
 	Elapsed     time.Duration
-	Waiting     bool  // for slots of a cluster
-	Rows, Bytes int64 // that have been read
-	Done, Total int64 // bytes of its files that are behind it, and all; Total is -1 where that is not known
-	Sorting     int64 // rows that are put in order
-	Sorted      int64 // those of them that are
-	Memory      int64 // bytes held now
+	Waiting     bool  // waiting for cluster slots
+	Rows, Bytes int64 // read so far
+	Done, Total int64 // input bytes processed and in total; Total is -1 if unknown
+	Sorting     int64 // total rows to sort
+	Sorted      int64 // rows sorted so far
+	Memory      int64 // bytes currently in use
 	Spilled     int64 // bytes written to temporary files
 }
 
-// Text is the line that shows it, cut to maxWidth; 0 is any.
+// Text returns the progress line, shortened to fit maxWidth. A maxWidth of 0 means no limit.
 func (q Query) Text(maxWidth int) string {
 	var parts []string
 	if q.Waiting {
-		return fmt.Sprintf("  waits for other queries to end: 'rainsql jobs' lists them  %s", elapsed(q.Elapsed))
+		return fmt.Sprintf("  waiting for other queries to finish (see 'rainsql jobs')  %s", elapsed(q.Elapsed))
 	}
 	if q.Total > 0 {
 		parts = append(parts,
@@ -45,7 +45,7 @@ func (q Query) Text(maxWidth int) string {
 		"spilled "+human.Bytes(q.Spilled))
 	var sb strings.Builder
 	for _, p := range parts {
-		if maxWidth > 0 && sb.Len()+2+len(p) > maxWidth { // all of it is ASCII
+		if maxWidth > 0 && sb.Len()+2+len(p) > maxWidth { // the text is ASCII, so bytes equal columns
 			break
 		}
 		sb.WriteString("  " + p)
@@ -53,7 +53,8 @@ func (q Query) Text(maxWidth int) string {
 	return sb.String()
 }
 
-// timeLeft returns how long the rest of the files will take at the present pace. There is none in the beginning, and none behind the last byte.
+// timeLeft estimates the remaining time at the average rate so far. It returns "" during the first
+// seconds and after all input has been read.
 func (q Query) timeLeft() string {
 	if q.Elapsed < 2*time.Second || q.Done <= 0 || q.Done >= q.Total {
 		return ""
@@ -65,7 +66,7 @@ func (q Query) timeLeft() string {
 	return ", " + elapsed(rest) + " left"
 }
 
-// elapsed returns a time whose last digit does not flicker.
+// elapsed formats d at a precision that does not flicker on redraw.
 func elapsed(d time.Duration) string {
 	if d < time.Minute {
 		return fmt.Sprintf("%.1fs", d.Seconds())

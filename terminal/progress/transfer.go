@@ -9,18 +9,18 @@ import (
 	"github.com/rainsql/rainsql/internal/human"
 )
 
-// Transfer is a line of progress in bytes. A nil Transfer shows nothing. Add
-// may be called concurrently.
+// A Transfer is a progress line that counts bytes. A nil Transfer shows nothing. Add is safe for
+// concurrent use.
 type Transfer struct {
 	*Line
 	what  string
 	begin time.Time
-	total atomic.Int64 // -1 where the end is not known
+	total atomic.Int64 // -1 if unknown
 	done  atomic.Int64
 }
 
-// Start shows a line on w until Close. total is how many bytes there will be,
-// -1 if that is not known.
+// Start shows a progress line on w until Close is called. total is the expected number of bytes, or
+// -1 if it is unknown.
 func Start(w io.Writer, what string, total int64) *Transfer {
 	t := &Transfer{what: what, begin: time.Now()}
 	t.total.Store(total)
@@ -28,7 +28,7 @@ func Start(w io.Writer, what string, total int64) *Transfer {
 	return t
 }
 
-// text is the line after some time.
+// text returns the progress line for the given elapsed time.
 func (t *Transfer) text(elapsed time.Duration) string {
 	done, total := t.done.Load(), t.total.Load()
 	rate := human.Bytes(int64(float64(done)/max(elapsed.Seconds(), 1e-3))) + "/s"
@@ -40,14 +40,14 @@ func (t *Transfer) text(elapsed time.Duration) string {
 	}
 }
 
-// Add counts n more bytes.
+// Add records n more transferred bytes.
 func (t *Transfer) Add(n int64) {
 	if t != nil {
 		t.done.Add(n)
 	}
 }
 
-// Set sets how many bytes there were so far, and how many there will be.
+// Set sets the transferred and total byte counts.
 func (t *Transfer) Set(done, total int64) {
 	if t != nil {
 		t.done.Store(done)
@@ -55,14 +55,14 @@ func (t *Transfer) Set(done, total int64) {
 	}
 }
 
-// Close takes the line away. It is idempotent.
+// Close erases the line. It is idempotent.
 func (t *Transfer) Close() {
 	if t != nil {
 		t.Line.Close()
 	}
 }
 
-// Reader returns r counted.
+// Reader returns a reader that adds the bytes read from r to t.
 func (t *Transfer) Reader(r io.Reader) io.Reader {
 	if t == nil {
 		return r

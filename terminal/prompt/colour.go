@@ -10,8 +10,8 @@ import (
 	"github.com/rainsql/rainsql/terminal/prompt/editor"
 )
 
-// The styles of a text, as SGR parameters. They are those of the sixteen colours
-// that every terminal lets its user choose.
+// Syntax highlighting styles, as SGR parameters. They use only the 16 standard colors, which users
+// can configure in any terminal.
 const (
 	styleVerb     = "1;34"
 	styleWord     = "34"
@@ -29,11 +29,11 @@ var verbs = func() map[string]bool {
 	for _, v := range parser.Verbs() {
 		m[v] = true
 	}
-	delete(m, "AS") // it names a table as a verb, and columns everywhere
+	delete(m, "AS") // AS is a verb, but more often introduces a column alias
 	return m
 }()
 
-// Colour returns the styles of the parts of an input.
+// Colour returns the syntax highlighting spans for text.
 func Colour(text string) []editor.Span {
 	if strings.HasPrefix(strings.TrimSpace(text), `\`) {
 		begin := strings.Index(text, `\`)
@@ -65,7 +65,7 @@ func Colour(text string) []editor.Span {
 	return spans
 }
 
-// style is that of a token; called says that a parenthesis follows at once.
+// style returns the style of t. called reports whether a parenthesis immediately follows t.
 func style(t lexer.Token, called bool) string {
 	switch t.Type {
 	case lex.Comment:

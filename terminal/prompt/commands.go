@@ -12,34 +12,35 @@ import (
 	"github.com/rainsql/rainsql/internal/suggest"
 )
 
-// promptCommand is a command of the prompt.
+// A promptCommand is a backslash command.
 type promptCommand struct {
-	name, argument, does string
-	run                  func(s *Shell, ctx context.Context, argument string) error
+	name, argument, description string
+	run                         func(s *Shell, ctx context.Context, argument string) error
 }
 
-// commands are all of them, in the order of \?. It is a function since \? reads it.
+// commands returns all commands in the order that \? lists them. It is a function to avoid an
+// initialization cycle with \?.
 func commands() []promptCommand {
 	return []promptCommand{
-		{`\?`, "", "this list", (*Shell).listCommands},
-		{`\h`, "[TOPIC]", "help on a verb, a function …; alone: the topics", (*Shell).help},
-		{`\q`, "", "leave; exit, quit and Ctrl-D do too", func(*Shell, context.Context, string) error { return errQuit }},
-		{`\d`, "[FILE]", "columns of a file or a LET; alone: stored files, LETs", (*Shell).describe},
-		{`\df`, "[PATTERN]", "the functions whose names match, such as \\df date*", (*Shell).functions},
-		{`\set`, "[NAME VALUE]", "a setting, or a parameter ($NAME); alone: all of them", (*Shell).set},
-		{`\format`, "[FORMAT]", "how rows are shown: table, csv, json, markdown …", (*Shell).format},
-		{`\x`, "[on|off]", "one line a column instead of one a row", (*Shell).expanded},
-		{`\pager`, "[auto|on|off]", "page results that are too long; on: cut ones too", (*Shell).setPager},
-		{`\timing`, "[on|off]", "tell what each statement took and read", (*Shell).timing},
-		{`\o`, "[FILE]", "results go to a file; alone: to the screen again", (*Shell).output},
-		{`\e`, "", "change the statement under way, or the last, in an editor", (*Shell).edit},
-		{`\i`, "FILE", "run a script, which may hold commands too", (*Shell).includeCommand},
-		{`\watch`, "[SECONDS]", "run the last statements again and again, until Ctrl-C", (*Shell).watch},
-		{`\!`, "COMMAND", "run a command of the shell", (*Shell).system},
+		{`\?`, "", "show this list", (*Shell).listCommands},
+		{`\h`, "[TOPIC]", "show help on a topic, or list the topics", (*Shell).help},
+		{`\q`, "", "quit (also exit, quit or Ctrl-D)", func(*Shell, context.Context, string) error { return errQuit }},
+		{`\d`, "[FILE]", "describe a file or LET, or list stored files and LETs", (*Shell).describe},
+		{`\df`, "[PATTERN]", "list matching functions, as in \\df date*", (*Shell).functions},
+		{`\set`, "[NAME VALUE]", "change or list settings and parameters ($NAME)", (*Shell).set},
+		{`\format`, "[FORMAT]", "set the output format, such as table, csv or json", (*Shell).format},
+		{`\x`, "[on|off]", "toggle expanded display (one line per column)", (*Shell).expanded},
+		{`\pager`, "[auto|on|off]", "page long results; on also pages truncated results", (*Shell).setPager},
+		{`\timing`, "[on|off]", "show elapsed time and rows read for each statement", (*Shell).timing},
+		{`\o`, "[FILE]", "send results to a file, or back to the screen", (*Shell).output},
+		{`\e`, "", "edit the current or last statement in an editor", (*Shell).edit},
+		{`\i`, "FILE", "run a script, which may also contain commands", (*Shell).includeCommand},
+		{`\watch`, "[SECONDS]", "repeat the last statements until Ctrl-C", (*Shell).watch},
+		{`\!`, "COMMAND", "run a shell command", (*Shell).system},
 	}
 }
 
-// command runs a command.
+// command runs the backslash command named word.
 func (s *Shell) command(ctx context.Context, word, argument string) error {
 	all := commands()
 	names := make([]string, len(all))
@@ -50,29 +51,29 @@ func (s *Shell) command(ctx context.Context, word, argument string) error {
 		names[i] = c.name
 	}
 	if word[0] == '.' {
-		return fmt.Errorf(`no command %s: commands begin with \; \? lists them`, word)
+		return fmt.Errorf(`unknown command %s: commands start with \; type \? for a list`, word)
 	}
 	if near := suggest.Nearest(word, names); near != "" && len(word) > 2 {
-		return fmt.Errorf(`no command %s; did you mean %s? \? lists them`, word, near)
+		return fmt.Errorf(`unknown command %s; did you mean %s? Type \? for a list`, word, near)
 	}
-	return fmt.Errorf(`no command %s; \? lists them`, word)
+	return fmt.Errorf(`unknown command %s; type \? for a list`, word)
 }
 
 func (s *Shell) listCommands(context.Context, string) error {
 	var sb strings.Builder
 	for _, c := range commands() {
-		fmt.Fprintf(&sb, "  %-22s %s\n", strings.TrimSpace(c.name+" "+c.argument), c.does)
+		fmt.Fprintf(&sb, "  %-22s %s\n", strings.TrimSpace(c.name+" "+c.argument), c.description)
 	}
 	sb.WriteString(`
-A statement ends with ; and may take several lines. LETs and settings last for
-the session. Tab completes, Ctrl-R searches what was entered, Ctrl-C gives up a
-line or stops a query, Alt-Enter begins a line in the midst of one.
+Statements end with ; and can span several lines. LETs and settings last for
+the session. Press Tab to complete, Ctrl-R to search the history, Ctrl-C to
+discard the input or cancel a query, and Alt-Enter to insert a line break.
 `)
 	_, err := io.WriteString(s.cfg.Out, sb.String())
 	return err
 }
 
-// toggle reads on or off; without either it is the other of what it was.
+// toggle parses "on" or "off". An empty argument inverts the current value.
 func toggle(word, argument string, now bool) (bool, error) {
 	switch strings.ToLower(argument) {
 	case "":
@@ -82,28 +83,28 @@ func toggle(word, argument string, now bool) (bool, error) {
 	case "off":
 		return false, nil
 	}
-	return now, fmt.Errorf("%s takes on or off, not %q", word, argument)
+	return now, fmt.Errorf("%s expects on or off, not %q", word, argument)
 }
 
 func (s *Shell) includeCommand(ctx context.Context, argument string) error {
 	path := unquote(argument)
 	if path == "" {
-		return fmt.Errorf(`\i takes the name of a script: \i query.rql`)
+		return fmt.Errorf(`\i requires a script name, as in \i query.rql`)
 	}
 	return s.include(ctx, path)
 }
 
-// system runs a command of the shell on the terminal. Ctrl-C reaches it from
-// there, and is not ours to act on.
+// system runs a shell command on the terminal. The terminal delivers Ctrl-C directly to the
+// command, so the prompt ignores it.
 func (s *Shell) system(_ context.Context, argument string) error {
 	if argument == "" {
-		return fmt.Errorf(`\! takes a command of the shell: \! ls`)
+		return fmt.Errorf(`\! requires a shell command, as in \! ls`)
 	}
 	defer s.cfg.Aside()()
 	cmd := exec.CommandContext(s.program, "sh", "-c", argument)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.Stdout, cmd.Stderr = s.cfg.Screen, s.cfg.Screen
-	if s.cfg.In != nil { // a script's standard input is the script
+	if s.cfg.In != nil { // nil when standard input holds the script
 		cmd.Stdin = s.cfg.In
 	}
 	if err := cmd.Run(); err != nil {
@@ -112,7 +113,7 @@ func (s *Shell) system(_ context.Context, argument string) error {
 	return nil
 }
 
-// unquote reads an argument that may be in quotes, or a path with ~.
+// unquote removes quotes from an argument, or expands a leading ~/.
 func unquote(argument string) string {
 	argument = strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(argument), ";"))
 	if n := len(argument); n >= 2 && argument[0] == argument[n-1] && (argument[0] == '\'' || argument[0] == '"') {

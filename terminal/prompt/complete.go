@@ -12,7 +12,7 @@ import (
 	"github.com/rainsql/rainsql/terminal/render"
 )
 
-// complete lists what may stand at the cursor.
+// complete returns the completions at the cursor.
 func (s *Shell) complete(ctx context.Context, text string, at int) (from, to int, items []editor.Item) {
 	if strings.HasPrefix(strings.TrimSpace(text), `\`) {
 		return completeCommand(text, at)
@@ -22,7 +22,7 @@ func (s *Shell) complete(ctx context.Context, text string, at int) (from, to int
 	small := typed != "" && typed == strings.ToLower(typed)
 	for _, it := range c.Items {
 		if small && (it.Kind == "verb" || it.Kind == "keyword") {
-			it.Text = strings.ToLower(it.Text) // as its user writes them
+			it.Text = strings.ToLower(it.Text) // match the case that the user typed
 		}
 		detail := it.Kind
 		if it.Detail != "" {
@@ -40,7 +40,7 @@ func completeCommand(text string, at int) (from, to int, items []editor.Item) {
 	if !inArgument {
 		for _, c := range commands() {
 			if strings.HasPrefix(c.name, word) {
-				items = append(items, editor.Item{Text: c.name, Detail: c.does, Open: c.argument == ""})
+				items = append(items, editor.Item{Text: c.name, Detail: c.description, Open: c.argument == ""})
 			}
 		}
 		return begin, at, items
@@ -71,7 +71,7 @@ func completeCommand(text string, at int) (from, to int, items []editor.Item) {
 	return at - len(argument), at, items
 }
 
-// completePath lists the files whose paths begin so.
+// completePath returns the local paths that start with prefix.
 func completePath(prefix string) (items []editor.Item) {
 	dir, base := filepath.Split(prefix)
 	entries, err := os.ReadDir(unquote(filepath.Clean("./" + dir)))
@@ -87,7 +87,7 @@ func completePath(prefix string) (items []editor.Item) {
 		}
 		it := editor.Item{Text: dir + e.Name()}
 		if e.IsDir() {
-			it.Text, it.Detail, it.Open = it.Text+"/", "folder", true
+			it.Text, it.Detail, it.Open = it.Text+"/", "directory", true
 		}
 		items = append(items, it)
 	}

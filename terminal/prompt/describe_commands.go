@@ -13,7 +13,7 @@ import (
 	"github.com/rainsql/rainsql/terminal/pager"
 )
 
-// describe shows the columns of a table, or lists the tables: \d.
+// describe implements \d, which shows a table's columns or lists the tables.
 func (s *Shell) describe(ctx context.Context, argument string) error {
 	argument = strings.TrimSuffix(argument, ";")
 	if argument == "" {
@@ -22,7 +22,7 @@ func (s *Shell) describe(ctx context.Context, argument string) error {
 			return err
 		}
 		if len(files) == 0 {
-			fmt.Fprintln(s.cfg.Out, "the store holds no files")
+			fmt.Fprintln(s.cfg.Out, "the store is empty")
 		} else if err := s.show(ctx, "SHOW FILES;"); err != nil {
 			return err
 		}
@@ -32,20 +32,20 @@ func (s *Shell) describe(ctx context.Context, argument string) error {
 		return nil
 	}
 	table := argument
-	if strings.ContainsAny(argument, "./*'~") { // a path needs no quotes here
+	if strings.ContainsAny(argument, "./*'~") { // paths do not need quotes after \d
 		table = "'" + strings.ReplaceAll(unquote(argument), "'", "''") + "'"
 	}
 	return s.show(ctx, "DESCRIBE "+table+";")
 }
 
-// functions lists functions: \df.
+// functions implements \df, which lists functions.
 func (s *Shell) functions(_ context.Context, argument string) error {
 	pattern := strings.ToLower(argument)
 	if !strings.ContainsAny(pattern, "*?[") {
 		pattern += "*"
 	}
 	if _, err := path.Match(pattern, ""); err != nil {
-		return fmt.Errorf(`\df %s: not a pattern; write * for any letters`, argument)
+		return fmt.Errorf(`\df %s: invalid pattern; use * to match any characters`, argument)
 	}
 	table := listing.NewTextTable("name", "takes", "does")
 	n := 0
@@ -62,7 +62,7 @@ func (s *Shell) functions(_ context.Context, argument string) error {
 		}
 	}
 	if n == 0 {
-		return fmt.Errorf(`no function is called %s; \df lists all`, argument)
+		return fmt.Errorf(`no function matches %s; type \df to list all functions`, argument)
 	}
 	out, err := s.cfg.Handler(s.displayOfNext()).Rows(table.Schema)
 	if err != nil {
@@ -71,7 +71,7 @@ func (s *Shell) functions(_ context.Context, argument string) error {
 	return table.WriteTo(out)
 }
 
-// help shows a topic of the manual: \h.
+// help implements \h, which shows a topic from the manual.
 func (s *Shell) help(_ context.Context, argument string) error {
 	if argument == "" {
 		argument = "topics"

@@ -14,10 +14,10 @@ import (
 	"github.com/rainsql/rainsql/terminal/render"
 )
 
-// format shows or changes the format of results: \format.
+// format implements \format, which shows or changes the output format.
 func (s *Shell) format(_ context.Context, argument string) error {
 	if argument == "" {
-		fmt.Fprintf(s.cfg.Err, "rows are shown as %s; there are %s\n", s.display.Format, strings.Join(render.Names(), ", "))
+		fmt.Fprintf(s.cfg.Err, "output format is %s; the formats are %s\n", s.display.Format, strings.Join(render.Names(), ", "))
 		return nil
 	}
 	name := strings.ToLower(argument)
@@ -25,7 +25,7 @@ func (s *Shell) format(_ context.Context, argument string) error {
 		return err
 	}
 	if s.out.path == "" && formats.HoldsOneResult(name) {
-		return fmt.Errorf(`%s is no format for a screen; lead results to a file first: \o FILE`, name)
+		return fmt.Errorf(`format %s cannot be shown on the screen; send results to a file first with \o FILE`, name)
 	}
 	s.display.Format = name
 	return nil
@@ -33,7 +33,7 @@ func (s *Shell) format(_ context.Context, argument string) error {
 
 func (s *Shell) expanded(_ context.Context, argument string) (err error) {
 	if s.display.Expanded, err = toggle(`\x`, argument, s.display.Expanded); err == nil {
-		fmt.Fprintf(s.cfg.Err, "expanded is %s\n", onOff(s.display.Expanded))
+		fmt.Fprintf(s.cfg.Err, "expanded display is %s\n", onOff(s.display.Expanded))
 	}
 	return err
 }
@@ -58,13 +58,13 @@ func (s *Shell) setPager(_ context.Context, argument string) error {
 		s.pager = mode
 	case "":
 	default:
-		return fmt.Errorf(`\pager takes auto, on or off, not %q`, argument)
+		return fmt.Errorf(`\pager expects auto, on or off, not %q`, argument)
 	}
 	fmt.Fprintf(s.cfg.Err, "the pager is %s\n", s.pager)
 	return nil
 }
 
-// output leads results to a file, or back: \o.
+// output implements \o, which sends results to a file or back to the screen.
 func (s *Shell) output(_ context.Context, argument string) error {
 	if s.out.path != "" {
 		s.display.Format = s.screenFormat
@@ -76,7 +76,7 @@ func (s *Shell) output(_ context.Context, argument string) error {
 	}
 	format, ok := formats.DetectByName(path)
 	if !ok {
-		return fmt.Errorf("%s: its name does not tell its format; end it in .csv, .jsonl, .parquet or the like", path)
+		return fmt.Errorf("%s: cannot determine the format from the file name; use an extension such as .csv, .jsonl or .parquet", path)
 	}
 	if err := formats.CheckWritableName(path); err != nil {
 		return err
@@ -85,10 +85,10 @@ func (s *Shell) output(_ context.Context, argument string) error {
 	return nil
 }
 
-// ownSettings are the settings that are the prompt's.
+// ownSettings lists the settings that belong to the prompt rather than the session.
 var ownSettings = []string{"max_rows", "null"}
 
-// set changes a setting of the session or the prompt, or a parameter: \set.
+// set implements \set, which changes a session setting, a prompt setting or a parameter.
 func (s *Shell) set(ctx context.Context, argument string) error {
 	name, rest := argument, ""
 	if i := strings.IndexAny(argument, " ="); i >= 0 {
@@ -103,33 +103,33 @@ func (s *Shell) set(ctx context.Context, argument string) error {
 	case name == "max_rows":
 		n, err := strconv.Atoi(value)
 		if err != nil || n < 0 {
-			return fmt.Errorf(`max_rows is a number of rows, not %q; 0 shows all`, value)
+			return fmt.Errorf(`max_rows must be a number of rows, not %q; use 0 to show all rows`, value)
 		}
 		s.display.MaxRows = n
 		return nil
 	case name == "null":
 		if s.display.Null = value; value == "" {
-			s.display.Null = " " // "" would be the word NULL
+			s.display.Null = " " // "" would select the default, NULL
 		}
 		return nil
 	case value == "":
-		return fmt.Errorf(`\set %s takes a value; \set alone lists all`, name)
+		return fmt.Errorf(`\set %s requires a value; type \set to list all settings`, name)
 	}
 	err := s.cfg.Session.Set(name, value)
 	if err != nil && !slices.ContainsFunc(setting.All(), func(st setting.Info) bool { return st.Name == name }) {
-		err = fmt.Errorf("%w; a parameter is given by \\set $%s %s", err, name, value)
+		err = fmt.Errorf("%w; to set a parameter, use \\set $%s %s", err, name, value)
 	}
 	return err
 }
 
 func (s *Shell) parameter(name, value string, hasValue bool) error {
 	if name == "" {
-		return errors.New(`a parameter has a name: \set $least 100`)
+		return errors.New(`missing parameter name; for example: \set $least 100`)
 	}
 	if !hasValue {
 		v, ok := s.cfg.Session.Params()[name]
 		if !ok {
-			return fmt.Errorf(`$%s has no value; give it one by \set $%[1]s VALUE`, name)
+			return fmt.Errorf(`$%s has no value; set it with \set $%[1]s VALUE`, name)
 		}
 		fmt.Fprintf(s.cfg.Out, "$%s = %s\n", name, v)
 		return nil
@@ -147,8 +147,8 @@ func (s *Shell) settings(ctx context.Context) error {
 	if null == "" {
 		null = "NULL"
 	}
-	fmt.Fprintf(s.cfg.Out, "max_rows = %d  (rows of a table that are shown; 0: all)\n", s.display.MaxRows)
-	fmt.Fprintf(s.cfg.Out, "null = %s  (what stands for NULL in a table)\n", null)
+	fmt.Fprintf(s.cfg.Out, "max_rows = %d  (maximum rows shown in a table; 0 for all)\n", s.display.MaxRows)
+	fmt.Fprintf(s.cfg.Out, "null = %s  (how NULL is shown in a table)\n", null)
 	params := s.cfg.Session.Params()
 	for _, name := range slices.Sorted(maps.Keys(params)) {
 		fmt.Fprintf(s.cfg.Out, "$%s = %s\n", name, params[name])

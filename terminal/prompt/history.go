@@ -10,20 +10,19 @@ import (
 	"strings"
 )
 
-// maxHistory is how many entries are kept.
+// maxHistory is the number of entries kept when the history file is compacted.
 const maxHistory = 5000
 
-// history has the earlier entries, in a file of one JSON string a line. Sessions
-// that run at once add to the same file; each sees the others' at its start.
-// It implements editor.History.
+// history implements editor.History with a file that holds one JSON string per line. Concurrent
+// sessions append to the same file, and each session loads the others' entries only at startup.
 type history struct {
-	path    string // "": not kept
-	torn    bool   // the file ends in the midst of a line
+	path    string // "" if the history is not saved
+	torn    bool   // the file ends with a partial line
 	entries []string
 }
 
-// openHistory reads the history. Where it cannot be read or written it returns
-// one that lasts for the session, and why.
+// openHistory loads the history from path. If the file cannot be read or written, it returns an
+// in-memory history along with the error.
 func openHistory(path string) (*history, error) {
 	h := &history{}
 	if path == "" {
@@ -40,7 +39,7 @@ func openHistory(path string) (*history, error) {
 	lines.Buffer(nil, len(b)+1)
 	for lines.Scan() {
 		var text string
-		if json.Unmarshal(lines.Bytes(), &text) == nil && text != "" { // a line cut short by a crash is passed over
+		if json.Unmarshal(lines.Bytes(), &text) == nil && text != "" { // skip lines truncated by a crash
 			h.entries = append(h.entries, text)
 		}
 	}
@@ -54,7 +53,7 @@ func openHistory(path string) (*history, error) {
 	return h, nil
 }
 
-// rewrite replaces the file, so that it does not grow for ever.
+// rewrite atomically replaces the history file with entries.
 func rewrite(path string, entries []string) error {
 	f, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
 	if err != nil {
@@ -78,9 +77,9 @@ func rewrite(path string, entries []string) error {
 func line(text string) []byte {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
-	e.SetEscapeHTML(false) // a < is to be read as one
+	e.SetEscapeHTML(false) // keep < and > readable in the file
 	if e.Encode(text) != nil {
-		return nil // a string always has a form
+		return nil // encoding a string cannot fail
 	}
 	return b.Bytes()
 }
@@ -88,8 +87,8 @@ func line(text string) []byte {
 // Entries implements editor.History.
 func (h *history) Entries() []string { return h.entries }
 
-// Add implements editor.History. It does not keep an entry that begins with a blank, nor one
-// that is the same as the entry before.
+// Add implements editor.History. It ignores entries that start with a space and consecutive
+// duplicates.
 func (h *history) Add(text string) {
 	if text == "" || text[0] == ' ' || strings.TrimSpace(text) == "" {
 		return
@@ -104,15 +103,15 @@ func (h *history) Add(text string) {
 	}
 	f, err := os.OpenFile(h.path, os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
-		return // the session remembers it all the same
+		return // the entry is still kept in memory
 	}
 	entry := line(text)
 	if h.torn {
 		entry = append([]byte("\n"), entry...)
 	}
-	_, werr := f.Write(entry) // in one write, so that sessions do not mix
+	_, werr := f.Write(entry) // a single write keeps sessions from interleaving
 	h.torn = werr != nil
 	if errors.Join(werr, f.Close()) != nil {
-		h.path = "" // a full disk: no more tries
+		h.path = "" // stop saving, since the disk is probably full
 	}
 }

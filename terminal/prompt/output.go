@@ -8,21 +8,21 @@ import (
 	"github.com/rainsql/rainsql/connect/local"
 )
 
-// output is the file of \\o. The results of one input are added to it when the input
-// has run to its end, and not at all otherwise.
+// output is the file selected by \o. The results of each input are added to it only if the whole
+// input succeeds.
 type output struct {
-	path string // "": results go to the screen
-	used bool   // something is in it
+	path string // "" if results go to the screen
+	used bool   // results have been written to the file
 }
 
-// take runs an input with its rows going to the file.
+// take calls run with its results directed to the file.
 func (o *output) take(v Display, run func(Display) error) error {
 	mode := connect.Replace
 	if o.used {
 		mode = connect.Append
 		switch v.Format {
 		case "parquet", "arrow", "xlsx", "json":
-			return fmt.Errorf(`%s holds a result already, and its format one; lead the next to another file: \o FILE`, o.path)
+			return fmt.Errorf(`%s already contains a result, and its format allows only one; choose another file with \o FILE`, o.path)
 		}
 	}
 	f, err := local.Create(o.path, o.path, mode)
@@ -35,13 +35,13 @@ func (o *output) take(v Display, run func(Display) error) error {
 		return errors.Join(err, f.Abort())
 	}
 	if err := f.Commit(); err != nil {
-		return err // the file is as it was, so that the next input still replaces it
+		return err // the file is unchanged, so the next input still replaces it
 	}
 	o.used = true
 	return nil
 }
 
-// counting counts the bytes written.
+// counting is a writer that counts the bytes written.
 type counting struct {
 	w *local.Writer
 	n int64

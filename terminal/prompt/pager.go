@@ -6,13 +6,13 @@ import (
 	"github.com/rainsql/rainsql/terminal/pager"
 )
 
-// headLines are those of a table above its rows: a line, names, types, a line.
+// headLines is the height of a table header: a border, the names, the types and a separator.
 const headLines = 4
 
-// page begins a pager for one result; nil if there is none to be had.
+// page starts a pager for one result. It returns nil if no pager is available.
 func (s *Shell) page() io.WriteCloser {
 	header := headLines
-	if s.display.Expanded { // each row has the names beside its values
+	if s.display.Expanded { // expanded output has no header
 		header = 0
 	}
 	if p := pager.Start(s.program, s.cfg.Screen, s.cfg.Aside, header); p != nil {

@@ -15,20 +15,20 @@ import (
 	"github.com/rainsql/rainsql/parser"
 )
 
-// PipedScript reads a script from a pipe in parts, so that a program can keep a
-// session open: a part ends behind a ; or a command, and comes as soon as that has
-// come. What has been written together is one part, and so is checked before any of
-// it runs. One goroutine uses it.
+// A PipedScript reads a script from a pipe in parts, so that a client can keep a session open. A
+// part ends after a semicolon or a command and is returned as soon as it is complete. Statements
+// that arrive together form one part, so they are all checked before any of them runs. A
+// PipedScript is not safe for concurrent use.
 type PipedScript struct {
 	name   string
 	chunks chan chunk
-	text   []byte         // what no part has had yet
-	at     lexer.Position // of text
+	text   []byte         // input not yet returned in a part
+	at     lexer.Position // position of text in the script
 	finder partFinder
-	last   bool // the text is all there is
+	last   bool // the pipe has reached EOF
 }
 
-// chunk is what one read of the pipe gave, and the error that ended it.
+// A chunk is the data from one burst of reads, and the error that ended it, if any.
 type chunk struct {
 	text []byte
 	err  error
@@ -36,13 +36,13 @@ type chunk struct {
 
 const (
 	chunkSize     = 64 << 10
-	headSize      = 4 << 10   // bytes of a statement that tell whether it may be one
-	maxTogether   = 16 << 20  // bytes that are read before a part is looked for
-	maxUnfinished = 256 << 20 // bytes of a statement without its end
+	headSize      = 4 << 10   // bytes examined to decide whether input looks like a statement
+	maxTogether   = 16 << 20  // maximum bytes read before looking for a part
+	maxUnfinished = 256 << 20 // maximum size of an unterminated statement
 )
 
-// ReadPipe returns the script that comes from in. Commands are lines of their own that begin with \.
-// ctx ends the reading; a read that waits then is abandoned.
+// ReadPipe returns a PipedScript that reads from in. If commands is set, lines that start with \
+// are treated as commands. Reading stops when ctx is done, and any blocked read is abandoned.
 func ReadPipe(ctx context.Context, name string, in *os.File, commands bool) *PipedScript {
 	p := &PipedScript{name: name, chunks: make(chan chunk), at: beginOf(name), finder: partFinder{commands: commands, lineStart: true}}
 	go func() {
@@ -62,7 +62,8 @@ func ReadPipe(ctx context.Context, name string, in *os.File, commands bool) *Pip
 	return p
 }
 
-// readAvailable waits for bytes and reads all that have come by then, by way of buf.
+// readAvailable blocks until input arrives and then reads all available bytes, using buf as scratch
+// space.
 func readAvailable(in *os.File, buf []byte) (c chunk) {
 	for {
 		got, err := in.Read(buf)
@@ -73,7 +74,8 @@ func readAvailable(in *os.File, buf []byte) (c chunk) {
 	}
 }
 
-// Next waits for the next part, and returns it with its place in the script; io.EOF follows the last.
+// Next waits for the next part and returns it with its position in the script. It returns io.EOF
+// after the last part.
 func (p *PipedScript) Next(ctx context.Context) (at lexer.Position, part string, err error) {
 	for {
 		if n := p.finder.find(p.text, p.last); n > 0 {
@@ -83,7 +85,7 @@ func (p *PipedScript) Next(ctx context.Context) (at lexer.Position, part string,
 			return p.at, "", io.EOF
 		}
 		if !p.checkBeginning() {
-			n := min(len(p.text), p.finder.begin+headSize) // the parser reports its errors
+			n := min(len(p.text), p.finder.begin+headSize) // enough for the parser to report an error
 			at, part, err := p.take(n)
 			p.text, p.last = nil, true
 			return at, part, err
@@ -94,7 +96,7 @@ func (p *PipedScript) Next(ctx context.Context) (at lexer.Position, part string,
 		case c := <-p.chunks:
 			p.text = append(p.text, c.text...)
 			if c.err != nil && !errors.Is(c.err, io.EOF) {
-				return p.at, "", fmt.Errorf("standard input cannot be read: %w", c.err)
+				return p.at, "", fmt.Errorf("cannot read standard input: %w", c.err)
 			}
 			p.last = c.err != nil
 			if !isTextSoFar(c.text) && !p.last {
@@ -102,7 +104,7 @@ func (p *PipedScript) Next(ctx context.Context) (at lexer.Position, part string,
 			}
 		}
 		if len(p.text) > maxUnfinished {
-			return p.at, "", fmt.Errorf("%s:%d:%d: a statement of more than %d MB has no ; yet: is this a script?", p.name, p.at.Line, p.at.Column, maxUnfinished>>20)
+			return p.at, "", fmt.Errorf("%s:%d:%d: no semicolon found in the first %d MB of a statement; check that the input is a script", p.name, p.at.Line, p.at.Column, maxUnfinished>>20)
 		}
 	}
 }
@@ -117,7 +119,8 @@ func (p *PipedScript) take(n int) (lexer.Position, string, error) {
 	return at, part, nil
 }
 
-// readToEnd reads the rest of what is not UTF-8, which may be a script in UTF-16. Of anything else it reads enough to tell.
+// readToEnd reads the rest of a non-UTF-8 input, which may be a UTF-16 script. It stops after
+// maxTogether bytes.
 func (p *PipedScript) readToEnd(ctx context.Context) {
 	for len(p.text) < maxTogether && !p.last {
 		select {
@@ -130,7 +133,7 @@ func (p *PipedScript) readToEnd(ctx context.Context) {
 	p.last = true
 }
 
-// isTextSoFar reports whether bytes are UTF-8 text, of which the ends may be cut within a character.
+// isTextSoFar reports whether b is UTF-8 text, allowing a partial character at either end.
 func isTextSoFar(b []byte) bool {
 	for n := 0; n < utf8.UTFMax-1 && len(b) > 0 && !utf8.RuneStart(b[0]); n++ {
 		b = b[1:]
@@ -146,7 +149,8 @@ func isTextSoFar(b []byte) bool {
 	return utf8.Valid(b) && bytes.IndexByte(b, 0) < 0
 }
 
-// checkBeginning returns false if the unfinished statement does not begin like one. Data instead of a script is refused by its first lines.
+// checkBeginning reports whether the unfinished input could be the start of a statement. This
+// rejects piped data after its first lines, without reading all of it.
 func (p *PipedScript) checkBeginning() bool {
 	if !p.finder.pending || p.finder.plausible {
 		return true
@@ -154,7 +158,7 @@ func (p *PipedScript) checkBeginning() bool {
 	begin := string(p.text[p.finder.begin:min(len(p.text), p.finder.begin+headSize)])
 	end := strings.LastIndexByte(begin, '\n')
 	if end < 0 && len(begin) < headSize {
-		return true // its first line is not there yet
+		return true // the first line is still incomplete
 	}
 	if end >= 0 {
 		begin = begin[:end]
@@ -163,23 +167,23 @@ func (p *PipedScript) checkBeginning() bool {
 	return p.finder.plausible
 }
 
-// partFinder finds where statements and commands end in a text that grows. It knows of the language what the lexer
-// does with quotes and comments.
+// partFinder incrementally finds the ends of statements and commands in a growing text. It handles
+// quotes and comments the same way as the lexer.
 type partFinder struct {
 	commands  bool
-	scanned   int  // bytes of the text that have been looked at
-	inside    byte // of the text there: a quote, - for a comment up to the line's end, * for the other; 0: none
-	lineStart bool // nothing of a line has been looked at
-	pending   bool // a statement has begun and has no ; yet
-	begin     int  // where it begins
-	plausible bool // it begins like one
+	scanned   int  // number of bytes scanned
+	inside    byte // open quote character, '-' in a line comment, '*' in a block comment, or 0
+	lineStart bool // the scan is at the start of a line
+	pending   bool // a statement has started but is not yet terminated
+	begin     int  // offset of the pending statement
+	plausible bool // the pending text looks like a statement
 }
 
-// cut notes that the first n bytes of the text are gone.
+// cut adjusts the offsets after the first n bytes of the text are removed.
 func (f *partFinder) cut(n int) { f.scanned, f.begin = max(0, f.scanned-n), max(0, f.begin-n) }
 
-// find returns the length of the finished statements and commands at the beginning of the text; 0: there is none. last
-// says that no more text comes, so that all of it is finished.
+// find returns the length of the complete statements and commands at the start of text, or 0 if
+// there are none. If last is set, no more input will arrive and all of text is considered complete.
 func (f *partFinder) find(text []byte, last bool) (end int) {
 	if last {
 		return len(text)
@@ -207,7 +211,7 @@ func (f *partFinder) find(text []byte, last bool) (end int) {
 			}
 		case (c == '-' || c == '/' || f.inside == '*' && c == '*') && (f.inside == 0 || f.inside == '*'):
 			if i+1 == len(text) {
-				return f.behindBlanks(text, end) // the next byte tells what it is
+				return f.skipTrailingSpace(text, end) // need the next byte to decide
 			}
 			switch next := text[i+1]; {
 			case f.inside == '*' && c == '*' && next == '/':
@@ -221,7 +225,7 @@ func (f *partFinder) find(text []byte, last bool) (end int) {
 			}
 		case f.inside != 0:
 			if c == f.inside {
-				f.inside = 0 // a doubled quote opens it again
+				f.inside = 0 // a doubled quote reopens the string
 			}
 		case c == ';':
 			f.pending, end = false, i+1
@@ -235,18 +239,19 @@ func (f *partFinder) find(text []byte, last bool) (end int) {
 		}
 		f.scanned += step
 	}
-	return f.behindBlanks(text, end)
+	return f.skipTrailingSpace(text, end)
 }
 
-// start notes that a statement has begun, if none has.
+// start records the start of a statement unless one is already pending.
 func (f *partFinder) start(at int) {
 	if !f.pending {
 		f.pending, f.begin, f.plausible = true, at, false
 	}
 }
 
-// behindBlanks adds the rest of a line to a part, if it is blank: the next part then begins with a line.
-func (f *partFinder) behindBlanks(text []byte, end int) int {
+// skipTrailingSpace extends a part to the end of its line if only whitespace remains, so that the
+// next part starts on a new line.
+func (f *partFinder) skipTrailingSpace(text []byte, end int) int {
 	for n := end; end > 0 && n < f.scanned && text[n] <= ' '; n++ {
 		if text[n] == '\n' {
 			return n + 1
@@ -255,7 +260,7 @@ func (f *partFinder) behindBlanks(text []byte, end int) int {
 	return end
 }
 
-// mayBecomeCommand reports whether the beginning of a line may be that of a command.
+// mayBecomeCommand reports whether a partial line could be the start of a command.
 func mayBecomeCommand(line []byte) bool {
 	text := strings.ToLower(strings.TrimSpace(string(line[:min(len(line), chunkSize)])))
 	if text == "" || text[0] == '\\' || text[0] == '.' {

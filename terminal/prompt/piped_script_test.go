@@ -10,9 +10,10 @@ import (
 	"time"
 )
 
-// A script that comes in two writes, cut anywhere, has the same inputs at the same places as one that comes whole.
+// A script split into two writes at any point must produce the same inputs and positions as a
+// single write.
 func TestPartsOfPipedScript(t *testing.T) {
-	for _, c := range []struct{ text, finished string }{ // what is finished before the pipe closes
+	for _, c := range []struct{ text, finished string }{ // finished is the prefix that is complete before EOF
 		{"FROM a;", "FROM a;"},
 		{"FROM a;\n\nFROM b", "FROM a;\n"},
 		{"FILTER ';' -- ;\n;FROM", "FILTER ';' -- ;\n;"},
@@ -37,7 +38,8 @@ func TestPartsOfPipedScript(t *testing.T) {
 	}
 }
 
-// readParts writes texts into a pipe, each once the parts of the one before have come, and returns each part with its place.
+// readParts writes each text to a pipe after the previous text's parts have been read. It returns
+// each part with its position.
 func readParts(t *testing.T, texts ...string) (parts []string) {
 	t.Helper()
 	in, out, err := os.Pipe()
@@ -83,7 +85,7 @@ func TestPipedScriptTellsPlaces(t *testing.T) {
 	}
 }
 
-// Data in place of a script is refused by its head, and not read to its end.
+// Data piped in place of a script is rejected after its first lines, without reading to the end.
 func TestPipedDataIsRefused(t *testing.T) {
 	for _, row := range []string{"1,2,3\n", "anna,berta,carla\n", "\x00\x01\xff"} {
 		in, out, err := os.Pipe()

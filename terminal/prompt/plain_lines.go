@@ -8,8 +8,8 @@ import (
 	"io"
 )
 
-// Lines runs the prompt without an editor: it reads lines as they come. idle
-// gets each Ctrl-C while no statement runs, which gives up the unfinished input.
+// Lines runs the prompt without the line editor, reading plain lines. idle receives a value for
+// each Ctrl-C pressed while no statement is running, which discards the unfinished input.
 func (s *Shell) Lines(ctx context.Context, idle <-chan struct{}) error {
 	if err := s.start(ctx); err != nil {
 		return withoutQuit(err)
@@ -27,7 +27,7 @@ func (s *Shell) Lines(ctx context.Context, idle <-chan struct{}) error {
 			mark = "      -> "
 		}
 		fmt.Fprint(s.cfg.Err, mark)
-		if !asked { // one at a time: what a statement reads of the terminal is its own
+		if !asked { // never read ahead, since a statement may read the terminal
 			next <- struct{}{}
 			asked = true
 		}
@@ -43,7 +43,7 @@ func (s *Shell) Lines(ctx context.Context, idle <-chan struct{}) error {
 		case line := <-lines:
 			asked = false
 			select {
-			case <-idle: // it came before the line
+			case <-idle: // Ctrl-C was pressed before this line
 				text = ""
 			default:
 			}
@@ -58,7 +58,7 @@ func (s *Shell) Lines(ctx context.Context, idle <-chan struct{}) error {
 	}
 }
 
-// readLines reads a line each time it is asked for one.
+// readLines reads one line for each value received on next.
 func readLines(in io.Reader, next <-chan struct{}, lines chan<- string, ended chan<- error) {
 	r := bufio.NewReader(in)
 	for range next {

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// isReadable reports whether a read would not wait.
+// isReadable reports whether a read from f would not block.
 func isReadable(f *os.File) (ready bool) {
 	conn, err := f.SyscallConn()
 	if err != nil {

@@ -10,14 +10,14 @@ import (
 	"github.com/alecthomas/participle/v2/lexer"
 )
 
-// beginOf returns the first position of a file.
+// beginOf returns the position of the start of the named file.
 func beginOf(name string) lexer.Position { return lexer.Position{Filename: name, Line: 1, Column: 1} }
 
-// each hands the inputs of a script, or of a part that begins at a line and column, to run, one after
-// another. Errors in statements name the lines of the script.
+// each splits text into inputs and calls run on each in order. at is the position of text in its
+// script, so that errors report the script's line numbers.
 func (s *Shell) each(ctx context.Context, at lexer.Position, text string, run func(ctx context.Context, at lexer.Position, text string) error) error {
 	if strings.ContainsRune(text, 0) || !utf8.ValidString(text) {
-		return fmt.Errorf("%s is no script: it is not UTF-8 text", at.Filename)
+		return fmt.Errorf("%s is not a script: it is not UTF-8 text", at.Filename)
 	}
 	for _, p := range inputs(text) {
 		if ctx.Err() != nil {
@@ -34,13 +34,13 @@ func (s *Shell) each(ctx context.Context, at lexer.Position, text string, run fu
 	return nil
 }
 
-// maxIncludeDepth bounds scripts that run scripts.
+// maxIncludeDepth limits how deeply \i can be nested.
 const maxIncludeDepth = 16
 
-// include runs a file: \i.
+// include runs a script file for \i.
 func (s *Shell) include(ctx context.Context, path string) error {
 	if s.depth >= maxIncludeDepth {
-		return fmt.Errorf("%s: scripts run each other more than %d deep", path, maxIncludeDepth)
+		return fmt.Errorf("%s: scripts are nested more than %d levels deep", path, maxIncludeDepth)
 	}
 	b, err := os.ReadFile(path)
 	if err != nil {

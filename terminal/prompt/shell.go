@@ -1,6 +1,5 @@
-// Package prompt is the prompt: statements and commands read one after another,
-// in one session, from a terminal that is edited on, from a dumb one, or from a
-// script.
+// Package prompt implements the interactive prompt. It runs statements and backslash commands in a
+// single session, reading them from a line editor, a dumb terminal or a script.
 package prompt
 
 import (
@@ -18,60 +17,61 @@ import (
 	"github.com/rainsql/rainsql/terminal/render"
 )
 
-// Config is the configuration of a shell. The functions are called from one goroutine.
+// Config configures a Shell. Its functions are called from a single goroutine.
 type Config struct {
 	Session *engine.Session
-	In      *os.File  // the terminal; nil: none
-	Screen  *os.File  // the terminal that is written to while editing
-	Out     io.Writer // results
-	Err     io.Writer // everything else
+	In      *os.File  // terminal input; nil if there is no terminal
+	Screen  *os.File  // terminal on which the editor is drawn
+	Out     io.Writer // receives results
+	Err     io.Writer // receives all other output
 
-	// Handler makes the handler that shows the results of one input.
+	// Handler returns the handler that prints the results of one input.
 	Handler func(Display) engine.Handler
-	// Interrupt returns a context that Ctrl-C ends, for one input; done ends it.
+	// Interrupt returns a context for one input. The context is canceled by Ctrl-C or by calling
+	// done.
 	Interrupt func(context.Context) (ctx context.Context, done func())
-	// Aside notes that another program has the terminal, and that Ctrl-C is meant
-	// for it too; done ends that.
+	// Aside records that a child process controls the terminal and also receives Ctrl-C, until done
+	// is called.
 	Aside func() (done func())
-	// Size is the size of the screen, in columns and lines.
+	// Size returns the size of the screen.
 	Size func() (columns, lines int)
 
-	Greeting string  // the first line that is shown
-	Color    bool    // of edited text and results on the screen
-	ErrColor bool    // of messages
-	History  string  // file of the entries; "": it is not kept
-	Startup  string  // file whose inputs are run first, if there is one; "": none
-	Display  Display // to begin with
+	Greeting string  // banner shown at startup
+	Color    bool    // use color in the editor and in results
+	ErrColor bool    // use color in error messages
+	History  string  // path of the history file; "" disables saving
+	Startup  string  // path of a script to run first, if it exists; "" for none
+	Display  Display // initial display settings
 }
 
-// Display is how results are shown.
+// Display controls how results are shown.
 type Display struct {
 	Format   string
 	Expanded bool
 	Timing   bool
-	MaxRows  int // rows of a table that are shown; 0: all
+	MaxRows  int // maximum rows shown in a table; 0 means all
 	Null     string
-	Out      io.Writer             // where the rows go, or nil: to the screen
-	File     string                // the name of Out
-	Page     func() io.WriteCloser // begins a pager for tables that are too long, or nil
-	PageCut  bool                  // and for those that are too wide
+	Out      io.Writer             // destination for results; nil means the screen
+	File     string                // file name of Out
+	Page     func() io.WriteCloser // starts a pager for long tables; may be nil
+	PageCut  bool                  // also page tables that are too wide
 }
 
-// Shell is one session at the prompt. It is used by one goroutine.
+// A Shell is one session at the prompt. It is not safe for concurrent use.
 type Shell struct {
 	cfg          Config
-	program      context.Context // ends when the program does
+	program      context.Context // canceled when rainsql exits
 	display      Display
 	pager        string // auto, on or off
-	out          output // of \o
-	screenFormat string // of results on the screen, while \o leads elsewhere
+	out          output // set by \o
+	screenFormat string // format to restore when \o is turned off
 	last         string // the last statements, for \watch
-	open         string // the statement under way, while a command behind it runs
-	edited       string // what \e has made of it
-	depth        int    // of \i
+	open         string // the unfinished statement, while a command entered within it runs
+	edited       string // the text returned by \e
+	depth        int    // nesting depth of \i
 }
 
-// New returns a shell, whose programs end with ctx.
+// New returns a Shell. Its child processes are terminated when ctx is done.
 func New(ctx context.Context, cfg Config) *Shell {
 	return &Shell{cfg: cfg, program: ctx, display: cfg.Display, pager: "auto"}
 }
@@ -79,12 +79,11 @@ func New(ctx context.Context, cfg Config) *Shell {
 // errQuit ends the session.
 var errQuit = errors.New("quit")
 
-// Edit runs the prompt on a terminal that can be edited on. It returns when the
-// user leaves.
+// Edit runs the prompt with the line editor. It returns when the user quits.
 func (s *Shell) Edit(ctx context.Context) error {
 	history, err := openHistory(s.cfg.History)
 	if err != nil {
-		fmt.Fprintf(s.cfg.Err, "what is entered will not be remembered: %v\n", err)
+		fmt.Fprintf(s.cfg.Err, "history will not be saved: %v\n", err)
 	}
 	if err := s.start(ctx); err != nil {
 		return withoutQuit(err)
@@ -99,7 +98,7 @@ func (s *Shell) Edit(ctx context.Context) error {
 		Finished: IsComplete,
 		History:  history,
 		Complete: func(text string, at int) (int, int, []editor.Item) { return s.complete(ctx, text, at) },
-		Stuck:    "the statement has no ; yet: Ctrl-C gives it up",
+		Stuck:    "end the statement with ; or press Ctrl-C to discard it",
 		Run: func(text string) (rest string, again bool) {
 			columns, _ := s.cfg.Size()
 			fmt.Fprintln(s.cfg.Screen, editor.RenderInput(ed, text, columns))
@@ -114,7 +113,7 @@ func (s *Shell) Edit(ctx context.Context) error {
 		return err
 	}
 	if ended == nil {
-		fmt.Fprintln(s.cfg.Screen) // Ctrl-D leaves the cursor behind the prompt
+		fmt.Fprintln(s.cfg.Screen) // Ctrl-D leaves the cursor on the prompt line
 	}
 	return withoutQuit(ended)
 }
@@ -129,18 +128,18 @@ func (s *Shell) start(ctx context.Context) error {
 		return nil
 	}
 	if err != nil {
-		fmt.Fprintf(s.cfg.Err, "the startup file cannot be read: %v\n", err)
+		fmt.Fprintf(s.cfg.Err, "cannot read the startup file: %v\n", err)
 		return nil
 	}
 	return s.each(ctx, beginOf(s.cfg.Startup), string(b), s.input)
 }
 
-// Script runs a script that may hold commands, up to its first error.
+// Script runs a script, which may contain commands. It stops at the first error.
 func (s *Shell) Script(ctx context.Context, name, text string) error {
 	return withoutQuit(s.each(ctx, beginOf(name), text, s.run))
 }
 
-// Pipe runs a script as its parts come, up to its first error.
+// Pipe runs each part of a script as it arrives. It stops at the first error.
 func (s *Shell) Pipe(ctx context.Context, script *PipedScript) error {
 	for {
 		at, part, err := script.Next(ctx)
@@ -156,7 +155,7 @@ func (s *Shell) Pipe(ctx context.Context, script *PipedScript) error {
 	}
 }
 
-// withoutQuit is an error of the session: to leave is none.
+// withoutQuit returns err, or nil if err is errQuit.
 func withoutQuit(err error) error {
 	if errors.Is(err, errQuit) {
 		return nil
@@ -164,8 +163,8 @@ func withoutQuit(err error) error {
 	return err
 }
 
-// enter runs an entry. A command behind a statement that is not finished
-// is run, and the statement goes on.
+// enter runs the text entered at the prompt. If a command follows an unfinished statement, enter
+// runs the command and returns the statement for further editing.
 func (s *Shell) enter(ctx context.Context, text string) (rest string, err error) {
 	before, last := split(text)
 	defer func() {
@@ -178,14 +177,14 @@ func (s *Shell) enter(ctx context.Context, text string) (rest string, err error)
 		return "", s.each(ctx, beginOf("prompt"), text, s.input)
 	}
 	if !strings.HasPrefix(strings.TrimSpace(last), `\`) {
-		fmt.Fprintln(s.cfg.Err, `the statement has no ; yet: Ctrl-C gives it up, \q leaves`)
+		fmt.Fprintln(s.cfg.Err, `end the statement with ; or press Ctrl-C to discard it; type \q to quit`)
 		return before, nil
 	}
 	s.open = before
 	return before, s.input(ctx, beginOf("prompt"), last)
 }
 
-// input runs one input and shows its error, which does not end the session.
+// input runs one input and prints any error without ending the session.
 func (s *Shell) input(ctx context.Context, at lexer.Position, text string) error {
 	err := s.run(ctx, at, text)
 	switch {
@@ -194,13 +193,13 @@ func (s *Shell) input(ctx context.Context, at lexer.Position, text string) error
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	}
-	// A carriage return, since the terminal has shown ^C where the error goes.
+	// Start with a carriage return to overwrite the ^C that the terminal may have echoed.
 	fmt.Fprintln(s.cfg.Err, "\r"+s.shownError(err))
 	return nil
 }
 
-// shownError returns an error as the prompt shows it: the fault stands out, and
-// nothing in a name or a file acts on the terminal.
+// shownError formats err for the prompt. It highlights the first line and removes control
+// characters, which could come from names or file contents.
 func (s *Shell) shownError(err error) string {
 	columns, _ := s.cfg.Size()
 	text := render.Wrap(render.Clean(err.Error()), columns)
@@ -214,7 +213,7 @@ func (s *Shell) shownError(err error) string {
 	return "\x1b[31m" + first + "\x1b[0m" + rest
 }
 
-// run runs one input: a command, or statements.
+// run runs one input, which is either a command or a sequence of statements.
 func (s *Shell) run(ctx context.Context, at lexer.Position, text string) error {
 	ctx, done := s.cfg.Interrupt(ctx)
 	defer done()
@@ -228,7 +227,7 @@ func (s *Shell) run(ctx context.Context, at lexer.Position, text string) error {
 	return s.statements(ctx, at, text)
 }
 
-// statements runs RQL. Rows go where \o leads.
+// statements runs statements, sending results to the \o file if one is set.
 func (s *Shell) statements(ctx context.Context, at lexer.Position, text string) error {
 	v := s.displayOfNext()
 	if s.out.path == "" {
@@ -237,12 +236,12 @@ func (s *Shell) statements(ctx context.Context, at lexer.Position, text string) 
 	return s.out.take(v, func(v Display) error { return s.cfg.Session.RunPart(ctx, at, text, s.cfg.Handler(v)) })
 }
 
-// show runs RQL that answers a command, to the screen.
+// show runs a query on behalf of a command and prints the result on the screen.
 func (s *Shell) show(ctx context.Context, text string) error {
 	return s.cfg.Session.Run(ctx, "prompt", text, s.cfg.Handler(s.displayOfNext()))
 }
 
-// displayOfNext is how the next result is shown.
+// displayOfNext returns the display settings for the next result.
 func (s *Shell) displayOfNext() Display {
 	v := s.display
 	if v.Page = nil; s.pager != "off" {

@@ -78,7 +78,7 @@ func TestColour(t *testing.T) {
 	}
 }
 
-// marked is text with its colours written out.
+// marked returns text with its highlighting styles written inline.
 func marked(text string) string {
 	var sb strings.Builder
 	at := 0
@@ -89,7 +89,7 @@ func marked(text string) string {
 	return sb.String() + text[at:]
 }
 
-// Spans are in order, apart and inside, whatever is typed.
+// For any input, spans must be sorted, nonoverlapping and within the text.
 func FuzzColour(f *testing.F) {
 	f.Add("FROM 'a' FILTER \"b /* -- c\n$ § 1x;")
 	f.Fuzz(func(t *testing.T, text string) {
@@ -116,7 +116,7 @@ func TestHistory(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.Add("FROM a\nLIMIT 1;")
-	h.Add("FROM a\nLIMIT 1;") // once is enough
+	h.Add("FROM a\nLIMIT 1;") // consecutive duplicates are dropped
 	h.Add(" a secret;")
 	h.Add("\n")
 	other.Add("x < 'é';")
@@ -124,7 +124,7 @@ func TestHistory(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := f.WriteString("\"cut sho"); err != nil { // by a crash
+	if _, err := f.WriteString("\"cut sho"); err != nil { // simulate a crash during a write
 		t.Fatal(err)
 	}
 	if err := f.Close(); err != nil {
@@ -146,7 +146,7 @@ func TestHistory(t *testing.T) {
 	}
 }
 
-// A long history is cut when it is read.
+// A long history is truncated when it is loaded.
 func TestHistoryIsBounded(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "history")
 	var sb strings.Builder
@@ -174,7 +174,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	}
 }
 
-// docs/PROMPT.md lists the commands that there are, in the words of \?.
+// The command table in docs/PROMPT.md must match the output of \?.
 func TestCommandsAreDocumented(t *testing.T) {
 	b, err := os.ReadFile(filepath.Join("..", "..", "docs", "PROMPT.md"))
 	if err != nil {
@@ -182,7 +182,7 @@ func TestCommandsAreDocumented(t *testing.T) {
 	}
 	var want strings.Builder
 	for _, c := range commands() {
-		want.WriteString("| `" + strings.ReplaceAll(strings.TrimSpace(c.name+" "+c.argument), "|", `\|`) + "` | " + c.does + " |\n")
+		want.WriteString("| `" + strings.ReplaceAll(strings.TrimSpace(c.name+" "+c.argument), "|", `\|`) + "` | " + c.description + " |\n")
 	}
 	if !strings.Contains(string(b), "| --- | --- |\n"+want.String()) {
 		t.Errorf("docs/PROMPT.md does not list the commands as they are:\n%s", want.String())

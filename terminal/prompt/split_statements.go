@@ -7,9 +7,9 @@ import (
 	"github.com/rainsql/rainsql/parser/lex"
 )
 
-// IsComplete reports whether text is a whole input: nothing, a comment, a command,
-// or statements of which the last has its semicolon. A command in the last line
-// finishes what is not, as it does in psql.
+// IsComplete reports whether text is ready to run: it is empty, a comment, a command, or statements
+// that end with a semicolon. As in psql, a command on the last line completes the input even if a
+// statement is unfinished.
 func IsComplete(text string) bool {
 	if _, last := split(text); last != "" {
 		return true
@@ -17,23 +17,23 @@ func IsComplete(text string) bool {
 	return isWhole(text)
 }
 
-// split cuts a command in the last line from the text before it.
+// split separates a command on the last line from the text before it.
 func split(text string) (before, last string) {
 	text = strings.TrimRight(text, "\n")
 	at := strings.LastIndexByte(text, '\n') + 1
 	if word, _, ok := command(text[at:]); ok && !isInsideText(text[:at]) && (word[0] != '.' || isWhole(text[:at])) {
-		return text[:at], text[at:] // but a field's name may begin a line with its dot
+		return text[:at], text[at:] // within a statement, a leading dot is a field access
 	}
 	return text, ""
 }
 
-// isInsideText reports whether a string or a comment is open at the end of a text.
+// isInsideText reports whether text ends inside a string or comment.
 func isInsideText(text string) bool {
 	_, errs := lex.Tokens("", text)
 	return len(errs) > 0 && errs[len(errs)-1].End.Offset >= len(strings.TrimRightFunc(text, unicode.IsSpace))
 }
 
-// isWhole reports whether text is nothing, or statements that have their semicolons.
+// isWhole reports whether text is empty or ends with a terminated statement.
 func isWhole(text string) bool {
 	if isInsideText(text) {
 		return false
@@ -45,13 +45,13 @@ func isWhole(text string) bool {
 			last = t.Value
 		}
 	}
-	return last == ";" || last == "" // a comment alone waits for nothing
+	return last == ";" || last == "" // text with only comments is complete
 }
 
-// words that are commands without a backslash, alone on their line.
+// words maps bare words that are accepted as commands to their backslash forms.
 var words = map[string]string{"exit": `\q`, "quit": `\q`, "help": `\?`}
 
-// command splits a command from its argument, and reports whether text is one.
+// command splits text into a command and its argument. ok is false if text is not a command.
 func command(text string) (word, argument string, ok bool) {
 	text = strings.TrimSpace(text)
 	if strings.ContainsRune(text, '\n') {
@@ -62,10 +62,10 @@ func command(text string) (word, argument string, ok bool) {
 		word, argument = text[:i], strings.TrimSpace(text[i:])
 	}
 	if len(word) > 1 && word[0] == '.' && word[1] >= 'a' && word[1] <= 'z' {
-		return word, argument, true // of another prompt: no statement begins so
+		return word, argument, true // a dot command from another SQL shell, never a statement
 	}
 	if strings.HasPrefix(word, `\`) {
-		if word != `\!` { // a ; is no part of anything else, and people write it
+		if word != `\!` { // users often add a semicolon, which matters only to \!
 			word, argument = strings.TrimSuffix(word, ";"), strings.TrimSpace(strings.TrimSuffix(argument, ";"))
 		}
 		return word, argument, true
@@ -85,14 +85,14 @@ func command(text string) (word, argument string, ok bool) {
 	return "", "", false
 }
 
-// input is one input of a script.
+// An input is one command, or a run of statements, in a script.
 type input struct {
 	text string
-	line int // its first, from 0
+	line int // 0-based line on which it starts
 }
 
-// inputs cuts a script into inputs: commands, each on a line of its own, and the
-// statements between them, together.
+// inputs splits a script into inputs. Each command line is one input, and consecutive statements
+// are grouped into one input.
 func inputs(script string) []input {
 	var out []input
 	var open input

@@ -9,28 +9,28 @@ import (
 	"time"
 )
 
-// watchEvery is how long \watch waits by default, in seconds.
+// watchEvery is the default \watch interval in seconds.
 const watchEvery = 2
 
-// shortestWatch is the least that it may wait.
+// shortestWatch is the minimum \watch interval in seconds.
 const shortestWatch = 0.1
 
-// watch runs the last statements again and again: \watch. Ctrl-C ends it.
+// watch implements \watch, which repeats the last statements until Ctrl-C.
 func (s *Shell) watch(ctx context.Context, argument string) error {
 	seconds := float64(watchEvery)
 	if argument != "" {
 		n, err := strconv.ParseFloat(strings.TrimSuffix(argument, "s"), 64)
-		if err != nil || !(n >= shortestWatch && n <= 86400) { // NaN is neither
-			return fmt.Errorf(`\watch takes seconds from 0.1 on, such as \watch 5, not %q`, argument)
+		if err != nil || !(n >= shortestWatch && n <= 86400) { // the negated form also rejects NaN
+			return fmt.Errorf(`\watch expects an interval from 0.1 to 86400 seconds, such as \watch 5, not %q`, argument)
 		}
 		seconds = n
 	}
 	if s.last == "" {
-		return errors.New(`\watch runs the last statements again: enter some first`)
+		return errors.New(`\watch has nothing to repeat; run a statement first`)
 	}
 	every := time.Duration(seconds * float64(time.Second))
 	pager := s.pager
-	s.pager = "off" // a pager would wait for its reader
+	s.pager = "off" // a pager would block until the user quits it
 	defer func() { s.pager = pager }()
 	for {
 		fmt.Fprintf(s.cfg.Err, "%s, every %s\n", time.Now().Format(time.DateTime), every)

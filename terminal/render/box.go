@@ -7,7 +7,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// box draws a table in a frame: numbers to the right, names and types on top.
+// box draws a framed table, with column names and types in the header and numbers right-aligned.
 type box struct {
 	w      *output
 	schema types.Schema
@@ -26,11 +26,11 @@ func newBox(w *output, schema types.Schema, o Options) *box {
 	return b
 }
 
-// columns returns the input of the layout, from some rows.
+// columns measures the columns of the sample rows for chooseLayout.
 func (b *box) columns(rows [][]cell) []column {
 	cols := make([]column, len(b.schema))
 	for c, f := range b.schema {
-		cols[c] = column{head: max(width(b.names[c]), width(b.kinds[c])), cutable: canBeCut(f.Type)}
+		cols[c] = column{head: max(width(b.names[c]), width(b.kinds[c])), truncatable: canBeCut(f.Type)}
 		for _, cells := range rows {
 			cols[c].cells = max(cols[c].cells, cells[c].width)
 		}
@@ -97,7 +97,7 @@ func (b *box) rule(left, middle, right string) {
 	b.w.print(left + strings.Join(parts, middle) + right + "\n")
 }
 
-// line draws one cell a column; omitted stands in the place of columns left out.
+// line draws one line of cells. The string omitted is drawn in place of omitted columns.
 func (b *box) line(at func(column int) (cell, style), omitted string) {
 	var sb strings.Builder
 	for i, column := range b.layout.shown {

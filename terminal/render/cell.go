@@ -11,20 +11,20 @@ import (
 	"github.com/rainsql/rainsql/expr/text"
 )
 
-// cutMark marks text that is not shown to its end.
+// cutMark marks truncated text.
 const cutMark = "…"
 
-// maxCellText is the widest a cell of a shortened or paged table is, in columns.
+// maxCellText is the maximum display width of a cell in a shortened or paged table.
 const maxCellText = 200
 
-// cell is a value as it is shown.
+// A cell is a value formatted for display.
 type cell struct {
 	text  string
-	width int // columns of a terminal
+	width int // display width
 	null  bool
 }
 
-// value returns a value on one line, without characters that a terminal would act on.
+// value formats a value on one line, with control characters replaced.
 func value(a arrow.Array, i int) string {
 	if a.IsNull(i) {
 		return "NULL"
@@ -46,15 +46,16 @@ func replaceControls(s string, is func(rune) bool) string {
 	}, s)
 }
 
-// isControl reports characters that a terminal acts on: control characters, and marks that change the order in which others are shown.
+// isControl reports whether r is a control character or a bidirectional text control.
 func isControl(r rune) bool {
 	return r < ' ' || r >= 0x7f && r < 0xa0 || r > 0xa0 && unicode.Is(unicode.Bidi_Control, r)
 }
 
-// width is how many columns text takes on a terminal.
+// width returns the display width of s.
 func width(s string) int { return displaywidth.String(s) }
 
-// shorten cuts text to at most so many columns, the mark included.
+// shorten truncates s to at most the given width, including the ellipsis, and returns the result
+// and its width.
 func shorten(s string, columns int) (string, int) {
 	if w := width(s); w <= columns {
 		return s, w
@@ -66,7 +67,7 @@ func shorten(s string, columns int) (string, int) {
 	return s, width(s)
 }
 
-// fit cuts a cell to at most so many columns.
+// fit truncates c to at most the given width.
 func (c cell) fit(columns int) cell {
 	if c.width > columns {
 		c.text, c.width = shorten(c.text, columns)
@@ -74,17 +75,16 @@ func (c cell) fit(columns int) cell {
 	return c
 }
 
-// style is the style of text on a terminal.
+// A style is an ANSI escape sequence that sets text attributes.
 type style string
 
-// The styles.
 const (
 	plain style = ""
 	bold  style = "\x1b[1m"
 	dim   style = "\x1b[2m"
 )
 
-// set returns text in a style.
+// set returns text wrapped in the style's escape sequences.
 func (s style) set(text string) string {
 	if s == plain || text == "" {
 		return text

@@ -6,28 +6,29 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// minColumnWidth is the width below which names and text are not cut.
+// minColumnWidth is the narrowest width to which names and strings are truncated.
 const minColumnWidth = 12
 
-// column has the data of a column for the layout, in columns of the terminal.
+// column holds the display widths that determine a column's layout.
 type column struct {
-	head    int  // of its name and type
-	cells   int  // of its widest value
-	cutable bool // values may be cut: half a number would be another number
+	head        int  // width of the name or type, whichever is wider
+	cells       int  // width of the widest value
+	truncatable bool // values can be truncated, unlike numbers
 }
 
-// fullWidth is the width at which no cell is cut.
+// fullWidth returns the width at which nothing is truncated.
 func (c column) fullWidth() int { return max(1, c.head, c.cells) }
 
-// minWidth is the width below which a column is left out rather than cut.
+// minWidth returns the narrowest usable width. Below it, the column is omitted instead of
+// truncated.
 func (c column) minWidth() int {
-	if c.cutable {
+	if c.truncatable {
 		return min(c.fullWidth(), minColumnWidth)
 	}
 	return max(1, c.cells, min(c.head, minColumnWidth))
 }
 
-// canBeCut reports whether the values of a type may be cut.
+// canBeCut reports whether values of type t may be truncated.
 func canBeCut(t types.Type) bool {
 	switch t.Kind {
 	case types.String, types.Bytes, types.List, types.Struct:
@@ -36,18 +37,18 @@ func canBeCut(t types.Type) bool {
 	return false
 }
 
-// layout is which columns a table shows and how wide.
+// A layout specifies which columns are shown and their widths.
 type layout struct {
-	shown  []int // columns; -1 stands for those left out
-	widths []int // of shown
+	shown  []int // column indexes; -1 marks the omitted columns
+	widths []int // width of each entry in shown
 }
 
 func (l layout) hasAllColumns() bool { return !slices.Contains(l.shown, -1) }
 
-// frameWidth returns the width of a line without its cells: bars and a space at either side.
+// frameWidth returns the total width of the borders and padding in a line with that many columns.
 func frameWidth(columns int) int { return 3*columns + 1 }
 
-// chooseLayout fits columns to a line; maxWidth 0 is without bound.
+// chooseLayout fits the columns into maxWidth. A maxWidth of 0 means no limit.
 func chooseLayout(cols []column, maxWidth int) layout {
 	all := layout{shown: make([]int, len(cols)), widths: make([]int, len(cols))}
 	total := frameWidth(len(cols))
@@ -67,16 +68,16 @@ func chooseLayout(cols []column, maxWidth int) layout {
 	return all
 }
 
-// omitMiddle leaves out columns in the middle.
+// omitMiddle returns a layout that omits columns from the middle.
 func omitMiddle(cols []column, maxWidth int) layout {
-	left := maxWidth - frameWidth(1) - 1 - 3 // the mark, and the frame of its column
+	left := maxWidth - frameWidth(1) - 1 - 3 // reserve space for the ellipsis column and its borders
 	var front, back []int
 	next := [2]int{0, len(cols) - 1}
 	for side, stuck := 0, 0; stuck < 2 && next[0] <= next[1]; side = 1 - side {
 		c := next[side]
 		need := cols[c].minWidth() + 3
 		if c == 0 {
-			need -= 3 // counted with the frame
+			need -= 3 // already counted in the frame
 		}
 		if need > left && len(front) > 0 {
 			stuck++
@@ -103,8 +104,8 @@ func omitMiddle(cols []column, maxWidth int) layout {
 	return layout{shown: shown, widths: shareWidth(kept, maxWidth-frameWidth(len(shown)))}
 }
 
-// shareWidth gives columns their widths: as much as they want up to a common bound, the highest at which the sum is at most maxWidth, and never below
-// the least.
+// shareWidth distributes maxWidth among the columns. It caps all columns at the largest common
+// width for which the total fits, but never makes a column narrower than its minimum.
 func shareWidth(cols []column, maxWidth int) []int {
 	widths := make([]int, len(cols))
 	at := func(bound int) (sum int) {
@@ -123,13 +124,13 @@ func shareWidth(cols []column, maxWidth int) []int {
 		}
 	}
 	rest := maxWidth - at(low)
-	for i, c := range cols { // the rest is too little for a higher bound: some columns get one more
+	for i, c := range cols { // distribute the remainder, one cell per column
 		if rest > 0 && widths[i] == low && c.fullWidth() > low {
 			widths[i]++
 			rest--
 		}
 	}
-	if rest < 0 && len(cols) > 0 { // a single column of a very narrow terminal
+	if rest < 0 && len(cols) > 0 { // a single column on a very narrow terminal
 		widths[0] = max(1, widths[0]+rest)
 	}
 	return widths

@@ -10,7 +10,7 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// markdown writes a table as GitHub's Markdown has it.
+// markdown writes a GitHub Flavored Markdown table.
 type markdown struct {
 	w      io.Writer
 	schema types.Schema
@@ -54,7 +54,8 @@ func (m *markdown) head(sb *strings.Builder) {
 	sb.WriteString("|\n")
 }
 
-// escapeMarkdown makes text appear as it is: punctuation of markup gets a backslash. An underscore within a word is none.
+// escapeMarkdown escapes Markdown punctuation with backslashes. An underscore within a word is not
+// markup and is left unchanged.
 func escapeMarkdown(s string) string {
 	if !strings.ContainsAny(s, markup) {
 		return s

@@ -12,7 +12,7 @@ import (
 	"github.com/yuin/goldmark/util"
 )
 
-// TestMarkdownIsText: what a cell holds is shown as it is: another program finds no markup in it.
+// TestMarkdownIsText checks that a Markdown parser reads escaped cells as plain text.
 func TestMarkdownIsText(t *testing.T) {
 	for _, s := range []string{
 		"**b** _i_ ~~s~~ `c`", "![x](http://a.example/x.png)", "<b>x</b> <http://a.example>", "[x][y] [z]", "a|b", `\|a\`, "&copy; &#65; a & b",
@@ -41,7 +41,8 @@ func TestMarkdownIsText(t *testing.T) {
 	}
 }
 
-// TestScreen: nothing in a text acts on a terminal, wherever it is cut.
+// TestScreen checks that control characters are replaced wherever the input is split between
+// writes.
 func TestScreen(t *testing.T) {
 	const in, want = "a\x1b[31mé\u202e\u0085\tb\r\n\xff", "a·[31mé··\tb·\n\ufffd"
 	for cut := range len(in) {

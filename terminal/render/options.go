@@ -5,44 +5,41 @@ import (
 	"time"
 )
 
-// Options say how a table is shown. The zero value is that of a pipe: every
-// row, every column, as wide as they are. They concern the format table only.
+// Options controls how the table format is displayed, and is ignored by other formats. The zero
+// value, which is used for pipes, shows all rows and columns at full width.
 type Options struct {
-	// Width is how many columns of text a line has room for; 0: any number.
-	// Long text is cut, with … at its end, the widest columns first; where
-	// that is not enough columns in the middle are left out.
+	// Width is the maximum line width, or 0 for no limit. Long strings are truncated with an
+	// ellipsis, starting with the widest columns. If that is not enough, columns in the middle are
+	// omitted.
 	Width int
-	// MaxRows is how many rows are shown, the first half and the last; 0: all.
-	// A table of up to three rows more is shown whole: the mark for the
-	// missing rows would be as long.
+	// MaxRows is the number of rows to show, half from the start and half from the end, or 0 for
+	// all. A table with up to three extra rows is shown in full, since the gap marker would take as
+	// much space.
 	MaxRows int
-	// Expanded shows a row as lines, one a column, or as many as its text is
-	// long: it is wrapped rather than cut, up to wrapLines of them.
+	// Expanded shows each column of a row on its own line. Long values are wrapped, up to wrapLines
+	// lines, instead of truncated.
 	Expanded bool
-	// Color makes names bold, and types and NULL dim.
+	// Color shows names in bold and dims types and NULLs.
 	Color bool
-	// Null stands for NULL; "" is "NULL".
+	// Null is the text shown for NULL values. The default is "NULL".
 	Null string
-	// Elapsed is asked at the end, for the line below the table; nil: no time
-	// is told.
+	// Elapsed returns the time to show in the footer. If it is nil, no time is shown.
 	Elapsed func() time.Duration
-	// Page, if not nil, is called once as soon as a table is longer than the
-	// screen of Height lines or than MaxRows. The whole table then goes to the
-	// writer that it returns, cut only where text is very long; it is closed at
-	// the end, and the table is written once more, shortened, as it is if there
-	// is no writer (nil). An error of the writer ends the query, of which the
-	// first rows are written.
+	// Page, if non-nil, is called once when a table exceeds MaxRows or the screen's Height in
+	// lines. The full table, with only very long values truncated, is written to the returned
+	// writer, which is then closed. The shortened table is also written to the normal output, even
+	// if Page returns nil. A write error from the pager stops the query, and only the first rows
+	// are shown.
 	Page   func() io.WriteCloser
 	Height int
-	// PageWide has Page called for a table, too, of which values would be cut
-	// or columns left out.
+	// PageWide also calls Page when values would be truncated or columns omitted.
 	PageWide bool
 }
 
-// gapRows is how many lines stand for the rows left out.
+// gapRows is the number of lines that mark omitted rows.
 const gapRows = 3
 
-// maxRows is how many rows a table may have that is not shortened; 0: any number.
+// maxRows returns the most rows that a table can have without being shortened, or 0 for no limit.
 func (o *Options) maxRows() int {
 	if o.MaxRows <= 0 {
 		return 0
@@ -50,12 +47,12 @@ func (o *Options) maxRows() int {
 	return o.MaxRows + gapRows
 }
 
-// linesForRows is how many lines a screen has for rows; 0: any number.
+// linesForRows returns the number of screen lines available for rows, or 0 for no limit.
 func (o *Options) linesForRows() int {
 	if o.Height <= 0 {
 		return 0
 	}
-	others := 6 // rules, names, types, footer
+	others := 6 // borders, names, types and footer
 	if o.Expanded {
 		others = 1
 	}
@@ -63,7 +60,7 @@ func (o *Options) linesForRows() int {
 	return max(1, o.Height-others-prompt)
 }
 
-// smallerLimit returns the smaller of two limits, of which 0 is none.
+// smallerLimit returns the smaller of two limits, where 0 means no limit.
 func smallerLimit(a, b int) int {
 	if a == 0 || b > 0 && b < a {
 		return b

@@ -8,15 +8,15 @@ import (
 	"github.com/rainsql/rainsql/internal/human"
 )
 
-// fallbackRows is how many rows stay on the screen of a table that was paged,
-// where neither MaxRows nor the screen bounds them.
+// fallbackRows is the number of rows left on the screen after paging, if neither MaxRows nor Height
+// is set.
 const fallbackRows = 20
 
-// pagedTable is a pager with its input.
+// A pagedTable is a full table that is being written to a pager.
 type pagedTable struct {
 	whole  *table
 	to     io.WriteCloser
-	waited time.Duration // for the pager, and so for its reader
+	waited time.Duration // time spent blocked on the pager
 }
 
 // Write implements io.Writer.
@@ -27,8 +27,8 @@ func (p *pagedTable) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// page asks for a pager; if there is one it gets the whole table, and the table
-// at hand is the part that stays on the screen when the pager has been left.
+// page starts a pager, if one is available, and sends the full table to it. t then renders only the
+// shortened table that stays on the screen after the pager exits.
 func (t *table) page() {
 	t.asked = true
 	to := t.o.Page()
@@ -38,7 +38,7 @@ func (t *table) page() {
 	t.pages = &pagedTable{to: to}
 	o := t.o
 	o.MaxRows, o.Elapsed, o.Page = 0, nil, nil
-	if !o.Expanded { // which has its lines wrapped in the pager too
+	if !o.Expanded { // expanded output is wrapped even in the pager
 		o.Width = 0
 	}
 	whole := newTable(t.pages, t.schema, o)
@@ -54,12 +54,11 @@ func (t *table) page() {
 	t.most = t.o.maxRows()
 }
 
-// finish ends the paged table, waits until its reader has left, and returns
-// what went wrong there.
+// finish completes the paged table, waits for the pager to exit, and returns the first error.
 func (p *pagedTable) finish(t *table) error {
 	err := p.whole.Commit()
 	if elapsed := t.o.Elapsed; elapsed != nil {
-		spent := max(0, elapsed()-p.waited) // reading pages is no time of the query's
+		spent := max(0, elapsed()-p.waited) // exclude time spent in the pager
 		t.o.Elapsed = func() time.Duration { return spent }
 	}
 	if cerr := p.to.Close(); err == nil {
@@ -68,8 +67,7 @@ func (p *pagedTable) finish(t *table) error {
 	return err
 }
 
-// beginning writes the first rows of a table whose reader has left the pager
-// before all rows had come.
+// beginning writes the first rows of a table after the user quits the pager early.
 func (t *table) beginning() error {
 	head := t.held[:min(len(t.held), (t.o.MaxRows+1)/2)]
 	t.draw.begin(head)

@@ -9,14 +9,14 @@ import (
 	"github.com/rainsql/rainsql/expr/types"
 )
 
-// ruleWidth is how long the line above a record is at most.
+// ruleWidth is the maximum width of the line above a record.
 const ruleWidth = 60
 
-// wrapLines is how many lines of a value are shown; behind them it is cut.
+// wrapLines is the maximum number of lines shown for one value.
 const wrapLines = 20
 
-// record draws each row as lines, one a column: its name, then its value, on
-// several lines if it is longer than the screen is wide.
+// record draws rows in expanded form, with one name and value per line. Values wider than the
+// screen are wrapped.
 type record struct {
 	w     *output
 	o     Options
@@ -57,7 +57,7 @@ func (r *record) lines(cells []cell) int {
 	return n
 }
 
-// wrap cuts a value into its lines, and reports whether they are all of it.
+// wrap splits a value into lines and reports whether the whole value fit.
 func (r *record) wrap(c cell) (lines []string, complete bool) {
 	room := max(1, r.o.Width-r.left-3)
 	if r.o.Width <= 0 || c.width <= room {
@@ -77,14 +77,13 @@ func (r *record) wrap(c cell) (lines []string, complete bool) {
 	return lines, false
 }
 
-// breakAt cuts text at so many columns, or behind the blank before them if
-// there is one near.
+// breakAt splits s at the given width, or after a space shortly before it.
 func breakAt(s string, columns int) (line, rest string) {
 	if width(s) <= columns {
 		return s, ""
 	}
 	line = displaywidth.TruncateString(s, columns, "")
-	if line == "" { // a letter wider than the room
+	if line == "" { // a character wider than the available space
 		g := displaywidth.StringGraphemes(s)
 		g.Next()
 		line = g.Value()

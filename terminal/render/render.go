@@ -1,5 +1,5 @@
-// Package render writes results for people and pipes: the formats of the
-// command line. Those that are file formats too are package connect's.
+// Package render writes query results in the command line's output formats. File formats are
+// delegated to package connect.
 package render
 
 import (
@@ -15,12 +15,12 @@ import (
 	"github.com/rainsql/rainsql/internal/suggest"
 )
 
-// Names lists the formats of --format.
+// Names returns the formats that --format accepts.
 func Names() []string {
 	return []string{"table", "csv", "tsv", "json", "jsonl", "markdown", "arrow", "parquet", "xlsx", "null"}
 }
 
-// IsFile reports whether a format of the command line is one of files too.
+// IsFile reports whether an output format is also a file format.
 func IsFile(format string) bool {
 	switch format {
 	case "table", "markdown", "null":
@@ -29,7 +29,7 @@ func IsFile(format string) bool {
 	return true
 }
 
-// Check reports whether a format can be written.
+// Check returns an error if format is not a known output format.
 func Check(format string) error {
 	for _, n := range Names() {
 		if n == format {
@@ -39,12 +39,12 @@ func Check(format string) error {
 	if near := suggest.Nearest(format, Names()); near != "" {
 		return fmt.Errorf("unknown format %q: did you mean %q?", format, near)
 	}
-	return fmt.Errorf("unknown format %q: there are %s", format, strings.Join(Names(), ", "))
+	return fmt.Errorf("unknown format %q: use one of %s", format, strings.Join(Names(), ", "))
 }
 
-// New returns a sink that writes rows to w; w stays open. Rows are handed on
-// batch by batch, so that a reader sees the first while the query runs; a table
-// waits for some to choose its widths, and one that is shortened for the last.
+// New returns a sink that writes rows to w in the given format. It does not close w. Each batch is
+// flushed so that the reader sees rows while the query is running. The table format buffers some
+// rows to choose column widths, and a shortened table waits for the last row.
 func New(w io.Writer, format string, schema types.Schema, o Options) (connect.Sink, error) {
 	if err := Check(format); err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ func New(w io.Writer, format string, schema types.Schema, o Options) (connect.Si
 	case "null":
 		return discardingSink{}, nil
 	case "arrow":
-		format = "arrows" // standard output may be a pipe, whose reader should see rows as they come
+		format = "arrows" // use the streaming variant, since the output may be a pipe
 	}
 	s, err := formats.NewWriter(w, format, schema, connect.Options{})
 	if err != nil {
@@ -66,7 +66,7 @@ func New(w io.Writer, format string, schema types.Schema, o Options) (connect.Si
 	return flushingSink{s}, nil
 }
 
-// flushingSink passes rows on after every batch.
+// flushingSink flushes after every batch.
 type flushingSink struct{ connect.Sink }
 
 func (f flushingSink) Write(cols []arrow.Array, rows int) error {

@@ -5,12 +5,12 @@ import (
 	"unicode/utf8"
 )
 
-// Screen returns a writer of text to a terminal, on which nothing in the text acts: see Clean.
+// Screen returns a writer that replaces control characters, as [Clean] does, before writing to w.
 func Screen(w io.Writer) io.Writer { return &screen{w: w} }
 
 type screen struct {
 	w    io.Writer
-	left []byte // the beginning of a character
+	left []byte // incomplete UTF-8 sequence from the last write
 }
 
 func (s *screen) Write(p []byte) (int, error) {

@@ -12,28 +12,28 @@ import (
 	"github.com/rainsql/rainsql/internal/human"
 )
 
-// fitRows is how many rows are looked at to choose the widths of columns, if
-// all are shown; the rows behind them are written as they come.
+// fitRows is the number of rows sampled to choose column widths when all rows are shown. Later rows
+// are written as they arrive.
 const fitRows = 1000
 
-// drawer is a shape in which a table is drawn.
+// A drawer draws a table in one style, either boxed or expanded.
 type drawer interface {
-	// fits reports that nothing of the rows is cut or left out.
+	// fits reports whether rows can be shown without truncating values or omitting columns.
 	fits(rows [][]cell) bool
-	// lines is how many lines a row takes.
+	// lines returns the number of screen lines that a row takes.
 	lines(cells []cell) int
-	// begin chooses widths by some rows, and writes what precedes them.
+	// begin chooses column widths from the sample rows and writes the header.
 	begin(rows [][]cell)
 	row(number int64, cells []cell)
-	// gap stands for rows left out.
+	// gap draws the marker for omitted rows.
 	gap()
 	end()
-	// note returns the footer's note about columns, if not all are shown.
+	// note returns the footer's note about omitted columns, or "".
 	note() string
 }
 
-// table shows rows to people. Until it is known whether it is to be shortened
-// it holds rows; then it writes them as they come, or counts all but the last.
+// table is the sink for the table format. It buffers rows until it knows whether the table must be
+// shortened. After that, it either streams the rows or keeps only the last few.
 type table struct {
 	w      *output
 	schema types.Schema
@@ -41,24 +41,24 @@ type table struct {
 	draw   drawer
 
 	state   tableState
-	most    int         // rows after which the table is shortened; 0: never
-	room    int         // lines of rows after which Page is asked; 0: any number
-	lines   int         // of the rows held
-	tallest int         // of their lines
-	longest int         // what cells are cut to while they are held; 0: nothing
+	most    int         // row count above which the table is shortened; 0 means never
+	room    int         // line count above which Page is called; 0 means no limit
+	lines   int         // total screen lines of the held rows
+	tallest int         // screen lines of the tallest held row
+	longest int         // width to which cells are truncated; 0 means no limit
 	asked   bool        // Page has been called
-	pages   *pagedTable // where the whole table goes to, if it goes to a pager
+	pages   *pagedTable // receives the full table; nil if not paging
 	rows    int64
-	held    [][]cell // rows that are not written yet; the head of a shortened table
-	tail    [][]cell // its last rows
+	held    [][]cell // unwritten rows; the first rows of a shortened table
+	tail    [][]cell // the last rows of a shortened table
 }
 
 type tableState uint8
 
 const (
-	holding   tableState = iota // rows are held
-	streaming                   // they are written as they come
-	dropping                    // the head is held, and the last rows that came
+	holding   tableState = iota // buffering rows
+	streaming                   // writing rows as they arrive
+	dropping                    // keeping only the first and last rows
 )
 
 func newTable(w io.Writer, schema types.Schema, o Options) *table {
@@ -84,9 +84,9 @@ func newTable(w io.Writer, schema types.Schema, o Options) *table {
 // Write implements connect.Sink.
 func (t *table) Write(cols []arrow.Array, rows int) error { return t.addRows(cols, 0, rows) }
 
-// addRows takes the rows from first on.
+// addRows adds the rows in the range [first, rows).
 func (t *table) addRows(cols []arrow.Array, first, rows int) error {
-	unpaged := first // rows before it have gone to the pager, if there is one
+	unpaged := first // earlier rows have already been sent to the pager, if any
 	for i := first; i < rows; {
 		switch t.state {
 		case holding:
@@ -118,7 +118,7 @@ func (t *table) addRows(cols []arrow.Array, first, rows int) error {
 	return t.w.err
 }
 
-// holdRow keeps a row until it is known how the table is shown.
+// holdRow buffers a row until the table's shape is decided.
 func (t *table) holdRow(cells []cell) {
 	t.held = append(t.held, cells)
 	n := t.draw.lines(cells)
@@ -126,7 +126,7 @@ func (t *table) holdRow(cells []cell) {
 	t.tallest = max(t.tallest, n)
 }
 
-// cells are the values of a row.
+// cells formats the values of row i.
 func (t *table) cells(cols []arrow.Array, i int) []cell {
 	cells := make([]cell, len(cols))
 	for c, a := range cols {
@@ -142,8 +142,8 @@ func (t *table) cells(cols []arrow.Array, i int) []cell {
 	return cells
 }
 
-// decideShape looks whether the rows held are enough to know how the table is shown.
-// It reports whether there is a pager.
+// decideShape starts paging, shortening or streaming once enough rows are held. It reports whether
+// the table is being paged.
 func (t *table) decideShape() (paged bool) {
 	if t.o.Page != nil && !t.asked {
 		long := t.room > 0 && t.lines > t.room || t.most > 0 && len(t.held) > t.most
@@ -163,10 +163,10 @@ func (t *table) decideShape() (paged bool) {
 	return t.pages != nil
 }
 
-// wide reports that a pager is wished for since rows are too wide.
+// wide reports whether the table should be paged because it is too wide.
 func (t *table) wide() bool { return t.o.PageWide && !t.draw.fits(t.held) }
 
-// stream writes the rows held, and has those that follow written as they come.
+// stream writes the held rows and switches to writing rows as they arrive.
 func (t *table) stream() {
 	t.state = streaming
 	t.draw.begin(t.held)
@@ -176,7 +176,7 @@ func (t *table) stream() {
 	t.held = nil
 }
 
-// Flush shows the rows held: those that follow may take long.
+// Flush writes the held rows, since the next rows may not arrive for a while.
 func (t *table) Flush() error {
 	if t.state == holding && t.most == 0 && len(t.held) > 0 {
 		t.stream()
@@ -189,7 +189,7 @@ func (t *table) Commit() error {
 	if t.state == holding && t.o.Page != nil && !t.asked && t.wide() {
 		t.page()
 	}
-	if p := t.pages; p != nil && p.whole.w.err != nil { // its reader has left
+	if p := t.pages; p != nil && p.whole.w.err != nil { // the user quit the pager
 		t.pages = nil
 		return errors.Join(p.to.Close(), t.beginning())
 	}
@@ -222,7 +222,7 @@ func (t *table) Commit() error {
 	return t.w.err
 }
 
-// footer writes the number of rows, how many of them are shown, and the time.
+// footer writes the row count, the number of rows shown, and the elapsed time.
 func (t *table) footer(rows string, shown int) {
 	s := rows
 	if int64(shown) < t.rows {
@@ -251,10 +251,10 @@ func (t *table) Abort() error {
 	return err
 }
 
-// Bytes implements connect.Sink: the bytes that go to the screen.
+// Bytes implements connect.Sink. It does not count bytes sent to the pager.
 func (t *table) Bytes() int64 { return t.w.bytes }
 
-// output counts the bytes written, and remembers the first error.
+// output counts the bytes written and records the first error.
 type output struct {
 	w     io.Writer
 	bytes int64
@@ -269,5 +269,5 @@ func (o *output) print(s string) {
 	}
 }
 
-// padding is so many spaces.
+// padding returns n spaces.
 func padding(n int) string { return strings.Repeat(" ", max(0, n)) }

@@ -20,8 +20,8 @@ import (
 
 var twoColumns = types.Schema{{Name: "n", Type: types.INT}, {Name: "name", Type: types.STRING}}
 
-// feed gives a sink rows of numbers from 1 on with a text each ("" is NULL), in
-// batches, and commits it.
+// feed renders a table of rows numbered from 1, each with a string ("" for NULL), written in
+// batches of the given size.
 func feed(t testing.TB, o Options, rows, batch int, text func(n int) string) string {
 	t.Helper()
 	mem := memory.NewCheckedAllocator(memory.DefaultAllocator)
@@ -35,7 +35,7 @@ func feed(t testing.TB, o Options, rows, batch int, text func(n int) string) str
 		n := min(batch, rows-from)
 		cols := columns(mem, from, n, text)
 		err := sink.Write(cols, n)
-		for _, c := range cols { // the sink has only borrowed them
+		for _, c := range cols { // the sink must not retain the columns
 			c.Release()
 		}
 		if err != nil {
@@ -187,7 +187,7 @@ name │ x
 	}
 }
 
-// Of many rows the first and the last are shown, however they come.
+// A long table shows its first and last rows, regardless of the batch size.
 func TestManyRows(t *testing.T) {
 	want := ""
 	for _, batch := range []int{1, 7, 8192} {
@@ -208,7 +208,7 @@ func TestManyRows(t *testing.T) {
 	}
 }
 
-// pager is a Page that takes the table, or does not want it.
+// pager is a fake pager that records the table, or declines it if refuse is set.
 type pager struct {
 	bytes.Buffer
 	refuse bool
@@ -243,13 +243,13 @@ func TestPage(t *testing.T) {
 		rows  int
 		text  func(int) string
 		asked int
-		out   string // the screen's end
-		paged string // the pager's; "": it gets nothing
+		out   string // expected last line on the screen
+		paged string // expected last line in the pager; "" if unused
 	}{
 		{"fits", screen, 13, short, 0, "13 rows in 7 ms", ""},
 		{"would be shortened", screen, 14, short, 1, "14 rows (10 shown) in 7 ms", "14 rows"},
 		{"streams", screen, 5000, short, 1, "5,000 rows (10 shown) in 7 ms", "5,000 rows"},
-		// 24 lines are 4 above the rows, 2 below and one for the prompt: 17 rows.
+		// A 24-line screen fits 17 rows, after 4 header lines, 2 footer lines and the prompt.
 		{"just fits", with(func(o *Options) { o.MaxRows = 40 }), 17, short, 0, "17 rows in 7 ms", ""},
 		{"is too long", with(func(o *Options) { o.MaxRows = 40 }), 18, short, 1, "18 rows in 7 ms", "18 rows"},
 		{"is too long, and to be shown whole", with(func(o *Options) { o.MaxRows = 0 }), 21, short, 1, "21 rows (17 shown) in 7 ms", "21 rows"},
@@ -259,9 +259,9 @@ func TestPage(t *testing.T) {
 		{"is cut, and to be paged", with(func(o *Options) { o.PageWide = true }), 2, long, 1, "2 rows in 7 ms", "2 rows"},
 		{"is too wide, and to be paged", with(func(o *Options) { o.Width, o.PageWide = 18, true }), 2, long, 1, "2 rows, 2 columns (1 shown) in 7 ms", "2 rows"},
 		{"fits, and is to be paged if too wide", with(func(o *Options) { o.PageWide = true }), 2, short, 0, "2 rows in 7 ms", ""},
-		// A record is three lines.
+		// Each record takes three lines.
 		{"expanded fits", with(func(o *Options) { o.Expanded = true }), 7, short, 0, "7 rows in 7 ms", ""},
-		// 300 columns in lines of 73, broken between words, are 5 lines: a record is seven.
+		// A 300-column value wraps to 5 lines of 73 columns, so each record takes seven lines.
 		{"expanded and wrapped", with(func(o *Options) { o.Expanded = true }), 3, long, 0, "3 rows in 7 ms", ""},
 		{"expanded and wrapped too often", with(func(o *Options) { o.Expanded = true }), 4, long, 1, "4 rows in 7 ms", "4 rows"},
 		{"expanded does not fit", with(func(o *Options) { o.Expanded = true }), 20, short, 1, "20 rows (7 shown) in 7 ms", "20 rows"},
@@ -276,7 +276,7 @@ func TestPage(t *testing.T) {
 			p := &pager{}
 			tt.o.Page = p.page
 			got := feed(t, tt.o, tt.rows, batch, tt.text)
-			got = regexp.MustCompile(` in [0-9.]+ ms`).ReplaceAllString(got, " in 7 ms") // the pager's time is taken off
+			got = regexp.MustCompile(` in [0-9.]+ ms`).ReplaceAllString(got, " in 7 ms") // time spent in the pager changes the elapsed time
 			if !strings.HasSuffix(got, "\n"+tt.out+"\n") {
 				t.Errorf("%s: on the screen\n%s", tt.name, got)
 			}
@@ -299,7 +299,7 @@ func TestPage(t *testing.T) {
 
 var errLeft = errors.New("left")
 
-// leaving is a pager whose reader leaves after some bytes.
+// leaving is a pager that exits after reading a given number of bytes.
 type leaving struct {
 	pager
 	after int
@@ -313,7 +313,7 @@ func (l *leaving) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Who leaves the pager sees what there was.
+// After the user quits the pager, the first rows are shown on the screen.
 func TestPagerIsLeft(t *testing.T) {
 	left := &leaving{after: 100_000}
 	var out bytes.Buffer
@@ -349,7 +349,7 @@ at least 5,000 rows (2 shown)
 	}
 }
 
-// A query that fails closes its pager, and leaves no half of a table.
+// A failed query closes its pager and does not print a partial table.
 func TestPageAbort(t *testing.T) {
 	p := &pager{}
 	var out bytes.Buffer
@@ -387,7 +387,7 @@ func BenchmarkTable(b *testing.B) {
 	}
 }
 
-// What is wrapped is all there until it is very long.
+// Wrapped values are shown in full unless they are very long.
 func TestWrap(t *testing.T) {
 	r := newRecord(nil, twoColumns, Options{Expanded: true, Width: 4 + 3 + 10})
 	for _, tt := range []struct {
@@ -399,7 +399,7 @@ func TestWrap(t *testing.T) {
 		{"0123456789", []string{"0123456789"}, true},
 		{"0123456789a", []string{"0123456789", "a"}, true},
 		{"012345 789a", []string{"012345", "789a"}, true},
-		{"0 23456789abc", []string{"0 23456789", "abc"}, true}, // the blank is far
+		{"0 23456789abc", []string{"0 23456789", "abc"}, true}, // the space is too far back to break at
 		{"日本語日本語", []string{"日本語日本", "語"}, true},
 		{strings.Repeat("0123456789", 20), slices.Repeat([]string{"0123456789"}, 20), true},
 		{strings.Repeat("0123456789", 20) + "a", append(slices.Repeat([]string{"0123456789"}, 19), "012345678…"), false},

@@ -7,18 +7,17 @@ import (
 	"github.com/clipperhouse/displaywidth"
 )
 
-// Clean is text in which nothing acts on a terminal: control characters, but for
-// line ends and tabs, become ·.
+// Clean makes text safe for a terminal by replacing control characters, except newlines and tabs,
+// with ·.
 func Clean(text string) string {
 	return replaceControls(text, func(r rune) bool { return r != '\n' && r != '\t' && isControl(r) })
 }
 
-// wrapIndent stands before the rest of a line that Wrap has broken.
+// wrapIndent is the indentation of continuation lines.
 const wrapIndent = "      "
 
-// Wrap breaks lines longer than so many columns of a terminal between words,
-// if there is a blank to break at, and indents the rest; 0 is
-// any number.
+// Wrap breaks lines wider than columns at spaces and indents the continuation lines. If columns is
+// 0, it returns text unchanged.
 func Wrap(text string, columns int) string {
 	if columns <= 2*len(wrapIndent) {
 		return text
@@ -29,7 +28,7 @@ func Wrap(text string, columns int) string {
 			head := displaywidth.TruncateString(line, columns+1, "")
 			at := strings.LastIndexByte(head, ' ')
 			if strings.TrimSpace(head[:max(at, 0)]) == "" {
-				break // a long word
+				break // no space to break at
 			}
 			sb.WriteString(line[:at] + "\n")
 			line = wrapIndent + line[at+1:]
@@ -39,14 +38,13 @@ func Wrap(text string, columns int) string {
 	return sb.String()
 }
 
-// leastColumn is the least room for the last column of a plan, in columns of
-// the terminal; with less the line goes on below its beginning.
+// leastColumn is the minimum width for the operator text in a plan. With less space, continuation
+// lines start at the left margin instead.
 const leastColumn = 24
 
-// Plan writes the lines of a plan, which are broken between words where they are
-// longer than so many columns of a terminal; what is left of a line goes on below
-// its operator, behind the numbers and the branches of the tree. 0 is any number
-// of columns. The error is that of w.
+// Plan writes a query plan to w, wrapping lines wider than columns at spaces. Continuation lines
+// are aligned under the operator, to the right of the statistics and tree branches. If columns is
+// 0, lines are not wrapped.
 func Plan(w io.Writer, text string, columns int) error {
 	if columns > 0 {
 		var sb strings.Builder
@@ -59,7 +57,7 @@ func Plan(w io.Writer, text string, columns int) error {
 	return err
 }
 
-// wrapPlanLine breaks one line of a plan.
+// wrapPlanLine wraps one line of a plan.
 func wrapPlanLine(line string, columns int) string {
 	bare, ended := strings.CutSuffix(line, "\n")
 	if width(bare) <= columns {
@@ -78,7 +76,7 @@ func wrapPlanLine(line string, columns int) string {
 	for width(rest) > room {
 		head := displaywidth.TruncateString(rest, room+1, "")
 		cut := strings.LastIndexByte(head, ' ')
-		if strings.TrimSpace(head[:max(cut, 0)]) == "" { // a long word
+		if strings.TrimSpace(head[:max(cut, 0)]) == "" { // no space to break at
 			head = displaywidth.TruncateString(rest, room, "")
 			sb.WriteString(head)
 			rest = rest[len(head):]
@@ -96,8 +94,8 @@ func wrapPlanLine(line string, columns int) string {
 	return sb.String()
 }
 
-// operatorAt is where the operator of a line begins: behind columns of numbers,
-// which are two blanks apart, and the branches of a tree.
+// operatorAt returns the offset of the operator in a plan line. The operator follows the numeric
+// columns, which are separated by two spaces, and the tree branches.
 func operatorAt(line string) int {
 	at := 0
 	for _, mark := range []string{"  ", "─ ", "=> "} {

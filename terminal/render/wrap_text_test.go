@@ -40,7 +40,7 @@ func TestWrapText(t *testing.T) {
 		{"one two three four", "one two three four"},
 		{"one two three four five", "one two three four\n      five"},
 		{"one two three 45678 9 and more of it\nlast\n", "one two three 45678\n      9 and more of\n      it\nlast\n"},
-		{"             01234567890123", "             01234567890123"}, // nothing to break at
+		{"             01234567890123", "             01234567890123"}, // no space to break at
 	} {
 		if got := Wrap(tt.text, 20); got != tt.want {
 			t.Errorf("%q: %q, want %q", tt.text, got, tt.want)

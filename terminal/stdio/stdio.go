@@ -1,4 +1,5 @@
-// Package stdio writes the results and notices of commands, formatted for a terminal if they go to one.
+// Package stdio writes the results and notices of commands, formatting them for a terminal when
+// appropriate.
 package stdio
 
 import (
@@ -26,10 +27,11 @@ func IsTerminal(stream any) bool {
 	return err == nil && info.Mode()&os.ModeCharDevice != 0 && f.Name() != os.DevNull
 }
 
-// SupportsDrawing reports whether the environment allows colors and redrawing of lines.
+// SupportsDrawing reports whether the environment allows colors and redrawing lines.
 func SupportsDrawing() bool { return os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb" }
 
-// ScreenSize returns the size of a terminal, or else the size that the environment specifies.
+// ScreenSize returns the terminal size of stream. If that is unavailable, it uses $COLUMNS and
+// $LINES, which default to 80 and 24.
 func ScreenSize(stream any) (columns, lines int) {
 	if f, ok := stream.(*os.File); ok {
 		if w, h, err := term.GetSize(int(f.Fd())); err == nil && w > 0 {
@@ -45,25 +47,26 @@ func ScreenSize(stream any) (columns, lines int) {
 	return size("COLUMNS", 80), size("LINES", 24)
 }
 
-// ErrBrokenPipe means that the reader of the results has exited.
+// ErrBrokenPipe indicates that the process reading the results has exited.
 var ErrBrokenPipe = errors.New("broken pipe")
 
 // Printer writes results to Out and notices to Err.
 type Printer struct{ Out, Err io.Writer }
 
-// Write writes results.
+// Write writes to Out. It returns ErrBrokenPipe if the reader has exited.
 func (p Printer) Write(data []byte) (int, error) {
 	n, err := p.Out.Write(data)
 	if err != nil && syserror.IsBrokenPipe(err) {
 		return n, ErrBrokenPipe
 	}
 	if err != nil {
-		err = fmt.Errorf("standard output cannot be written: %w", err)
+		err = fmt.Errorf("cannot write to standard output: %w", err)
 	}
 	return n, err
 }
 
-// Sanitizer returns the function that makes untrusted text safe for Out, or nil if Out is not a terminal.
+// Sanitizer returns a function that makes untrusted text safe for Out, or nil if Out is not a
+// terminal.
 func (p Printer) Sanitizer() func(string) string {
 	if !IsTerminal(p.Out) {
 		return nil
@@ -79,7 +82,7 @@ func (p Printer) Noticef(format string, args ...any) {
 	fmt.Fprintln(p.Err, p.FitNotice(fmt.Sprintf(format, args...)))
 }
 
-// FitNotice wraps a text and escapes its control characters if Err is a terminal.
+// FitNotice wraps text and replaces its control characters if Err is a terminal.
 func (p Printer) FitNotice(text string) string {
 	if !IsTerminal(p.Err) {
 		return text
@@ -88,10 +91,11 @@ func (p Printer) FitNotice(text string) string {
 	return render.Wrap(render.Clean(text), columns)
 }
 
-// ScreenRows is how many rows of a query result a terminal shows.
+// ScreenRows is the number of result rows shown on a terminal.
 const ScreenRows = 40
 
-// TableOptions fit tables to Out if it is a terminal.
+// TableOptions returns options that fit tables to Out, or the zero Options if Out is not a
+// terminal.
 func (p Printer) TableOptions() render.Options {
 	if !IsTerminal(p.Out) {
 		return render.Options{}
@@ -100,7 +104,7 @@ func (p Printer) TableOptions() render.Options {
 	return render.Options{Width: columns, Height: lines, MaxRows: ScreenRows, Color: SupportsDrawing()}
 }
 
-// CheckFormat returns a usage error unless format is empty or one that Table knows.
+// CheckFormat returns a usage error unless format is empty or is a format that Table supports.
 func CheckFormat(format string) error {
 	if format == "" {
 		return nil
@@ -108,7 +112,8 @@ func CheckFormat(format string) error {
 	return errkind.Usage.Wrap(render.Check(format))
 }
 
-// Table writes all rows of a listing. The default format is a table on a terminal, and CSV elsewhere.
+// Table writes all rows of a listing. The default format is a table on a terminal and CSV
+// elsewhere.
 func (p Printer) Table(t listing.Table, format string) error {
 	if err := CheckFormat(format); err != nil {
 		return err

@@ -8,17 +8,17 @@ import (
 	"github.com/clipperhouse/uax29/v2/graphemes"
 )
 
-// buffer is text with a cursor in it, and the state for editing it: the steps to undo,
-// and the text that was cut. A position is an offset in bytes, always between graphemes.
+// A buffer holds the text being edited, the cursor, the undo history and the kill buffer. Positions
+// are byte offsets and always fall on grapheme boundaries.
 type buffer struct {
 	text string
 	at   int
 
-	goal   int // the column that moving up and down keeps, -1 after any other move
+	goal   int // column kept during vertical movement; -1 after any other move
 	cut    string
 	past   []snapshot
 	future []snapshot
-	last   edit // the kind of the last change, so that like changes are undone together
+	last   edit // kind of the last change, used to group undo steps
 }
 
 type snapshot struct {
@@ -37,15 +37,15 @@ const (
 	other
 )
 
-// maxUndo bounds the memory of the way back.
+// maxUndo limits the length of the undo history.
 const maxUndo = 500
 
-// set replaces the whole text, with the cursor at its end, and forgets the way back.
+// set replaces the text, moves the cursor to the end, and clears the undo history.
 func (b *buffer) set(text string) {
 	*b = buffer{text: text, at: len(text), goal: -1, cut: b.cut}
 }
 
-// change replaces [from, to) and leaves the cursor behind the new text.
+// change replaces the range [from, to) and moves the cursor to the end of the replacement.
 func (b *buffer) change(from, to int, replacement string, kind edit) {
 	if kind != b.last || kind == other || strings.ContainsAny(replacement, " \n") {
 		b.past = append(b.past, snapshot{b.text, b.at})
@@ -86,7 +86,7 @@ func (b *buffer) restore(s snapshot) {
 	b.text, b.at, b.last, b.goal = s.text, s.at, moved, -1
 }
 
-// left and right are the positions one grapheme away.
+// left returns the position of the previous grapheme.
 func (b *buffer) left() int {
 	start := b.lineStart()
 	if b.at == start {
@@ -106,12 +106,13 @@ func (b *buffer) right() int {
 	return b.at
 }
 
-// isWordRune also accepts marks, which belong to the letter before.
+// isWordRune reports whether r is part of a word. Combining marks count as part of the preceding
+// letter.
 func isWordRune(r rune) bool {
 	return unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.IsMark(r) || r == '_' || r == '$'
 }
 
-// wordLeft is the start of the word at or before the cursor.
+// wordLeft returns the start of the word at or before the cursor.
 func (b *buffer) wordLeft() int {
 	at := b.at
 	for seen := false; at > 0; {
@@ -125,7 +126,7 @@ func (b *buffer) wordLeft() int {
 	return at
 }
 
-// wordRight is the end of the word at or behind the cursor.
+// wordRight returns the end of the word at or after the cursor.
 func (b *buffer) wordRight() int {
 	at := b.at
 	for seen := false; at < len(b.text); {
@@ -139,8 +140,8 @@ func (b *buffer) wordRight() int {
 	return at
 }
 
-// spaceLeft is the start of the run of non-blanks before the cursor, what
-// Ctrl-W cuts in a shell.
+// spaceLeft returns the start of the whitespace-delimited word before the cursor, as used by
+// Ctrl-W.
 func (b *buffer) spaceLeft() int {
 	at := len(strings.TrimRightFunc(b.text[:b.at], unicode.IsSpace))
 	for at > 0 {
@@ -162,7 +163,7 @@ func (b *buffer) lineEnd() int {
 	return len(b.text)
 }
 
-// kill cuts [from, to). Cuts in a row gather, so that yank gives all of it back.
+// kill cuts the range [from, to). Consecutive kills accumulate so that one yank restores them all.
 func (b *buffer) kill(from, to int) {
 	if from == to {
 		return
@@ -185,8 +186,7 @@ func (b *buffer) erase(from, to int) {
 	}
 }
 
-// transpose swaps the two graphemes around the cursor, at the end of a line
-// those before it.
+// transpose swaps the two graphemes around the cursor. At the end of a line, it swaps the last two.
 func (b *buffer) transpose() {
 	if b.at == b.lineEnd() && b.at > b.lineStart() {
 		b.at = b.left()

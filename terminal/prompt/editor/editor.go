@@ -1,13 +1,11 @@
-// Package editor is the line editor of the prompt: text of several lines, with
-// colours as it is typed, completion, and a history that can be searched. It
-// knows no RQL: its caller decides what a word means, when input is finished and
-// how it is run. Keys, raw mode, resizing and drawing only what has changed are
-// Bubble Tea's (charm.land/bubbletea/v2).
+// Package editor is the prompt's multiline editor, with syntax highlighting, completion and
+// searchable history. It knows nothing about RQL. The caller decides how text is highlighted, when
+// input is complete and how it is run. Bubble Tea (charm.land/bubbletea/v2) handles key decoding,
+// raw mode, resizing and incremental redrawing.
 //
-// It is our own because others edit one line or are not maintained, but for
-// reeflective/readline, which draws the whole text for each key and has no view
-// on a text taller than the screen: a pasted script of 200 lines made it write
-// 2.7 MB to the terminal, this editor 1 KB.
+// Existing editors are single-line or unmaintained, except for reeflective/readline, which redraws
+// all text on every keystroke and cannot scroll text that is taller than the screen. Pasting a
+// 200-line script made it write 2.7 MB to the terminal, compared with 1 KB for this editor.
 package editor
 
 import (
@@ -21,49 +19,49 @@ import (
 	tea "charm.land/bubbletea/v2"
 )
 
-// Config has the functions of an editor's caller. All are called from one goroutine.
+// Config configures an editor. Its functions are called from a single goroutine.
 type Config struct {
-	Prompt   string // before the first line
-	Continue string // before all others, as wide as Prompt
-	Color    bool   // whether the prompts stand out
+	Prompt   string // shown before the first line
+	Continue string // shown before other lines; must be as wide as Prompt
+	Color    bool   // whether to style the prompts
 
-	// Finished reports whether Enter ends the input or begins a new line.
+	// Finished reports whether text is complete. If so, Enter submits it instead of inserting a
+	// newline.
 	Finished func(text string) bool
-	// Run takes finished input. The terminal is as it was before the editor
-	// began, with the cursor in the first column; the input is not shown any
-	// more (Echo shows it). It returns the text to go on with, mostly none, and
-	// whether the editor goes on.
+	// Run is called with each complete input. The terminal is restored to its original mode, the
+	// cursor is in the first column, and the input has been erased (RenderInput can redraw it). Run
+	// returns the text with which to resume editing, usually "", and whether to continue.
 	Run func(text string) (rest string, again bool)
-	// Complete lists what may replace text[from:to] around the cursor. May be nil.
+	// Complete returns the candidates that can replace text[from:to] around the cursor. It may be
+	// nil.
 	Complete func(text string, at int) (from, to int, items []Item)
-	// Colour returns the styles of parts of the text, in order and apart. May be nil.
+	// Colour returns sorted, nonoverlapping highlighting spans for text. It may be nil.
 	Colour  func(text string) []Span
 	History History
-	// Stuck is shown to a user who seems to wait for an answer to unfinished input.
+	// Stuck is the hint shown when the user appears to be trying to submit incomplete input.
 	Stuck string
 }
 
-// Item is a candidate for completion.
+// An Item is a completion candidate.
 type Item struct {
-	Text   string // the text that is put in
-	Detail string // shown beside it
-	Open   bool   // no blank follows
+	Text   string // text to insert
+	Detail string // description shown next to the text
+	Open   bool   // do not insert a space after the text
 }
 
-// Span is a part of the text in a style: the parameters of an SGR sequence, such
-// as "1;34".
+// A Span is a styled range of text. Style holds SGR parameters, such as "1;34".
 type Span struct {
-	From, To int // bytes
+	From, To int // byte offsets
 	Style    string
 }
 
-// Run edits until Config.Run says so, until Ctrl-D on an empty line, or
-// until ctx ends. in and out are the terminal.
+// Run runs the editor on the terminal given by in and out. It returns when Config.Run requests it,
+// when Ctrl-D is pressed on empty input, or when ctx is done.
 func Run(ctx context.Context, in, out *os.File, cfg Config) error {
 	m := newModel(cfg)
 	screen := &screen{File: out}
 	m.drawn = screen.writes.Load
-	// Signals are the caller's: while a query runs, the terminal makes them.
+	// The caller handles signals, because Ctrl-C raises SIGINT while a query is running.
 	p := tea.NewProgram(m, tea.WithContext(ctx), tea.WithInput(in), tea.WithOutput(screen), tea.WithoutSignalHandler())
 	_, err := p.Run()
 	if ctx.Err() != nil {
@@ -72,7 +70,7 @@ func Run(ctx context.Context, in, out *os.File, cfg Config) error {
 	return errors.Join(err, m.failed)
 }
 
-// model is the state of the editor, a tea.Model.
+// model is the editor's state. It implements tea.Model.
 type model struct {
 	cfg    Config
 	buf    buffer
@@ -82,12 +80,12 @@ type model struct {
 
 	hint          string // shown below the text until the next key
 	width, height int
-	top           int // the first row shown of a text that is taller than the screen
+	top           int // first visible row when the text is taller than the screen
 
-	running bool         // the input is with Config.Run
-	drawn   func() int64 // how often the screen was written to
-	typed   []tea.Msg    // keys typed meanwhile
-	failed  error        // the terminal could not be given back or taken again
+	running bool         // Config.Run is in progress
+	drawn   func() int64 // returns the number of writes to the screen
+	typed   []tea.Msg    // keys typed while running
+	failed  error        // error from releasing or restoring the terminal
 }
 
 func newModel(cfg Config) *model {
@@ -97,7 +95,7 @@ func newModel(cfg Config) *model {
 	return m
 }
 
-// beginInput begins a new input.
+// beginInput resets the editor for a new input.
 func (m *model) beginInput() {
 	m.buf.set("")
 	m.recall.reset()
@@ -107,7 +105,7 @@ func (m *model) beginInput() {
 // Init implements tea.Model.
 func (m *model) Init() tea.Cmd { return nil }
 
-// finished is the message that Config.Run has returned.
+// finished is the message sent when Config.Run returns.
 type finished struct{ again bool }
 
 // Update implements tea.Model.
@@ -164,8 +162,8 @@ func (m *model) runAction(a action) tea.Cmd {
 	case quit:
 		return tea.Quit
 	case clear:
-		// The renderer moves from where it believes the cursor to be, never
-		// above the first line: from there it draws all anew.
+		// The renderer moves relative to its last known cursor position and never above its first
+		// line, so move the cursor home before it redraws.
 		return tea.Sequence(tea.Raw("\x1b[2J\x1b[H"), tea.ClearScreen)
 	case suspend:
 		return tea.Suspend
@@ -173,16 +171,15 @@ func (m *model) runAction(a action) tea.Cmd {
 	return nil
 }
 
-// settleTime is how long the reader of keys may take to hand over the keys that it has read
-// already: letting go of the terminal would otherwise wait for it far longer.
+// settleTime is a delay for the key reader to deliver keys that it has already read. Without this
+// delay, releasing the terminal would block on the reader for much longer.
 const settleTime = 3 * time.Millisecond
 
-// runInput gives the input to Config.Run, outside of the editor.
+// runInput releases the terminal and passes the input to Config.Run.
 func (m *model) runInput() tea.Cmd {
 	run := m.release(func() (again bool) {
 		again = m.finishInput()
-		// Input that was typed ahead and is finished follows at once: the terminal
-		// is not taken and given back in between.
+		// Run complete typed-ahead input immediately, without reacquiring the terminal in between.
 		for again && m.takeTypedAhead() {
 			again = m.finishInput()
 		}
@@ -194,14 +191,14 @@ func (m *model) runInput() tea.Cmd {
 	}
 }
 
-// release lets go of the terminal, does something, and takes it again.
+// release releases the terminal, calls do, and reacquires the terminal.
 func (m *model) release(do func() (again bool)) tea.Cmd {
 	m.running = true
 	again := false
 	return tea.Exec(command(func() {
 		again = do()
-		// Bubble Tea 2.1 stops the ticker that draws in a goroutine of its own,
-		// which must not come after it has been started again. See unseen, too.
+		// Bubble Tea 2.1 stops its render ticker asynchronously, and the stop must happen before
+		// the ticker is restarted. See also writesBefore.
 		time.Sleep(settleTime)
 	}), func(err error) tea.Msg {
 		m.failed = err
@@ -209,12 +206,12 @@ func (m *model) release(do func() (again bool)) tea.Cmd {
 	})
 }
 
-// writesBefore is the message, some time after the terminal was taken again, of how
-// often it had been written to then. If nothing was written since, the ticker
-// that draws was stopped after all, and letting go once more starts it.
+// writesBefore is sent shortly after the terminal is reacquired and holds the write count at the
+// time of reacquisition. If nothing has been written since, the render ticker was stopped too late,
+// and releasing the terminal again restarts it.
 type writesBefore int64
 
-// unseenAfter is longer than drawing ever waits.
+// unseenAfter is longer than the longest normal delay before a redraw.
 const unseenAfter = 100 * time.Millisecond
 
 func (m *model) watch() tea.Cmd {
@@ -222,7 +219,7 @@ func (m *model) watch() tea.Cmd {
 	return tea.Tick(unseenAfter, func(time.Time) tea.Msg { return writesBefore(before) })
 }
 
-// screen is the terminal, whose writes are counted.
+// screen wraps the terminal and counts writes to it.
 type screen struct {
 	*os.File
 	writes atomic.Int64
@@ -234,7 +231,7 @@ func (s *screen) Write(p []byte) (int, error) {
 	return s.File.Write(p)
 }
 
-// finishInput ends the input, and gives it to Config.Run.
+// finishInput adds the input to the history and passes it to Config.Run.
 func (m *model) finishInput() (again bool) {
 	text := m.buf.text
 	m.cfg.History.Add(text)
@@ -244,8 +241,8 @@ func (m *model) finishInput() (again bool) {
 	return again
 }
 
-// takeTypedAhead takes up the keys typed ahead, and reports whether they finish an input.
-// Those that ask for something else, and all behind them, wait for the editor.
+// takeTypedAhead processes typed-ahead keys and reports whether they complete an input. It stops at
+// Tab or a control key, leaving that key and the rest for the editor.
 func (m *model) takeTypedAhead() bool {
 	for i, msg := range m.typed {
 		k, ok := msg.(tea.KeyPressMsg)
@@ -262,7 +259,7 @@ func (m *model) takeTypedAhead() bool {
 	return false
 }
 
-// command is a function as a tea.ExecCommand.
+// command adapts a function to tea.ExecCommand.
 type command func()
 
 func (c command) Run() error        { c(); return nil }
@@ -270,7 +267,7 @@ func (command) SetStdin(io.Reader)  {}
 func (command) SetStdout(io.Writer) {}
 func (command) SetStderr(io.Writer) {}
 
-// abandonInput leaves the written text on the screen, and begins anew: Ctrl-C.
+// abandonInput handles Ctrl-C. It leaves the text on the screen and starts a new input.
 func (m *model) abandonInput(mark string) tea.Cmd {
 	text := RenderInput(m.cfg, m.buf.text+mark, m.width)
 	m.beginInput()

@@ -14,7 +14,7 @@ type memory []string
 func (m *memory) Entries() []string { return *m }
 func (m *memory) Add(text string)   { *m = append(*m, text) }
 
-// at returns an editor that holds a text with its cursor at ▮.
+// at returns an editor that contains text, with the cursor at ▮.
 func at(text string) *model {
 	h := memory{"FROM a;", "FROM b\nLIMIT 1;", "SHOW FILES;"}
 	m := newModel(Config{
@@ -40,7 +40,7 @@ func at(text string) *model {
 
 func (m *model) shown() string { return m.buf.text[:m.buf.at] + "▮" + m.buf.text[m.buf.at:] }
 
-// press presses keys by their names; one that is no name is typed.
+// press sends the named keys. A string that is not a key name is typed literally.
 func press(m *model, names ...string) {
 	special := map[string]rune{
 		"left": tea.KeyLeft, "right": tea.KeyRight, "up": tea.KeyUp, "down": tea.KeyDown, "home": tea.KeyHome, "end": tea.KeyEnd,
@@ -143,7 +143,7 @@ func TestPasteIsText(t *testing.T) {
 	}
 }
 
-// What is typed while a statement runs is kept; statements in it run in turn.
+// Input typed while a statement runs is kept, and complete statements in it run in order.
 func TestTypedAhead(t *testing.T) {
 	var ran []string
 	m := at("▮")
@@ -197,7 +197,7 @@ func TestView(t *testing.T) {
 	}
 }
 
-// On a low screen the menu leaves room for the text.
+// On a short screen, the menu leaves space for the text.
 func TestMenuOnALowScreen(t *testing.T) {
 	m := at("F▮")
 	m.Update(tea.WindowSizeMsg{Width: 40, Height: 5})
@@ -208,7 +208,7 @@ func TestMenuOnALowScreen(t *testing.T) {
 	}
 }
 
-// Who presses Enter or Ctrl-D in vain is told why.
+// Pressing Enter or Ctrl-D on incomplete input shows a hint.
 func TestStuck(t *testing.T) {
 	for _, keys := range [][]string{{"a", "enter", "enter"}, {"a", "ctrl+d"}} {
 		m := at("▮")
@@ -224,7 +224,7 @@ func TestStuck(t *testing.T) {
 	}
 }
 
-// Colours lie on their words, also where a row ends in the midst of one.
+// Highlighting covers the right text even when a word wraps across rows.
 func TestColours(t *testing.T) {
 	m := at("FROM abc▮")
 	m.cfg.Colour = func(string) []Span { return []Span{{From: 0, To: 4, Style: "1"}, {From: 5, To: 8, Style: "32"}} }
@@ -238,7 +238,7 @@ func TestColours(t *testing.T) {
 	}
 }
 
-// Any keys on any text leave the cursor between two graphemes.
+// After any sequence of keys, the cursor must be on a grapheme boundary.
 func FuzzKeys(f *testing.F) {
 	names := slices.Sorted(maps.Keys(keys))
 	f.Add("FROM './é.csv'\nFILTER a;", []byte{1, 2, 3, 40, 41, 250}, uint8(20))

@@ -1,15 +1,15 @@
 package editor
 
-// History has the earlier entries, oldest first.
+// A History stores previous inputs, oldest first.
 type History interface {
-	// Entries returns all entries. The caller does not change them.
+	// Entries returns all entries. The caller must not modify them.
 	Entries() []string
 	// Add appends an entry.
 	Add(text string)
 }
 
-// historyWalk is the walk through the history with the arrow keys. The unfinished
-// entry waits at its end.
+// historyWalk tracks navigation through the history with the arrow keys. The unfinished input is
+// kept as a draft after the last entry.
 type historyWalk struct {
 	history History
 	at      int // index of the entry shown; len(entries) is the draft
@@ -18,7 +18,7 @@ type historyWalk struct {
 
 func (r *historyWalk) reset() { r.at = len(r.history.Entries()) }
 
-// step moves by one entry and returns the text to show; ok is false at either end.
+// step moves by one entry and returns the text to show. ok is false at either end of the history.
 func (r *historyWalk) step(direction int, current string) (text string, ok bool) {
 	entries := r.history.Entries()
 	r.at = min(r.at, len(entries))

@@ -6,8 +6,8 @@ import (
 	tea "charm.land/bubbletea/v2"
 )
 
-// keys are the keys that edit, by the names of tea.Key.Keystroke: those of GNU
-// Readline's emacs mode, and those of a modern keyboard.
+// keys maps tea.Key.Keystroke names to editing commands. It covers GNU Readline's emacs mode and
+// the standard navigation keys.
 var keys = map[string]func(*buffer){
 	"left":           func(b *buffer) { b.place(b.left()) },
 	"ctrl+b":         func(b *buffer) { b.place(b.left()) },
@@ -48,7 +48,7 @@ var keys = map[string]func(*buffer){
 	"ctrl+o":         func(b *buffer) { b.insert("\n") },
 }
 
-// killLine cuts to the end of the line, and there the end of the line itself.
+// killLine cuts to the end of the line. At the end of a line, it cuts the newline.
 func killLine(b *buffer) {
 	if end := b.lineEnd(); end > b.at {
 		b.kill(b.at, end)
@@ -57,19 +57,19 @@ func killLine(b *buffer) {
 	}
 }
 
-// action is the part of a key that the program around the text has to do.
+// An action is the effect of a key beyond editing the text.
 type action int
 
 const (
 	none    action = iota
-	accept         // the input is finished
-	cancel         // it is given up
-	quit           // no more input
-	clear          // draw the screen anew
-	suspend        // give the terminal back to the shell
+	accept         // submit the input
+	cancel         // discard the input
+	quit           // exit the editor
+	clear          // redraw the screen
+	suspend        // suspend to the shell
 )
 
-// key acts on a key.
+// key handles a key press.
 func (m *model) key(k tea.KeyPressMsg) action {
 	name := k.Keystroke()
 	m.hint = ""
@@ -93,7 +93,7 @@ func (m *model) key(k tea.KeyPressMsg) action {
 			return accept
 		}
 		if m.buf.at == len(m.buf.text) && strings.HasSuffix(m.buf.text, "\n") {
-			m.hint = m.cfg.Stuck // an empty line is no end
+			m.hint = m.cfg.Stuck // an empty line does not end the input
 		}
 		m.buf.insert("\n")
 	case "tab":
@@ -138,15 +138,15 @@ func (m *model) key(k tea.KeyPressMsg) action {
 	return none
 }
 
-// paste puts pasted text in: line ends as one, and nothing run.
+// paste inserts pasted text with normalized line endings. It never submits the input.
 func (m *model) paste(text string) {
 	m.menu, m.search = nil, nil
 	text = strings.ReplaceAll(text, "\r\n", "\n")
-	text = strings.TrimRight(strings.ReplaceAll(text, "\r", "\n"), "\n") // what ends a copied line is no line more
+	text = strings.TrimRight(strings.ReplaceAll(text, "\r", "\n"), "\n") // drop trailing newlines
 	m.buf.change(m.buf.at, m.buf.at, strings.ToValidUTF8(text, "\uFFFD"), other)
 }
 
-// vertical moves by a row of the screen, beyond the first or last one through
+// vertical moves the cursor up or down one screen row. Past the first or last row, it moves through
 // the history.
 func (m *model) vertical(step int) {
 	m.menu = nil
@@ -158,7 +158,7 @@ func (m *model) vertical(step int) {
 	m.fromHistory(step)
 }
 
-// rows moves by rows of the text, as far as there are.
+// rows moves the cursor by step screen rows, stopping at the first or last row.
 func (m *model) rows(step int) {
 	m.menu = nil
 	l := layoutText(m.buf.text, m.buf.at, m.textWidth())
@@ -177,8 +177,8 @@ func (m *model) fromHistory(step int) {
 	}
 }
 
-// searchKey acts on a key of the search; it reports whether the key was for it.
-// Any other key takes the entry found, and then does its own action.
+// searchKey handles a key during history search and reports whether it consumed the key. Any other
+// key accepts the match and is then handled normally.
 func (m *model) searchKey(k tea.KeyPressMsg, name string) bool {
 	s, entries := m.search, m.cfg.History.Entries()
 	switch {

@@ -8,19 +8,20 @@ import (
 	"github.com/clipperhouse/uax29/v2/graphemes"
 )
 
-// row is one row of the screen: a piece of a line of the text.
+// A row is one screen row, holding all or part of a line of text.
 type row struct {
-	from, to int // in the text
+	from, to int // byte range in the text
 	first    bool
 }
 
-// layout is text cut into rows of a width, in terminal cells.
+// A layout is text wrapped into screen rows.
 type layout struct {
 	rows []row
-	x, y int // of the cursor; x counts from where the text begins
+	x, y int // cursor position in cells; x excludes the prompt
 }
 
-// layoutText cuts text into rows. A line that is too wide goes on in the next row; a cursor behind a full row stands at the start of the next one.
+// layoutText wraps text into rows of the given width. A cursor at the end of a full row is placed
+// at the start of the next row.
 func layoutText(text string, at, width int) layout {
 	width = max(width, 1)
 	var l layout
@@ -62,8 +63,7 @@ func (l *layout) line(text string, begin, end, at, width int) {
 	}
 }
 
-// at is the position in the text of a place on the screen: the grapheme at or
-// before column x of row y.
+// at returns the text offset of the grapheme at or before column x of row y.
 func (l layout) at(text string, x, y int) int {
 	r := l.rows[y]
 	pos, col := r.from, 0
@@ -75,7 +75,8 @@ func (l layout) at(text string, x, y int) int {
 		pos = r.from + it.End()
 	}
 	if y+1 < len(l.rows) && !l.rows[y+1].first && pos == r.to && r.from < r.to {
-		// The end of a row that goes on is the start of the next: stay on this one.
+		// The end of a wrapped row is also the start of the next row, so step back to stay on this
+		// one.
 		return r.from + lastGrapheme(text[r.from:r.to])
 	}
 	return pos
@@ -89,10 +90,10 @@ func lastGrapheme(s string) int {
 	return at
 }
 
-// tabCells is how wide a tab is shown.
+// tabCells is the display width of a tab.
 const tabCells = 4
 
-// cellWidth is how many cells of the terminal a grapheme takes as printableText has it.
+// cellWidth returns the display width of a grapheme after conversion by printableText.
 func cellWidth(g string) int {
 	if g == "\t" {
 		return tabCells
@@ -100,7 +101,7 @@ func cellWidth(g string) int {
 	return displaywidth.String(printableText(g))
 }
 
-// printableText has blanks for tabs, and a dot for each character that a terminal would act on.
+// printableText replaces tabs with spaces and control characters with dots.
 func printableText(s string) string {
 	if strings.IndexFunc(s, isControl) < 0 {
 		return s

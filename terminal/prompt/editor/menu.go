@@ -5,16 +5,16 @@ import (
 	"unicode/utf8"
 )
 
-// menu is the list of candidates under the text.
+// A menu is the list of completion candidates shown below the text.
 type menu struct {
 	items    []Item
-	from, to int // the text that the chosen one replaces
-	chosen   int // -1 before any is
-	top      int // the first one shown
+	from, to int // range that the selected candidate replaces
+	chosen   int // index of the selected item; -1 if none
+	top      int // index of the first visible item
 }
 
-// complete acts on Tab: it inserts the common beginning of all candidates, and shows
-// them if there are several.
+// complete handles Tab. It inserts the candidates' common prefix and opens a menu if there are
+// several.
 func (m *model) complete() {
 	if m.cfg.Complete == nil {
 		return
@@ -34,7 +34,7 @@ func (m *model) complete() {
 	}
 }
 
-// common returns the common beginning of all candidates.
+// common returns the longest common prefix of the candidates.
 func common(items []Item) string {
 	p := items[0].Text
 	for _, it := range items[1:] {
@@ -47,7 +47,7 @@ func common(items []Item) string {
 	return strings.ToValidUTF8(p, "")
 }
 
-// put takes a candidate, and a blank behind it unless there is one.
+// put inserts a candidate, followed by a space if one is needed.
 func (m *model) put(from, to int, it Item) {
 	text := it.Text
 	if rest := m.buf.text[to:]; !it.Open && !strings.HasPrefix(rest, " ") {
@@ -57,7 +57,7 @@ func (m *model) put(from, to int, it Item) {
 	m.menu = nil
 }
 
-// choose shows another candidate in the text.
+// choose moves the selection by step and previews the candidate in the text.
 func (m *model) choose(step int) {
 	mn := m.menu
 	n := len(mn.items)
@@ -70,7 +70,7 @@ func (m *model) choose(step int) {
 	mn.to = mn.from + len(text)
 }
 
-// menuKey acts on a key of the menu; it reports whether the key was for it.
+// menuKey handles a key while the menu is open and reports whether it consumed the key.
 func (m *model) menuKey(name string) bool {
 	switch name {
 	case "tab", "down", "ctrl+n":
@@ -94,7 +94,7 @@ func (m *model) menuKey(name string) bool {
 	return true
 }
 
-// separateChosen puts a blank behind a chosen candidate when a word is begun behind it.
+// separateChosen inserts a space after the selected candidate if text starts a new word.
 func (m *model) separateChosen(text string) {
 	if mn := m.menu; mn != nil && mn.chosen >= 0 && !mn.items[mn.chosen].Open {
 		if r, _ := utf8.DecodeRuneInString(text); isWordRune(r) || r == '\'' || r == '"' {
@@ -103,12 +103,12 @@ func (m *model) separateChosen(text string) {
 	}
 }
 
-// filterMenu keeps the items of an open menu that fit the text typed meanwhile.
+// filterMenu updates an open menu to match the current text.
 func (m *model) filterMenu() {
 	if m.menu == nil {
 		return
 	}
-	if m.menu.chosen >= 0 { // a chosen candidate stays; typing goes on behind it
+	if m.menu.chosen >= 0 { // typing accepts the selected candidate
 		m.menu = nil
 		return
 	}

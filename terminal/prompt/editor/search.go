@@ -2,16 +2,17 @@ package editor
 
 import "strings"
 
-// search is the search through the history that Ctrl-R begins.
+// search is the state of a Ctrl-R history search.
 type search struct {
 	query string
-	at    int    // index of the entry found
-	found bool   // whether any entry holds the query
-	saved string // the unfinished entry
-	place int    // and the cursor in it
+	at    int    // index of the matching entry
+	found bool   // whether any entry contains the query
+	saved string // the input before the search started
+	place int    // cursor position in saved
 }
 
-// find looks for the query in the entries from index on, and passes over entries like the one shown. It reports whether there is one.
+// find searches the entries starting at index from, skipping duplicates of the current match. It
+// reports whether it found a match.
 func (s *search) find(entries []string, from, step int) bool {
 	query := strings.ToLower(s.query)
 	for i := from; i >= 0 && i < len(entries); i += step {

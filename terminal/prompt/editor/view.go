@@ -8,10 +8,10 @@ import (
 	"github.com/clipperhouse/displaywidth"
 )
 
-// menuRows is how many candidates are shown at a time.
+// menuRows is the maximum number of candidates shown at a time.
 const menuRows = 8
 
-// Styles of the editor itself, as SGR parameters.
+// Styles for the editor's own elements, as SGR parameters.
 const (
 	stylePrompt = "1"
 	styleDim    = "2"
@@ -25,7 +25,7 @@ func sgr(style, s string) string {
 	return "\x1b[" + style + "m" + s + "\x1b[0m"
 }
 
-// style is a style if there are to be any.
+// style returns s, or "" if color is disabled.
 func (c Config) style(s string) string {
 	if !c.Color {
 		return ""
@@ -33,10 +33,10 @@ func (c Config) style(s string) string {
 	return s
 }
 
-// textWidth is the width of the text beside the prompt.
+// textWidth returns the width available to the right of the prompt.
 func (m *model) textWidth() int { return max(m.width-displaywidth.String(m.cfg.Prompt), 10) }
 
-// page is how many rows of text are shown at most.
+// page returns the maximum number of text rows shown.
 func (m *model) page() int {
 	rows := m.height - 2
 	switch {
@@ -48,7 +48,7 @@ func (m *model) page() int {
 	return max(rows, 1)
 }
 
-// menuHeight is how many candidates are shown: on a low screen few.
+// menuHeight returns the number of candidates shown, which is smaller on a short screen.
 func (m *model) menuHeight() int {
 	return max(min(len(m.menu.items), menuRows, m.height-4), 1)
 }
@@ -83,7 +83,7 @@ func (m *model) View() tea.View {
 	return v
 }
 
-// textRows are the rows of the text with their prompts and colours.
+// textRows returns the text's rows with prompts and highlighting.
 func (m *model) textRows(l layout) []string {
 	return paint(m.cfg, m.buf.text, l)
 }
@@ -124,8 +124,8 @@ func paint(cfg Config, text string, l layout) []string {
 	return lines
 }
 
-// RenderInput is input as the editor shows it, whole, to be kept on the screen once it
-// is finished. It ends without a line feed.
+// RenderInput renders all of text as the editor would, so that it can be left on the screen after
+// it is submitted. The result has no trailing newline.
 func RenderInput(cfg Config, text string, width int) string {
 	l := layoutText(text, 0, max(width-displaywidth.String(cfg.Prompt), 10))
 	return strings.Join(paint(cfg, text, l), "\n")
@@ -135,12 +135,13 @@ func (m *model) searchRow() string {
 	s, dim := m.search, m.cfg.style(styleDim)
 	what := "search: "
 	if s.query != "" && !s.found {
-		what = "nothing found: "
+		what = "no match: "
 	}
-	return sgr(dim, what) + printableText(s.query) + sgr(dim, "  (Ctrl-R older, Ctrl-S newer, Esc edit, Ctrl-G back)")
+	return sgr(dim, what) + printableText(s.query) + sgr(dim, "  (Ctrl-R older, Ctrl-S newer, Esc edit, Ctrl-G cancel)")
 }
 
-// menuRows are the rows of the menu: candidates with their details, and how many there are.
+// menuRows returns the menu's rows: the visible candidates with their details, and a count if some
+// are hidden.
 func (m *model) menuRows() []string {
 	mn := m.menu
 	n := m.menuHeight()
@@ -165,7 +166,7 @@ func (m *model) menuRows() []string {
 		rows = append(rows, "  "+sgr(style, name)+"  "+sgr(m.cfg.style(styleDim), detail))
 	}
 	if len(mn.items) > n {
-		rows = append(rows, sgr(m.cfg.style(styleDim), fmt.Sprintf("  %d of %d; Tab goes on, Esc closes", max(mn.chosen+1, n), len(mn.items))))
+		rows = append(rows, sgr(m.cfg.style(styleDim), fmt.Sprintf("  %d of %d; Tab for more, Esc to close", max(mn.chosen+1, n), len(mn.items))))
 	}
 	return rows
 }
